@@ -5,10 +5,16 @@ export const WAITING_LIMITS = {
   maxBytes: 4096,
   /** How often it is looked at how busy the thread is. */
   lookMs: 100,
-  /** A thread that worked for a greater share of the time, its waits not counted, has no time to wait. */
-  busyShare: 0.5,
-  /** After a write that took longer, the thread does not wait for so many times as long: a slow disk takes 1 % of it. */
+  /** A thread that worked for a greater share of the time between its waits has no time to wait. */
+  busyShare: 0.85,
+  /** Writes that take longer on average are slow. */
   slowMs: 1,
+  /**
+   * Quick writes earn credit for a slow one, up to this. A single slow write says little about the disk: the thread may
+   * have waited for a core.
+   */
+  maxCreditMs: 20,
+  /** After a write beyond its credit, the thread does not wait for so many times as long: a slow disk takes 1 % of it. */
   restTimes: 100,
 } as const;
 
@@ -30,6 +36,7 @@ export class WaitingThread {
   /** Waited since the last look. */
   #waitedMs = 0;
   #isBusy = false;
+  #creditMs: number = WAITING_LIMITS.maxCreditMs;
   #restUntilMs = 0;
 
   constructor(look: () => ThreadLook) {
@@ -47,13 +54,16 @@ export class WaitingThread {
   waited(fromMs: number, toMs: number): void {
     const tookMs = toMs - fromMs;
     this.#waitedMs += tookMs;
-    if (tookMs > WAITING_LIMITS.slowMs) this.#restUntilMs = toMs + tookMs * WAITING_LIMITS.restTimes;
+    const { slowMs, maxCreditMs, restTimes } = WAITING_LIMITS;
+    const creditMs = this.#creditMs + slowMs - tookMs;
+    if (creditMs < 0) this.#restUntilMs = toMs + tookMs * restTimes;
+    this.#creditMs = Math.max(0, Math.min(creditMs, maxCreditMs));
   }
 
   #lookAgain(): void {
     const now = this.#look();
     const workedMs = now.activeMs - this.#last.activeMs - this.#waitedMs;
-    this.#isBusy = workedMs > (now.atMs - this.#last.atMs) * WAITING_LIMITS.busyShare;
+    this.#isBusy = workedMs > (now.atMs - this.#last.atMs - this.#waitedMs) * WAITING_LIMITS.busyShare;
     this.#last = now;
     this.#waitedMs = 0;
   }

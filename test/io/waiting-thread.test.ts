@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WAITING_LIMITS, WaitingThread } from '../../io/node/waiting-thread.ts';
 
-const { maxBytes, lookMs, slowMs, restTimes } = WAITING_LIMITS;
+const { maxBytes, lookMs, slowMs, maxCreditMs, restTimes } = WAITING_LIMITS;
 
 /** A thread whose times are told. */
 function toldThread(): { readonly thread: WaitingThread; readonly now: { atMs: number; activeMs: number } } {
@@ -33,11 +33,41 @@ test('what it waited does not count as work', () => {
   assert.equal(thread.mayWait(1, now.atMs), true);
 });
 
-test('after a slow write it rests for so long that a slow disk takes 1 % of it', () => {
+test('after a write beyond its credit it rests', () => {
   const { thread } = toldThread();
-  const tookMs = 10 * slowMs;
+  const tookMs = 2 * maxCreditMs;
   thread.waited(0, tookMs);
   const restMs = tookMs * restTimes;
   assert.equal(thread.mayWait(1, tookMs + restMs - 1), false);
   assert.equal(thread.mayWait(1, tookMs + restMs), true);
+});
+
+/** The share of the time that an idle thread waits when writes take these times in turn, one behind the other. */
+function waitedShare(timesMs: readonly number[]): number {
+  const { thread, now } = toldThread();
+  for (let i = 0; i < 20_000; i++) {
+    const tookMs = timesMs[i % timesMs.length] as number;
+    if (thread.mayWait(1, now.atMs)) {
+      thread.waited(now.atMs, now.atMs + tookMs);
+      now.activeMs += tookMs;
+    }
+    now.atMs += tookMs;
+  }
+  return now.activeMs / now.atMs;
+}
+
+test('a slow write among quick ones does not make it rest', () => {
+  assert.equal(waitedShare([...new Array<number>(20).fill(slowMs / 4), 8 * slowMs]), 1);
+});
+
+test('a slow disk takes about 1 % of the thread', () => {
+  for (const times of [2, 10, 100]) assert.ok(waitedShare([times * slowMs]) < 0.012, `writes of ${times} ms`);
+});
+
+test('a thread that works all the time between its waits is busy, however long they are', () => {
+  const { thread, now } = toldThread();
+  for (let atMs = 0; atMs < lookMs; atMs++) thread.waited(atMs, atMs + 0.7);
+  now.atMs = lookMs;
+  now.activeMs = lookMs;
+  assert.equal(thread.mayWait(1, now.atMs), false);
 });
