@@ -1,13 +1,12 @@
 import type { Readable, Writable } from 'node:stream';
 import type { PeerCertificate } from 'node:tls';
-import {
-  type Metadata,
+import type {
+  Metadata,
   Server,
-  ServerCredentials,
-  type ServerDuplexStream,
-  type ServerUnaryCall,
-  type ServerWritableStream,
-  type sendUnaryData,
+  ServerDuplexStream,
+  ServerUnaryCall,
+  ServerWritableStream,
+  sendUnaryData,
 } from '@grpc/grpc-js';
 import { concatBytes } from '../base/bytes.ts';
 import type { CancelSignal } from '../base/cancel.ts';
@@ -30,10 +29,14 @@ interface Call {
 }
 
 /** gRPC by @grpc/grpc-js: framing, flow control, deadlines. Messages pass through as bytes. */
-export function grpcJsTransport(handlers: readonly MethodHandler[], options: GrpcTransportOptions): GrpcTransport {
+export async function grpcJsTransport(
+  handlers: readonly MethodHandler[],
+  options: GrpcTransportOptions,
+): Promise<GrpcTransport> {
+  const grpc = await import('@grpc/grpc-js'); // few processes need it
   const { metrics, logger, connections } = options;
   const isPinged = connections.keepaliveTimeMs > 0;
-  const server = new Server({
+  const server = new grpc.Server({
     'grpc.max_receive_message_length': RPC_LIMITS.maxCollectedBytes,
     'grpc.max_send_message_length': -1,
     'grpc.max_concurrent_streams': connections.maxStreams,
@@ -42,7 +45,7 @@ export function grpcJsTransport(handlers: readonly MethodHandler[], options: Grp
     'grpc.enable_channelz': 0,
   });
   for (const handler of handlers) register(server, handler, metrics.of(handler), logger);
-  const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
+  const injector = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
   return {
     accept: (connection) => injector.injectConnection(connection),
     close: () =>

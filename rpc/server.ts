@@ -8,6 +8,7 @@ import { CONNECTION_DEFAULTS, type ConnectionOptions } from './connection-option
 import { ANY_ORIGIN } from './gateway/cors.ts';
 import { jsonGateway } from './gateway/gateway.ts';
 import { grpcTransport } from './grpc/transport.ts';
+import { grpcJsTransport } from './grpc-js-transport.ts';
 import { ServingState } from './health.ts';
 import { httpTransport } from './http.ts';
 import { RPC_LIMITS } from './limits.ts';
@@ -83,9 +84,8 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
     onClient: (type, version) => metrics.clientRequest(type, version),
     maxRequestBytes: options.maxRequestBytes ?? RPC_LIMITS.maxRequestBytes,
   });
-  const transport =
-    options.transport === 'grpc-js' ? (await import('./grpc-js-transport.ts')).grpcJsTransport : grpcTransport;
-  const grpc = transport(handlers, { metrics, logger, connections: grantedTo(options.connections) });
+  const transport = options.transport === 'grpc-js' ? grpcJsTransport : grpcTransport;
+  const grpc = await transport(handlers, { metrics, logger, connections: grantedTo(options.connections) });
   const shared = { kv: options.ownKv ?? kv, registry, metrics, logger };
   const gateway = options.servesGateway === false ? undefined : jsonGateway(handlers, metrics, logger);
   const { cors = ANY_ORIGIN, hostWhitelist } = options;

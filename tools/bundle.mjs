@@ -4,9 +4,16 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { build, stop } from 'esbuild';
+import { withConstants, withStaticImports } from './bundle-constants.mjs';
 
-/** Bundle -> the module it begins with. That of the command line also holds what programs import from the package. */
-const PROGRAMS = { program: 'embed/program.js', 'member-program': 'cli/member-program.js' };
+/**
+ * Each bundle and the module it begins with. That of the command line also holds what programs import from the package,
+ * and each command loads only its part. A member needs all of its bundle, which is loaded at once.
+ */
+const PROGRAMS = [
+  { name: 'program', entry: 'embed/program.js', isLoadedAtOnce: false },
+  { name: 'member-program', entry: 'cli/member-program.js', isLoadedAtOnce: true },
+];
 
 /**
  * Bundles each program into `dist/bundle/<name>.cjs`: an expression whose value is a function of (module, require,
@@ -15,10 +22,16 @@ const PROGRAMS = { program: 'embed/program.js', 'member-program': 'cli/member-pr
  */
 export async function bundle(root) {
   const directory = join(root, 'dist', 'bundle');
+  mkdirSync(directory, { recursive: true });
+  const digests = await Promise.all(PROGRAMS.map((program) => bundleProgram(directory, program)));
+  await stop(); // its process would live as long as this one: `npm start` goes on to run the cluster
+  removeOldCaches(join(directory, 'caches'), digests);
+}
+
+/** Writes one bundle and returns the start of its digest. */
+async function bundleProgram(directory, { name, entry, isLoadedAtOnce }) {
   const { outputFiles } = await build({
-    entryPoints: Object.entries(PROGRAMS).map(([out, path]) => ({ in: join(root, 'dist', path), out })),
-    outdir: directory,
-    outExtension: { '.js': '.cjs' },
+    entryPoints: [join(directory, '..', entry)],
     bundle: true,
     write: false,
     format: 'cjs',
@@ -30,18 +43,18 @@ export async function bundle(root) {
     minifySyntax: true,
     legalComments: 'none',
     logLevel: 'warning',
-    plugins: [ownPlaces(directory)],
+    plugins: [ownModules(directory, { isLoadedAtOnce }), packages()],
   });
-  await stop(); // its process would live as long as this one: `npm start` goes on to run the cluster
-  mkdirSync(directory, { recursive: true });
-  const digests = outputFiles.map(({ path, text }) => {
-    const code = `(function(module,require,directory){var exports=module.exports={};${PLACES}${text}\n})`;
-    const digest = createHash('sha256').update(code).digest('hex');
-    writeFileSync(path, `//${digest}\n${code}`);
-    return digest.slice(0, 16);
-  });
-  removeOldCaches(join(directory, 'caches'), digests);
+  const [{ text }] = outputFiles;
+  const body = isLoadedAtOnce ? GLOBALS + withConstants(text) : text;
+  const code = `(function(module,require,directory){var exports=module.exports={};${PLACES}${body}\n})`;
+  const digest = createHash('sha256').update(code).digest('hex');
+  writeFileSync(join(directory, `${name}.cjs`), `//${digest}\n${code}`);
+  return digest.slice(0, 16);
 }
+
+/** Node defines these globals with getters, which would be called at every use. */
+const GLOBALS = 'const{Buffer,performance,process}=globalThis;';
 
 /** What V8 compiled of former bundles (cli/bundle.ts) is of no use to these. */
 function removeOldCaches(directory, digests) {
@@ -68,21 +81,29 @@ const OWN_BINARY =
 const UNUSED =
   /[\\/](?:prom-client[\\/]lib[\\/](?:cluster|pushgateway)|@opentelemetry[\\/]api[\\/].*|thread-stream[\\/]index)\.js$/;
 
-/**
- * What a file finds relative to itself it still finds: workers of ours, the binary half of RocksDB's package. What few
- * processes need stays outside: fastify, which only the console loads, and the server of grpc-js, which is there to be
- * compared with ours.
- */
-function ownPlaces(directory) {
+/** Rewrites our modules for the bundle. A file still finds what lies relative to it, such as a worker. */
+function ownModules(directory, { isLoadedAtOnce }) {
   return {
-    name: 'own-places',
-    setup({ onLoad, onResolve }) {
+    name: 'own-modules',
+    setup({ onLoad }) {
       onLoad({ filter: /[\\/]dist[\\/].*\.js$/ }, ({ path }) => {
-        const text = readFileSync(path, 'utf8');
-        if (!text.includes('import.meta.url')) return undefined;
         const own = relative(directory, path).replaceAll('\\', '/');
-        return { contents: text.replaceAll('import.meta.url', `urlOfOwn(${JSON.stringify(own)})`), loader: 'js' };
+        if (own.startsWith('../../')) return undefined; // a package's folder of the same name
+        const code = readFileSync(path, 'utf8').replaceAll('import.meta.url', `urlOfOwn(${JSON.stringify(own)})`);
+        return { contents: isLoadedAtOnce ? withStaticImports(code) : code, loader: 'js' };
       });
+    },
+  };
+}
+
+/**
+ * RocksDB's package still finds its binary half. What few processes need stays outside: fastify, which only the console
+ * loads, and the server of grpc-js, which is there to be compared with ours.
+ */
+function packages() {
+  return {
+    name: 'packages',
+    setup({ onLoad, onResolve }) {
       onResolve({ filter: /^fastify$/ }, ({ path }) => ({ path, external: true }));
       onResolve({ filter: /^@grpc\/grpc-js$/ }, ({ path, importer }) =>
         importer.endsWith('grpc-js-transport.js') ? { path, external: true } : undefined,

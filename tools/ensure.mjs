@@ -70,8 +70,8 @@ function sourceState() {
     }
   };
   for (const room of rooms) if (existsSync(join(root, room))) visit(join(root, room));
-  for (const file of ['tsconfig.json', 'package-lock.json', 'tools/bundle.mjs', 'tools/transpile.mjs'])
-    hash.update(readFileSync(join(root, file)));
+  const tools = ['tools/bundle.mjs', 'tools/bundle-constants.mjs', 'tools/transpile.mjs'];
+  for (const file of ['tsconfig.json', 'package-lock.json', ...tools]) hash.update(readFileSync(join(root, file)));
   return hash.digest('hex');
 }
 
