@@ -37,8 +37,8 @@ export const HTTP2_LIMITS = {
   /** The free space that a slab needs to be used further: one frame. */
   minSlabRoomBytes: 17 * KIB,
   maxFreeSlabs: 32,
-  /** Longer payloads reach a plain socket without being copied. */
-  copiedBytes: 2 * KIB,
+  /** Longer payloads reach a plain socket without being copied. For shorter ones a copy costs less than a piece of their own. */
+  copiedBytes: 8 * KIB,
   /** The most that a socket holds before DATA waits in its stream. */
   socketQueueBytes: MIB,
   /**

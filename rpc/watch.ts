@@ -8,6 +8,7 @@ import {
   type WatchResponse,
   WatchService,
 } from '../proto/gen/etcd.ts';
+import { varintSize } from '../proto/writer.ts';
 import { type CallContext, decoding, type MethodHandler, type ResponseStream } from './service.ts';
 
 /** etcdserverpb.Watch. */
@@ -93,8 +94,6 @@ const NO_RESPONSE: WatchResponse = {
 /** Field numbers of WatchResponse, as tags. */
 const WATCH_ID = 2 << 3;
 const FRAGMENT = 7 << 3;
-/** A watch id takes at most ten bytes, and the two tags and the flag three. */
-const OWN_BYTES = 13;
 
 /**
  * The responses of one stream. Fields may come in any order: the header, then what is the watcher's own, then the
@@ -107,7 +106,7 @@ function sharing(responses: ResponseStream<Uint8Array>): ResponseStream<WatchRes
       if (events.length === 0 || header === undefined || watchId < 0 || watchId > MAX_SMALL_ID)
         return responses.write(encodeWatchResponse(response));
       const head = sharedHeader(header);
-      const own = allocateBytes(head.length + OWN_BYTES);
+      const own = allocateBytes(head.length + (watchId === 0 ? 0 : 1 + varintSize(watchId)) + (fragment ? 2 : 0));
       own.set(head);
       let at = head.length;
       if (watchId !== 0) {
@@ -118,7 +117,7 @@ function sharing(responses: ResponseStream<Uint8Array>): ResponseStream<WatchRes
         own[at++] = FRAGMENT;
         own[at++] = 1;
       }
-      return responses.write(own.subarray(0, at), sharedEvents(events));
+      return responses.write(own, sharedEvents(events));
     },
   };
 }
