@@ -35,6 +35,13 @@ class Waiter {
   }
 }
 
+/** One question to consensus, which is asked again when it has no answer at its deadline. */
+interface Round {
+  readonly context: bigint;
+  readonly waiters: readonly Waiter[];
+  readonly deadlineMs: number;
+}
+
 export interface LinearizableReadsOptions {
   readonly clock: Clock;
   readonly applied: AppliedIndex;
@@ -54,9 +61,8 @@ export class LinearizableReads {
   readonly #options: LinearizableReadsOptions;
   #context: bigint;
   #waiting: Waiter[] = [];
-  #round:
-    | { readonly context: bigint; readonly waiters: readonly Waiter[]; readonly cancelTimer: () => void }
-    | undefined;
+  #round: Round | undefined;
+  readonly #roundExpiry: Expiry<Round>;
   readonly #expiry: Expiry<Waiter>;
   #cancelRetry: () => void = () => undefined;
   #slow = 0;
@@ -67,6 +73,14 @@ export class LinearizableReads {
   constructor(options: LinearizableReadsOptions) {
     this.#options = options;
     this.#context = options.firstContext;
+    this.#roundExpiry = new Expiry({
+      clock: options.clock,
+      waits: () => (this.#round === undefined ? [] : [this.#round]),
+      expire: ({ context }) => {
+        this.#slow++;
+        this.dropped(context);
+      },
+    });
     this.#expiry = new Expiry({
       clock: options.clock,
       waits: () => [...(this.#round?.waiters ?? []), ...this.#waiting].filter(({ isOver }) => !isOver),
@@ -111,7 +125,6 @@ export class LinearizableReads {
   answered(context: bigint, index: Index): void {
     const round = this.#round;
     if (round?.context !== context) return;
-    round.cancelTimer();
     this.#round = undefined;
     for (const waiter of round.waiters) waiter.end(index);
     if (this.#waiting.length > 0) this.#start();
@@ -121,7 +134,6 @@ export class LinearizableReads {
   dropped(context: bigint): void {
     const round = this.#round;
     if (round?.context !== context) return;
-    round.cancelTimer();
     this.#round = undefined;
     this.#waiting = [...round.waiters, ...this.#waiting];
     this.#cancelRetry();
@@ -137,7 +149,7 @@ export class LinearizableReads {
   }
 
   stop(): void {
-    this.#round?.cancelTimer();
+    this.#roundExpiry.stop();
     this.#cancelRetry();
     this.#expiry.stop();
     const waiters = [...(this.#round?.waiters ?? []), ...this.#waiting];
@@ -152,11 +164,8 @@ export class LinearizableReads {
     this.#waiting = [];
     if (waiters.length === 0) return;
     const context = ++this.#context;
-    const cancelTimer = clock.after(MEMBER_LIMITS.readRetryMs, () => {
-      this.#slow++;
-      this.dropped(context);
-    });
-    this.#round = { context, waiters, cancelTimer };
+    this.#round = { context, waiters, deadlineMs: clock.nowMs() + MEMBER_LIMITS.readRetryMs };
+    this.#roundExpiry.began(this.#round);
     ask(context);
   }
 }

@@ -34,7 +34,8 @@ const seenByKind: (string | undefined)[] = new Array(FieldKind.MALFORMED).fill(u
  */
 export function parseRequestHead(streamId: number, fields: readonly HeaderField[], count: number): RequestHead {
   const malformed = (what: string): StreamError => new StreamError(streamId, ErrorCode.PROTOCOL_ERROR, what);
-  const seen = seenByKind.fill(undefined);
+  const seen = seenByKind;
+  for (let kind = 0; kind < seen.length; kind++) seen[kind] = undefined; // fill() leaves the compiled code
   let pseudoFields = 0;
   let metadata: HeaderField[] | undefined;
   for (let i = 0; i < count; i++) {
@@ -102,11 +103,10 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map([
 
 /** The milliseconds of a grpc-timeout, or what is wrong with it in grpc-go's words. */
 function parseTimeout(text: string): number | string {
-  const quoted = JSON.stringify(text);
-  if (text.length < 2) return `transport: timeout string is too short: ${quoted}`;
-  if (text.length > 9) return `transport: timeout string is too long: ${quoted}`;
+  if (text.length < 2) return `transport: timeout string is too short: ${JSON.stringify(text)}`;
+  if (text.length > 9) return `transport: timeout string is too long: ${JSON.stringify(text)}`;
   const unitMs = UNIT_MS.get(text.slice(-1));
-  if (unitMs === undefined) return `transport: timeout unit is not recognized: ${quoted}`;
+  if (unitMs === undefined) return `transport: timeout unit is not recognized: ${JSON.stringify(text)}`;
   const digits = text.slice(0, -1);
   if (!/^\d+$/.test(digits)) return `strconv.ParseInt: parsing ${JSON.stringify(digits)}: invalid syntax`;
   return Number(digits) * unitMs;
