@@ -37,6 +37,15 @@ function one(pid: number): Usage {
   }
 }
 
+/** How much of the resident memory of a process is pages of files, which the kernel can share and take back. */
+export function fileBytesOf(pid: number): number {
+  try {
+    return Number(/^RssFile:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024;
+  } catch {
+    return 0;
+  }
+}
+
 /** CPU that everything on this machine has used, in seconds. */
 export function machineCpuSeconds(): number {
   return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0) / 1000;

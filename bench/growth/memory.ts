@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Side } from '../servers.ts';
+import { fileBytesOf } from '../usage.ts';
 import { type GrowthRow, type Stage, take, takeAll } from './row.ts';
 
 const MB = 1024 * 1024;
@@ -11,11 +12,22 @@ const MOST_ROUNDS = 3;
 const SETTLE_MS = 1000;
 const MOST_SETTLES = 20;
 const LITTLE = 1.02;
+/** V8 has given back by then what it gives back. */
+const IDLE_MS = 45_000;
 
-/** Memory of a member when it has taken all keys; how long it takes to start again with them, and its memory then. */
+/** Memory of a member with all keys, at once and when idle; how long it takes to start again, and its memory then. */
 export async function memoryRows(stage: Stage): Promise<readonly GrowthRow[]> {
   const memory = async (side: Side): Promise<number> => side.usage().residentBytes / MB;
   const filled = await take({ ...stage, rounds: 1 }, { name: 'memory after the puts', unit: 'MB' }, memory);
+  await delay(IDLE_MS);
+  const idle = await takeAll(
+    { ...stage, rounds: 1 },
+    {
+      all: { name: 'memory when idle', unit: 'MB' },
+      files: { name: 'memory when idle: pages of files', unit: 'MB' },
+    },
+    async (side) => ({ all: await memory(side), files: fileBytesOf(side.store.processes[0]?.pid ?? 0) / MB }),
+  );
   const started = await takeAll(
     { ...stage, rounds: Math.min(MOST_ROUNDS, stage.rounds) },
     {
@@ -27,7 +39,7 @@ export async function memoryRows(stage: Stage): Promise<readonly GrowthRow[]> {
       return { seconds, memory: await settled(() => memory(side)) };
     },
   );
-  return [filled, started.seconds, started.memory];
+  return [filled, idle.all, idle.files, started.seconds, started.memory];
 }
 
 /** The value of `measure` once it has stopped growing. */
