@@ -3,6 +3,8 @@ export const AGGREGATION_LIMITS = {
   /** For discovery and OpenAPI documents, and for the check whether a server answers. Source: kube-aggregator. */
   documentTimeoutMs: 5_000,
   documentBytes: 32 * 1024 * 1024,
+  /** For each request that empties a namespace. */
+  deletionTimeoutMs: 60_000,
   connectTimeoutMs: 30_000,
   /** How often documents are read again and availability is checked without a reason. */
   refreshMs: 60_000,

@@ -21,6 +21,7 @@ export class RemoteApis {
   readonly #documents = new Map<string, RemoteDocuments>();
   readonly #reading = new Set<string>();
   #generation = 0;
+  #isStarted = false;
   #stop: () => void = () => undefined;
 
   readonly #clock: Clock;
@@ -36,6 +37,11 @@ export class RemoteApis {
     return this.#generation;
   }
 
+  /** Until then it knows no APIService, whatever the store has. */
+  get isStarted(): boolean {
+    return this.#isStarted;
+  }
+
   /** `cache`: of the APIServices. Resolves when all that are known now are served. */
   async start(cache: ResourceCache): Promise<void> {
     await cache.ready();
@@ -47,6 +53,7 @@ export class RemoteApis {
       stopReading();
     };
     follow();
+    this.#isStarted = true;
   }
 
   close(): void {

@@ -33,6 +33,10 @@ export interface RemoteAnswer {
   readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer };
 }
 
+export interface DocumentOptions extends Partial<Pick<RemoteRequest, 'method' | 'user'>> {
+  readonly timeoutMs?: number;
+}
+
 export interface RemoteDocument {
   readonly url: string;
   readonly status: number;
@@ -94,17 +98,12 @@ export class RemoteClient {
     });
   }
 
-  /** A whole document, read as the aggregator itself. Errors: UnknownEndpoint, RemoteFailure. */
-  async document(api: APIService, path: string): Promise<RemoteDocument> {
-    const cancelled = AbortSignal.timeout(AGGREGATION_LIMITS.documentTimeoutMs);
+  /** A whole answer; without options that of a GET by the aggregator itself. Errors: UnknownEndpoint, RemoteFailure. */
+  async document(api: APIService, path: string, options: DocumentOptions = {}): Promise<RemoteDocument> {
+    const { method = 'GET', user = AGGREGATOR, timeoutMs = AGGREGATION_LIMITS.documentTimeoutMs } = options;
+    const cancelled = AbortSignal.timeout(timeoutMs);
     const headers = { accept: 'application/json' };
-    const { url, response } = await this.send(api, {
-      method: 'GET',
-      path,
-      headers,
-      user: AGGREGATOR,
-      signal: cancelled,
-    });
+    const { url, response } = await this.send(api, { method, path, headers, user, signal: cancelled });
     const fail = (why: string): RemoteFailure => new RemoteFailure(url, why);
     const stop = (): void => void response.destroy(fail('context deadline exceeded'));
     cancelled.addEventListener('abort', stop);

@@ -1,3 +1,4 @@
+import { RemoteContent } from '../aggregation/remote-content.ts';
 import type { ClusterIps } from '../allocation/cluster-ips.ts';
 import type { NodePorts } from '../allocation/node-ports.ts';
 import type { Clock } from '../clock.ts';
@@ -13,6 +14,7 @@ import { namespaceDeletion } from '../controllers/namespace-deletion.ts';
 import { roleAggregation } from '../controllers/role-aggregation.ts';
 import { ServiceRepair, serviceRepair } from '../controllers/service-repair.ts';
 import { standIn } from '../controllers/stand-in.ts';
+import { systemContext } from '../controllers/system-context.ts';
 import { workloadControllers } from '../controllers/workloads.ts';
 import { nodeHeartbeat } from '../nodes/node-heartbeat.ts';
 import { simulatedNodes } from '../nodes/node-objects.ts';
@@ -41,9 +43,10 @@ export function controllersOf(
     controllerOf(flowControl, services),
     controllerOf(serviceRepair(new ServiceRepair(services, pools), services), services),
   ];
+  const remoteContent = new RemoteContent(aggregation, systemContext('namespace-controller').user);
   const switchable = [
     standIn(services, garbageCollection(services)),
-    controllerOf(namespaceDeletion(services), services),
+    controllerOf(namespaceDeletion(services, remoteContent), services),
     standIn(services, controllerOf(namespaceDefaults(services, { rootCaPem }), services)),
     controllerOf(roleAggregation, services),
   ];

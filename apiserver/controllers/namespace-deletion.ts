@@ -1,31 +1,24 @@
-import { type Namespace, type NamespaceCondition, namespace as namespaceShape } from '../api/core/namespace.ts';
+import type { RemoteContent, RemoteResource } from '../aggregation/remote-content.ts';
+import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { type ControllerServices, forEachBounded, isConflict, isNotFound, timestamp, unless } from './controller.ts';
+import { type ControllerServices, forEachBounded, isConflict, isNotFound, unless } from './controller.ts';
 import { type ControllerRecord, defineController, type Tools } from './define.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
+import { conditionsOf, type Obstacles, type Remains } from './namespace-conditions.ts';
 import { each } from './watches.ts';
-
-/** What is left of a resource in a namespace after its objects were told to go. */
-interface Remains {
-  readonly definition: ResourceDefinition;
-  readonly count: number;
-  /** Objects still held, by finalizer. */
-  readonly finalizers: ReadonlyMap<string, number>;
-  readonly error: unknown;
-}
 
 const FINALIZER = 'kubernetes';
 /** How soon a namespace whose content waits for finalizers is looked at again; its objects going also wakes it. */
 const CONTENT_RETRY_MS = 1_000;
 
 /**
- * Empties namespaces that are being deleted (custom resources included), tells in their conditions what still holds them, and takes the `kubernetes`
+ * Empties namespaces that are being deleted (also of custom resources and of what aggregated servers keep), tells in their conditions what still holds them, and takes the `kubernetes`
  * finalizer away when nothing is left. Source: KCM namespace controller, pkg/controller/namespace/deletion.
  */
-export function namespaceDeletion({
-  registry,
-  catalog,
-}: Pick<ControllerServices, 'registry' | 'catalog'>): ControllerRecord {
+export function namespaceDeletion(
+  { registry, catalog }: Pick<ControllerServices, 'registry' | 'catalog'>,
+  remote?: RemoteContent,
+): ControllerRecord {
   return defineController({
     name: 'namespace-deletion',
     watches: [each(namespaceShape)],
@@ -33,10 +26,16 @@ export function namespaceDeletion({
       const namespace = tools.get(namespaceShape, '', name);
       if (namespace?.metadata.deletionTimestamp === undefined) return;
       if (namespace.spec.finalizers?.includes(FINALIZER) !== true) return;
-      const remains = await Promise.all(contentOf().map((definition) => deleteContent(definition, name)));
-      const left = remains.filter(({ count, error }) => count > 0 || error !== undefined);
-      await tell(tools, namespace, left);
-      if (left.length > 0) tools.again(CONTENT_RETRY_MS);
+      const { resources = [], stale = [] } = remote?.discover() ?? {};
+      const remains = await Promise.all([
+        ...contentOf().map((definition) => deleteContent(definition, name)),
+        ...resources.map((resource) => deleteRemoteContent(resource, name)),
+      ]);
+      const left = remains.filter(({ objects, error }) => objects.length > 0 || error !== undefined);
+      const isHeld = left.length > 0 || stale.length > 0;
+      // A namespace that goes without delay never needs to say why it does not.
+      if (isHeld || (namespace.status.conditions ?? []).length > 0) await tell(tools, namespace, { left, stale });
+      if (isHeld) tools.again(CONTENT_RETRY_MS);
       else await finalize(tools, namespace);
     },
   });
@@ -52,8 +51,8 @@ export function namespaceDeletion({
   }
 
   async function deleteContent(definition: ResourceDefinition, namespace: string): Promise<Remains> {
-    const finalizers = new Map<string, number>();
-    let count = 0;
+    const resource = `${definition.plural}.${definition.group}`;
+    const objects: (readonly string[])[] = [];
     try {
       const cache = registry.cache(definition);
       await cache.ready();
@@ -64,23 +63,27 @@ export function namespaceDeletion({
           registry.delete(definition, namespace, name, { propagationPolicy: 'Background' }),
           isNotFound,
         );
-        if (deleted === undefined || deleted.gone) return;
-        count++;
-        for (const finalizer of deleted.object.metadata?.finalizers ?? [])
-          finalizers.set(finalizer, (finalizers.get(finalizer) ?? 0) + 1);
+        if (deleted !== undefined && !deleted.gone) objects.push(deleted.object.metadata?.finalizers ?? []);
       });
-      return { definition, count, finalizers, error: undefined };
+      return { resource, objects, error: undefined };
     } catch (error) {
-      return { definition, count, finalizers, error };
+      return { resource, objects, error };
+    }
+  }
+
+  async function deleteRemoteContent(of: RemoteResource, namespace: string): Promise<Remains> {
+    const resource = `${of.plural}.${of.group}`;
+    try {
+      return { resource, objects: (await remote?.deleteAll(of, namespace)) ?? [], error: undefined };
+    } catch (error) {
+      return { resource, objects: [], error };
     }
   }
 }
 
-async function tell(tools: Tools, namespace: Namespace, left: readonly Remains[]): Promise<void> {
+async function tell(tools: Tools, namespace: Namespace, obstacles: Obstacles): Promise<void> {
   const change = ({ status }: Namespace): void => {
-    const old = status.conditions ?? [];
-    // A namespace that goes without delay never needs to say why it does not.
-    if (left.length > 0 || old.length > 0) status.conditions = conditionsOf(left, old, tools.clock.wallMs());
+    status.conditions = conditionsOf(obstacles, status.conditions ?? [], tools.clock.wallMs());
   };
   await unless(
     tools.update(namespaceShape, namespace, change, { subresource: 'status' }),
@@ -93,89 +96,4 @@ async function finalize(tools: Tools, namespace: Namespace): Promise<void> {
     spec.finalizers = (spec.finalizers ?? []).filter((finalizer) => finalizer !== FINALIZER);
   };
   await unless(tools.update(namespaceShape, namespace, change, { subresource: 'finalize' }), isNotFound);
-}
-
-/** The five conditions of a namespace on its way out, in kube-controller-manager's words. */
-function conditionsOf(
-  left: readonly Remains[],
-  old: readonly NamespaceCondition[],
-  nowMs: number,
-): NamespaceCondition[] {
-  const failed = left.filter(({ error }) => error !== undefined);
-  const held = left.filter(({ count }) => count > 0);
-  const waiting = new Map<string, number>();
-  for (const { finalizers } of held)
-    for (const [name, count] of finalizers) waiting.set(name, (waiting.get(name) ?? 0) + count);
-  const resourceName = ({ definition }: Remains): string => `${definition.plural}.${definition.group}`;
-  const wanted = [
-    {
-      type: 'NamespaceDeletionDiscoveryFailure',
-      status: 'False',
-      reason: 'ResourcesDiscovered',
-      message: 'All resources successfully discovered',
-    },
-    {
-      type: 'NamespaceDeletionGroupVersionParsingFailure',
-      status: 'False',
-      reason: 'ParsedGroupVersions',
-      message: 'All legacy kube types successfully parsed',
-    },
-    failed.length === 0
-      ? {
-          type: 'NamespaceDeletionContentFailure',
-          status: 'False',
-          reason: 'ContentDeleted',
-          message: 'All content successfully deleted, may be waiting on finalization',
-        }
-      : {
-          type: 'NamespaceDeletionContentFailure',
-          status: 'True',
-          reason: 'ContentDeletionFailed',
-          message: `Failed to delete all resource types, ${failed.length} remaining: ${failed.map(({ error }) => (error instanceof Error ? error.message : String(error))).join(', ')}`,
-        },
-    held.length === 0
-      ? {
-          type: 'NamespaceContentRemaining',
-          status: 'False',
-          reason: 'ContentRemoved',
-          message: 'All content successfully removed',
-        }
-      : {
-          type: 'NamespaceContentRemaining',
-          status: 'True',
-          reason: 'SomeResourcesRemain',
-          message: `Some resources are remaining: ${held
-            .map((one) => `${resourceName(one)} has ${one.count} resource instances`)
-            .sort()
-            .join(', ')}`,
-        },
-    waiting.size === 0
-      ? {
-          type: 'NamespaceFinalizersRemaining',
-          status: 'False',
-          reason: 'ContentHasNoFinalizers',
-          message: 'All content-preserving finalizers finished',
-        }
-      : {
-          type: 'NamespaceFinalizersRemaining',
-          status: 'True',
-          reason: 'SomeFinalizersRemain',
-          message: `Some content in the namespace has finalizers remaining: ${[...waiting]
-            .map(([name, count]) => `${name} in ${count} resource instances`)
-            .sort()
-            .join(', ')}`,
-        },
-  ];
-  const others = old.filter((condition) => !wanted.some(({ type }) => type === condition.type));
-  return [...others, ...wanted.map((condition) => withTransition(condition, old, nowMs))];
-}
-
-function withTransition(
-  condition: Omit<NamespaceCondition, 'lastTransitionTime'>,
-  old: readonly NamespaceCondition[],
-  nowMs: number,
-): NamespaceCondition {
-  const before = old.find(({ type }) => type === condition.type);
-  const isSame = before?.status === condition.status;
-  return { ...condition, lastTransitionTime: isSame ? before.lastTransitionTime : timestamp(nowMs) };
 }
