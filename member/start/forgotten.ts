@@ -39,6 +39,20 @@ export function forgottenText(
   return `${who}: it does not remember what it has voted and acknowledged, so it must not take part. Put its data back, or let a new member take its place. On this machine: ${rebuildCommand(config, urlsOf(whole))}`;
 }
 
+/** Why a member that was restored from a backup does not take part in the cluster that has gone on from that backup. */
+export function restoredAloneText(
+  config: MemberConfig,
+  { self, members }: { readonly self: bigint; readonly members: readonly Member[] },
+): string {
+  const urls = urlsOf(members.filter(({ ID }) => ID !== self));
+  return `member ${hex(self)} ("${config.name}") was restored from a backup, but its cluster has run since then: it does not remember what it has voted and acknowledged, so it must not take part. Stop and restore all members, or let a new member take its place. On this machine: ${rebuildCommand(config, urls)}`;
+}
+
+/** Whether a member has run in this cluster: it tells its client URLs as soon as there is a leader. */
+export function hasTakenPart(members: readonly Member[], member: bigint): boolean {
+  return members.some(({ ID, clientURLs }) => ID === member && clientURLs.length > 0);
+}
+
 /** The members that a founder waits for, and why. `why`: what keeps the two from being connected. */
 export function missingText(missing: readonly { readonly founder: Member; readonly why: string | undefined }[]): {
   readonly missing: string;

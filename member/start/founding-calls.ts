@@ -7,7 +7,7 @@ import { MEMBER_LIMITS, PEER_LIMITS } from '../limits.ts';
 import type { Member } from '../member.ts';
 import { isOlderVersion } from '../peers/hello.ts';
 import { type Peers, resultOf } from '../peers/peers.ts';
-import { forgottenText, missingText } from './forgotten.ts';
+import { forgottenText, hasTakenPart, missingText } from './forgotten.ts';
 import { Founding } from './founding.ts';
 import { foundingToWire, keepFounding, UNRECORDED } from './founding-record.ts';
 
@@ -67,11 +67,6 @@ async function ask(
     const members = await memberList(peers, to);
     return { ...EMPTY_PEER_FOUNDING, incarnation: UNRECORDED, hasTakenPart: hasTakenPart(members, self) };
   }
-}
-
-/** A member tells its client URLs as soon as there is a leader. */
-function hasTakenPart(members: readonly MemberRecord[], self: MemberId): boolean {
-  return members.some(({ ID, clientURLs }) => ID === self && clientURLs.length > 0);
 }
 
 async function memberList(peers: Peers, to: MemberId): Promise<readonly MemberRecord[]> {

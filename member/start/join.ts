@@ -10,7 +10,7 @@ import { MEMBER_LIMITS, PEER_LIMITS } from '../limits.ts';
 import type { PeerQuestion, PeerResult } from '../peers/calls.ts';
 import { PeerDialog } from '../peers/dialog.ts';
 import { resultOf } from '../peers/peers.ts';
-import { forgottenText } from './forgotten.ts';
+import { forgottenText, hasTakenPart, restoredAloneText } from './forgotten.ts';
 import { type FoundingRecord, foundersFromWire, NO_RECORD } from './founding-record.ts';
 
 /** What a member that joins learns from the others. */
@@ -81,6 +81,25 @@ export async function addedMember(config: MemberConfig, doors: MemberDoors): Pro
   const own = sorted(config.advertisePeerUrls);
   const self = lists.flatMap(({ members }) => members).find(({ peerURLs }) => sorted(peerURLs) === own);
   return self?.name === '' ? (self.ID as MemberId) : undefined;
+}
+
+/**
+ * Refuses a restored member that has never run when one of the other `members` has seen it serve: the cluster was
+ * restored from the same file earlier, so the ids agree, but this directory lacks what its member has promised since.
+ * Members that do not answer are passed over, because a restored cluster must start with a majority. Errors: INTERNAL
+ * with a text for the operator.
+ */
+export async function assertNotRestoredAlone(
+  config: MemberConfig,
+  doors: MemberDoors,
+  { clusterId, memberId, members }: Omit<DiscoveredCluster, 'founding'>,
+): Promise<void> {
+  const others = members.filter(({ ID }) => ID !== memberId);
+  const initialCluster = others.map(({ name, peerURLs }) => ({ name, peerUrls: peerURLs }));
+  const { lists } = await askOthers({ ...config, initialCluster }, doors);
+  const witness = lists.find((list) => list.clusterId === clusterId && hasTakenPart(list.members, memberId));
+  if (witness !== undefined)
+    throw new StoreError('INTERNAL', restoredAloneText(config, { self: memberId, members: witness.members }));
 }
 
 interface Asked {

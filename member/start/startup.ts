@@ -32,7 +32,7 @@ import {
 } from './founding-record.ts';
 import { foundingCluster } from './identity.ts';
 import { initialCheck } from './initial-check.ts';
-import { discoverCluster } from './join.ts';
+import { assertNotRestoredAlone, discoverCluster } from './join.ts';
 import {
   DIRECTORY_FORMAT,
   decodeMetadata,
@@ -229,6 +229,8 @@ async function reopen(config: MemberConfig, doors: MemberDoors, options: WalOpti
   const founding = await reopenedFounding(config, doors, { isUntouched });
   const isFounding = founding.incarnation === NOT_FOUNDED;
   const opened = { identity, wal, ...state, knownMembers, repairedBytes, isFounding, founding };
+  // Only a restore gives keys to a member whose log is empty.
+  if (isUntouched && machine.applied === 1 && machine.revision > 1) await checkRestored(config, doors, opened);
   const termThere = applied === snapshot.index ? snapshot.term : entries[applied - snapshot.index - 1]?.term;
   if (termThere === appliedTerm) {
     const commit = Math.max(hardState.commit, applied) as Index;
@@ -242,6 +244,21 @@ async function reopen(config: MemberConfig, doors: MemberDoors, options: WalOpti
   const raftState = { ...fresh, hardState: { term, vote, commit: applied } };
   await wal.append({ hardState: raftState.hardState, snapshot: raftState.snapshot }, { sync: true });
   return { ...opened, raftState: await aloneIfForced(config, opened, raftState) };
+}
+
+/** Errors: see assertNotRestoredAlone; log and state are closed then. */
+async function checkRestored(
+  config: MemberConfig,
+  doors: MemberDoors,
+  opened: Omit<OpenedMember, 'raftState'>,
+): Promise<void> {
+  if (config.forceNewCluster === true) return;
+  try {
+    await assertNotRestoredAlone(config, doors, { ...opened.identity, members: opened.machine.members() });
+  } catch (error) {
+    await Promise.allSettled([closeState(opened), opened.wal.close()]);
+    throw error;
+  }
 }
 
 async function aloneIfForced(

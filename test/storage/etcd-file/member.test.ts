@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { utf8Bytes } from '../../../base/bytes.ts';
@@ -256,4 +256,33 @@ test('a restore that was interrupted when all was there is finished by the next 
     await (await takeDirectories(nodeDisk, config)).release();
     assert.deepEqual(await readdir(dataDir), ['FORMAT', 'backend', 'wal'], name);
   }
+});
+
+test('a restored member may start late, but is refused when it is restored again alone', async (t) => {
+  const three = await RealCluster.create(3);
+  t.after(() => three.destroy());
+  const restore = async (name: string): Promise<void> => {
+    const config = three.config(name);
+    await rm(config.dataDir, { recursive: true, force: true });
+    await restoreEtcdFile(config, realDoors(), { path: file, skipHashCheck: false, bumpRevision: 0, dropAuth: false });
+  };
+  for (const name of three.names) await restore(name);
+  await three.start('m1', 'm2');
+  await three.client(await three.leader()).put(putOf('since', 'the restore'));
+  await three.start('m3');
+  const { machine } = three.member('m1');
+  await until(() => machine.members().every(({ clientURLs }) => clientURLs.length > 0) || undefined);
+
+  await three.kill('m3');
+  await restore('m3');
+  await assert.rejects(three.start('m3'), /"m3"\) was restored from a backup, but .* keelson cluster rebuild /);
+
+  // With the others restored as well, the same directory is good.
+  for (const name of ['m1', 'm2']) {
+    await three.kill(name);
+    await restore(name);
+  }
+  await three.start();
+  await three.leader();
+  assert.equal((await three.client('m3').range(rangeOf('since'))).count, 0);
 });
