@@ -2,6 +2,7 @@ import type { GrowthRow } from '../growth/row.ts';
 import type { GeneratorCheck } from '../limits/generator.ts';
 import { markdown, median, pairRatios, percent, spreadText, table } from '../report.ts';
 import { explanations } from './explain.ts';
+import { goalsText } from './goals.ts';
 import { machineText, type Stamp } from './machine.ts';
 import type { Results } from './results.ts';
 
@@ -28,6 +29,12 @@ Three members each, 8-byte keys, 256-byte values. Medians of the runs; ratios ar
 ${table(loads)}
 
 ${generatorText(generator)}
+
+## Goals
+
+Rates are in times of etcd's. \`README.md\` has the goals, and tells what limits the loads below.
+
+${goalsText(loads, machine.cores)}
 
 ## Where the time goes
 
