@@ -12,6 +12,8 @@ export interface ConnectionBounds {
 
 /** Writes of one turn are joined up to this size. */
 const MAX_JOINED_BYTES = 64 * 1024;
+/** Its `then` queues a microtask without the async resource that Node makes for `queueMicrotask`. */
+const SETTLED = Promise.resolve();
 
 /**
  * A connected TCP or TLS socket. Nothing is read before the first data listener; a close listener that comes late is
@@ -24,6 +26,8 @@ export class NodeConnection implements Connection {
   readonly #drainListeners: (() => void)[] = [];
   readonly #closeListeners: ((reason: string) => void)[] = [];
   #full = false;
+  /** The socket's timeout is set, which costs a timer's refresh with every read and write. */
+  #isTimed = false;
   /** Written, and not yet given to the socket. */
   #gathered: Uint8Array[] = [];
   #gatheredBytes = 0;
@@ -36,7 +40,7 @@ export class NodeConnection implements Connection {
     this.#bounds = bounds;
     socket.setNoDelay(true);
     socket.setKeepAlive(true, bounds.keepAliveMs);
-    socket.setTimeout(bounds.writeStallMs, () => this.#onSilence());
+    socket.on('timeout', () => this.#onSilence());
     socket.on('error', (error) => this.#end(error.message));
     socket.on('end', () => this.#end('the other side closed the connection'));
     socket.on('close', () => this.#onClosed());
@@ -46,7 +50,7 @@ export class NodeConnection implements Connection {
   write(parts: readonly Uint8Array[]): boolean {
     const socket = this.#socket;
     if (this.#reason !== undefined || socket.destroyed) return false;
-    if (this.#gathered.length === 0) queueMicrotask(this.#flushSoon);
+    if (this.#gathered.length === 0) void SETTLED.then(this.#flushSoon);
     for (const part of parts) {
       this.#gathered.push(part);
       this.#gatheredBytes += part.length;
@@ -78,14 +82,18 @@ export class NodeConnection implements Connection {
     this.#gatheredBytes = 0;
     const socket = this.#socket;
     if (socket.destroyed) return;
-    if (joined !== undefined) {
-      socket.write(joined, this.#afterWrite);
-      return;
+    // A callback costs a tick of its own, and only a writer that was asked to wait needs one.
+    const afterWrite = this.#full ? this.#afterWrite : undefined;
+    if (joined !== undefined) socket.write(joined, afterWrite);
+    else {
+      const last = parts.length - 1;
+      socket.cork();
+      for (const [i, part] of parts.entries()) socket.write(part, i === last ? afterWrite : undefined);
+      socket.uncork();
     }
-    const last = parts.length - 1;
-    socket.cork();
-    for (const [i, part] of parts.entries()) socket.write(part, i === last ? this.#afterWrite : undefined);
-    socket.uncork();
+    if (this.#isTimed || socket.writableLength === 0) return;
+    this.#isTimed = true;
+    socket.setTimeout(this.#bounds.writeStallMs);
   }
 
   readonly #flushSoon = (): void => this.#flush();
@@ -113,6 +121,8 @@ export class NodeConnection implements Connection {
   /** Silence is fine as long as nothing waits to be sent. */
   #onSilence(): void {
     if (this.#socket.writableLength > 0) this.#end(`no byte left within ${this.#bounds.writeStallMs} ms`);
+    this.#isTimed = false;
+    this.#socket.setTimeout(0);
   }
 
   #end(reason: string): void {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, NetworkError } from '../../io/doors.ts';
 import { createMemoryNetwork } from '../../io/memory/network.ts';
 import { parseAddress } from '../../io/node/address.ts';
@@ -71,6 +72,22 @@ test('a connection whose other side never reads is closed', { timeout: 10_000 },
   assert.match(await stalled, /no byte left within 100 ms/);
   await listener.close();
   await stalling.listener.close();
+});
+
+test('silence is no stall once the bytes that waited have left', {
+  timeout: 10_000,
+}, async () => {
+  const writeStallMs = 300;
+  const { listener, connection, accepted } = await pair(createNodeNetwork({ writeStallMs }));
+  const reason = closed(connection);
+  const sizeBytes = 20_000_000;
+  let receivedBytes = 0;
+  accepted.onData(({ length }) => (receivedBytes += length));
+  connection.write([Buffer.alloc(sizeBytes)]);
+  while (receivedBytes < sizeBytes) await delay(10);
+  assert.equal(await Promise.race([reason, delay(3 * writeStallMs, 'open')]), 'open');
+  connection.close();
+  await listener.close();
 });
 
 test('failures have a code', { timeout: 10_000 }, async () => {
