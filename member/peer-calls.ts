@@ -52,9 +52,10 @@ export function positionsOf(result: PeerResult, count: number): readonly (Positi
     return [dropped ? undefined : { index: index as Index, term: term as Term }];
   }
   const { taken, index, term } = resultOf(result, 'proposeAll').proposeAll;
-  return Array.from({ length: count }, (_, i) =>
-    i < taken ? { index: (index + i) as Index, term: term as Term } : undefined,
-  );
+  const positions: (Position | undefined)[] = [];
+  for (let i = 0; i < count; i++)
+    positions.push(i < taken ? { index: (index + i) as Index, term: term as Term } : undefined);
+  return positions;
 }
 
 /** Answers what another member asks. Errors: StoreError, which travel back. */

@@ -1,14 +1,17 @@
 import { allocateBytes, EMPTY_BYTES } from '../../base/bytes.ts';
-import { EMPTY_RAFT_APPEND, encodeRaftAppend, encodeRaftMessage } from '../../proto/gen/peer.ts';
-import { varintSize } from '../../proto/writer.ts';
+import { encodeRaftAppend, encodeRaftMessage, writeRaftEntry } from '../../proto/gen/peer.ts';
+import { encodeBulk, varintSize, type Writer } from '../../proto/writer.ts';
 import type { Entry, Message } from '../../raft/types.ts';
 import { entryToWire } from './message-codec.ts';
 
 type Append = Extract<Message, { type: 'append' }>;
 
-/** Tags in proto/peer.proto of fields that are messages: PeerFrame.raft and RaftMessage.append. */
+/** Tags in proto/peer.proto of fields that are messages: PeerFrame.raft, RaftMessage.append, RaftAppend.entries. */
 const RAFT_TAG = (2 << 3) | 2;
 const APPEND_TAG = (8 << 3) | 2;
+const ENTRY_TAG = (3 << 3) | 2;
+/** What an encoded entry takes beside its data, at most. */
+const ENTRY_FIELDS_BYTES = 32;
 
 /**
  * Encodes appends as frames. A leader sends the same entries to every follower that keeps up: they are encoded once,
@@ -45,10 +48,24 @@ export class AppendEncoder {
     const known = this.#entries;
     if (known.length !== entries.length || known.some((entry, i) => entry !== entries[i])) {
       this.#entries = entries;
-      this.#encoded = encodeRaftAppend({ ...EMPTY_RAFT_APPEND, entries: entries.map(entryToWire) });
+      this.#encoded = encodeBulk(entries, writeEntries, sizeAtMost(entries));
     }
     return this.#encoded;
   }
+}
+
+function writeEntries(writer: Writer, entries: readonly Entry[]): void {
+  for (const entry of entries) {
+    const start = writer.open(ENTRY_TAG);
+    writeRaftEntry(writer, entryToWire(entry));
+    writer.close(start);
+  }
+}
+
+function sizeAtMost(entries: readonly Entry[]): number {
+  let sizeBytes = 0;
+  for (const { data } of entries) sizeBytes += data.length + ENTRY_FIELDS_BYTES;
+  return sizeBytes;
 }
 
 /** Writes a tag of one byte and a length; returns where they end. */

@@ -5,6 +5,8 @@ import type { ConfState, Entry, Message, SnapshotMeta } from '../../raft/types.t
 
 const NORMAL = 0;
 const CONF = 1;
+/** Data keep at most so many times their size alive of what was received with them. */
+const KEPT_TIMES = 16;
 
 /** All messages but appends, which AppendEncoder takes to the wire. */
 export type Unshared = Exclude<Message, { readonly type: 'append' }>;
@@ -168,15 +170,15 @@ function entriesFromWire(wires: readonly RaftEntry[]): readonly Entry[] {
 }
 
 /**
- * The data of entries or proposals, to live longer than the frame it came in. Where it is most of what was received
- * with it, that is kept alive; otherwise it is copied, all to one place, since what came together is forgotten
+ * The data of entries or proposals, to live longer than the frame it came in. Where it is a good part of what was
+ * received with it, that is kept alive; otherwise it is copied, all to one place, since what came together is forgotten
  * together.
  */
 export function keptData(wires: readonly { readonly data: Uint8Array }[]): readonly Uint8Array[] {
   let sizeBytes = 0;
   for (const { data } of wires) sizeBytes += data.length;
   const receivedBytes = wires[0]?.data.buffer.byteLength ?? 0;
-  if (2 * sizeBytes >= receivedBytes) return wires.map(({ data }) => data);
+  if (KEPT_TIMES * sizeBytes >= receivedBytes) return wires.map(({ data }) => data);
   const bytes = allocateBytes(sizeBytes);
   let at = 0;
   return wires.map(({ data }) => {

@@ -41,7 +41,7 @@ export function encodeFrame(
   const start = at + FRAME_HEADER_BYTES;
   const end = encodeRecords(buffer, start, frame.records);
   const size = end - start;
-  buffer.fill(0, end, start + padded(size));
+  for (let i = end; i < start + padded(size); i++) buffer[i] = 0;
   const { prologue, offset } = frame;
   const seed = seedOf(prologue, offset);
   writeUint32(buffer, at, size);

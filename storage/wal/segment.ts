@@ -140,15 +140,15 @@ export class Segment {
    */
   write(appends: readonly WalRecords[], { durable = false, mayBlock = false }: WriteOptions = {}): Promise<void> {
     const isSynced = durable && this.isDurable;
-    const size = appends.reduce((sum, records) => sum + sizeOfFrame(records), 0);
+    let size = 0;
+    for (const records of appends) size += sizeOfFrame(records);
     const buffer = this.#options.scratch.take(size);
-    let at = 0;
-    for (const records of appends) {
-      const place = { prologue: this.prologue, offset: this.#endBytes + at, durableBytes: this.#durableBytes };
-      at += encodeFrame(buffer, at, { records, ...place });
-    }
-    assert(at === size, 'a frame has the size that was announced');
+    const { prologue } = this;
     const start = this.#endBytes;
+    let at = 0;
+    for (const records of appends)
+      at += encodeFrame(buffer, at, { records, prologue, offset: start + at, durableBytes: this.#durableBytes });
+    assert(at === size, 'a frame has the size that was announced');
     const write = (): Promise<void> =>
       this.#file.write(start, [buffer.subarray(0, size)], { durable: isSynced, mayBlock });
     const end = start + size;

@@ -200,7 +200,9 @@ export class SegmentedWal implements Wal {
       count++;
     }
     this.#queuedBytes -= bytes;
-    return this.#queue.splice(0, count);
+    const batch = this.#queue;
+    this.#queue = count === batch.length ? [] : batch.splice(count);
+    return batch;
   }
 
   async #writeBatch(batch: readonly Pending[]): Promise<void> {
@@ -209,9 +211,9 @@ export class SegmentedWal implements Wal {
       const fitting = this.#fitting(left);
       if (fitting.length === 0) await this.#roll();
       else await this.#writeFitting(fitting);
-      left = left.slice(fitting.length);
+      left = fitting === left ? NONE : left.slice(fitting.length);
     }
-    const waiting = batch.filter((pending) => pending.sync).length;
+    const waiting = this.#segment.isDurable ? 0 : syncsOf(batch);
     if (waiting > 0) await this.#sync(waiting);
     this.#prepareNext();
   }
@@ -220,7 +222,8 @@ export class SegmentedWal implements Wal {
   #fitting(batch: readonly Pending[]): readonly Pending[] {
     let bytes = 0;
     let isFirst = this.#isFresh;
-    for (const [i, { frameBytes }] of batch.entries()) {
+    for (let i = 0; i < batch.length; i++) {
+      const { frameBytes } = batch[i] as Pending;
       if (frameBytes > 0 && !this.#segment.hasRoomFor(bytes + frameBytes, isFirst)) return batch.slice(0, i);
       if (frameBytes > 0) isFirst = false;
       bytes += frameBytes;
@@ -229,9 +232,10 @@ export class SegmentedWal implements Wal {
   }
 
   async #writeFitting(batch: readonly Pending[]): Promise<void> {
-    const appends = batch.filter((pending) => pending.frameBytes > 0).map((pending) => pending.records);
+    const appends: WalRecords[] = [];
+    for (const { frameBytes, records } of batch) if (frameBytes > 0) appends.push(records);
     if (appends.length === 0) return;
-    const waiting = batch.filter((pending) => pending.sync).length;
+    const waiting = syncsOf(batch);
     const startMs = this.#observer?.clock.nowMs() ?? 0;
     // One client that writes one thing after the other: nobody else would use the time.
     const mayBlock = appends.length === 1 && appends[0]?.entries?.length === 1;
@@ -333,6 +337,15 @@ export class SegmentedWal implements Wal {
       await this.#next?.then((file) => file.close()).catch(() => undefined);
     }
   }
+}
+
+const NONE: readonly Pending[] = [];
+
+/** How many of the appends wait until they are durable. */
+function syncsOf(batch: readonly Pending[]): number {
+  let count = 0;
+  for (const { sync } of batch) if (sync) count++;
+  return count;
 }
 
 /** The sizes of `options` with the defaults of limits.ts. */
