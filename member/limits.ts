@@ -54,10 +54,10 @@ export const MEMBER_LIMITS = {
    */
   backendPauseMs: 100,
   /**
-   * So many operations or bytes make a batch as soon as this pause is over: rows that wait for long are a burden to the
-   * collector.
+   * So many operations or bytes make a batch as soon as this pause is over. Each batch has a fixed cost, and rows that
+   * wait for long are a burden to the collector.
    */
-  backendBatchOps: 256,
+  backendBatchOps: 1024,
   backendBatchBytes: 1024 * 1024,
   backendLeastPauseMs: 20,
   /** Entries and bytes after which the log is shortened. Source (entries): etcd --snapshot-count. */
