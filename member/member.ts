@@ -278,8 +278,12 @@ export class Member {
   /**
    * Resolves when this member's state is at least as new as the cluster's was at the call. Errors: TIMEOUT*, STOPPED.
    */
-  async readBarrier(deadline: Deadline): Promise<void> {
-    this.assertServing();
+  readBarrier(deadline: Deadline): Promise<void> {
+    try {
+      this.assertServing();
+    } catch (error) {
+      return Promise.reject(error);
+    }
     return this.#context.reads.barrier(deadline);
   }
 

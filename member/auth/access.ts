@@ -41,7 +41,9 @@ export class Access {
    * Errors: AUTH_INVALID_TOKEN, AUTH_OLD_REVISION; those of a read barrier.
    */
   identify(options: CallOptions | undefined): Identity | undefined | Promise<Identity> {
-    return this.isOwn ? undefined : this.#identify(options?.credentials, this.#member.deadline(options));
+    if (this.isOwn) return undefined;
+    if (!this.#member.machine.auth.enabled) return NOBODY;
+    return this.#identify(options?.credentials, this.#member.deadline(options));
   }
 
   /**
