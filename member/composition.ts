@@ -113,6 +113,7 @@ export function makeReads(context: MemberContext): LinearizableReads {
       context.clientActivity.asked();
       context.driver.readIndex(round);
     },
+    onLoneRead: member.doors.expectMessage,
     maxWaiting: member.limits.maxWaitingReads,
     firstContext: freshId(member),
   });
@@ -135,7 +136,7 @@ export function makePeers(context: MemberContext): Peers {
       founding: () => context.founding.record,
     },
     isRemoved: (id) => member.machine.isMemberRemoved(id as MemberId),
-    onMessage: (message) => context.driver.step(message),
+    onMessage: (message) => events.onMessage(message),
     onUnreachable: (id) => context.raft.reportUnreachable(id),
     onCall: (from, call) => answer(context, from as MemberId, call),
     onFact: (fact) => {

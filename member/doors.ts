@@ -22,4 +22,6 @@ export interface MemberDoors {
    * to the log): `setImmediate` in a process. By default at the end of the present microtasks.
    */
   readonly soon?: (run: () => void) => void;
+  /** The member has nothing to do but to wait for one message, which is about to come: its thread may stay awake. */
+  readonly expectMessage?: () => void;
 }

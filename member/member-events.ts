@@ -1,6 +1,6 @@
 import { type Index, type MemberId, NO_MEMBER } from '../base/brand.ts';
 import { AlarmType, type Member as MemberRecord } from '../proto/gen/etcd.ts';
-import type { Entry, SoftState } from '../raft/types.ts';
+import type { Entry, Message, SoftState } from '../raft/types.ts';
 import type { ActiveAlarm, Applied, Divergence } from '../storage/machine/machine.ts';
 import { pause } from './clients/deadline.ts';
 import { peerAddressOf } from './config.ts';
@@ -76,6 +76,14 @@ export class MemberEvents {
 
   onFailure(error: unknown): void {
     this.fail(failureOf(error));
+  }
+
+  /** A member without clients that confirms the reads of another one has nothing to do until it is asked again. */
+  onMessage(message: Message): void {
+    const { driver, clientActivity, member } = this.#context;
+    driver.step(message);
+    const mayConfirmReads = message.type === 'heartbeat' || message.type === 'read-index';
+    if (mayConfirmReads && clientActivity.isQuiet) member.doors.expectMessage?.();
   }
 
   /** Apply comes before publish, publish before answer. */

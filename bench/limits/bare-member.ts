@@ -1,4 +1,5 @@
 import { connect, createServer, type Socket } from 'node:net';
+import { pollingOfThisThread } from '../../io/node/polling.ts';
 import { BareLeader } from './bare-leader.ts';
 import { BareLog } from './bare-log.ts';
 import { WAITS, type WaitsFor } from './bare-members.ts';
@@ -20,6 +21,9 @@ const quorum = needs('majority') ? Math.floor(Number(members) / 2) + 1 : 1;
 
 /** A question of a follower is a quorum's where two are one (raft/reading.ts). */
 const isConfirmedByAsker = !needs('disks') && quorum <= 2;
+
+/** They stay awake for a client that reads alone, as Keelson's members do (docs/decisions/polling.md). */
+const expectMessage = waitsFor === 'majority' ? pollingOfThisThread() : () => undefined;
 
 /** The first byte of a connection between members; a client's first is that of HTTP/2's preface. */
 const LOG = 0x4c;
@@ -56,7 +60,10 @@ async function lead(): Promise<void> {
   const write = await openLog((entries) => leader.onWritten(entries));
   const leader = new BareLeader({ quorum, entryBytes, write });
   serve(
-    (count, answer) => leader.propose(count, answer),
+    (count, answer) => {
+      if (count === 1) expectMessage();
+      leader.propose(count, answer);
+    },
     (kind, socket) => {
       if (kind === LOG) leader.follow(socket);
       else
@@ -72,7 +79,10 @@ async function lead(): Promise<void> {
 async function follow(port: number): Promise<void> {
   const [log, forward] = [toLeader(port, LOG), toLeader(port, FORWARD)];
   const write = await openLog((entries) => sendUnits(log, 1, entries));
-  onUnits(log, entryBytes, write);
+  onUnits(log, entryBytes, (entries) => {
+    if (entries === 1) expectMessage();
+    write(entries);
+  });
   const waiting: { readonly count: number; readonly answer: () => void }[] = [];
   let done = 0;
   onUnits(forward, 1, (count) => {

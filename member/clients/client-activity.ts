@@ -19,6 +19,11 @@ export class ClientActivity {
     this.#options = options;
   }
 
+  /** No client has asked for a whole tick. */
+  get isQuiet(): boolean {
+    return this.#quietTicks > 1;
+  }
+
   /** A client has asked for something that waits for an entry or the commit. */
   asked(): void {
     this.#quietTicks = 0;

@@ -9,13 +9,13 @@ import { Expiry } from './expiry.ts';
 /** A read that waits for the round that confirms it. */
 class Waiter {
   readonly deadline: Deadline;
-  readonly resolve: (index: Index) => void;
+  readonly resolve: (applied: Promise<void> | undefined) => void;
   readonly reject: (error: StoreError) => void;
   /** Called when the caller has given up. */
   readonly canceled = (): void => this.end(new StoreError('REQUEST_CANCELED'));
   isOver = false;
 
-  constructor(deadline: Deadline, resolve: (index: Index) => void, reject: (error: StoreError) => void) {
+  constructor(deadline: Deadline, resolve: Waiter['resolve'], reject: Waiter['reject']) {
     this.deadline = deadline;
     this.resolve = resolve;
     this.reject = reject;
@@ -25,8 +25,8 @@ class Waiter {
     return this.deadline.atMs;
   }
 
-  /** Answers once. */
-  end(outcome: Index | StoreError): void {
+  /** Answers once: with an error, at once, or when what it must see is applied. */
+  end(outcome: StoreError | undefined | Promise<void>): void {
     if (this.isOver) return;
     this.isOver = true;
     this.deadline.signal?.removeEventListener('abort', this.canceled);
@@ -47,6 +47,8 @@ export interface LinearizableReadsOptions {
   readonly applied: AppliedIndex;
   /** Hands a round to consensus; every context is used once. */
   readonly ask: (context: bigint) => void;
+  /** One read alone waits for its round; or was answered, and its client may send the next. */
+  readonly onLoneRead?: (() => void) | undefined;
   /** Reads that may wait for the next round; one more fails. */
   readonly maxWaiting: number;
   /** Where contexts start: two lives of a member must not share any. */
@@ -100,16 +102,7 @@ export class LinearizableReads {
    * Resolves when this member's state is at least as new as the cluster's was. Errors: TIMEOUT, TOO_MANY_REQUESTS,
    * those of the deadline.
    */
-  async barrier(deadline: Deadline): Promise<void> {
-    const { clock, applied } = this.#options;
-    const index = await this.#confirmedIndex(deadline);
-    if (index > applied.index) {
-      await withDeadline(clock, deadline, applied.reached(index), () => new StoreError('TIMEOUT_WAIT_APPLIED'));
-    }
-  }
-
-  /** The commit index that a leader confirmed after the call: on the leader this proves that it was leader then. */
-  #confirmedIndex(deadline: Deadline): Promise<Index> {
+  barrier(deadline: Deadline): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#waiting.length >= this.#options.maxWaiting) throw new StoreError('TOO_MANY_REQUESTS');
       const waiter = new Waiter(deadline, resolve, reject);
@@ -122,12 +115,14 @@ export class LinearizableReads {
     });
   }
 
+  /** `index`: the commit that a leader confirmed after the round began. On the leader this proves that it led then. */
   answered(context: bigint, index: Index): void {
     const round = this.#round;
     if (round?.context !== context) return;
     this.#round = undefined;
-    for (const waiter of round.waiters) waiter.end(index);
+    for (const waiter of round.waiters) if (!waiter.isOver) waiter.end(this.#untilApplied(index, waiter.deadline));
     if (this.#waiting.length > 0) this.#start();
+    else if (round.waiters.length === 1) this.#options.onLoneRead?.();
   }
 
   /** This round gets no answer: its readers wait for the next. */
@@ -158,6 +153,15 @@ export class LinearizableReads {
     for (const waiter of waiters) waiter.end(new StoreError('STOPPED'));
   }
 
+  /** Undefined when it is. */
+  #untilApplied(index: Index, deadline: Deadline): Promise<void> | undefined {
+    const { clock, applied } = this.#options;
+    if (index > applied.index) {
+      return withDeadline(clock, deadline, applied.reached(index), () => new StoreError('TIMEOUT_WAIT_APPLIED'));
+    }
+    return undefined;
+  }
+
   #start(): void {
     const { clock, ask } = this.#options;
     const waiters = this.#waiting.filter(({ isOver }) => !isOver);
@@ -167,5 +171,6 @@ export class LinearizableReads {
     this.#round = { context, waiters, deadlineMs: clock.nowMs() + MEMBER_LIMITS.readRetryMs };
     this.#roundExpiry.began(this.#round);
     ask(context);
+    if (waiters.length === 1) this.#options.onLoneRead?.();
   }
 }

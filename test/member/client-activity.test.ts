@@ -34,6 +34,16 @@ test('nobody waits when nothing was asked for a while and there are no watchers 
   assert.equal(clientActivity.tick(), false);
 });
 
+test('a member is quiet once a whole tick has passed without a question', () => {
+  const clientActivity = new ClientActivity({ watchers: () => 1, patientWatchers: 0 });
+  clientActivity.tick();
+  assert.equal(clientActivity.isQuiet, false);
+  clientActivity.tick();
+  assert.equal(clientActivity.isQuiet, true);
+  clientActivity.asked();
+  assert.equal(clientActivity.isQuiet, false);
+});
+
 /** Three members, of which clients ask the leader only; and a follower from which entries are held back by now. */
 async function oneHeldBack(config: Partial<MemberConfig> = {}): Promise<{
   readonly cluster: RealCluster;
