@@ -4,7 +4,7 @@ import { sharesOfCpu } from './profile/shares.ts';
 import { profiled, type TakenProfile } from './profile/take.ts';
 import { type Comparison, DISTURBED_CORES, MEASURES, type MeasuredRun, warmUpText } from './report.ts';
 import { type Side, type Stage, withSides } from './servers.ts';
-import { machineCpuSeconds } from './usage.ts';
+import { machineCpuSeconds, stolenCpuSeconds } from './usage.ts';
 import { warmUp } from './warm-up.ts';
 import type { Workload } from './workloads.ts';
 
@@ -90,16 +90,16 @@ export function turns<T>(sides: readonly T[], rounds: number): readonly { readon
 
 async function measured(side: Side, run: () => ReturnType<Workload['run']>): Promise<MeasuredRun> {
   const diskBefore = await side.diskUse();
-  const before = { machine: machineCpuSeconds(), servers: side.usage() };
+  const before = { machine: machineCpuSeconds(), stolen: stolenCpuSeconds(), servers: side.usage() };
   const result = await run();
-  const after = { machine: machineCpuSeconds(), servers: side.usage() };
+  const after = { machine: machineCpuSeconds(), stolen: stolenCpuSeconds(), servers: side.usage() };
   const diskAfter = await side.diskUse();
   const serverCpuSeconds = after.servers.cpuSeconds - before.servers.cpuSeconds;
   const other = after.machine - before.machine - serverCpuSeconds - result.generatorCpuSeconds;
   return {
     ...result,
     serverCpuSeconds,
-    otherCpuSeconds: Math.max(0, other),
+    otherCpuSeconds: Math.max(0, other) + after.stolen - before.stolen,
     serverBytes: after.servers.residentBytes,
     disk: { syncs: diskAfter.syncs - diskBefore.syncs, seconds: diskAfter.seconds - diskBefore.seconds },
   };
@@ -113,7 +113,7 @@ function runText(run: MeasuredRun): string {
     `${MEASURES.cpu(run).toFixed(1)} us of server CPU each`,
     `generator ${Math.round(100 * MEASURES.generator(run))} %`,
     ...(run.otherCpuSeconds / run.seconds > DISTURBED_CORES
-      ? [`DISTURBED: others used ${(run.otherCpuSeconds / run.seconds).toFixed(1)} cores`]
+      ? [`DISTURBED: other processes or virtual machines took ${(run.otherCpuSeconds / run.seconds).toFixed(1)} cores`]
       : []),
   ].join(', ');
 }

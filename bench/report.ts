@@ -9,7 +9,7 @@ import type { CpuShares } from './profile/shares.ts';
  */
 export interface MeasuredRun extends MeteredResult {
   readonly serverCpuSeconds: number;
-  /** CPU that neither servers nor generator used: the rest of the machine. */
+  /** CPU that neither servers nor generator used: the rest of the machine, and what its host gave to others. */
   readonly otherCpuSeconds: number;
   readonly serverBytes: number;
   readonly disk: DiskUse;
@@ -117,7 +117,7 @@ function sideCells(runs: readonly MeasuredRun[]): readonly string[] {
 }
 
 /** Whether half the runs or more shared the machine with something else. */
-function isDisturbed({ keelson, etcd }: Comparison): boolean {
+export function isDisturbed({ keelson, etcd }: Comparison): boolean {
   return median([...keelson, ...etcd].map((run) => run.otherCpuSeconds / run.seconds)) > DISTURBED_CORES;
 }
 

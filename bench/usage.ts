@@ -51,6 +51,20 @@ export function machineCpuSeconds(): number {
   return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0) / 1000;
 }
 
+/** For how long the cores of this virtual machine had work and its host ran something else, in seconds. Linux only. */
+export function stolenCpuSeconds(): number {
+  try {
+    return stolenSecondsIn(readFileSync('/proc/stat', 'utf8'));
+  } catch {
+    return 0;
+  }
+}
+
+/** Source: proc_stat(5), the eighth number of the line `cpu`. */
+export function stolenSecondsIn(stat: string): number {
+  return Number(/^cpu +(?:\d+ ){7}(\d+)/.exec(stat)?.[1] ?? 0) / TICKS_PER_SECOND;
+}
+
 /**
  * Where the CPU of one process went so far. A thread that ended is not counted. Linux only: elsewhere everything is 0.
  */

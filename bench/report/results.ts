@@ -1,6 +1,6 @@
 import type { GrowthRow } from '../growth/row.ts';
 import type { GeneratorCheck } from '../limits/generator.ts';
-import { type Comparison, nameOf } from '../report.ts';
+import { type Comparison, isDisturbed, nameOf } from '../report.ts';
 import type { Machine, Stamp } from './machine.ts';
 
 /** Everything that was measured on one machine: what docs/benchmarks/results.json holds. */
@@ -13,14 +13,16 @@ export interface Results {
 
 /**
  * `newer` in place of the rows of `older` with the same names; what was measured on another machine is not kept beside
- * it.
+ * it. A load that was disturbed does not replace one that was not.
  */
 export function merged(older: Results | undefined, newer: Results): Results {
   if (older === undefined || JSON.stringify(older.machine) !== JSON.stringify(newer.machine)) return newer;
+  const undisturbed = new Set(older.loads.filter((load) => !isDisturbed(load)).map(nameOf));
+  const loads = newer.loads.filter((load) => !isDisturbed(load) || !undisturbed.has(nameOf(load)));
   return {
     machine: newer.machine,
     generator: newer.generator.length > 0 ? newer.generator : older.generator,
-    loads: replaced(older.loads, newer.loads, nameOf),
+    loads: replaced(older.loads, loads, nameOf),
     growth: replaced(older.growth, newer.growth, (row) => `${row.name} ${row.keys}`),
   };
 }

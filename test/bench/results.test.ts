@@ -7,7 +7,7 @@ import { picture } from '../../bench/report/picture.ts';
 import { merged, type Results } from '../../bench/report/results.ts';
 import { save } from '../../bench/report/save.ts';
 import { chart } from '../../bench/report/svg.ts';
-import { puts } from './runs.ts';
+import { puts, run } from './runs.ts';
 
 const MACHINE = { cpu: 'a <CPU>', cores: 2, memoryBytes: 2 ** 34, kernel: '6', node: 'v20' };
 
@@ -19,6 +19,18 @@ const stamp = (commit: string) => ({ date: '2026-01-01', commit, command: 'npm r
 const growthRow = (commit: string, keys: number) => ({
   ...{ name: 'memory', keys, unit: 'MB', keelson: [50], etcd: [100], ...stamp(commit) },
   unit: 'MB' as const,
+});
+
+test('a disturbed load replaces only one that was disturbed too', () => {
+  const of = (commit: string, otherCpuSeconds: number): Results => {
+    const runs = [run({ otherCpuSeconds })];
+    return results({ loads: [{ ...puts([1, 1], [1, 1]), keelson: runs, etcd: runs, ...stamp(commit) }] });
+  };
+  const kept = (older: Results, newer: Results) => merged(older, newer).loads.map(({ commit }) => commit);
+  assert.deepEqual(kept(of('old', 0), of('new', 1)), ['old']);
+  assert.deepEqual(kept(of('old', 1), of('new', 1)), ['new']);
+  assert.deepEqual(kept(of('old', 1), of('new', 0)), ['new']);
+  assert.deepEqual(kept(results({}), of('new', 1)), ['new']);
 });
 
 test('a run of one load replaces that load alone, in its place', () => {
