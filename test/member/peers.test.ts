@@ -6,7 +6,7 @@ import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import { AppendEncoder } from '../../member/peers/append-encoder.ts';
 import { FrameError, FrameReader, framed } from '../../member/peers/frames.ts';
-import { fromWire, toWire } from '../../member/peers/message-codec.ts';
+import { fromWire, keptData, toWire } from '../../member/peers/message-codec.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame } from '../../proto/gen/peer.ts';
 import type { Entry, Message } from '../../raft/types.ts';
@@ -129,6 +129,19 @@ test('entries for several followers are encoded once; what differs is each oneâ€
       assert.deepEqual(plain(frame?.case === 'raft' && fromWire(frame.raft)), plain(expected));
     }
     encoder.forget();
+  }
+});
+
+test('entries keep what they came in alive only when they are a sixteenth of it or more', () => {
+  const received = Uint8Array.from({ length: 64 * 1024 }, (_, i) => i % 251);
+  for (const [sizeBytes, isKeptAlive] of [
+    [2048, true],
+    [2047, false],
+  ] as const) {
+    const views = [received.subarray(0, sizeBytes), received.subarray(5000, 5000 + sizeBytes)];
+    const kept = keptData(views.map((data) => ({ data })));
+    assert.deepEqual(kept, views);
+    for (const { buffer } of kept) assert.equal(buffer === received.buffer, isKeptAlive);
   }
 });
 
