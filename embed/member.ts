@@ -43,6 +43,8 @@ export async function startEmbeddedMember(
     'data-dir': place.dataDir,
     'listen-client-urls': place.clientUrl,
     'initial-cluster-token': 'embedded',
+    // The thread belongs to the program that embeds the cluster.
+    'busy-poll': '0',
     // Half of etcd's times: there is no network between the members. One that is alone has nobody to hear from.
     ...(names.length > 1 && { 'heartbeat-interval': '50', 'election-timeout': '500' }),
   };

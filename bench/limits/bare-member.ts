@@ -1,5 +1,5 @@
 import { connect, createServer, type Socket } from 'node:net';
-import { pollingOfThisThread } from '../../io/node/polling.ts';
+import { POLLING_LIMITS, pollingOfThisThread } from '../../io/node/polling.ts';
 import { BareLeader } from './bare-leader.ts';
 import { BareLog } from './bare-log.ts';
 import { WAITS, type WaitsFor } from './bare-members.ts';
@@ -23,7 +23,7 @@ const quorum = needs('majority') ? Math.floor(Number(members) / 2) + 1 : 1;
 const isConfirmedByAsker = !needs('disks') && quorum <= 2;
 
 /** They stay awake for a client that reads alone, as Keelson's members do (docs/decisions/polling.md). */
-const expectMessage = waitsFor === 'majority' ? pollingOfThisThread() : () => undefined;
+const polling = pollingOfThisThread(waitsFor === 'majority' ? POLLING_LIMITS.usualWindowMs : 0);
 
 /** The first byte of a connection between members; a client's first is that of HTTP/2's preface. */
 const LOG = 0x4c;
@@ -61,7 +61,7 @@ async function lead(): Promise<void> {
   const leader = new BareLeader({ quorum, entryBytes, write });
   serve(
     (count, answer) => {
-      if (count === 1) expectMessage();
+      if (count === 1) polling.expect();
       leader.propose(count, answer);
     },
     (kind, socket) => {
@@ -80,7 +80,7 @@ async function follow(port: number): Promise<void> {
   const [log, forward] = [toLeader(port, LOG), toLeader(port, FORWARD)];
   const write = await openLog((entries) => sendUnits(log, 1, entries));
   onUnits(log, entryBytes, (entries) => {
-    if (entries === 1) expectMessage();
+    if (entries === 1) polling.expect();
     write(entries);
   });
   const waiting: { readonly count: number; readonly answer: () => void }[] = [];

@@ -1,5 +1,4 @@
 import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
-import { pollingOfThisThread } from '../../io/node/polling.ts';
 import type { MemberDoors } from '../../member/doors.ts';
 import { parseGoFlags } from '../flags/go-flags.ts';
 import { MEMBER_FLAGS } from '../flags/member-flags.ts';
@@ -40,10 +39,8 @@ export async function runMemberCommand(
   // `keelson up` serves its members' clients with and without TLS on purpose.
   const isKnown = ({ fields }: Notice): boolean => process.env[SUPERVISED] !== undefined && 'client-url' in fields;
   logNotices(logger, [...sources.notices, ...options.notices.filter((notice) => !isKnown(notice))]);
-  const member = await runMember(process.env[SUPERVISED] === IN_NEW_CLUSTER ? inNewCluster(options) : options, logger, {
-    expectMessage: pollingOfThisThread(),
-    ...doors,
-  });
+  const isInNewCluster = process.env[SUPERVISED] === IN_NEW_CLUSTER;
+  const member = await runMember(isInNewCluster ? inNewCluster(options) : options, logger, doors);
   return runUntilStopped(() => member.close(), { logger, ended: member.ended, ready: member.ready });
 }
 

@@ -1,3 +1,4 @@
+import { POLLING_LIMITS } from '../../io/node/polling.ts';
 import type { Flag } from './flag.ts';
 import { FLAGS_WITHOUT_EFFECT, RENAMED } from './member-flags-without-effect.ts';
 
@@ -34,6 +35,11 @@ export const MEMBER_SECTIONS: readonly FlagSection[] = [
       duration('grpc-keepalive-interval', 'silence after which a client is pinged (etcd: 2h); 0: never', '30s'),
       duration('grpc-keepalive-timeout', 'how long a pinged client may take to answer', '20s'),
       duration('watch-progress-notify-interval', 'how often idle watchers get the current revision', '10m'),
+      duration(
+        'busy-poll',
+        'how long to stay awake for the next read of a client that reads in a loop (not in etcd); 0: never, the default of `keelson server`',
+        `${1000 * POLLING_LIMITS.usualWindowMs}us`,
+      ),
       { name: 'enable-grpc-gateway', help: 'serve the API as JSON under /v3', default: 'true' },
     ],
   },

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
+import { POLLING_LIMITS } from '../../io/node/polling.ts';
 import { type InitialMember, type MemberConfig, peerAddressOf } from '../../member/config.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import type { AutoCompaction } from '../../member/upkeep/auto-compactor.ts';
@@ -31,6 +32,8 @@ export interface MemberOptions {
   readonly trustsCertificates: boolean;
   readonly peerTls: TlsChoice | undefined;
   readonly log: LogOptions;
+  /** How long the member's thread polls for a message that is about to come; 0: never. */
+  readonly busyPollMs: number;
   /** Unsafe: nothing waits for the disk. */
   readonly withoutFsync: boolean;
   /** To be logged when there is a log. */
@@ -63,6 +66,7 @@ export function memberOptions(settings: Given): MemberOptions {
     trustsCertificates: flags.bool('client-cert-auth'),
     peerTls: peerTls(flags, [...urls.peer, ...urls.advertisePeer]),
     log: logOptions(flags),
+    busyPollMs: busyPollMs(flags),
     withoutFsync: flags.bool('unsafe-no-fsync'),
     notices: noticesOf(flags, [...urls.client, ...urls.http]),
   };
@@ -242,6 +246,13 @@ function timing(flags: FlagReader): {
       `--election-timeout[${electionMs}ms] is too long, and should be set less than ${MAX_ELECTION_MS}ms`,
     );
   return { tickMs, electionTicks: Math.floor(electionMs / tickMs), heartbeatTicks: 1 };
+}
+
+function busyPollMs(flags: FlagReader): number {
+  const { maxWindowMs } = POLLING_LIMITS;
+  const ms = flags.durationMs('busy-poll');
+  if (ms <= maxWindowMs) return ms;
+  throw new UsageError(`invalid value "${flags.text('busy-poll')}" for --busy-poll: must be at most ${maxWindowMs}ms`);
 }
 
 function quota(flags: FlagReader): number {

@@ -1,4 +1,5 @@
-import type { Registry } from 'prom-client';
+import { Counter, type Registry } from 'prom-client';
+import type { Polling } from '../../io/node/polling.ts';
 import type { MetricSample } from '../../member/observer.ts';
 
 /** Puts a member's own samples, taken when they are asked for, after what the registry counts itself. */
@@ -8,6 +9,19 @@ export function exportMemberMetrics(registry: Registry, member: { metrics(): Pro
     const [counted, samples] = await Promise.all([own(), member.metrics()]);
     return `${counted}${metricsText(samples)}`;
   };
+}
+
+/** Tells an operator how much of a busy core is due to `--busy-poll`. */
+export function exportPollingMetric(registry: Registry, polling: Polling): void {
+  new Counter({
+    name: 'keelson_busy_poll_seconds_total',
+    help: 'Time for which the member stayed awake for a client that reads in a loop.',
+    registers: [registry],
+    collect() {
+      this.reset();
+      this.inc(polling.awakeMs / 1000);
+    },
+  });
 }
 
 /** Samples in the text format of Prometheus; those of one name share its head. */

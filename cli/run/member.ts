@@ -6,6 +6,7 @@ import { freeDiskBytes } from '../../io/node/free-space.ts';
 import { keepHiddenClasses } from '../../io/node/hidden-classes.ts';
 import { createNodeNetwork } from '../../io/node/network.ts';
 import { createNodePasswords } from '../../io/node/passwords.ts';
+import { pollingOfThisThread } from '../../io/node/polling.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 import type { TlsSource } from '../../io/node/tls/source.ts';
 import { withoutSync } from '../../io/node/unsynced-disk.ts';
@@ -27,7 +28,7 @@ import type { TlsChoice } from '../flags/tls-options.ts';
 import type { Logger } from '../log.ts';
 import { EXIT, ExitError } from '../usage-error.ts';
 import { factLog, logReady, logStart } from './member-log.ts';
-import { exportMemberMetrics } from './member-metrics.ts';
+import { exportMemberMetrics, exportPollingMetric } from './member-metrics.ts';
 import { openTls } from './member-tls.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
 import type { Ending } from './shutdown.ts';
@@ -63,6 +64,7 @@ export async function runMember(
     onPublished = resolve;
   });
   const logFact = factLog(logger);
+  const polling = pollingOfThisThread(options.busyPollMs);
   const member = await startIt(options, {
     clock: nodeClock,
     random: nodeRandom,
@@ -85,10 +87,12 @@ export async function runMember(
       },
     },
     soon: (run) => void setImmediate(run),
+    expectMessage: () => polling.expect(),
     ...doors,
   });
   const kv = localClient(member);
   exportMemberMetrics(registry, member);
+  exportPollingMetric(registry, polling);
   try {
     const server = await serveEtcd(edgeOf(options, { member, registry, logger, clientTls }));
     logger.info({ clientUrls: server.urls, dataDir }, 'serving the etcd API');

@@ -94,6 +94,7 @@ describe('a member', () => {
       /--election-timeout\[400ms\] should be at least as 5 times as --heartbeat-interval\[100ms\]/,
     ],
     [{ 'heartbeat-interval': 'x' }, /invalid value "x" for --heartbeat-interval/],
+    [{ 'busy-poll': '2s' }, /invalid value "2s" for --busy-poll: must be at most 1000ms/],
     [{ 'initial-cluster-state': 'old' }, /must be new or existing/],
     [{ ...base, name: 'm3' }, /couldn't find local name "m3" in the initial cluster configuration/],
     [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { POLLING_LIMITS, Polling } from '../../io/node/polling.ts';
 
-const { windowMs, maxCredit, missCost } = POLLING_LIMITS;
+const { usualWindowMs: windowMs, maxCredit, missCost } = POLLING_LIMITS;
 const TURN_MS = windowMs / 64;
 const QUICK_MS = windowMs / 2;
 const SLOW_MS = 10 * windowMs;
@@ -11,7 +11,7 @@ const SLOW_MS = 10 * windowMs;
 function polledMs(pausesMs: readonly number[]): readonly number[] {
   let nowMs = 0;
   const turns: (() => void)[] = [];
-  const polling = new Polling({ nowMs: () => nowMs, nextTurn: (run) => turns.push(run) });
+  const polling = new Polling({ nowMs: () => nowMs, nextTurn: (run) => turns.push(run) }, windowMs);
   return pausesMs.map((pauseMs) => {
     const sinceMs = nowMs;
     polling.expect();
@@ -48,4 +48,22 @@ test('a message that does not come costs one window, and polling goes on after i
 test('it stops polling when messages have become slow, however long they were quick', () => {
   const slow = whether([...times(10_000, QUICK_MS), ...times(100, SLOW_MS)]).slice(-100);
   assert.equal(slow.lastIndexOf(true), maxCredit / missCost - 1);
+});
+
+test('the time awake runs from the first poll to the last, and a window of 0 has none', () => {
+  for (const [window, awakeMs] of [
+    [2, [1, 3, 3]],
+    [0, [0, 0, 0]],
+  ] as const) {
+    let nowMs = 0;
+    const turns: (() => void)[] = [];
+    const polling = new Polling({ nowMs: () => nowMs, nextTurn: (run) => turns.push(run) }, window);
+    for (let i = 0; i <= missCost; i++) polling.expect();
+    const seen = [1, 3, 10].map((atMs) => {
+      nowMs = atMs;
+      turns.pop()?.();
+      return polling.awakeMs;
+    });
+    assert.deepEqual(seen, awakeMs);
+  }
 });

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { availableParallelism } from 'node:os';
+import { test } from 'node:test';
+import { sampleIn } from '../../bench/metrics.ts';
+import { connectKvClient } from '../../client/grpc-client.ts';
+import { freePorts } from '../../io/node/free-ports.ts';
+import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
+import { start } from '../kit/process.ts';
+import { rangeOf } from '../kit/writers.ts';
+
+const OPTIONS = { timeout: 120_000, skip: availableParallelism() < 2 && 'a member with one core never polls' };
+
+/** For how long a member process stays awake while one client reads in a loop. */
+async function polledSeconds(window: string): Promise<number> {
+  const folder = await temporaryFolder();
+  const [url = '', peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const flags = [`--data-dir=${folder.path}`, `--listen-client-urls=${url}`, `--listen-peer-urls=${peerUrl}`];
+  const member = start(process.execPath, [KEELSON, 'member', ...flags, `--busy-poll=${window}`]);
+  const kv = connectKvClient({ endpoints: [url] });
+  try {
+    await member.waitFor(/ready to serve client requests/, 40_000);
+    for (let i = 0; i < 50; i++) await kv.range(rangeOf('a'));
+    return sampleIn(await (await fetch(`${url}/metrics`)).text(), 'keelson_busy_poll_seconds_total');
+  } finally {
+    await kv.close();
+    await member.stop();
+    await folder.remove();
+  }
+}
+
+test('a member polls for a client that reads in a loop, and counts that time', OPTIONS, async () => {
+  // Within this window each read comes in time, on a busy machine too.
+  assert.ok((await polledSeconds('1s')) > 0);
+});
+
+test('with --busy-poll=0 it does not', OPTIONS, async () => {
+  assert.equal(await polledSeconds('0'), 0);
+});
