@@ -1,15 +1,16 @@
+import assert from 'node:assert/strict';
 import { withBareMembers } from './limits/bare-members.ts';
 import type { Size } from './load.ts';
 import { sharesOfCpu } from './profile/shares.ts';
 import { profiled, type TakenProfile } from './profile/take.ts';
-import { type Comparison, DISTURBED_CORES, MEASURES, type MeasuredRun, warmUpText } from './report.ts';
+import { type Comparison, MEASURES, type MeasuredRun, warmUpText } from './report.ts';
+import { disturbanceText, inRounds, type Plan } from './rounds.ts';
 import { type Side, type Stage, withSides } from './servers.ts';
 import { machineCpuSeconds, stolenCpuSeconds } from './usage.ts';
 import { warmUp } from './warm-up.ts';
 import type { Workload } from './workloads.ts';
 
-export interface CompareOptions {
-  readonly rounds: number;
+export interface CompareOptions extends Plan {
   readonly seconds: number;
   /** The most that each side runs before its first run that counts. */
   readonly warmUpSeconds: number;
@@ -46,12 +47,13 @@ export async function compare(
     warmUps[side.name] = runs;
     options.log(`${name} ${side.name} warmed up for ${runs.length} s: ${warmUpText(runs)} of server CPU each`);
   }
-  const runs: Record<Side['name'], MeasuredRun[]> = { keelson: [], etcd: [] };
-  for (const { side, round } of turns(sides, options.rounds)) {
+  const bySide = await inRounds(sides, options, async (side, round) => {
     const run = await measured(side, () => workload.run(side.urls, size, options.seconds));
-    runs[side.name].push(run);
     options.log(`${name} round ${round} ${side.name}: ${runText(run)}`);
-  }
+    return run;
+  });
+  const runs: Record<Side['name'], readonly MeasuredRun[]> = { keelson: [], etcd: [] };
+  for (const [side, ofSide] of bySide) runs[side.name] = ofSide;
   const ours = sides.find((side) => side.name === 'keelson');
   const explained = ours === undefined ? {} : await explain(ours, load, { ...options, name });
   return { workload: workload.name, ...size, ...runs, warmUps, ...explained };
@@ -64,28 +66,17 @@ const FRESH_SECONDS = 10;
 export async function compareFresh(
   names: readonly Side['name'][],
   { workload, size }: { readonly workload: Workload; readonly size: Size },
-  { rounds, members, log }: Pick<CompareOptions, 'rounds' | 'log'> & { readonly members: number },
+  { members, log, ...plan }: Plan & Pick<CompareOptions, 'log'> & { readonly members: number },
 ): Promise<Comparison> {
-  const runs: Record<Side['name'], MeasuredRun[]> = { keelson: [], etcd: [] };
-  for (const { side: name, round } of turns(names, rounds)) {
-    await withSides({ sides: [name], members }, async ([side]) => {
-      if (side === undefined) return;
+  const runs = await inRounds(names, plan, (name, round) =>
+    withSides({ sides: [name], members }, async ([side]) => {
+      assert(side !== undefined);
       const run = await measured(side, () => workload.run(side.urls, size, FRESH_SECONDS));
-      runs[name].push(run);
       log(`${workload.name} ${size.connections}x${size.clients} round ${round} ${name}: ${runText(run)}`);
-    });
-  }
-  return { workload: workload.name, ...size, ...runs };
-}
-
-/**
- * The order in which the sides run: A B, B A, A B … So no side always has the other's leftovers in the caches or on the
- * disk.
- */
-export function turns<T>(sides: readonly T[], rounds: number): readonly { readonly side: T; readonly round: number }[] {
-  return Array.from({ length: rounds }, (_, i) => i + 1).flatMap((round) =>
-    (round % 2 === 1 ? sides : [...sides].reverse()).map((side) => ({ side, round })),
+      return run;
+    }),
   );
+  return { workload: workload.name, ...size, keelson: runs.get('keelson') ?? [], etcd: runs.get('etcd') ?? [] };
 }
 
 async function measured(side: Side, run: () => ReturnType<Workload['run']>): Promise<MeasuredRun> {
@@ -111,10 +102,7 @@ function runText(run: MeasuredRun): string {
     `p50 ${run.p50Ms.toFixed(2)} ms`,
     `p99 ${run.p99Ms.toFixed(1)} ms`,
     `${MEASURES.cpu(run).toFixed(1)} us of server CPU each`,
-    `generator ${Math.round(100 * MEASURES.generator(run))} %`,
-    ...(run.otherCpuSeconds / run.seconds > DISTURBED_CORES
-      ? [`DISTURBED: other processes or virtual machines took ${(run.otherCpuSeconds / run.seconds).toFixed(1)} cores`]
-      : []),
+    `generator ${Math.round(100 * MEASURES.generator(run))} %${disturbanceText(run)}`,
   ].join(', ');
 }
 

@@ -9,7 +9,7 @@ import type { Comparison } from './report.ts';
 import { sidesAgainst, withSides } from './servers.ts';
 import type { Workload } from './workloads.ts';
 
-type LoadsOptions = Pick<CompareOptions, 'rounds' | 'seconds' | 'warmUpSeconds' | 'log'> &
+type LoadsOptions = Pick<CompareOptions, 'rounds' | 'extraRounds' | 'seconds' | 'warmUpSeconds' | 'log'> &
   Pick<Options, 'against' | 'connections' | 'clients' | 'profileFolder'> & {
     /** Is told each comparison as it is there. */
     readonly onComparison: (comparison: Comparison) => void;

@@ -15,6 +15,7 @@ const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, t
   npm run bench -- put --profile profiles              leaves a profile and a flame graph of each member in that folder
 
   --rounds N      alternations (5)                 --seconds S   of each run (4)
+  --extra-rounds N  at most so many more in place of disturbed ones (5)
   --warm-up S     the most that each side runs before its first run of a load that counts (60)
   --connections C, --clients C                     --against etcd or none (etcd)
   --save FOLDER   results.json, results.md and results.svg there (docs/benchmarks); none: nowhere
@@ -40,6 +41,7 @@ export interface Options {
   readonly connections: number | undefined;
   readonly clients: number | undefined;
   readonly rounds: number;
+  readonly extraRounds: number;
   readonly seconds: number;
   readonly warmUpSeconds: number;
   readonly against: 'etcd' | 'none';
@@ -69,6 +71,7 @@ export function optionsOf(args: readonly string[], known: Names): Options | unde
     connections: values.connections === undefined ? undefined : positive('connections', values.connections),
     clients: values.clients === undefined ? undefined : positive('clients', values.clients),
     rounds: positive('rounds', values.rounds),
+    extraRounds: notNegative('extra-rounds', values['extra-rounds']),
     seconds: positive('seconds', values.seconds),
     warmUpSeconds: notNegative('warm-up', values['warm-up']),
     against: values.against,
@@ -100,6 +103,7 @@ function parsed(args: readonly string[]) {
         connections: { type: 'string' },
         clients: { type: 'string' },
         rounds: { type: 'string', default: '5' },
+        'extra-rounds': { type: 'string', default: '5' },
         seconds: { type: 'string', default: '4' },
         'warm-up': { type: 'string', default: '60' },
         against: { type: 'string', default: 'etcd' },

@@ -2,6 +2,7 @@ import type { WaitsFor } from './limits/bare-members.ts';
 import type { MeteredResult } from './load.ts';
 import type { DiskUse } from './metrics.ts';
 import type { CpuShares } from './profile/shares.ts';
+import { areDisturbed, marked } from './rounds.ts';
 
 /**
  * One run, and what it cost the servers together: CPU in seconds, memory in bytes at its end, what their logs asked of
@@ -60,12 +61,6 @@ export const MEASURES = {
 /** Above this share of a core the generator is taken for the limit of a run, not the server. */
 export const GENERATOR_BOUND = 0.85;
 
-/**
- * The CPU use of other processes, in cores, above which a run counts as disturbed. The kernel's own threads use a
- * little.
- */
-export const DISTURBED_CORES = 0.15;
-
 /** Undefined when there is nothing to compare with. */
 export function ratios(comparison: Comparison, measure: (run: MeasuredRun) => number): Spread | undefined {
   return pairRatios(comparison.keelson.map(measure), comparison.etcd.map(measure));
@@ -93,7 +88,7 @@ export function table(comparisons: readonly Comparison[]): string {
       ...['rate ratio (min–max)', 'p99 ratio (min–max)', 'CPU ratio (min–max)', 'generator', 'errors'],
     ],
     comparisons.map((c) => [
-      `${nameOf(c)}${isDisturbed(c) ? ' **disturbed**' : ''}`,
+      marked(nameOf(c), isDisturbed(c)),
       ...sideCells(c.keelson),
       ...sideCells(c.etcd),
       spreadText(ratios(c, MEASURES.rate)),
@@ -116,9 +111,8 @@ function sideCells(runs: readonly MeasuredRun[]): readonly string[] {
   ];
 }
 
-/** Whether half the runs or more shared the machine with something else. */
 export function isDisturbed({ keelson, etcd }: Comparison): boolean {
-  return median([...keelson, ...etcd].map((run) => run.otherCpuSeconds / run.seconds)) > DISTURBED_CORES;
+  return areDisturbed([...keelson, ...etcd]);
 }
 
 function generatorText(runs: readonly MeasuredRun[]): string {

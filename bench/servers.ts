@@ -49,10 +49,10 @@ export interface Stage {
  * Starts the named sides in a new folder, calls `use`, stops them and removes the folder: also
  * when interrupted.
  */
-export async function withSides(
+export async function withSides<T>(
   options: KeelsonOptions & { readonly sides: readonly Side['name'][] },
-  use: (sides: readonly Side[], stage: Stage) => Promise<void>,
-): Promise<void> {
+  use: (sides: readonly Side[], stage: Stage) => Promise<T>,
+): Promise<T> {
   const folder = await temporaryFolder();
   /** Includes servers that are still starting: an interrupted run waits for them, too. */
   const running = new Set<Promise<Side>>();
@@ -93,7 +93,7 @@ export async function withSides(
       const start = name === 'keelson' ? startOurs : startEtcd;
       sides.push(await started(() => start(join(folder.path, name), options)));
     }
-    await use(sides, { folder: folder.path, withProfiled });
+    return await use(sides, { folder: folder.path, withProfiled });
   } finally {
     for (const signal of SIGNALS) process.off(signal, interrupted);
     await end();

@@ -1,5 +1,6 @@
-import { turns } from '../compare.ts';
+import { areDisturbed, orderIn } from '../rounds.ts';
 import type { Side } from '../servers.ts';
+import { stolenCpuSeconds } from '../usage.ts';
 
 /** One thing that was measured at one number of keys, on both sides in turn. Less is better. */
 export interface GrowthRow {
@@ -8,6 +9,8 @@ export interface GrowthRow {
   readonly unit: 'ms' | 'us' | 'us CPU' | 's' | 'MB' | 'x';
   readonly keelson: readonly number[];
   readonly etcd: readonly number[];
+  /** The host of this virtual machine took its cores meanwhile. */
+  readonly isDisturbed?: boolean;
 }
 
 /** Two sides of one member each that hold `keys` keys and nothing else, but for what was measured before. */
@@ -29,15 +32,22 @@ export async function takeAll<K extends string>(
 ): Promise<Readonly<Record<K, GrowthRow>>> {
   const names = Object.keys(what) as K[];
   const values = names.map((): Record<Side['name'], number[]> => ({ keelson: [], etcd: [] }));
-  for (const { side, round } of turns(stage.sides, stage.rounds)) {
-    const measured = await measure(side);
-    for (const [i, name] of names.entries()) {
-      values[i]?.[side.name].push(measured[name]);
-      const text = `${Number(measured[name].toPrecision(3))} ${what[name].unit}`;
-      stage.log(`${what[name].name}, ${stage.keys} keys, round ${round} ${side.name}: ${text}`);
+  const before = { ms: performance.now(), stolen: stolenCpuSeconds() };
+  for (let round = 1; round <= stage.rounds; round++) {
+    for (const side of orderIn(round, stage.sides)) {
+      const measured = await measure(side);
+      for (const [i, name] of names.entries()) {
+        values[i]?.[side.name].push(measured[name]);
+        const text = `${Number(measured[name].toPrecision(3))} ${what[name].unit}`;
+        stage.log(`${what[name].name}, ${stage.keys} keys, round ${round} ${side.name}: ${text}`);
+      }
     }
   }
-  const rows = names.map((name, i) => [name, { ...what[name], keys: stage.keys, keelson: [], etcd: [], ...values[i] }]);
+  // The kernel counts in ticks, of which a shorter time has too few.
+  const seconds = Math.max(1, (performance.now() - before.ms) / 1000);
+  const isDisturbed = areDisturbed([{ seconds, otherCpuSeconds: stolenCpuSeconds() - before.stolen }]);
+  const row = { keys: stage.keys, keelson: [], etcd: [], ...(isDisturbed && { isDisturbed }) };
+  const rows = names.map((name, i) => [name, { ...what[name], ...row, ...values[i] }]);
   return Object.fromEntries(rows) as Record<K, GrowthRow>;
 }
 

@@ -4,6 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
+import { disturbanceText, inRounds, type Plan } from '../rounds.ts';
+import { stolenCpuSeconds } from '../usage.ts';
 import { ApiConnection } from './api-connection.ts';
 import { type ApiComparison, type ApiRun, loadTable, type StartRun, startTable } from './report.ts';
 import { saveKube } from './save.ts';
@@ -18,6 +20,7 @@ const HELP = `keelson bench kube: the same loads against Keelson's API server on
   npm run bench -- kube-get --profile profiles             leaves a CPU profile of Keelson's API server in that folder
 
   --rounds N (5)       --seconds S of each run (4)     --members M of each store (1)     --against kubernetes or none
+  --extra-rounds N (5) at most so many more in place of disturbed ones
   --warm-up S (6) of each load on each side, which is not counted; 0: none
   --connections C (8)  --clients C of get and create (64)
   --objects N of lists and gets (10000)                --nodes N that renew leases and report their status (5000)
@@ -31,6 +34,7 @@ Both sides: TLS, HTTP/2, a static token of system:masters, --authorization-mode=
 
 const OPTIONS = {
   rounds: { type: 'string', default: '5' },
+  'extra-rounds': { type: 'string', default: '5' },
   seconds: { type: 'string', default: '4' },
   'warm-up': { type: 'string', default: '6' },
   members: { type: 'string', default: '1' },
@@ -73,7 +77,11 @@ export async function benchKube(args: readonly string[]): Promise<number> {
     updates: Number(values.updates),
     seconds: Number(values.seconds),
   };
-  const plan = { rounds: Number(values.rounds), warmUpSeconds: Number(values['warm-up']) };
+  const plan = {
+    rounds: Number(values.rounds),
+    extraRounds: Number(values['extra-rounds']),
+    warmUpSeconds: Number(values['warm-up']),
+  };
   const folder = await temporaryFolder();
   const sides: Side[] = [];
   try {
@@ -145,29 +153,28 @@ async function compare(
   sides: readonly Side[],
   workload: ApiWorkload,
   scale: Scale,
-  { rounds, warmUpSeconds }: { readonly rounds: number; readonly warmUpSeconds: number },
+  { warmUpSeconds, ...plan }: Plan & { readonly warmUpSeconds: number },
 ): Promise<ApiComparison> {
-  const runs: Record<SideName, ApiRun[]> = { keelson: [], kubernetes: [] };
   for (const side of sides) {
     await workload.prepare(side, scale);
     const endMs = performance.now() + 1000 * warmUpSeconds;
     while (performance.now() < endMs) await workload.run(side, { ...scale, seconds: Math.min(2, warmUpSeconds) });
   }
-  for (let round = 1; round <= rounds; round++) {
-    for (const side of sides) {
-      const run = await measure(side, workload, scale);
-      runs[side.name].push(run);
-      const cpu = ((1e6 * run.apiCpuSeconds) / Math.max(1, run.operations)).toFixed(1);
-      tell(
-        `${workload.name} round ${round} ${side.name}: ${run.perSecond.toFixed(1)}/s p50 ${run.p50Ms.toFixed(1)} p99 ${run.p99Ms.toFixed(1)} ms, ${cpu} us of the API server's CPU each`,
-      );
-    }
-  }
+  const bySide = await inRounds(sides, plan, async (side, round) => {
+    const run = await measure(side, workload, scale);
+    const cpu = ((1e6 * run.apiCpuSeconds) / Math.max(1, run.operations)).toFixed(1);
+    tell(
+      `${workload.name} round ${round} ${side.name}: ${run.perSecond.toFixed(1)}/s p50 ${run.p50Ms.toFixed(1)} p99 ${run.p99Ms.toFixed(1)} ms, ${cpu} us of the API server's CPU each${disturbanceText(run)}`,
+    );
+    return run;
+  });
+  const runs: Record<SideName, readonly ApiRun[]> = { keelson: [], kubernetes: [] };
+  for (const [side, ofSide] of bySide) runs[side.name] = ofSide;
   return { workload: workload.name, runs };
 }
 
 async function measure(side: Side, workload: ApiWorkload, scale: Scale): Promise<ApiRun> {
-  const before = { api: side.apiUsage(), store: side.storeUsage() };
+  const before = { api: side.apiUsage(), store: side.storeUsage(), stolen: stolenCpuSeconds() };
   let peakBytes = before.api.residentBytes;
   const timer = setInterval(() => {
     peakBytes = Math.max(peakBytes, side.apiUsage().residentBytes);
@@ -180,6 +187,7 @@ async function measure(side: Side, workload: ApiWorkload, scale: Scale): Promise
       ...result,
       apiCpuSeconds: after.api.cpuSeconds - before.api.cpuSeconds,
       storeCpuSeconds: after.store.cpuSeconds - before.store.cpuSeconds,
+      otherCpuSeconds: stolenCpuSeconds() - before.stolen,
       beforeBytes: before.api.residentBytes,
       peakBytes: Math.max(peakBytes, after.api.residentBytes),
       afterBytes: after.api.residentBytes,

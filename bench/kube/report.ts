@@ -1,4 +1,5 @@
 import { median, type Spread } from '../report.ts';
+import { areDisturbed, marked } from '../rounds.ts';
 import type { SideName } from './servers.ts';
 import type { ApiLoadResult } from './workloads.ts';
 
@@ -6,6 +7,8 @@ import type { ApiLoadResult } from './workloads.ts';
 export interface ApiRun extends ApiLoadResult {
   readonly apiCpuSeconds: number;
   readonly storeCpuSeconds: number;
+  /** What the host of a virtual machine gave to others. */
+  readonly otherCpuSeconds: number;
   /** Resident before the run, at most while it ran, and at its end. */
   readonly beforeBytes: number;
   readonly peakBytes: number;
@@ -49,7 +52,7 @@ export function loadTable(comparisons: readonly ApiComparison[]): string {
         ? '-'
         : `${Math.round(100 * median(runs[name].map((run) => run.generatorCpuSeconds / run.seconds)))} %`;
     return `| ${[
-      workload,
+      marked(workload, isDisturbed({ runs })),
       ...side('keelson'),
       ...side('kubernetes'),
       pairs(runs, (run) => run.perSecond),
@@ -64,6 +67,10 @@ export function loadTable(comparisons: readonly ApiComparison[]): string {
     '|---|---|---|---|---|---|---|---|---|---|---|---|---|---|',
     ...rows,
   ].join('\n');
+}
+
+export function isDisturbed({ runs }: Pick<ApiComparison, 'runs'>): boolean {
+  return areDisturbed([...runs.keelson, ...runs.kubernetes]);
 }
 
 export function startTable(runs: Readonly<Record<SideName, readonly StartRun[]>>): string {

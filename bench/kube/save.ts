@@ -1,9 +1,17 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Machine, machineText, type Stamp } from '../report/machine.ts';
-import { jsonOf } from '../report/results.ts';
+import { jsonOf, replaced } from '../report/results.ts';
 import { type Bar, chart } from '../report/svg.ts';
-import { type ApiComparison, type ApiRun, loadTable, ratioOf, type StartRun, startTable } from './report.ts';
+import {
+  type ApiComparison,
+  type ApiRun,
+  isDisturbed,
+  loadTable,
+  ratioOf,
+  type StartRun,
+  startTable,
+} from './report.ts';
 import type { SideName } from './servers.ts';
 
 type Starts = Readonly<Record<SideName, readonly StartRun[]>>;
@@ -20,15 +28,14 @@ export interface KubeResults {
 
 /**
  * Merges into `folder`: kube.json, kube.md for reading, kube.svg. A load that was measured again takes the place of its
- * older row.
+ * older row, unless only the newer one was disturbed.
  */
 export function saveKube(folder: string, newer: KubeResults): void {
   const path = join(folder, 'kube.json');
   const older = existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as KubeResults) : undefined;
-  const isOld = ({ workload }: ApiComparison): boolean => newer.loads.every((load) => load.workload !== workload);
   const results: KubeResults = {
     machine: newer.machine,
-    loads: [...(older?.loads ?? []).filter(isOld), ...newer.loads],
+    loads: replaced(older?.loads ?? [], newer.loads, { keyOf: ({ workload }) => workload, isDisturbed }),
     starts: newer.starts ?? older?.starts,
   };
   mkdirSync(folder, { recursive: true });

@@ -1,6 +1,7 @@
 import type { GrowthRow } from '../growth/row.ts';
 import type { GeneratorCheck } from '../limits/generator.ts';
 import { markdown, median, pairRatios, percent, spreadText, table } from '../report.ts';
+import { marked } from '../rounds.ts';
 import { explanations } from './explain.ts';
 import { goalsText } from './goals.ts';
 import { machineText, type Stamp } from './machine.ts';
@@ -73,7 +74,7 @@ export function growthTable(rows: readonly GrowthRow[]): string {
   return markdown(
     ['what', 'keys', 'Keelson', 'growth', 'etcd', 'ratio (min–max)'],
     rows.map((row) => [
-      row.name,
+      marked(row.name, row.isDisturbed === true),
       row.keys.toLocaleString('en'),
       valueText(row, row.keelson),
       growthText(row, rows),

@@ -11,31 +11,34 @@ export interface Results {
   readonly growth: readonly (GrowthRow & Stamp)[];
 }
 
-/**
- * `newer` in place of the rows of `older` with the same names; what was measured on another machine is not kept beside
- * it. A load that was disturbed does not replace one that was not.
- */
+/** `newer` in place of the rows of `older` with the same names. What was measured on another machine is not kept. */
 export function merged(older: Results | undefined, newer: Results): Results {
   if (older === undefined || JSON.stringify(older.machine) !== JSON.stringify(newer.machine)) return newer;
-  const undisturbed = new Set(older.loads.filter((load) => !isDisturbed(load)).map(nameOf));
-  const loads = newer.loads.filter((load) => !isDisturbed(load) || !undisturbed.has(nameOf(load)));
+  // The generator's line belongs to the loads beside it, and is kept with them.
+  const hasLoads = !newer.loads.every(isDisturbed) || older.generator.length === 0;
   return {
     machine: newer.machine,
-    generator: newer.generator.length > 0 ? newer.generator : older.generator,
-    loads: replaced(older.loads, loads, nameOf),
-    growth: replaced(older.growth, newer.growth, (row) => `${row.name} ${row.keys}`),
+    generator: newer.generator.length > 0 && hasLoads ? newer.generator : older.generator,
+    loads: replaced(older.loads, newer.loads, { keyOf: nameOf, isDisturbed }),
+    growth: replaced(older.growth, newer.growth, {
+      keyOf: (row) => `${row.name} ${row.keys}`,
+      isDisturbed: (row) => row.isDisturbed === true,
+    }),
   };
 }
 
-function replaced<T>(older: readonly T[], newer: readonly T[], keyOf: (row: T) => string): readonly T[] {
-  const byKey = new Map(newer.map((row) => [keyOf(row), row]));
-  const kept = older.map((row) => {
-    const key = keyOf(row);
-    const replacement = byKey.get(key) ?? row;
-    byKey.delete(key);
-    return replacement;
-  });
-  return [...kept, ...byKey.values()];
+/** Each newer row in the place of the older one with its key. A disturbed row does not replace an undisturbed one. */
+export function replaced<Row>(
+  older: readonly Row[],
+  newer: readonly Row[],
+  { keyOf, isDisturbed }: { readonly keyOf: (row: Row) => string; readonly isDisturbed: (row: Row) => boolean },
+): readonly Row[] {
+  const byKey = new Map(older.map((row) => [keyOf(row), row]));
+  for (const row of newer) {
+    const former = byKey.get(keyOf(row));
+    if (former === undefined || isDisturbed(former) || !isDisturbed(row)) byKey.set(keyOf(row), row);
+  }
+  return [...byKey.values()];
 }
 
 /** With fractions of six digits: more would only be noise in a diff. */

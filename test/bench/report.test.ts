@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { turns } from '../../bench/compare.ts';
 import { sampleIn } from '../../bench/metrics.ts';
 import { batchOf, explanations } from '../../bench/report/explain.ts';
 import { growthTable } from '../../bench/report/page.ts';
@@ -17,11 +16,6 @@ test('ratios are taken pair by pair, not of medians', () => {
   assert.deepEqual(ratios(puts([100, 300], [100, 100]), MEASURES.rate), { min: 1, median: 1, max: 3 });
   assert.deepEqual(pairRatios([2, 4, 9], [1, 0]), { min: 2, median: 2, max: 2 });
   assert.equal(pairRatios([1], []), undefined);
-});
-
-test('each round turns the order round', () => {
-  const order = turns(['a', 'b'], 3).map(({ side, round }) => `${side}${round}`);
-  assert.deepEqual(order, ['a1', 'b1', 'b2', 'a2', 'a3', 'b3']);
 });
 
 test('the table marks a generator that was the limit', () => {

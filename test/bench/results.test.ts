@@ -33,6 +33,19 @@ test('a disturbed load replaces only one that was disturbed too', () => {
   assert.deepEqual(kept(results({}), of('new', 1)), ['new']);
 });
 
+test('a disturbed run keeps the rows of growth and the line of the generator that were undisturbed', () => {
+  const of = (commit: string, isDisturbed: boolean): Results => {
+    const runs = [run({ otherCpuSeconds: isDisturbed ? 1 : 0 })];
+    return results({
+      generator: [{ connections: 1, clients: 1, perSecond: isDisturbed ? 1 : 9, coreShare: 1 }],
+      loads: [{ ...puts([1, 1], [1, 1]), keelson: runs, etcd: runs, ...stamp(commit) }],
+      growth: [{ ...growthRow(commit, 10), isDisturbed }],
+    });
+  };
+  assert.deepEqual(merged(of('old', false), of('new', true)), of('old', false));
+  assert.deepEqual(merged(of('old', true), of('new', false)), of('new', false));
+});
+
 test('a run of one load replaces that load alone, in its place', () => {
   const range = { ...puts([1, 1], [1, 1]), workload: 'range' };
   const older = results({
