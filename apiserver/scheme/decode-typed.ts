@@ -1,6 +1,7 @@
 import { noteEmpty } from './empty-lists.ts';
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
 import { SCHEME_LIMITS } from './limits.ts';
+import { readMoment } from './moment.ts';
 import { formatQuantity, parseQuantity, QUANTITY_FORM } from './quantity.ts';
 import { type Schema, shapeOf } from './schema.ts';
 import { fillUnset } from './unset.ts';
@@ -177,7 +178,6 @@ function zeroOf(schema: Schema): Json {
 }
 
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
-const MOMENT = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,]\d+)?(?:Z|[+-]\d\d:\d\d)$/;
 
 function text(value: string, schema: Schema): string {
   if (schema.format === 'byte') return base64(value);
@@ -192,17 +192,10 @@ function base64(value: string): string {
   throw new TypeMismatch(`illegal base64 data at input byte ${bad < 0 ? compact.length : bad}`);
 }
 
-/** Times are answered as UTC: in whole seconds, or with six digits (Kubernetes Time and MicroTime). */
-function moment(value: string, micro: boolean): string {
-  const ms = MOMENT.test(value) ? Date.parse(value.replace(',', '.')) : Number.NaN;
-  if (Number.isNaN(ms)) {
-    const layout = micro ? '2006-01-02T15:04:05.000000Z07:00' : '2006-01-02T15:04:05Z07:00';
-    throw new TypeMismatch(`parsing time "${value}" as "${layout}": cannot parse "${value}" as "2006"`);
-  }
-  const seconds = new Date(Math.floor(ms / 1000) * 1000).toISOString().slice(0, 19);
-  if (!micro) return `${seconds}Z`;
-  const fraction = /[.,](\d+)/.exec(value)?.[1] ?? '';
-  return `${seconds}.${fraction.padEnd(6, '0').slice(0, 6)}Z`;
+function moment(value: string, isMicro: boolean): string {
+  const read = readMoment(value, { isMicro });
+  if ('fault' in read) throw new TypeMismatch(read.fault);
+  return read.text;
 }
 
 function canonicalQuantity(value: Json): string {
