@@ -20,15 +20,18 @@ interface Slab {
  */
 export class SlabPool {
   readonly #free: Slab[] = [];
+  /** New slabs for each burst would make V8 collect its whole heap again and again. */
+  #spare: WeakRef<Slab[]> | undefined;
 
   /** One with room for a frame. */
   take(): Slab {
-    const slab = this.#free.pop() ?? {
-      bytes: Buffer.allocUnsafeSlow(HTTP2_LIMITS.slabBytes),
-      used: 0,
-      writes: 0,
-      state: 'held',
-    };
+    const slab = this.#free.pop() ??
+      this.#spare?.deref()?.pop() ?? {
+        bytes: Buffer.allocUnsafeSlow(HTTP2_LIMITS.slabBytes),
+        used: 0,
+        writes: 0,
+        state: 'held',
+      };
     slab.state = 'held';
     return slab;
   }
@@ -37,9 +40,11 @@ export class SlabPool {
     if (slab.writes === 0) slab.used = 0;
     slab.state = 'full';
     const hasRoom = slab.bytes.length - slab.used >= HTTP2_LIMITS.minSlabRoomBytes;
-    if (!hasRoom || this.#free.length >= HTTP2_LIMITS.maxFreeSlabs) return;
+    if (!hasRoom) return;
+    const slabs = this.#free.length < HTTP2_LIMITS.maxFreeSlabs ? this.#free : this.#spareSlabs();
+    if (slabs.length >= HTTP2_LIMITS.maxSpareSlabs) return;
     slab.state = 'free';
-    this.#free.push(slab);
+    slabs.push(slab);
   }
 
   /** The system has taken one write. */
@@ -48,6 +53,12 @@ export class SlabPool {
     if (slab.writes > 0) return;
     if (slab.state === 'free') slab.used = 0;
     else if (slab.state === 'full') this.give(slab);
+  }
+
+  #spareSlabs(): Slab[] {
+    let slabs = this.#spare?.deref();
+    if (slabs === undefined) this.#spare = new WeakRef((slabs = []));
+    return slabs;
   }
 }
 

@@ -37,6 +37,8 @@ export const HTTP2_LIMITS = {
   /** The free space that a slab needs to be used further: one frame. */
   minSlabRoomBytes: 17 * KIB,
   maxFreeSlabs: 32,
+  /** Free slabs beyond those serve a burst again, until the collector takes them. */
+  maxSpareSlabs: 1024,
   /** Longer payloads reach a plain socket without being copied. For shorter ones a copy costs less than a piece of their own. */
   copiedBytes: 8 * KIB,
   /** The most that a socket holds before DATA waits in its stream. */
