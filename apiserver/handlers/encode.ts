@@ -18,7 +18,6 @@ export interface Layout {
 }
 
 const NEWLINE = Buffer.from('\n');
-const NOTHING = Buffer.alloc(0);
 
 /** An answer of one JSON document that is at hand. */
 export function documentReply(status: number, json: Buffer | string, layout: Layout): Reply {
@@ -104,19 +103,19 @@ function* listChunks({ head, tail, count, itemAt }: List): Generator<readonly Bu
   yield parts;
 }
 
-/** Copies events, each in parts, into chunks of some size. No event is split. */
-export function* coalesce(events: Iterable<readonly Buffer[]>): Generator<Buffer> {
-  let chunk = NOTHING;
-  let used = 0;
+/** Gathers the parts of events into pieces of some size, without copying them. No event is split. */
+export function* coalesce(events: Iterable<readonly Buffer[]>): Generator<readonly Buffer[]> {
+  let piece: Buffer[] = [];
+  let sizeBytes = 0;
   for (const parts of events) {
-    let sizeBytes = 0;
-    for (const part of parts) sizeBytes += part.length;
-    if (used + sizeBytes > chunk.length) {
-      if (used > 0) yield chunk.subarray(0, used);
-      chunk = Buffer.allocUnsafe(Math.max(sizeBytes, HANDLER_LIMITS.chunkBytes));
-      used = 0;
+    for (const part of parts) {
+      piece.push(part);
+      sizeBytes += part.length;
     }
-    for (const part of parts) used += part.copy(chunk, used);
+    if (sizeBytes < HANDLER_LIMITS.chunkBytes) continue;
+    yield piece;
+    piece = [];
+    sizeBytes = 0;
   }
-  if (used > 0) yield chunk.subarray(0, used);
+  if (piece.length > 0) yield piece;
 }

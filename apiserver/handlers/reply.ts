@@ -5,6 +5,8 @@ import type { CancelSignal } from '../../base/cancel.ts';
 export interface Sink {
   /** False: the socket is full, wait for `drained` before more. */
   write(chunk: Buffer): boolean;
+  /** As `write`, for bytes in parts that do not change any more. */
+  writeParts(parts: readonly Buffer[]): boolean;
   /** Resolves when more may be written, or when the client is gone. */
   drained(): Promise<void>;
   /** Aborted when the client is gone. */

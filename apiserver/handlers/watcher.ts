@@ -93,7 +93,7 @@ export class Watcher {
     const at = this.#position;
     await this.#writeAll(linesOf(objects, form), stop);
     this.#options.onSent(objects.length);
-    if (start.endBookmark) await this.#write(bookmarkLine(form, at, INITIAL_EVENTS_END), stop);
+    if (start.endBookmark) await this.#write([bookmarkLine(form, at, INITIAL_EVENTS_END)], stop);
   }
 
   async #resume(after: number, stop: AbortSignal): Promise<void> {
@@ -190,11 +190,11 @@ export class Watcher {
   }
 
   async #writeAll(lines: Iterable<readonly Buffer[]>, stop: AbortSignal): Promise<void> {
-    for (const chunk of coalesce(lines)) await this.#write(chunk, stop);
+    for (const parts of coalesce(lines)) await this.#write(parts, stop);
   }
 
-  async #write(chunk: Buffer, stop: AbortSignal): Promise<void> {
-    if (!stop.aborted && !this.#sink.write(chunk)) await this.#drained();
+  async #write(parts: readonly Buffer[], stop: AbortSignal): Promise<void> {
+    if (!stop.aborted && !this.#sink.writeParts(parts)) await this.#drained();
   }
 
   /** Ends the watch of a client that takes nothing any more. */

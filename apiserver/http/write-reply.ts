@@ -9,8 +9,6 @@ export interface ResponseWriter extends Sink {
   head(status: number, headers: Headers): void;
   /** A whole answer; undefined: it has no body. */
   whole(status: number, headers: Headers, body: Buffer | undefined): void;
-  /** A piece of a body that is in parts; as `write`. */
-  writeParts(parts: readonly Buffer[]): boolean;
   end(): void;
 }
 

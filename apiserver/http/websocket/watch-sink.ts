@@ -8,12 +8,14 @@ import type { WebSocket } from './web-socket.ts';
 export function eventSink(socket: WebSocket, contentType: string): Sink {
   const isText = contentType.startsWith('application/json');
   const split = isText ? lines : lengthDelimited;
+  const write = (chunk: Buffer): boolean => {
+    let isOpen = true;
+    for (const event of split(chunk)) isOpen = socket.send(event, { isText });
+    return isOpen;
+  };
   return {
-    write(chunk) {
-      let isOpen = true;
-      for (const event of split(chunk)) isOpen = socket.send(event, { isText });
-      return isOpen;
-    },
+    write,
+    writeParts: (parts) => write(Buffer.concat(parts)),
     drained: () => socket.drained(),
     closed: socket.closed,
     destroy: () => socket.destroy(),

@@ -107,16 +107,18 @@ export class SimTransport implements Transport {
   /** Tells whole lines. The client falls behind now and then, and the server must wait for it. */
   #sink(closed: CancelSignal, onLine: (line: string) => void): Sink {
     let rest = '';
+    const write = (chunk: Buffer): boolean => {
+      if (closed.aborted) return true;
+      rest += chunk.toString('utf8');
+      const lines = rest.split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines) onLine(line);
+      return !this.#prng.chance(0.05);
+    };
     return {
       closed,
-      write: (chunk) => {
-        if (closed.aborted) return true;
-        rest += chunk.toString('utf8');
-        const lines = rest.split('\n');
-        rest = lines.pop() ?? '';
-        for (const line of lines) onLine(line);
-        return !this.#prng.chance(0.05);
-      },
+      write,
+      writeParts: (parts) => write(Buffer.concat(parts)),
       drained: () => this.#clock.sleep(SLOW_MS * this.#prng.unit()),
       destroy: () => undefined,
     };
