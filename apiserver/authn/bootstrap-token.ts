@@ -1,4 +1,4 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 import type { Secret } from '../api/core/secret.ts';
 import type { Clock } from '../clock.ts';
 import { type Authenticator, apiAudiencesAmong } from './authenticator.ts';
@@ -55,5 +55,5 @@ function hasExpired(expiration: string, nowMs: number): boolean {
   return !RFC_3339.test(expiration) || !(Date.parse(expiration) > nowMs);
 }
 
-const digestOf = (text: string): Buffer => createHash('sha256').update(text, 'utf8').digest();
+const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer');
 const isSame = (a: string, b: string): boolean => timingSafeEqual(digestOf(a), digestOf(b));

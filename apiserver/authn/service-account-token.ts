@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { compactVerify, SignJWT } from 'jose';
 import type { Dice } from '../dice.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
@@ -124,7 +124,7 @@ export class TokenVerifier {
   /** The claims of a good token at `nowMs`. Errors: TokenError. */
   async verify(token: string, nowMs: number): Promise<TokenClaims> {
     if (token.length > MAX_TOKEN_BYTES) throw new TokenError('the token is too long', false);
-    const digest = createHash('sha256').update(token).digest('base64');
+    const digest = hash('sha256', token, 'base64');
     const known = this.#cache.get(digest);
     const claims = known !== undefined && known.untilMs > nowMs ? known.claims : await this.#verifyAnew(token);
     if (nowMs - CLOCK_SKEW_MS > claims.expiresMs) throw new TokenError('service account token has expired', true);

@@ -1,4 +1,4 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 import type { UserInfo } from '../request.ts';
 import { type AuthenticationResult, type Authenticator, apiAudiencesAmong, type Credentials } from './authenticator.ts';
 
@@ -12,7 +12,7 @@ interface Entry {
   readonly user: UserInfo;
 }
 
-const digestOf = (token: string): Buffer => createHash('sha256').update(token, 'utf8').digest();
+const digestOf = (token: string): Buffer => hash('sha256', token, 'buffer');
 
 /**
  * Static tokens: lines of `token,user,uid,"group1,group2"` (CSV as kube-apiserver's --token-auth-file). Only digests

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { isArray, isObject, type JsonObject, textAt } from '../scheme/json.ts';
 import { AnswerCache } from '../webhooks/answer-cache.ts';
 import { askReview } from '../webhooks/ask.ts';
@@ -44,9 +44,7 @@ export function tokenWebhook(server: WebhookServer, options: TokenWebhookOptions
     async authenticate({ bearerToken: token }: Credentials, audiences): Promise<AuthenticationResult> {
       if (token === undefined || token.length > MAX_TOKEN_BYTES) return { type: 'none' };
       // A token must not be read out of the memory of the process.
-      const key = createHash('sha256')
-        .update(JSON.stringify([token, audiences]))
-        .digest('base64');
+      const key = hash('sha256', JSON.stringify([token, audiences]), 'base64');
       try {
         return await answers.get(key, () => ask(token, audiences));
       } catch (error) {

@@ -15,8 +15,8 @@ import { joined, upgradeHeaders } from '../handlers/tunnel.ts';
 export const aggregatedApis =
   ({ apis, client }: { readonly apis: RemoteApis; readonly client: RemoteClient }): Endpoint =>
   async (exchange) => {
-    const [root, group = '', version = ''] = exchange.info.path.split('/').slice(1);
-    const api = root === 'apis' && version !== '' ? apis.find(group, version) : undefined;
+    const [, group = '', version = ''] = GROUP_VERSION.exec(exchange.info.path) ?? [];
+    const api = version === '' ? undefined : apis.find(group, version);
     if (api === undefined) return undefined;
     if (!isAvailable(api)) return unavailable();
     const { request, user, signal } = exchange;
@@ -34,6 +34,8 @@ export const aggregatedApis =
       throw error;
     }
   };
+
+const GROUP_VERSION = /^\/apis\/([^/]*)\/([^/]+)/;
 
 const unavailable = (): Reply => textReply(503, 'service unavailable\n');
 

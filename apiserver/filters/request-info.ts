@@ -49,10 +49,13 @@ export function requestInfo(method: string, path: string, query: URLSearchParams
 }
 
 function partsOf(path: string): readonly string[] | undefined {
-  const trimmed = path.replace(/^\/+|\/+$/g, '');
-  if (trimmed === '') return [];
+  let [start, end] = [0, path.length];
+  while (path[start] === '/') start++;
+  while (end > start && path[end - 1] === '/') end--;
+  if (start === end) return [];
+  const parts = path.slice(start, end).split('/');
   try {
-    return trimmed.split('/').map(decodeURIComponent);
+    return path.includes('%') ? parts.map(decodeURIComponent) : parts;
   } catch {
     return undefined;
   }

@@ -1,7 +1,7 @@
 import type { CachedObject } from '../cache/types.ts';
 import type { Clock } from '../clock.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { bytesInVersion, objectInVersion } from '../registry/stored-form.ts';
+import { bytesInVersion, isCachedVersion, objectInVersion } from '../registry/stored-form.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import type { Json, JsonObject } from '../scheme/json.ts';
@@ -69,9 +69,11 @@ const whole = (bytes: Buffer): Item => ({ before: NOTHING, bytes, start: 0, end:
 
 function plainForm(definition: ResourceDefinition): ObjectForm {
   const apiVersion = apiVersionOf(definition);
+  const isCached = isCachedVersion(definition);
+  const bytesOf = (object: CachedObject): Buffer => (isCached ? object.bytes : bytesInVersion(definition, object));
   return {
     key: `plain ${definition.kind}.${apiVersion}`,
-    object: (object) => bytesInVersion(definition, object),
+    object: bytesOf,
     listHead: (meta) => {
       // A list of custom resources tells that nothing follows, too.
       const metadata = definition.builtIn ? meta : { continue: '', ...meta };
@@ -79,7 +81,7 @@ function plainForm(definition: ResourceDefinition): ObjectForm {
     },
     // Items of built-in lists are typed by the list; custom ones say what they are.
     item: (object) => {
-      const bytes = bytesInVersion(definition, object);
+      const bytes = bytesOf(object);
       if (!definition.builtIn) return whole(bytes);
       return {
         before: OPEN,

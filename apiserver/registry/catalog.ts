@@ -6,6 +6,8 @@ import type { ResourceDefinition } from './definition.ts';
  */
 export class Catalog {
   #byPath = new Map<string, ResourceDefinition>();
+  /** The same by plural, which finds one without making its path: each request asks several times. */
+  readonly #byPlural = new Map<string, readonly ResourceDefinition[]>();
   #listeners = new Set<() => void>();
   #generation = 0;
 
@@ -15,7 +17,7 @@ export class Catalog {
 
   /** The definition served at /apis/<group>/<version>/<plural> ('' is the core group). */
   lookup(group: string, version: string, plural: string): ResourceDefinition | undefined {
-    return this.#byPath.get(`${group}/${version}/${plural}`);
+    return this.#byPlural.get(plural)?.find((d) => d.group === group && d.version === version);
   }
 
   lookupKind(group: string, version: string, kind: string): ResourceDefinition | undefined {
@@ -32,13 +34,18 @@ export class Catalog {
 
   /** All served versions of a resource. */
   versionsOf(group: string, plural: string): readonly ResourceDefinition[] {
-    return this.all().filter((d) => d.group === group && d.plural === plural);
+    return this.#byPlural.get(plural)?.filter((d) => d.group === group) ?? [];
   }
 
   /** Replaces what `before` put in by `after`; one generation. */
   replace(before: readonly ResourceDefinition[], after: readonly ResourceDefinition[]): void {
     for (const d of before) this.#byPath.delete(`${d.group}/${d.version}/${d.plural}`);
     for (const d of after) this.#byPath.set(`${d.group}/${d.version}/${d.plural}`, d);
+    for (const { plural } of [...before, ...after]) {
+      const named = this.all().filter((d) => d.plural === plural);
+      if (named.length === 0) this.#byPlural.delete(plural);
+      else this.#byPlural.set(plural, named);
+    }
     this.#generation++;
     for (const listener of this.#listeners) listener();
   }

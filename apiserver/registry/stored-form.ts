@@ -148,10 +148,14 @@ export function toVersion(definition: ResourceDefinition, object: KubeObject, ap
 
 const converted = new WeakMap<CachedObject, Map<string, Buffer>>();
 
+/** Whether the watch cache holds objects in `definition`'s version. */
+export const isCachedVersion = (definition: ResourceDefinition): boolean =>
+  cachedApiVersion(definition) === apiVersionOf(definition);
+
 /** The bytes of a cached object in `definition`'s version; made once per object and version. */
 export function bytesInVersion(definition: ResourceDefinition, cached: CachedObject): Buffer {
+  if (isCachedVersion(definition)) return cached.bytes;
   const wanted = apiVersionOf(definition);
-  if (cachedApiVersion(definition) === wanted) return cached.bytes;
   let forms = converted.get(cached);
   if (forms === undefined) converted.set(cached, (forms = new Map()));
   let bytes = forms.get(wanted);

@@ -21,13 +21,19 @@ export function findProperty(bytes: Buffer, start: number, name: string): Span |
   let position = start + 1;
   while (bytes[position] === QUOTE) {
     const keyEnd = skipString(bytes, position);
-    const found = keyEnd - position - 2 === name.length && bytes.toString('latin1', position + 1, keyEnd - 1) === name;
+    const found = keyEnd - position - 2 === name.length && liesAt(bytes, name, position + 1);
     const valueStart = keyEnd + 1;
     const valueEnd = skipValue(bytes, valueStart);
     if (found) return { start: valueStart, end: valueEnd };
     position = bytes[valueEnd] === COMMA ? valueEnd + 1 : valueEnd;
   }
   return undefined;
+}
+
+/** Whether the bytes from `start` on begin with `text`, which is ASCII. */
+export function liesAt(bytes: Buffer, text: string, start: number): boolean {
+  for (let i = 0; i < text.length; i++) if (bytes[start + i] !== text.charCodeAt(i)) return false;
+  return true;
 }
 
 /** The offset after the value that starts at `start`. */
@@ -45,8 +51,17 @@ export function skipValue(bytes: Buffer, start: number): number {
   return bytes.length;
 }
 
+/** A call of `indexOf` costs as much as a look at so many bytes, and most strings are shorter. */
+const SHORT_BYTES = 64;
+
 function skipString(bytes: Buffer, start: number): number {
-  for (let end = bytes.indexOf(QUOTE, start + 1); end >= 0; end = bytes.indexOf(QUOTE, end + 1)) {
+  let position = start + 1;
+  for (const last = Math.min(bytes.length, position + SHORT_BYTES); position < last; position++) {
+    const byte = bytes[position];
+    if (byte === QUOTE) return position + 1;
+    if (byte === BACKSLASH) position++;
+  }
+  for (let end = bytes.indexOf(QUOTE, position); end >= 0; end = bytes.indexOf(QUOTE, end + 1)) {
     let backslashes = 0;
     while (bytes[end - 1 - backslashes] === BACKSLASH) backslashes++;
     if (backslashes % 2 === 0) return end + 1;

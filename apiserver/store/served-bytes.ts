@@ -1,6 +1,6 @@
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { writeWithFieldSets } from '../scheme/shared-field-sets.ts';
-import { findProperty, type Span, skipValue } from './json-bytes.ts';
+import { findProperty, liesAt, type Span, skipValue } from './json-bytes.ts';
 
 /**
  * The two forms of an object in bytes. *Stored*: `{"kind":…,"apiVersion":…,"metadata":{…},…}` without a
@@ -8,7 +8,7 @@ import { findProperty, type Span, skipValue } from './json-bytes.ts';
  * have kind, apiVersion and metadata first, in this order.
  */
 
-const METADATA = Buffer.from('"metadata":{');
+const METADATA = '"metadata":{';
 const VERSION_FIELD = '"resourceVersion":"';
 
 /** The stored form. The object's resourceVersion is left out. */
@@ -83,17 +83,14 @@ export function labelsIn(served: Buffer): Readonly<Record<string, string>> {
 }
 const NO_LABELS = Object.freeze({});
 
-const KIND = Buffer.from('{"kind":"');
-const API_VERSION = Buffer.from('","apiVersion":"');
+const KIND = '{"kind":"';
+const API_VERSION = '","apiVersion":"';
 
 /** The offset of `"metadata":{` in bytes that start with kind and apiVersion; -1 when they are laid out otherwise. */
 function metadataAt(bytes: Buffer): number {
   if (!liesAt(bytes, KIND, 0)) return -1;
-  const kindEnd = bytes.indexOf(0x22, KIND.length);
-  if (kindEnd < 0 || !liesAt(bytes, API_VERSION, kindEnd)) return -1;
-  const versionEnd = bytes.indexOf(0x22, kindEnd + API_VERSION.length);
-  return versionEnd >= 0 && liesAt(bytes, METADATA, versionEnd + 2) ? versionEnd + 2 : -1;
+  const kindEnd = skipValue(bytes, KIND.length - 1) - 1;
+  if (!liesAt(bytes, API_VERSION, kindEnd)) return -1;
+  const versionEnd = skipValue(bytes, kindEnd + API_VERSION.length - 1) - 1;
+  return liesAt(bytes, METADATA, versionEnd + 2) ? versionEnd + 2 : -1;
 }
-
-const liesAt = (bytes: Buffer, what: Buffer, at: number): boolean =>
-  bytes.length >= at + what.length && bytes.compare(what, 0, what.length, at, at + what.length) === 0;

@@ -1,5 +1,3 @@
-import { utf8Bytes } from '../../../base/bytes.ts';
-
 /** The data of ConfigMaps and Secrets. */
 
 /** Most bytes of data in one ConfigMap or Secret. Source: Kubernetes MaxSecretSize. */
@@ -11,7 +9,7 @@ export const FROZEN = 'field is immutable when `immutable` is set';
 /** The number of keys. */
 export const sizeOf = (data: object | undefined): number => Object.keys(data ?? {}).length;
 
-export const textBytes = (value: string): number => utf8Bytes(value).length;
+export const textBytes = (value: string): number => Buffer.byteLength(value);
 
 /** Bytes that a base64 text stands for. */
 export function base64Bytes(value: string): number {

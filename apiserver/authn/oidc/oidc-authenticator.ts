@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { compactVerify, decodeProtectedHeader } from 'jose';
 import type { UserInfo } from '../../request.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../../scheme/json.ts';
@@ -49,7 +49,7 @@ export class OidcAuthenticator implements Authenticator {
     const good = audiences.filter((audience) => this.#options.apiAudiences.includes(audience));
     if (good.length === 0 && audiences.length > 0) return { type: 'none' };
     try {
-      const digest = createHash('sha256').update(token).digest('base64');
+      const digest = hash('sha256', token, 'base64');
       const { user } = await this.#users.get(digest, () => this.#verify(token));
       return { type: 'user', user, audiences: good };
     } catch (error) {

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { findProperty } from '../../../apiserver/store/json-bytes.ts';
+import { isStoredForm } from '../../../apiserver/store/served-bytes.ts';
+
+it('a property is found behind texts of any length, wherever they have escapes', () => {
+  for (const escaped of ['"', '\\', '\\"', '\\\\', '"}', 'é'])
+    for (let before = 0; before < 140; before++)
+      for (const after of ['', 'x']) {
+        const text = `${'a'.repeat(before)}${escaped}${after}`;
+        const bytes = Buffer.from(JSON.stringify({ uix: text, below: [{ uid: text }], uid: text }));
+        const span = findProperty(bytes, 0, 'uid');
+        assert.deepEqual(span, {
+          start: bytes.length - 1 - Buffer.byteLength(JSON.stringify(text)),
+          end: bytes.length - 1,
+        });
+      }
+});
+
+it('bytes that end early, or have their fields in another order, are not in the stored form', () => {
+  const head = '{"kind":"Pod","apiVersion":"v1","metadata":{';
+  assert.equal(isStoredForm(Buffer.from(`${head}}}`)), true);
+  for (let end = 0; end < head.length; end++) assert.equal(isStoredForm(Buffer.from(head.slice(0, end))), false);
+  assert.equal(isStoredForm(Buffer.from('{"apiVersion":"v1","kind":"Pod","metadata":{}}')), false);
+});
