@@ -20,10 +20,12 @@ export interface Program {
   main(args: readonly string[], calledAs?: string): Promise<number>;
 }
 
+export type ProgramName = 'program' | 'member-program' | 'apiserver-program';
+
 const DIRECTORY = fileURLToPath(new URL('../bundle/', import.meta.url));
 const CACHES = `${DIRECTORY}caches/`;
 /** Commands that start often enough for a cache of their own; the others share one. */
-const COMMANDS: readonly (string | undefined)[] = ['apiserver', 'server', 'up', 'embed'];
+const COMMANDS: readonly (string | undefined)[] = ['server', 'up', 'embed'];
 /** When a process has run everything that a start runs. */
 const SETTLED_MS = 2000;
 /** Each version of Node, and each set of V8's flags, makes its own. */
@@ -42,7 +44,7 @@ const BUILT_IN = ['node:crypto', 'node:https', 'node:zlib', 'node:dns/promises',
  * and nothing else. `started` resolves when a process that may end soon has run what a start runs.
  */
 export async function openBundle<T = Program>(
-  name: 'program' | 'member-program',
+  name: ProgramName,
   command: string | undefined,
   started?: Promise<void>,
 ): Promise<T | undefined> {
@@ -53,7 +55,7 @@ export async function openBundle<T = Program>(
   const files = Promise.all([readWhole(path), readCache(cachePath)]);
   const require = createRequire(path);
   // Other threads read the files meanwhile.
-  if (name === 'member-program' || COMMANDS.includes(command)) for (const module of BUILT_IN) require(module);
+  if (name !== 'program' || COMMANDS.includes(command)) for (const module of BUILT_IN) require(module);
   const [bytes, cached] = await files;
   const script = new Script(bytes.toString('latin1'), {
     filename: path,

@@ -1,5 +1,5 @@
 import { setCollector } from '../io/node/collector.ts';
-import { openBundle } from './bundle.ts';
+import { openBundle, type Program, type ProgramName } from './bundle.ts';
 
 /**
  * Runs the command line, from the bundle where there is one, and answers the exit code. `calledAs`: a program called
@@ -7,12 +7,20 @@ import { openBundle } from './bundle.ts';
  */
 export async function launch(given: readonly string[], calledAs = 'keelson'): Promise<number> {
   const args = calledAs === 'kube-apiserver' ? apiServerArguments(given) : given;
-  const isMember = calledAs === 'etcd' || args[0] === 'member';
-  if (isMember) setCollector();
-  const program =
-    (await openBundle(isMember ? 'member-program' : 'program', args[0])) ??
-    (await (isMember ? import('./member-program.ts') : import('./program.ts')));
+  const name = programFor(calledAs === 'etcd' ? 'member' : args[0]);
+  if (name === 'member-program') setCollector();
+  const program = (await openBundle(name, args[0])) ?? (await MODULES[name]());
   return program.main(args, calledAs);
+}
+
+const MODULES: Readonly<Record<ProgramName, () => Promise<Program>>> = {
+  'member-program': () => import('./member-program.ts'),
+  'apiserver-program': () => import('./apiserver-program.ts'),
+  program: () => import('./program.ts'),
+};
+
+function programFor(command: string | undefined): ProgramName {
+  return command === 'member' || command === 'apiserver' ? `${command}-program` : 'program';
 }
 
 /**

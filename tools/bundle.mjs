@@ -8,11 +8,13 @@ import { withConstants, withStaticImports } from './bundle-constants.mjs';
 
 /**
  * Each bundle and the module it begins with. That of the command line also holds what programs import from the package,
- * and each command loads only its part. A member needs all of its bundle, which is loaded at once.
+ * and each command loads only its part. A member and an API server need all of their bundles, which are loaded at
+ * once.
  */
 const PROGRAMS = [
   { name: 'program', entry: 'embed/program.js', isLoadedAtOnce: false },
   { name: 'member-program', entry: 'cli/member-program.js', isLoadedAtOnce: true },
+  { name: 'apiserver-program', entry: 'cli/apiserver-program.js', isLoadedAtOnce: true },
 ];
 
 /**

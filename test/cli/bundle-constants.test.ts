@@ -40,3 +40,8 @@ test("the tables and classes in a member's bundle are constants", () => {
   const bundle = readFileSync(new URL('../../bundle/member-program.cjs', import.meta.url), 'latin1');
   for (const name of ['MEMBER_LIMITS', 'Driver', 'Session']) assert.ok(bundle.includes(`const ${name}=`), name);
 });
+
+test("so are those in an API server's bundle", () => {
+  const bundle = readFileSync(new URL('../../bundle/apiserver-program.cjs', import.meta.url), 'latin1');
+  for (const name of ['HANDLER_LIMITS', 'Catalog', 'Session']) assert.ok(bundle.includes(`const ${name}=`), name);
+});

@@ -23,7 +23,7 @@ before(async () => {
     ...['cli/main', 'cli/launch', 'cli/bundle', 'io/node/collector'].map((name) => `dist/${name}.js`),
   ])
     await cp(join(ROOT, file), join(folder, file));
-  for (const file of ['program', 'member-program'])
+  for (const file of ['program', 'member-program', 'apiserver-program'])
     await cp(join(ROOT, `dist/bundle/${file}.cjs`), join(folder, `dist/bundle/${file}.cjs`));
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
 });
@@ -44,6 +44,8 @@ test('a bundle says what the modules say', TIMEOUT, async () => {
     ['member', '--help'],
     ['member', '--version'],
     ['member', '--nonsense'],
+    ['apiserver', '--help'],
+    ['apiserver', '--nonsense'],
     ['up', '--help'],
     ['up', '--members', '0'],
     ['snapshot', 'status', '/nowhere'],

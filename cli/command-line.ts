@@ -1,0 +1,56 @@
+import { Command, CommanderError, type HelpConfiguration } from 'commander';
+import { failed, reportError } from './ending.ts';
+import { EXIT } from './usage-error.ts';
+import { VERSION } from './version.ts';
+
+/**
+ * Runs the command that `args` name, and answers the exit code. `addCommands` gives the program its commands, which
+ * tell their codes to `exit`.
+ */
+export async function runCommandLine(
+  args: readonly string[],
+  addCommands: (program: Command, exit: (code: number) => void) => void,
+): Promise<number> {
+  let code: number = EXIT.ok;
+  const program = new Command('keelson').version(VERSION, '--version', 'print the version');
+  addCommands(program, (given) => {
+    code = given;
+  });
+  for (const command of withSubcommands(program)) {
+    command
+      .exitOverride()
+      .configureOutput({ outputError: () => {} })
+      .showSuggestionAfterError(true)
+      .configureHelp(HELP);
+  }
+  try {
+    await program.parseAsync([...args], { from: 'user' });
+    return code;
+  } catch (error) {
+    return failedCommand(error);
+  }
+}
+
+/**
+ * Flags as `keelson member --help` has them: the name in one line, what it does in the next. Commands stand in columns.
+ */
+const HELP: HelpConfiguration = {
+  optionTerm: ({ flags }) => flags.replace(/ <(.*)>$/, ' $1').replace(/ \[true\|false\]$/, ''),
+  optionDescription: ({ description, defaultValue }) =>
+    defaultValue === undefined ? description : `${description} (default: ${String(defaultValue)})`,
+  formatItem: (term, width, description) =>
+    term.startsWith('-') ? `  ${term}\n      ${description}` : `  ${term.padEnd(width)}  ${description}`,
+  subcommandTerm: (command) => command.name(),
+};
+
+function withSubcommands(command: Command): readonly Command[] {
+  return [command, ...command.commands.flatMap(withSubcommands)];
+}
+
+/** Only the message of commander's errors is used. */
+function failedCommand(error: unknown): number {
+  if (!(error instanceof CommanderError)) return failed(error);
+  if (error.exitCode === 0) return EXIT.ok; // --help and --version
+  if (error.code === 'commander.help') return EXIT.usage;
+  return reportError(error.message.replace(/^error: /, ''), EXIT.usage);
+}
