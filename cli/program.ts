@@ -11,7 +11,7 @@ import { statusCommand } from './commands/status.ts';
 import { upCommand } from './commands/up.ts';
 import { versionCommand } from './commands/version.ts';
 
-/** Runs every command but `member`, which is a program of its own, and answers the exit code. */
+/** Runs a command and answers the exit code. `member` and `apiserver` have programs of their own, and are listed here. */
 export function main(args: readonly string[]): Promise<number> {
   return runCommandLine(args, addCommands);
 }

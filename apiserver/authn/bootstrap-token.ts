@@ -1,13 +1,13 @@
 import { hash, timingSafeEqual } from 'node:crypto';
 import type { Secret } from '../api/core/secret.ts';
 import type { Clock } from '../clock.ts';
+import { readMoment } from '../scheme/moment.ts';
 import { type Authenticator, apiAudiencesAmong } from './authenticator.ts';
 
 const TOKEN = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
 const TYPE = 'bootstrap.kubernetes.io/token';
 const GROUP = 'system:bootstrappers';
 const EXTRA_GROUP = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
-const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/;
 
 /**
  * Tokens with which new nodes ask for their certificate: `id.secret`, kept in the Secret `bootstrap-token-<id>` of
@@ -52,7 +52,8 @@ function groupsOf(
 /** A time that cannot be read counts as past. */
 function hasExpired(expiration: string, nowMs: number): boolean {
   if (expiration === '') return false;
-  return !RFC_3339.test(expiration) || !(Date.parse(expiration) > nowMs);
+  const read = readMoment(expiration, { isMicro: true });
+  return 'fault' in read || !(Date.parse(read.text) > nowMs);
 }
 
 const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer');

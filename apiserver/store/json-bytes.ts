@@ -51,7 +51,7 @@ export function skipValue(bytes: Buffer, start: number): number {
   return bytes.length;
 }
 
-/** A call of `indexOf` costs as much as a look at so many bytes, and most strings are shorter. */
+/** Most strings end within so many bytes, which are looked at here: `indexOf` is a call into Node. */
 const SHORT_BYTES = 64;
 
 function skipString(bytes: Buffer, start: number): number {

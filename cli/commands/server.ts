@@ -45,9 +45,10 @@ Examples:
     await checkApiServer(settings);
     const logger = createLogger(options.log, { server: options.config.name });
     logNotices(logger, [...sources.notices, ...options.notices]);
-    // While the member waits for its disk, the rest is loaded, and the API server's keys are made.
     // This member shares its thread with the API server, so it polls only when it is told to.
-    const starting = runMember(sources.settings.has('busy-poll') ? options : { ...options, busyPollMs: 0 }, logger);
+    const busyPollMs = sources.settings.has('busy-poll') ? options.busyPollMs : 0;
+    // While the member waits for its disk, the rest is loaded, and the API server's keys are made.
+    const starting = runMember({ ...options, busyPollMs }, logger);
     const kv = starting.then((member) => member.kv);
     kv.catch(() => undefined); // told by `starting`
     const serving = startApiServerOn(kv, settings, logger);

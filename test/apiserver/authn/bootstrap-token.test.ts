@@ -56,6 +56,7 @@ test('what does not fit lets nobody in', async () => {
     ['more behind it', [`${TOKEN}0`, GOOD]],
     ['another id in the Secret', [TOKEN, { ...GOOD, 'token-id': 'abcdee' }]],
     ['past', [TOKEN, { ...GOOD, expiration: at(0) }]],
+    ['a day that its month does not have', [TOKEN, { ...GOOD, expiration: '2099-02-31T00:00:00Z' }]],
     ['a time that is none', [TOKEN, { ...GOOD, expiration: '2099' }]],
     ['not for authentication', [TOKEN, { ...GOOD, 'usage-bootstrap-authentication': 'True' }]],
     ['a group of others', [TOKEN, { ...GOOD, 'auth-extra-groups': 'system:masters' }]],
