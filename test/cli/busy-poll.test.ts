@@ -11,15 +11,17 @@ import { rangeOf } from '../kit/writers.ts';
 const OPTIONS = { timeout: 120_000, skip: availableParallelism() < 2 && 'a member with one core never polls' };
 
 /** For how long a member process stays awake while one client reads in a loop. */
-async function polledSeconds(window: string): Promise<number> {
+async function polledSeconds(command: 'member' | 'server', ...more: readonly string[]): Promise<number> {
   const folder = await temporaryFolder();
-  const [url = '', peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
-  const flags = [`--data-dir=${folder.path}`, `--listen-client-urls=${url}`, `--listen-peer-urls=${peerUrl}`];
-  const member = start(process.execPath, [KEELSON, 'member', ...flags, `--busy-poll=${window}`]);
+  const [apiPort, ...ports] = await freePorts(3);
+  const [url = '', peerUrl] = ports.map((port) => `http://127.0.0.1:${port}`);
+  const flags = [`--data-dir=${folder.path}/data`, `--listen-client-urls=${url}`, `--listen-peer-urls=${peerUrl}`];
+  if (command === 'server') flags.push('--bind-address=127.0.0.1', `--secure-port=${apiPort}`);
+  const member = start(process.execPath, [KEELSON, command, ...flags, ...more]);
   const kv = connectKvClient({ endpoints: [url] });
   try {
     await member.waitFor(/ready to serve client requests/, 40_000);
-    for (let i = 0; i < 50; i++) await kv.range(rangeOf('a'));
+    for (let i = 0; i < 2000; i++) await kv.range(rangeOf('a'));
     return sampleIn(await (await fetch(`${url}/metrics`)).text(), 'keelson_busy_poll_seconds_total');
   } finally {
     await kv.close();
@@ -30,9 +32,14 @@ async function polledSeconds(window: string): Promise<number> {
 
 test('a member polls for a client that reads in a loop, and counts that time', OPTIONS, async () => {
   // Within this window each read comes in time, on a busy machine too.
-  assert.ok((await polledSeconds('1s')) > 0);
+  assert.ok((await polledSeconds('member', '--busy-poll=1s')) > 0);
 });
 
 test('with --busy-poll=0 it does not', OPTIONS, async () => {
-  assert.equal(await polledSeconds('0'), 0);
+  assert.equal(await polledSeconds('member', '--busy-poll=0'), 0);
+});
+
+test('a member that shares its thread with an API server polls only when it is told to', OPTIONS, async () => {
+  assert.equal(await polledSeconds('server'), 0);
+  assert.ok((await polledSeconds('server', '--busy-poll=1s')) > 0);
 });
