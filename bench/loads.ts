@@ -1,5 +1,4 @@
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { type CompareOptions, compare, compareFresh } from './compare.ts';
 import type { Size } from './load.ts';
 import type { Options } from './options.ts';
@@ -9,8 +8,8 @@ import type { Comparison } from './report.ts';
 import { sidesAgainst, withSides } from './servers.ts';
 import type { Workload } from './workloads.ts';
 
-type LoadsOptions = Pick<CompareOptions, 'rounds' | 'extraRounds' | 'seconds' | 'warmUpSeconds' | 'log'> &
-  Pick<Options, 'against' | 'connections' | 'clients' | 'profileFolder'> & {
+type LoadsOptions = Omit<CompareOptions, 'members' | 'onProfiles'> &
+  Pick<Options, 'against' | 'connections' | 'clients'> & {
     /** Is told each comparison as it is there. */
     readonly onComparison: (comparison: Comparison) => void;
   };
@@ -27,21 +26,20 @@ export async function measureLoads(
   const onProfiles = (profiles: readonly TakenProfile[], load: string): void => {
     if (options.profileFolder !== undefined) writeFlameGraphs(profiles, load, options.log);
   };
+  const how = { ...options, members, onProfiles };
   const names = sidesAgainst(options.against);
   for (const workload of workloads.filter(({ isFresh }) => isFresh === true)) {
     for (const size of sizesOf(workload, options)) {
-      options.onComparison(await compareFresh(names, { workload, size }, { ...options, members }));
+      options.onComparison(await compareFresh(names, { workload, size }, how));
     }
   }
   const warm = workloads.filter(({ isFresh }) => isFresh !== true);
   if (warm.length === 0) return;
   await withSides({ sides: names, members }, async (sides, stage) => {
-    const { profileFolder = join(stage.folder, 'profiles') } = options;
     for (const workload of warm) {
       // The largest first: one client alone would take minutes to warm a member up.
       for (const size of [...sizesOf(workload, options)].reverse()) {
-        const how = { ...options, profileFolder, stage, onProfiles };
-        options.onComparison(await compare(sides, { workload, size }, how));
+        options.onComparison(await compare({ sides, stage }, { workload, size }, how));
       }
     }
   });

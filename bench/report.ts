@@ -1,4 +1,3 @@
-import type { WaitsFor } from './limits/bare-members.ts';
 import type { MeteredResult } from './load.ts';
 import type { DiskUse } from './metrics.ts';
 import type { CpuShares } from './profile/shares.ts';
@@ -31,7 +30,15 @@ export interface Comparison {
   /** Where the CPU of Keelson's members went, in a run that is not among these. */
   readonly cpu?: CpuShares;
   /** What members without a store reach under the same load. */
-  readonly bare?: { readonly waitsFor: WaitsFor; readonly perSecond: number };
+  readonly bare?: Bound;
+}
+
+/** The rate of members without a store. */
+export interface Bound {
+  readonly perSecond: number;
+  /** In times of etcd's rate, pair by pair. */
+  readonly toEtcd?: Spread;
+  readonly isDisturbed?: boolean;
 }
 
 /** The middle one (of an even number the lower middle). */
@@ -128,6 +135,10 @@ function errorsOf(runs: readonly MeasuredRun[]): number {
 export function spreadText(spread: Spread | undefined): string {
   if (spread === undefined) return '';
   return `${spread.median.toFixed(2)} (${spread.min.toFixed(2)}–${spread.max.toFixed(2)})`;
+}
+
+export function boundText(bound: Bound | undefined): string {
+  return bound?.toEtcd === undefined ? '' : marked(spreadText(bound.toEtcd), bound.isDisturbed === true);
 }
 
 /** From the first second of a warm-up to its cheapest. */

@@ -106,6 +106,9 @@ async function grantLease(urls: readonly string[]): Promise<bigint> {
   }
 }
 
+/** About what etcd does: a fan-out is given a number of puts. */
+const FAN_OUT_PUTS_PER_SECOND = 750;
+
 /** Puts that each reach a thousand watchers; `clients` is the number of watchers. */
 const watchFanOut: Workload = {
   name: 'watch-fan-out',
@@ -115,7 +118,7 @@ const watchFanOut: Workload = {
       urls,
       streams: connections,
       watchersPerStream: Math.ceil(clients / connections),
-      puts: 250 * seconds,
+      puts: Math.ceil(FAN_OUT_PUTS_PER_SECOND * seconds),
       window: 8,
       valueBytes: VALUE_BYTES,
     }),
@@ -169,7 +172,7 @@ const WARM: readonly Workload[] = [
   tool('put', ['put', ...TOOL_PUT], { sizes: [ONE, MANY, CROWD], waitsFor: 'disks' }),
   tool('range', ['range', '00000000'], { sizes: [MANY], waitsFor: 'majority', factor: 2 }),
   tool('txn-put', ['txn-put', ...TOOL_PUT.slice(1)], { sizes: [MANY], waitsFor: 'disks' }),
-  tool('lease-keep-alive', ['lease-keepalive'], { sizes: [MANY], factor: 2 }),
+  tool('lease-keep-alive', ['lease-keepalive'], { sizes: [MANY], waitsFor: 'leader', factor: 2 }),
 ];
 
 /** Loads that are measured on a store that has just been started, too. */

@@ -3,7 +3,7 @@ import { POLLING_LIMITS, pollingOfThisThread } from '../../io/node/polling.ts';
 import { BareLeader } from './bare-leader.ts';
 import { BareLog } from './bare-log.ts';
 import { WAITS, type WaitsFor } from './bare-members.ts';
-import { CannedConnection, type OnRequests } from './canned-connection.ts';
+import { CannedConnection, cannedAnswer, type OnRequests } from './canned-connection.ts';
 import { readyAt } from './peer-process.ts';
 import { onUnits, sendUnits } from './units.ts';
 
@@ -25,6 +25,9 @@ const isConfirmedByAsker = !needs('disks') && quorum <= 2;
 /** They stay awake for a client that reads alone, as Keelson's members do (docs/decisions/polling.md). */
 const polling = pollingOfThisThread(waitsFor === 'majority' ? POLLING_LIMITS.usualWindowMs : 0);
 
+/** Only keep-alives wait for the leader alone. */
+const canned = cannedAnswer({ isOfLease: waitsFor === 'leader' });
+
 /** The first byte of a connection between members; a client's first is that of HTTP/2's preface. */
 const LOG = 0x4c;
 const FORWARD = 0x46;
@@ -41,7 +44,7 @@ function serve(onRequests: OnRequests, onMember: (kind: number, socket: Socket) 
           if (first.length > 1) socket.emit('data', first.subarray(1));
           return;
         }
-        const connection = new CannedConnection(socket, onRequests);
+        const connection = new CannedConnection(socket, canned, onRequests);
         connection.read(first);
         socket.on('data', (chunk: Buffer) => connection.read(chunk));
       });

@@ -16,7 +16,7 @@ export interface BareOptions {
 /** Starts members that have nothing of a store, the leader first, and stops them when `use` is done. */
 export async function withBareMembers<T>(
   { folder, members, waitsFor }: BareOptions,
-  use: (urls: readonly string[]) => Promise<T>,
+  use: (urls: readonly string[], pids: readonly number[]) => Promise<T>,
 ): Promise<T> {
   const started: PeerProcess[] = [];
   const logs = await mkdtemp(join(folder, 'bare-'));
@@ -25,7 +25,9 @@ export async function withBareMembers<T>(
       const leader = started[0] === undefined ? [] : [String(started[0].port)];
       started.push(await startPeer('bare-member.js', [waitsFor, String(members), join(logs, `log-${i}`), ...leader]));
     }
-    return await use(started.map(({ port }) => `http://127.0.0.1:${port}`));
+    const urls = started.map(({ port }) => `http://127.0.0.1:${port}`);
+    const pids = started.map(({ pid }) => pid);
+    return await use(urls, pids);
   } finally {
     await Promise.all(started.map((member) => member.stop()));
     await rm(logs, { recursive: true, force: true });

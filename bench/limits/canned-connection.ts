@@ -20,30 +20,43 @@ const OK_TRAILERS = Buffer.concat([
   Buffer.from([0x01, 0x30]),
 ]);
 const CANNED_BYTES = 64;
-/** Every answer of etcd's API begins with a header; this one has an unknown field of zeros. */
-const MESSAGE = Buffer.alloc(CANNED_BYTES);
-MESSAGE.set([0x0a, CANNED_BYTES - 2, 0x3a, CANNED_BYTES - 4]);
+/** Field 3 of a LeaseKeepAliveResponse. Without it etcd's client takes the lease for expired. */
+const TTL = [0x18, 60];
 const CREDIT_BYTES = 1024 * 1024;
 
-/** The three frames of an answer, whose stream ids are at these places. */
-const ANSWER = Buffer.alloc(3 * FRAME_HEADER_BYTES + HEADERS.length + 5 + CANNED_BYTES + OK_TRAILERS.length);
-const ID_PLACES = cannedAnswer();
+const ANSWER_BYTES = 3 * FRAME_HEADER_BYTES + HEADERS.length + 5 + CANNED_BYTES + OK_TRAILERS.length;
 
-function cannedAnswer(): readonly number[] {
+/** The three frames of an answer, and the places of their stream ids. */
+export interface CannedAnswer {
+  readonly frames: Buffer;
+  readonly idPlaces: readonly number[];
+}
+
+/** Every answer of etcd's API begins with a header; this one is filled up with an unknown field of zeros. */
+function messageEndingWith(fields: readonly number[]): Buffer {
+  const message = Buffer.alloc(CANNED_BYTES);
+  const headerEnd = CANNED_BYTES - fields.length;
+  message.set([0x0a, headerEnd - 2, 0x3a, headerEnd - 4]);
+  message.set(fields, headerEnd);
+  return message;
+}
+
+export function cannedAnswer({ isOfLease }: { readonly isOfLease: boolean }): CannedAnswer {
+  const frames = Buffer.alloc(ANSWER_BYTES);
   const places: number[] = [];
   let at = 0;
   const frame = (length: number, typeAndFlags: number): void => {
     places.push(at + 5);
-    at = putFrameHeader(ANSWER, at, length, typeAndFlags, 0);
+    at = putFrameHeader(frames, at, length, typeAndFlags, 0);
   };
   frame(HEADERS.length, (FrameType.HEADERS << 8) | Flag.END_HEADERS);
-  at += HEADERS.copy(ANSWER, at);
+  at += HEADERS.copy(frames, at);
   frame(5 + CANNED_BYTES, FrameType.DATA << 8);
-  at = putUint32(ANSWER, at + 1, CANNED_BYTES);
-  at += MESSAGE.copy(ANSWER, at);
+  at = putUint32(frames, at + 1, CANNED_BYTES);
+  at += messageEndingWith(isOfLease ? TTL : []).copy(frames, at);
   frame(OK_TRAILERS.length, (FrameType.HEADERS << 8) | Flag.END_HEADERS | Flag.END_STREAM);
-  OK_TRAILERS.copy(ANSWER, at);
-  return places;
+  OK_TRAILERS.copy(frames, at);
+  return { frames, idPlaces: places };
 }
 
 /** Is told how many requests a read brought, and calls `answer` when they may be answered. */
@@ -52,14 +65,16 @@ export type OnRequests = (count: number, answer: () => void) => void;
 /** Answers every HTTP/2 request with the same gRPC message, as cheaply as can be. */
 export class CannedConnection implements FrameSink {
   readonly #socket: Socket;
+  readonly #canned: CannedAnswer;
   readonly #onRequests: OnRequests;
   readonly #reader = new FrameReader(this);
   readonly isClosed = false;
   #streams: number[] = [];
   #uncreditedBytes = 0;
 
-  constructor(socket: Socket, onRequests: OnRequests) {
+  constructor(socket: Socket, canned: CannedAnswer, onRequests: OnRequests) {
     this.#socket = socket;
+    this.#canned = canned;
     this.#onRequests = onRequests;
     socket.write(greeting());
   }
@@ -76,18 +91,20 @@ export class CannedConnection implements FrameSink {
     const type = bytes[at + 3] as number;
     const flags = bytes[at + 4] as number;
     if (type === FrameType.PING && (flags & Flag.ACK) === 0) this.#socket.write(acknowledged(bytes.subarray(at, end)));
-    if (type !== FrameType.DATA) return;
+    // A request is one frame. Its stream need not end: etcd's program leaves that of a keep-alive open.
+    if (type !== FrameType.DATA || end - at === FRAME_HEADER_BYTES) return;
     this.#uncreditedBytes += end - at - FRAME_HEADER_BYTES;
-    if ((flags & Flag.END_STREAM) !== 0) this.#streams.push(uint31At(bytes, at + 5));
+    this.#streams.push(uint31At(bytes, at + 5));
   }
 
   /** All answers to what one read brought leave in one write. */
   #answer(streams: readonly number[]): void {
-    const answers = Buffer.allocUnsafe(streams.length * ANSWER.length);
+    const { frames, idPlaces } = this.#canned;
+    const answers = Buffer.allocUnsafe(streams.length * ANSWER_BYTES);
     for (const [i, stream] of streams.entries()) {
-      const at = i * ANSWER.length;
-      ANSWER.copy(answers, at);
-      for (const place of ID_PLACES) putUint32(answers, at + place, stream);
+      const at = i * ANSWER_BYTES;
+      frames.copy(answers, at);
+      for (const place of idPlaces) putUint32(answers, at + place, stream);
     }
     this.#socket.write(answers);
     if (this.#uncreditedBytes < CREDIT_BYTES) return;

@@ -5,6 +5,7 @@ import { start } from '../../test/kit/process.ts';
 /** The other end of a measurement, in a process of its own. */
 export interface PeerProcess {
   readonly port: number;
+  readonly pid: number;
   stop(): Promise<unknown>;
 }
 
@@ -18,7 +19,7 @@ export async function startPeer(module: string, args: readonly string[] = []): P
     throw error;
   }
   const port = Number(/port (\d+)/.exec(running.output())?.[1]);
-  return { port, stop: () => running.stop('SIGKILL') };
+  return { port, pid: running.pid, stop: () => running.stop('SIGKILL') };
 }
 
 /**

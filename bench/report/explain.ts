@@ -1,7 +1,7 @@
 import { PARTS } from '../profile/rooms.ts';
 import {
+  boundText,
   type Comparison,
-  MEASURES,
   type MeasuredRun,
   markdown,
   median,
@@ -22,7 +22,12 @@ export interface Setting {
  */
 export function explanations(comparisons: readonly Comparison[], setting: Setting): string {
   const head = [
-    ...['load', ...PARTS.map((part) => (part === 'collection' ? 'GC' : part)), 'busiest thread', 'machine'],
+    ...[
+      'load',
+      ...PARTS.map((part) => (part === 'collection' ? 'GC and compilers' : part)),
+      'busiest thread',
+      'machine',
+    ],
     'first second → warm, CPU each, ours / etcd',
     ...['log on the disk, ours / etcd', 'puts per durable write', 'bare members', 'to etcd'],
   ];
@@ -38,7 +43,8 @@ export function explanations(comparisons: readonly Comparison[], setting: Settin
         c.warmUps === undefined ? '' : [c.warmUps.keelson, c.warmUps.etcd].map(warmUpText).join(' / '),
         writes(c) ? [c.keelson, c.etcd].map((runs) => logShare(runs, setting)).join(' / ') : '',
         writes(c) ? batchOf(c.keelson, setting).toFixed(1) : '',
-        ...bareCells(c),
+        c.bare === undefined ? '' : `${Math.round(c.bare.perSecond)}/s`,
+        boundText(c.bare),
       ]),
   );
 }
@@ -48,8 +54,8 @@ function machineShare({ serverCpuSeconds, generatorCpuSeconds, seconds }: Measur
   return (serverCpuSeconds + generatorCpuSeconds) / seconds / cores;
 }
 
-function writes({ bare }: Comparison): boolean {
-  return bare?.waitsFor === 'disks';
+function writes({ workload }: Comparison): boolean {
+  return workload.endsWith('put');
 }
 
 /** How many operations one durable write of one member carries: every member writes every operation. */
@@ -61,10 +67,4 @@ export function batchOf(runs: readonly MeasuredRun[], { members }: Pick<Setting,
 /** Which share of the time a member's log was being made durable. */
 function logShare(runs: readonly MeasuredRun[], { members }: Setting): string {
   return runs.length === 0 ? '–' : percent(median(runs.map((run) => run.disk.seconds / members / run.seconds)));
-}
-
-function bareCells({ bare, etcd }: Comparison): readonly string[] {
-  if (bare === undefined) return ['', ''];
-  const toEtcd = etcd.length === 0 ? '' : (bare.perSecond / median(etcd.map(MEASURES.rate))).toFixed(1);
-  return [`${Math.round(bare.perSecond)}/s`, toEtcd];
 }

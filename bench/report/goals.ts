@@ -1,4 +1,4 @@
-import { type Comparison, MEASURES, markdown, median, nameOf, ratios } from '../report.ts';
+import { boundText, type Comparison, MEASURES, markdown, median, nameOf, ratios } from '../report.ts';
 
 /** How many times etcd's rate a load is meant to reach. */
 export function goalOf({ workload, clients }: Pick<Comparison, 'workload' | 'clients'>): number {
@@ -33,7 +33,7 @@ function rowOf(comparison: Comparison, cores: number): readonly string[] {
     nameOf(comparison),
     String(goal),
     ratioOf(comparison, 'rate').toFixed(2),
-    bare === undefined ? '' : (bare.perSecond / etcdPerSecond).toFixed(1),
+    boundText(bare),
     `${median(keelson.map(MEASURES.cpu)).toFixed(1)} us`,
     // The steps of one client follow each other, so it cannot keep all cores busy.
     clients === 1 ? '' : `${(1e6 * allowedSeconds).toFixed(1)} us`,

@@ -14,11 +14,12 @@ test('fresh loads, one put at a time and the other warm loads have goals of thei
 });
 
 test('a load below its goal is shown with what the machine allows', () => {
-  const missed = { ...puts([2000, 2000], [1000, 1000]), bare: { waitsFor: 'disks', perSecond: 2500 } } as const;
+  const bare = { perSecond: 2500, toEtcd: { min: 2.4, median: 2.5, max: 2.6 }, isDisturbed: true };
+  const missed = { ...puts([2000, 2000], [1000, 1000]), bare };
   const text = goalsText([puts([3000, 3000], [1000, 1000]), missed, { ...missed, etcd: [] }], 2);
   assert.match(text, /^1 of 2 loads .* in none\.\n/);
   // Two cores have 666.7 us for each of 3,000 puts a second, and the generator takes 500.
-  assert.ok(text.endsWith('| put 10x100 | 3 | 2.00 | 2.5 | 100.0 us | 166.7 us |'), text);
+  assert.ok(text.endsWith('| put 10x100 | 3 | 2.00 | 2.50 (2.40–2.60) **disturbed** | 100.0 us | 166.7 us |'), text);
 });
 
 test("a 99th percentile above etcd's is named", () => {

@@ -46,7 +46,7 @@ test('every member writes every operation', () => {
 });
 
 test('where the time went, and what bare members reach beside etcd', () => {
-  const bare = { waitsFor: 'disks', perSecond: 5000 } as const;
+  const bare = { perSecond: 5000, toEtcd: { min: 8, median: 9, max: 11 } };
   const parts = { serving: 0.5, network: 0.2, consensus: 0.1, apply: 0.1, disk: 0.05, collection: 0.05, other: 0 };
   const cpu = { parts, busiestThread: 0.9 };
   const keelson = [run({ disk: { syncs: 300, seconds: 3 } })];
@@ -56,7 +56,7 @@ test('where the time went, and what bare members reach beside etcd', () => {
     .at(-1);
   assert.equal(
     line,
-    '| put 10x100 | 50 % | 20 % | 10 % | 10 % | 5 % | 5 % | 0 % | 90 % | 15 % | 500.0 → 100.0 us / 250.0 → 190.0 us | 50 % / 0 % | 10.0 | 5000/s | 10.0 |',
+    '| put 10x100 | 50 % | 20 % | 10 % | 10 % | 5 % | 5 % | 0 % | 90 % | 15 % | 500.0 → 100.0 us / 250.0 → 190.0 us | 50 % / 0 % | 10.0 | 5000/s | 9.00 (8.00–11.00) |',
   );
 });
 

@@ -91,7 +91,7 @@ test('what was saved is found again and completed', () => {
     const { loads, growth } = JSON.parse(read('results.json')) as Results;
     assert.deepEqual([loads.length, growth.length], [1, 1]);
     const page = read('results.md');
-    assert.match(page, /- 2026-01-01, commit old: `npm run bench`\n- 2026-01-01, commit new/);
+    assert.match(page, /- 2026-01-01, commit old: `npm run bench`\n\n\| load .*commit new: .*\| what /s);
     assert.match(page, /\| put 10x100 \| 3\/s .*\| 1\.50 \(1\.50–3\.00\) \|/);
     assert.match(page, /\| memory \| 10 \| 50 MB \|/);
     assert.match(read('results.svg'), /^<svg /);
