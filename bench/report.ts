@@ -87,6 +87,11 @@ export function nameOf({ workload, connections, clients }: Comparison): string {
   return `${workload} ${connections}x${clients}`;
 }
 
+/** Whether each operation of the load is a put, alone or in a transaction. */
+export function isPut({ workload }: Pick<Comparison, 'workload'>): boolean {
+  return workload.endsWith('put');
+}
+
 /** A Markdown table: medians, and the ratios with their spread. */
 export function table(comparisons: readonly Comparison[]): string {
   return markdown(

@@ -14,7 +14,7 @@ export interface CpuShares {
 
 /**
  * The main thread's time is divided as its profile is; libuv's pool and RocksDB's threads are the disk's, V8's helpers
- * collection's (they also compile: much in a fresh member, little in a warm one).
+ * collection's (they also compile, and the two cannot be told apart).
  */
 export function sharesOfCpu(profiles: readonly TakenProfile[]): CpuShares {
   const sum = noTimes();

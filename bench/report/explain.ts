@@ -2,6 +2,7 @@ import { PARTS } from '../profile/rooms.ts';
 import {
   boundText,
   type Comparison,
+  isPut,
   type MeasuredRun,
   markdown,
   median,
@@ -41,8 +42,8 @@ export function explanations(comparisons: readonly Comparison[], setting: Settin
         c.cpu === undefined ? '' : percent(c.cpu.busiestThread),
         percent(median(c.keelson.map((run) => machineShare(run, setting)))),
         c.warmUps === undefined ? '' : [c.warmUps.keelson, c.warmUps.etcd].map(warmUpText).join(' / '),
-        writes(c) ? [c.keelson, c.etcd].map((runs) => logShare(runs, setting)).join(' / ') : '',
-        writes(c) ? batchOf(c.keelson, setting).toFixed(1) : '',
+        isPut(c) ? [c.keelson, c.etcd].map((runs) => logShare(runs, setting)).join(' / ') : '',
+        isPut(c) ? batchOf(c.keelson, setting).toFixed(1) : '',
         c.bare === undefined ? '' : `${Math.round(c.bare.perSecond)}/s`,
         boundText(c.bare),
       ]),
@@ -52,10 +53,6 @@ export function explanations(comparisons: readonly Comparison[], setting: Settin
 /** How much of all cores members and generator used. */
 function machineShare({ serverCpuSeconds, generatorCpuSeconds, seconds }: MeasuredRun, { cores }: Setting): number {
   return (serverCpuSeconds + generatorCpuSeconds) / seconds / cores;
-}
-
-function writes({ workload }: Comparison): boolean {
-  return workload.endsWith('put');
 }
 
 /** How many operations one durable write of one member carries: every member writes every operation. */

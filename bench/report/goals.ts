@@ -1,9 +1,9 @@
-import { boundText, type Comparison, MEASURES, markdown, median, nameOf, ratios } from '../report.ts';
+import { boundText, type Comparison, isPut, MEASURES, markdown, median, nameOf, ratios } from '../report.ts';
 
 /** How many times etcd's rate a load is meant to reach. */
 export function goalOf({ workload, clients }: Pick<Comparison, 'workload' | 'clients'>): number {
   if (workload.startsWith('fresh-')) return 1.3;
-  return clients === 1 && workload.endsWith('put') ? 2 : 3;
+  return clients === 1 && isPut({ workload }) ? 2 : 3;
 }
 
 /** How many loads reach their goals, and a table of the others with the bounds that the machine sets. */
