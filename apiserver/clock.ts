@@ -1,6 +1,6 @@
 /**
  * Time, from outside: no file of the API server reads the machine's clock or sets its timers, so that a whole server
- * can run on the clock of a simulator. `io/doors.ts` has the same door for the store.
+ * can run on the clock of a simulator. `io/interfaces.ts` has the same door for the store.
  */
 export interface Clock {
   /** Milliseconds that never go back, to measure how long something takes. */

@@ -2,7 +2,7 @@ import type { KvClient } from '../client/kv-client.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
 /**
- * What the API servers of a cluster have under way, counted at their doors: calls of the store, and turns that long work
+ * What the API servers of a cluster have under way, counted at their I/O interfaces: calls of the store, and turns that long work
  * leaves to others. Everything else that they do follows at once from an answer, an event or a timer.
  */
 export class Activity {

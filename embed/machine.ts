@@ -7,7 +7,7 @@ import type { Logger } from '../cli/log.ts';
 import { type ClusterKeys, runApiServer } from '../cli/run/apiserver.ts';
 import type { RunningMember } from '../cli/run/member.ts';
 import { UsageError } from '../cli/usage-error.ts';
-import type { Network } from '../io/doors.ts';
+import type { Network } from '../io/interfaces.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';
 import type { World } from './world.ts';
@@ -74,10 +74,10 @@ export class EmbeddedMachine {
     if (this.#running !== undefined) return;
     const { place, names, network, logger, world, apiServer } = this.#options;
     const settings = this.#settings();
-    const starting = startEmbeddedMember(place, names, { network, logger, doors: world.storeDoors });
+    const starting = startEmbeddedMember(place, names, { network, logger, io: world.storeIo });
     const kv = starting.then((member) => world.activity.counted(member.kv));
     kv.catch(() => undefined); // told by `starting`
-    const serving = runApiServer(settings, kv, logger, { ...world.serverDoors, keys: apiServer.keys });
+    const serving = runApiServer(settings, kv, logger, { ...world.serverIo, keys: apiServer.keys });
     const [member, server] = await Promise.all([starting, serving]).catch(async (error: unknown) => {
       await (await starting).close();
       throw error;

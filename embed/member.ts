@@ -1,9 +1,9 @@
 import { memberOptions } from '../cli/flags/member-options.ts';
 import type { Logger } from '../cli/log.ts';
 import { type RunningMember, runMember } from '../cli/run/member.ts';
-import type { Disk, Network } from '../io/doors.ts';
+import type { Disk, Network } from '../io/interfaces.ts';
 import { createMemoryDisk } from '../io/memory/disk.ts';
-import type { MemberDoors } from '../member/doors.ts';
+import type { MemberIo } from '../member/member-io.ts';
 import type { BackendStore } from '../storage/backend/backend.ts';
 import { MemoryBackends } from '../storage/backend/memory.ts';
 
@@ -29,14 +29,14 @@ export interface MemberWorld {
   readonly network: Network;
   readonly logger: Logger;
   /** In place of the machine's time and chance. */
-  readonly doors: Partial<Pick<MemberDoors, 'clock' | 'random'>>;
+  readonly io: Partial<Pick<MemberIo, 'clock' | 'random'>>;
 }
 
 /** Starts the member of `place`, one of `names`. */
 export async function startEmbeddedMember(
   place: MemberPlace,
   names: readonly string[],
-  { network, logger, doors: given }: MemberWorld,
+  { network, logger, io: given }: MemberWorld,
 ): Promise<RunningMember> {
   const flags = {
     name: place.name,
@@ -49,7 +49,7 @@ export async function startEmbeddedMember(
     ...(names.length > 1 && { 'heartbeat-interval': '50', 'election-timeout': '500' }),
   };
   const { config, ...options } = memberOptions(new Map(Object.entries(flags)));
-  const doors: Partial<MemberDoors> = { network, ...place.memory, ...given };
+  const io: Partial<MemberIo> = { network, ...place.memory, ...given };
   const initialCluster = names.map((name) => ({ name, peerUrls: [peerUrl(name)] }));
   const addresses = {
     listenPeerAddresses: [new URL(peerUrl(place.name)).host],
@@ -58,7 +58,7 @@ export async function startEmbeddedMember(
   };
   // No founder can have been here before: the processes of the others are this one.
   const limits = { ...config.limits, foundingListenMs: 0, ...(place.memory === undefined ? {} : SMALL_LOG) };
-  return runMember({ ...options, config: { ...config, ...addresses, limits } }, logger, doors);
+  return runMember({ ...options, config: { ...config, ...addresses, limits } }, logger, io);
 }
 
 /** A log in memory is shortened early. */

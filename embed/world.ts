@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { Dice } from '../apiserver/dice.ts';
+import { Random as ApiRandom } from '../apiserver/random.ts';
 import { Prng } from '../base/prng.ts';
 import type { RunOptions } from '../cli/run/apiserver.ts';
-import type { Random } from '../io/doors.ts';
+import type { Random } from '../io/interfaces.ts';
 import { Activity } from './activity.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import type { MemberWorld } from './member.ts';
@@ -13,8 +13,8 @@ import { StoreClock } from './store-clock.ts';
 export interface World {
   readonly clock: SteeredClock;
   readonly activity: Activity;
-  readonly storeDoors: MemberWorld['doors'];
-  readonly serverDoors: Omit<RunOptions, 'storeServers'>;
+  readonly storeIo: MemberWorld['io'];
+  readonly serverIo: Omit<RunOptions, 'storeServers'>;
 }
 
 /** What tells whether programs outside still work. */
@@ -40,13 +40,13 @@ export function worldOf(seed: number | undefined, outside: Outside): World {
     if ((await outside.connections()) > 0) await untilQuiet(outside.revision);
   };
   const clock = new SteeredClock({ settled, onTurn: () => activity.note(), standsAtMs });
-  if (seed === undefined) return { clock, activity, storeDoors: {}, serverDoors: { clock } };
+  if (seed === undefined) return { clock, activity, storeIo: {}, serverIo: { clock } };
   const chance = new Prng(~seed);
   return {
     clock,
     activity,
-    storeDoors: { clock: storeClock, random: seededRandom(seed) },
-    serverDoors: { clock, storeClock, dice: new Dice(() => chance.uint32()) },
+    storeIo: { clock: storeClock, random: seededRandom(seed) },
+    serverIo: { clock, storeClock, random: new ApiRandom(() => chance.uint32()) },
   };
 }
 

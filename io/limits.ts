@@ -1,4 +1,4 @@
-/** Bounds of the doors in io/node. */
+/** Bounds of the I/O interfaces in io/node. */
 export const IO_LIMITS = {
   /** A connection answers `false` to write() above this, until it has drained. */
   highWaterBytes: 4 * 1024 * 1024,

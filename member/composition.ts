@@ -43,7 +43,7 @@ function raftOptions(member: Member): Parameters<typeof createRaft>[0] {
     ...RAFT_DEFAULTS,
     ...member.config.raftLimits,
     id: member.id,
-    seed: member.doors.random.uint32(),
+    seed: member.io.random.uint32(),
     ...(electionTicks !== undefined && { electionTicks }),
     ...(heartbeatTicks !== undefined && { heartbeatTicks }),
     ...(preVote !== undefined && { preVote }),
@@ -54,7 +54,7 @@ export function makeReplica(context: MemberContext): Replica {
   const { member, events, metrics } = context;
   const { raftState, machine, backends, damage } = context.opened;
   return new Replica(machine, backends.backend, {
-    clock: member.doors.clock,
+    clock: member.io.clock,
     persisted: (raftState.entries.at(-1)?.index ?? raftState.snapshot.index) as Index,
     onApplied: (applied, entry) => events.onApplied(applied, entry),
     onConfChange: (change) => context.raft.applyConfChange(change),
@@ -82,7 +82,7 @@ export function makeWatches(context: MemberContext): WatchService {
   const fragmentBytes = member.limits.maxRequestBytes + FRAGMENT_OVERHEAD_BYTES;
   const limits = { ...WATCH_LIMITS, fragmentBytes, ...member.config.watchLimits };
   return new WatchService({
-    clock: member.doors.clock,
+    clock: member.io.clock,
     hub: new WatchHub({
       clusterId: member.clusterId,
       memberId: member.id,
@@ -92,7 +92,7 @@ export function makeWatches(context: MemberContext): WatchService {
     }),
     replica: context.replica,
     progressIntervalMs: member.times.progressIntervalMs,
-    jitter: () => member.doors.random.uint32() / 2 ** 32,
+    jitter: () => member.io.random.uint32() / 2 ** 32,
     onFailure: (error) => events.onFailure(error),
   });
 }
@@ -107,13 +107,13 @@ export function makeClientActivity({ member, watches }: MemberContext): ClientAc
 export function makeReads(context: MemberContext): LinearizableReads {
   const { member } = context;
   return new LinearizableReads({
-    clock: member.doors.clock,
+    clock: member.io.clock,
     applied: context.replica.applied,
     ask: (round) => {
       context.clientActivity.asked();
       context.driver.readIndex(round);
     },
-    onLoneRead: member.doors.expectMessage,
+    onLoneRead: member.io.expectMessage,
     maxWaiting: member.limits.maxWaitingReads,
     firstContext: freshId(member),
   });
@@ -121,7 +121,7 @@ export function makeReads(context: MemberContext): LinearizableReads {
 
 export function makePeers(context: MemberContext): Peers {
   const { member, events } = context;
-  const { network, clock, random } = member.doors;
+  const { network, clock, random } = member.io;
   return new Peers({
     network,
     clock,
@@ -164,7 +164,7 @@ function answer(context: MemberContext, from: MemberId, call: PeerQuestion): Pee
 
 export function makeProposals(context: MemberContext): Proposals {
   const { member } = context;
-  const { clock } = member.doors;
+  const { clock } = member.io;
   return new Proposals({
     clock,
     maxPending: member.limits.maxPendingProposals,
@@ -183,14 +183,14 @@ export function makeProposals(context: MemberContext): Proposals {
         .then((result) => positionsOf(result, proposals.length)),
     onAsking: () => context.clientActivity.asked(),
     takesMany: (leader) => context.peers.revision(leader) > 0,
-    soon: member.doors.soon ?? queueMicrotask,
+    soon: member.io.soon ?? queueMicrotask,
   });
 }
 
 export function makeLeases(context: MemberContext): LeaseKeeper {
   const { member } = context;
   return new LeaseKeeper({
-    clock: member.doors.clock,
+    clock: member.io.clock,
     machine: () => member.machine,
     electionMs: member.times.electionMs,
     leader: () => member.leader,
@@ -198,7 +198,7 @@ export function makeLeases(context: MemberContext): LeaseKeeper {
     confirmLeadership: (deadline) => context.reads.barrier(deadline),
     ask: (to, call, timeoutMs) => context.peers.call(to, call, timeoutMs),
     takesMany: (leader) => context.peers.revision(leader) > 1,
-    soon: member.doors.soon ?? queueMicrotask,
+    soon: member.io.soon ?? queueMicrotask,
     // Appended here or not at all, and never offered again: under another leader the lease has its full time, or has
     // been renewed.
     revoke: (ID) => {
@@ -210,7 +210,7 @@ export function makeLeases(context: MemberContext): LeaseKeeper {
 }
 
 export function makeTokens({ member }: MemberContext): TokenProvider {
-  const { clock, random } = member.doors;
+  const { clock, random } = member.io;
   const config = (member.config.auth ?? DEFAULT_AUTH).tokens;
   if (config.type === 'jwt') return new SignedTokens(config, clock);
   return new SimpleTokens({
@@ -231,12 +231,12 @@ export function makeDriver(context: MemberContext): Driver {
   return new Driver({
     raft: context.raft,
     wal: opened.wal,
-    clock: member.doors.clock,
+    clock: member.io.clock,
     tickMs: member.times.tickMs,
-    soon: member.doors.soon ?? queueMicrotask,
+    soon: member.io.soon ?? queueMicrotask,
     send: (messages) => context.peers.send(messages),
     apply: (entries, when) =>
-      context.replica.push(entries, when === 'soon' ? (member.doors.soon ?? queueMicrotask) : undefined),
+      context.replica.push(entries, when === 'soon' ? (member.io.soon ?? queueMicrotask) : undefined),
     onRead: (round, index) => context.reads.answered(round, index),
     onReadDropped: (round) => context.reads.dropped(round),
     onRole: (state) => events.onRole(state),
@@ -257,7 +257,7 @@ export function makeDriver(context: MemberContext): Driver {
 export function makeSlowDisk(context: MemberContext): SlowDisk {
   const { member, events } = context;
   return new SlowDisk({
-    clock: member.doors.clock,
+    clock: member.io.clock,
     watch: context.disk,
     self: member.id,
     electionMs: member.times.electionMs,
@@ -273,7 +273,7 @@ export function makeStartElection(context: MemberContext): StartElection | undef
   const { preVote = RAFT_DEFAULTS.preVote, heartbeatTicks = RAFT_DEFAULTS.heartbeatTicks } = member.config;
   if (!isFounding && !preVote) return undefined;
   return new StartElection({
-    clock: member.doors.clock,
+    clock: member.io.clock,
     status: () => context.raft.status(),
     isConnected: (id) => context.peers.connectedSinceMs(id) !== undefined,
     campaign: () => {
@@ -287,8 +287,8 @@ export function makeStartElection(context: MemberContext): StartElection | undef
 
 async function install(context: MemberContext, meta: SnapshotMeta): Promise<void> {
   const { member, events } = context;
-  const { doors } = member;
-  const startMs = doors.clock.nowMs();
+  const { io } = member;
+  const startMs = io.clock.nowMs();
   await context.snapshots.install(meta);
   const { revision, compactRevision } = context.replica.machine;
   context.proposals.skipped(meta.index);
@@ -297,15 +297,15 @@ async function install(context: MemberContext, meta: SnapshotMeta): Promise<void
   context.tokens.reset();
   events.setPeers();
   events.onAlarms();
-  events.fact({ type: 'snapshotInstalled', index: meta.index, durationMs: doors.clock.nowMs() - startMs });
+  events.fact({ type: 'snapshotInstalled', index: meta.index, durationMs: io.clock.nowMs() - startMs });
 }
 
 export function makeSnapshots(context: MemberContext): SnapshotTransfer {
   const { member, events, opened } = context;
-  const { config, doors, clusterId } = member;
+  const { config, io, clusterId } = member;
   return new SnapshotTransfer({
-    clock: doors.clock,
-    disk: doors.disk,
+    clock: io.clock,
+    disk: io.disk,
     dir: `${config.dataDir}/snapshots`,
     clusterId,
     format: member.format,
@@ -331,11 +331,11 @@ export function makeCompactor(context: MemberContext): LogCompactor {
 export function makeReclaimer(context: MemberContext): SpaceReclaimer {
   const { member, events } = context;
   return new SpaceReclaimer({
-    clock: member.doors.clock,
+    clock: member.io.clock,
     writer: context.replica.writer,
     backends: context.opened.backends,
     limits: member.limits,
-    freeBytes: async () => member.doors.freeDiskBytes?.(member.config.dataDir),
+    freeBytes: async () => member.io.freeDiskBytes?.(member.config.dataDir),
     onSwept: (revision, swept) => events.fact({ type: 'storeSwept', revision, ...swept }),
     onReclaimed: (revision, durationMs) => events.fact({ type: 'spaceReclaimed', revision, durationMs }),
     onFailure: (error) => events.onFailure(error),
@@ -344,6 +344,6 @@ export function makeReclaimer(context: MemberContext): SpaceReclaimer {
 
 /** Where a row of ids starts that no other member, and no other life of this one, uses: 2^32 of them. */
 function freshId(member: Member): bigint {
-  const salt = (member.id ^ (BigInt(member.doors.random.uint32()) << 32n)) & 0xffff_ffff_0000_0000n;
+  const salt = (member.id ^ (BigInt(member.io.random.uint32()) << 32n)) & 0xffff_ffff_0000_0000n;
   return salt | 1n;
 }

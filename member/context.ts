@@ -88,7 +88,7 @@ export class MemberContext implements MemberFoundation {
 
   /**
    * Makes the parts, each after those that it is made from; nothing runs yet. Until this returns, a part may read only
-   * the identity, configuration, limits and doors of `member`.
+   * the identity, configuration, limits and I/O interfaces of `member`.
    */
   constructor(member: Member, { opened, metrics, disk }: MemberFoundation) {
     this.member = member;
@@ -106,7 +106,7 @@ export class MemberContext implements MemberFoundation {
     this.proposals = makeProposals(this);
     this.leases = makeLeases(this);
     this.tokens = makeTokens(this);
-    this.passwords = new PasswordCheck(member.doors.passwords, (member.config.auth ?? DEFAULT_AUTH).bcryptCost);
+    this.passwords = new PasswordCheck(member.io.passwords, (member.config.auth ?? DEFAULT_AUTH).bcryptCost);
     this.snapshots = makeSnapshots(this);
     this.compactor = makeCompactor(this);
     this.reclaimer = makeReclaimer(this);

@@ -1,6 +1,6 @@
 import type { Index, MemberId } from '../base/brand.ts';
 import { NO_MEMBER } from '../base/brand.ts';
-import type { Clock } from '../io/doors.ts';
+import type { Clock } from '../io/interfaces.ts';
 import { decodeConfChange } from '../raft/conf-change.ts';
 import type { Entry, Message, RaftNode, Ready, SnapshotMeta, SoftState } from '../raft/types.ts';
 import type { Wal } from '../storage/wal/wal.ts';

@@ -1,4 +1,4 @@
-import { DiskError } from '../io/doors.ts';
+import { DiskError } from '../io/interfaces.ts';
 import type { MemberFact } from './observer.ts';
 
 /** Why a member stops by itself: a full disk is told apart, since an operator can do something about it. */

@@ -7,7 +7,7 @@ import { MEMBER_LIMITS } from './limits.ts';
 /** Hands leadership to another member. Errors: NOT_LEADER, BAD_LEADER_TRANSFEREE, UNKNOWN when it did not take over. */
 export async function moveLeader(context: MemberContext, to: MemberId, deadline: Deadline): Promise<void> {
   const { member } = context;
-  const { clock } = member.doors;
+  const { clock } = member.io;
   if (!member.isLeader) throw new StoreError('NOT_LEADER');
   if (!member.machine.conf().voters.includes(to)) throw new StoreError('BAD_LEADER_TRANSFEREE');
   transfer(context, to);
@@ -24,7 +24,7 @@ export async function moveLeader(context: MemberContext, to: MemberId, deadline:
  */
 export async function handOver(context: MemberContext): Promise<void> {
   const { member } = context;
-  const { clock } = member.doors;
+  const { clock } = member.io;
   const untilMs = clock.nowMs() + MEMBER_LIMITS.transferElectionTimeouts * member.times.electionMs;
   const isOver = (): boolean => clock.nowMs() >= untilMs;
   for (let heir = heirOf(context); heir !== undefined && !isOver(); heir = heirOf(context)) {

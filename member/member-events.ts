@@ -47,7 +47,7 @@ export class MemberEvents {
 
   fact(fact: MemberFact): void {
     this.#context.metrics.fact(fact);
-    this.#context.member.doors.observer?.fact(fact);
+    this.#context.member.io.observer?.fact(fact);
   }
 
   /** A member whose disk failed, or that was removed, must not serve any more. */
@@ -83,7 +83,7 @@ export class MemberEvents {
     const { driver, clientActivity, member } = this.#context;
     driver.step(message);
     const mayConfirmReads = message.type === 'heartbeat' || message.type === 'read-index';
-    if (mayConfirmReads && clientActivity.isQuiet) member.doors.expectMessage?.();
+    if (mayConfirmReads && clientActivity.isQuiet) member.io.expectMessage?.();
   }
 
   /** Apply comes before publish, publish before answer. */
@@ -112,7 +112,7 @@ export class MemberEvents {
     while (member.isRunning) {
       const isKnown = member.machine.alarms(AlarmType.CORRUPT).some(({ memberID }) => memberID === member.id);
       if (!isKnown) await member.propose({ case: 'alarm', alarm: change }, member.deadline()).catch(() => undefined);
-      await pause(member.doors.clock, member.times.electionMs);
+      await pause(member.io.clock, member.times.electionMs);
     }
   }
 
@@ -133,10 +133,10 @@ export class MemberEvents {
   onRemoved(): void {
     if (this.#isRemoved) return;
     this.#isRemoved = true;
-    const { doors, config, times } = this.#context.member;
+    const { io, config, times } = this.#context.member;
     void Promise.all([
-      markRemoved(doors.disk, config.dataDir).catch(() => undefined),
-      pause(doors.clock, times.electionMs),
+      markRemoved(io.disk, config.dataDir).catch(() => undefined),
+      pause(io.clock, times.electionMs),
     ]).then(() => this.fail({ type: 'removed' }));
   }
 

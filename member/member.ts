@@ -19,11 +19,11 @@ import type { WatchService } from './clients/watch-service.ts';
 import { yieldingView } from './clients/yielding-view.ts';
 import { type MemberConfig, type MemberLimits, type MemberTimes, timesOf } from './config.ts';
 import { MemberContext, type MemberFoundation } from './context.ts';
-import type { MemberDoors } from './doors.ts';
 import { handOver, moveLeader } from './hand-over.ts';
 import { MEMBER_LIMITS } from './limits.ts';
 import { DiskWatch } from './log/disk-watch.ts';
 import type { SnapshotPart, SnapshotRead } from './log/snapshot-transfer.ts';
+import type { MemberIo } from './member-io.ts';
 import { MemberMetrics } from './metrics.ts';
 import type { MemberFact, MetricSample } from './observer.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
@@ -39,19 +39,19 @@ import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
  * LOCKED when another process has the directory; INTERNAL when something else is in it; CORRUPT and WalError with a
  * text for the operator; NetworkError.
  */
-export async function startMember(config: MemberConfig, doors: MemberDoors): Promise<Member> {
-  const lock = await takeDirectories(doors.disk, config);
+export async function startMember(config: MemberConfig, io: MemberIo): Promise<Member> {
+  const lock = await takeDirectories(io.disk, config);
   const metrics = new MemberMetrics();
-  const disk = new DiskWatch(doors.clock);
+  const disk = new DiskWatch(io.clock);
   let member: Member | undefined;
   try {
-    const opened = await openMember(config, doors, {
-      clock: doors.clock,
+    const opened = await openMember(config, io, {
+      clock: io.clock,
       synced: (ms) => metrics.walFsync.observe(ms / 1000),
       began: () => disk.began(),
       ended: () => disk.ended(),
     });
-    member = new Member(config, doors, { opened, metrics, lock, disk });
+    member = new Member(config, io, { opened, metrics, lock, disk });
     await member.begin();
     return member;
   } catch (error) {
@@ -68,7 +68,7 @@ export class Member {
   readonly name: string;
   readonly times: MemberTimes;
   readonly limits: MemberLimits;
-  readonly doors: MemberDoors;
+  readonly io: MemberIo;
   readonly config: MemberConfig;
   /** The newest format of commands that it understands. */
   readonly format: number;
@@ -82,13 +82,13 @@ export class Member {
 
   constructor(
     config: MemberConfig,
-    doors: MemberDoors,
+    io: MemberIo,
     from: MemberFoundation & { readonly lock: { release(): Promise<void> } },
   ) {
     const { identity } = from.opened;
     this.config = config;
     this.format = config.format ?? COMMAND_FORMAT;
-    this.doors = doors;
+    this.io = io;
     this.limits = { ...MEMBER_LIMITS, ...config.limits };
     this.times = timesOf(config, this.limits);
     this.id = identity.memberId;
@@ -181,7 +181,7 @@ export class Member {
 
   /** Resolves when its cluster is founded. Errors: NO_LEADER, those of the deadline, STOPPED. */
   async untilFounded(deadline: Deadline): Promise<void> {
-    await withDeadline(this.doors.clock, deadline, this.founded, () => new StoreError('NO_LEADER'));
+    await withDeadline(this.io.clock, deadline, this.founded, () => new StoreError('NO_LEADER'));
     if (!this.isFounded) throw new StoreError('STOPPED');
   }
 
@@ -201,7 +201,7 @@ export class Member {
     return {
       self: this.id,
       members: this.machine.members(),
-      nowMs: this.doors.clock.nowMs(),
+      nowMs: this.io.clock.nowMs(),
       healthMs: MEMBER_LIMITS.healthElectionTimeouts * this.times.electionMs,
       connectedSinceMs: (member) => this.#context.peers.connectedSinceMs(member),
     };
@@ -209,7 +209,7 @@ export class Member {
 
   /** Has the leader do what only it can, wherever it is. Errors: those of the work, TIMEOUT, those of the deadline. */
   async atLeader<T>(deadline: Deadline, work: LeaderWork<T>): Promise<T> {
-    const { clock } = this.doors;
+    const { clock } = this.io;
     return atLeader({ clock, leader: () => this.leader, isLeader: () => this.isLeader }, deadline, work);
   }
 
@@ -239,7 +239,7 @@ export class Member {
 
   /** The earlier of the caller's deadline and the server's own. */
   deadline(options?: { readonly signal?: CancelSignal; readonly timeoutMs?: number }): Deadline {
-    return deadlineOf(this.doors.clock, options, this.times.requestTimeoutMs);
+    return deadlineOf(this.io.clock, options, this.times.requestTimeoutMs);
   }
 
   /**
@@ -297,7 +297,7 @@ export class Member {
   longView(assertWanted: () => void): BackendView {
     const { proposals, replica } = this.#context;
     return yieldingView(replica.writer.backend.view(), {
-      clock: this.doors.clock,
+      clock: this.io.clock,
       isBusy: () => proposals.stats.pending > 0,
       assertWanted,
     });
@@ -386,7 +386,7 @@ export class Member {
     if (this.isFounded) this.takePart();
     else founding.start();
     replica.compact();
-    storedValues?.readAll(this.doors.clock, (error) => events.onFailure(error));
+    storedValues?.readAll(this.io.clock, (error) => events.onFailure(error));
     void publishAttributes(this).then((isKnown) => {
       if (isKnown) events.fact({ type: 'published' });
     });

@@ -250,7 +250,7 @@ export interface RaftState {
   readonly conf?: ConfState;
 }
 
-/** The consensus core: messages in, Ready out. Deterministic: no clock, no dice but `seed`, no I/O. */
+/** The consensus core: messages in, Ready out. Deterministic: no clock, no random source but `seed`, no I/O. */
 export interface RaftNode {
   /** Where it stands, for what asks too often for the whole `status()`. */
   readonly role: Role;

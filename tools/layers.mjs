@@ -76,7 +76,7 @@ const TYPE_CIRCLES = [
 
 /** The floors of the API server, from the ground up: a room imports only its own floor's number or lower. */
 const APISERVER_FLOORS = [
-  ['errors.ts', 'request.ts', 'logger.ts', 'clock.ts', 'dice.ts', 'version.ts', 'scheme'],
+  ['errors.ts', 'request.ts', 'logger.ts', 'clock.ts', 'random.ts', 'version.ts', 'scheme'],
   ['selectors', 'patch', 'pki', 'printers', 'cel', 'webhooks'],
   ['apply'],
   ['registry/definition.ts', 'registry/catalog.ts'],
@@ -220,7 +220,7 @@ export function checkLayers(root) {
     if (room === 'apiserver' && !USES_MACHINE.some((path) => file.startsWith(path))) {
       const found = MACHINE.exec(readFileSync(join(root, file), 'utf8'))?.[0];
       if (found !== undefined)
-        problems.push(`${file}: ${found} is the machine's; take the Clock or Dice that are given`);
+        problems.push(`${file}: ${found} is the machine's; take the Clock or Random that are given`);
     }
     for (const { target, local } of imports) {
       if (!local) {

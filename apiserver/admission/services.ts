@@ -1,7 +1,7 @@
 import type { ObjectLookup } from '../authn/service-account.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
+import type { Random } from '../random.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { PluginConfigurations } from './configuration/settings.ts';
@@ -45,5 +45,5 @@ export interface AdmissionServices {
   readonly registry: Registry;
   readonly settings: AdmissionSettings;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
 }

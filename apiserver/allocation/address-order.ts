@@ -1,18 +1,18 @@
 import type { IpRange } from '../api/meta/ip.ts';
-import type { Dice } from '../dice.ts';
+import type { Random } from '../random.ts';
 
 /**
  * The addresses of a range that Services may get, in the order in which they are tried: from a random one on, those
  * that people are likely to ask for last. Source: Kubernetes ipallocator, KEP-3070.
  */
-export function* addressesToTry(range: IpRange, dice: Dice): Generator<bigint> {
+export function* addressesToTry(range: IpRange, random: Random): Generator<bigint> {
   const { first, last } = usable(range);
   const size = last - first + 1n;
   if (size <= 0n) return;
   const kept = keptForRequests(range.last - range.first + 1n);
   const start = first + (kept < size ? kept : 0n);
-  yield* from(start, last, dice);
-  if (start > first) yield* from(first, start - 1n, dice);
+  yield* from(start, last, random);
+  if (start > first) yield* from(first, start - 1n, random);
 }
 
 /** Without the address of the network, and the one for broadcasts in IPv4. */
@@ -28,8 +28,8 @@ function keptForRequests(size: bigint): bigint {
   return part < 16n ? 16n : part > 256n ? 256n : part;
 }
 
-function* from(first: bigint, last: bigint, dice: Dice): Generator<bigint> {
+function* from(first: bigint, last: bigint, random: Random): Generator<bigint> {
   const size = last - first + 1n;
-  const offset = dice.uint64() % size;
+  const offset = random.uint64() % size;
   for (let i = 0n; i < size; i++) yield first + ((offset + i) % size);
 }

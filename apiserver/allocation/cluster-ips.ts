@@ -3,8 +3,8 @@ import type { IPAddress } from '../api/networking/ip-address.ts';
 import { ipAddresses } from '../api/networking/ip-address-kind.ts';
 import type { ServiceCIDR } from '../api/networking/service-cidr.ts';
 import { serviceCidrs } from '../api/networking/service-cidr-kind.ts';
-import type { Dice } from '../dice.ts';
 import { ApiError } from '../errors.ts';
+import type { Random } from '../random.ts';
 import type { Registry } from '../registry/registry.ts';
 import { addressesToTry, usable } from './address-order.ts';
 
@@ -33,11 +33,11 @@ export const MANAGED_BY = { key: 'ipaddress.kubernetes.io/managed-by', value: 'i
  */
 export class ClusterIps {
   readonly #registry: Registry;
-  readonly #dice: Dice;
+  readonly #random: Random;
 
-  constructor(registry: Registry, dice: Dice) {
+  constructor(registry: Registry, random: Random) {
     this.#registry = registry;
-    this.#dice = dice;
+    this.#random = random;
   }
 
   /** Takes `wanted`, or any address for ''. A dry run takes nothing. Errors: NoAddress, ApiError of the store. */
@@ -49,7 +49,7 @@ export class ClusterIps {
     const taken = this.#registry.cache(ipAddresses);
     await taken.ready();
     for (const range of ranges) {
-      for (const value of addressesToTry(range, this.#dice)) {
+      for (const value of addressesToTry(range, this.#random)) {
         const name = formatIp(family, value);
         if (taken.get('', name) === undefined && (await this.#create(name, family, owner))) return name;
       }

@@ -1,6 +1,6 @@
 import { defineKind } from '../api/define-kind.ts';
-import type { Dice } from '../dice.ts';
 import { serviceUnavailable } from '../errors.ts';
+import type { Random } from '../random.ts';
 import { bytesForStore, objectFromStore } from '../registry/stored-form.ts';
 import { objectMeta } from '../scheme/meta-v1.ts';
 import { bytes, type Infer, kind, message, text } from '../scheme/shapes.ts';
@@ -49,13 +49,13 @@ export class NoPort extends Error {
 export class NodePorts {
   readonly range: PortRange;
   readonly #store: ObjectStore;
-  readonly #dice: Dice;
+  readonly #random: Random;
   readonly #key: string;
   /** Changes of this server wait for one another, so that they do not fail each other. */
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(store: ObjectStore, range: PortRange, dice: Dice) {
-    this.#dice = dice;
+  constructor(store: ObjectStore, range: PortRange, random: Random) {
+    this.#random = random;
     this.#store = store;
     this.#key = `${store.prefix}/ranges/servicenodeports`;
     this.range = range;
@@ -76,7 +76,7 @@ export class NodePorts {
       }
       for (const [i, port] of wanted.entries()) {
         if (port !== 0) continue;
-        const free = freePort(this.range, used, this.#dice);
+        const free = freePort(this.range, used, this.#random);
         if (free === undefined) throw refuse(i, new NoPort('range is full', true));
         used.add(free);
         given[i] = free;

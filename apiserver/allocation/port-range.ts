@@ -1,4 +1,4 @@
-import type { Dice } from '../dice.ts';
+import type { Random } from '../random.ts';
 /** Ports from `first` to `last`, both included. */
 export interface PortRange {
   readonly first: number;
@@ -20,19 +20,19 @@ export const portRangeText = ({ first, last }: PortRange): string => `${first}-$
 export const isWithin = ({ first, last }: PortRange, port: number): boolean => port >= first && port <= last;
 
 /** A free port; those that people are likely to ask for come last. Source: Kubernetes portallocator, KEP-3668. */
-export function freePort(range: PortRange, used: ReadonlySet<number>, dice: Dice): number | undefined {
+export function freePort(range: PortRange, used: ReadonlySet<number>, random: Random): number | undefined {
   const size = range.last - range.first + 1;
   const kept = size <= 16 ? 0 : Math.min(Math.max(Math.floor(size / 32), 16), 128);
   return (
-    freeIn(range.first + kept, range.last, used, dice) ??
-    (kept === 0 ? undefined : freeIn(range.first, range.first + kept - 1, used, dice))
+    freeIn(range.first + kept, range.last, used, random) ??
+    (kept === 0 ? undefined : freeIn(range.first, range.first + kept - 1, used, random))
   );
 }
 
-function freeIn(first: number, last: number, used: ReadonlySet<number>, dice: Dice): number | undefined {
+function freeIn(first: number, last: number, used: ReadonlySet<number>, random: Random): number | undefined {
   const size = last - first + 1;
   if (size < 1) return undefined;
-  const start = dice.between(0, size - 1);
+  const start = random.between(0, size - 1);
   for (let i = 0; i < size; i++) {
     const port = first + ((start + i) % size);
     if (!used.has(port)) return port;

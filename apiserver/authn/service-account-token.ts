@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { compactVerify, SignJWT } from 'jose';
-import type { Dice } from '../dice.ts';
+import type { Random } from '../random.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
 import { MAX_TOKEN_BYTES, TOKEN_CACHE_ENTRIES, TOKEN_CACHE_TTL_MS } from './limits.ts';
 import type { VerifyingKey } from './token-keys.ts';
@@ -63,7 +63,7 @@ export interface TokenSpec {
 /** Signs a bound token. Answers when it ends. Source: KEP-1205, KEP-4193 (jti, node). */
 export async function issueToken(
   spec: TokenSpec,
-  signer: { readonly key: VerifyingKey; readonly issuer: string; readonly dice: Dice },
+  signer: { readonly key: VerifyingKey; readonly issuer: string; readonly random: Random },
   nowMs: number,
 ): Promise<{ readonly token: string; readonly expiresMs: number }> {
   const issuedAt = Math.floor(nowMs / 1000);
@@ -84,7 +84,7 @@ export async function issueToken(
     .setIssuedAt(issuedAt)
     .setNotBefore(issuedAt)
     .setExpirationTime(expiry)
-    .setJti(signer.dice.uuid())
+    .setJti(signer.random.uuid())
     .sign(signer.key.key);
   return { token, expiresMs: expiry * 1000 };
 }

@@ -2,8 +2,8 @@ import type { TokenRequest, TokenRequestSpec } from '../api/authentication/token
 import type { Pod } from '../api/core/pod.ts';
 import type { ServiceAccount } from '../api/core/service-account.ts';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
 import { ApiError, badRequest, conflict, fieldInvalid, invalid, notFound } from '../errors.ts';
+import type { Random } from '../random.ts';
 import { DEFAULT_EXPIRATION_SECONDS, MAX_EXPIRATION_SECONDS, MIN_EXPIRATION_SECONDS } from './limits.ts';
 import type { ObjectLookup } from './service-account.ts';
 import { type BoundObject, issueToken } from './service-account-token.ts';
@@ -18,7 +18,7 @@ export interface TokenIssuer {
   readonly maxExpirationSeconds: number;
   readonly lookup: ObjectLookup;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
 }
 
 const TOKEN_REQUEST = { group: 'authentication.k8s.io', kind: 'TokenRequest' };

@@ -3,8 +3,8 @@ import { StoreError } from '../../base/store-error.ts';
 import type { KvClient, WatchStream } from '../../client/kv-client.ts';
 import { decodeKeyValue, type Event, EventType, type WatchResponse } from '../../proto/gen/etcd.ts';
 import { type Clock, every, sleep } from '../clock.ts';
-import type { Dice } from '../dice.ts';
 import { ApiError } from '../errors.ts';
+import type { Random } from '../random.ts';
 import { eachWithConversions, isConversionPending } from '../scheme/remote-conversion.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
@@ -54,7 +54,7 @@ export class StoreFeed {
   readonly #source: StoreSource;
   readonly #target: FeedTarget;
   readonly #clock: Clock;
-  readonly #dice: Dice;
+  readonly #random: Random;
   readonly #onError: (what: string, error: unknown) => void;
   readonly #stop = new AbortController();
   #stream: WatchStream | undefined;
@@ -73,7 +73,7 @@ export class StoreFeed {
     options: {
       readonly source: StoreSource;
       readonly clock: Clock;
-      readonly dice: Dice;
+      readonly random: Random;
       readonly onError: (what: string, error: unknown) => void;
     },
     target: FeedTarget,
@@ -81,7 +81,7 @@ export class StoreFeed {
     this.#source = options.source;
     this.#target = target;
     this.#clock = options.clock;
-    this.#dice = options.dice;
+    this.#random = options.random;
     this.#onError = options.onError;
   }
 
@@ -160,7 +160,7 @@ export class StoreFeed {
       }
       if (failure !== undefined) this.#tellOnce(failure);
       // Half of the pause is chance, so that the caches of a server do not come back all at once.
-      const pauseMs = backoffMs * (0.5 + this.#dice.unit() / 2);
+      const pauseMs = backoffMs * (0.5 + this.#random.unit() / 2);
       await sleep(this.#clock, pauseMs, this.#stop.signal);
       backoffMs = Math.min(backoffMs * 2, CACHE_LIMITS.maxBackoffMs);
     }

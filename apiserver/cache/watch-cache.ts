@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
 import { type ApiError, expired } from '../errors.ts';
+import type { Random } from '../random.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
 import type { StoreCall } from '../store/object-store.ts';
 import {
@@ -26,7 +26,7 @@ export interface WatchCacheOptions {
   /** The kind of its objects, for errors: `acme.io/v1, Kind=Widget`. */
   readonly kind: string;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
   /** Told of failures of the feed and of subscribers; the cache goes on. */
   readonly onError: (what: string, error: unknown) => void;
 }

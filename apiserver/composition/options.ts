@@ -8,11 +8,11 @@ import type { AuditSettings } from '../audit/audit-log.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
 import type { Logger } from '../logger.ts';
 import type { SimulationRule } from '../nodes/simulation-rules.ts';
 import type { KeyPair } from '../pki/certificate.ts';
+import type { Random } from '../random.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
 import type { AuthorizationMode, AuthorizationWebhook } from './authorization.ts';
 import type { RemoteIdentitySettings } from './remote-identity.ts';
@@ -22,7 +22,7 @@ export interface ServerSettings {
   readonly clock: Clock;
   /** The time by which the store ends leases, where that is another one. Default: `clock`. */
   readonly storeClock?: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
   /** Names this server among those that share a store; the port is added. */
   readonly identity: string;
   /** Stays the caller's: it is not closed with the server. */

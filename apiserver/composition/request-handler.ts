@@ -49,7 +49,7 @@ export function buildRequestHandler(
     fairness,
   }: HandlerParts,
 ): (request: ApiRequest) => Promise<Reply> {
-  const { clock, dice, kv, kubelets, logger, serviceAccounts, requestHeaders, trustsFrontProxies } = settings;
+  const { clock, random, kv, kubelets, logger, serviceAccounts, requestHeaders, trustsFrontProxies } = settings;
   const { catalog, registry, caches } = storage;
   const version = versionDocument();
   const { limit, underWay: inFlight } = buildRequestLimit(settings, { storage, fairness, metrics: register });
@@ -58,7 +58,7 @@ export function buildRequestHandler(
     catalog,
     registry,
     clock,
-    dice,
+    random,
     components: () => componentsOf(settings),
     ...(kubelets === undefined ? {} : { kubelets }),
     stopping,

@@ -18,7 +18,7 @@ interface ReviewParts {
 
 /** The functions behind the kinds that are not stored but answered: reviews and token requests. */
 export function reviewHandlers(
-  { clock, dice, serviceAccounts }: ServerSettings,
+  { clock, random, serviceAccounts }: ServerSettings,
   { tokens, authorizer, lookup }: ReviewParts,
 ): Omit<Parameters<typeof builtInResources>[0], 'serviceClaims'> {
   const { signing, issuers, apiAudiences, maxTokenSeconds } = serviceAccounts;
@@ -29,7 +29,7 @@ export function reviewHandlers(
     maxExpirationSeconds: maxTokenSeconds,
     lookup,
     clock,
-    dice,
+    random,
   };
   return {
     createToken: async (request, serviceAccount, context) => {

@@ -64,7 +64,7 @@ export interface ServerCore {
  * kinds: the lists of authorizers and of admission plug-ins are handed out empty and filled before the first request.
  */
 export function buildServerCore(settings: ServerSettings): ServerCore {
-  const { clock, dice, logger, serviceAccounts } = settings;
+  const { clock, random, logger, serviceAccounts } = settings;
   const onError = (what: string, error: unknown): void => logger.warn({ err: error }, what);
   const metrics = new MetricsRegistry();
 
@@ -90,7 +90,11 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const authorizer = authorizerUnion(authorizers);
 
   const network = settings.serviceNetwork ?? DEFAULT_SERVICE_NETWORK;
-  const pools = { ips: new ClusterIps(registry, dice), ports: new NodePorts(store, network.nodePorts, dice), clock };
+  const pools = {
+    ips: new ClusterIps(registry, random),
+    ports: new NodePorts(store, network.nodePorts, random),
+    clock,
+  };
   const families = network.ranges.map(({ family }) => family);
   const kinds = builtInResources({
     ...reviewHandlers(settings, { tokens: authentication.tokens, authorizer, lookup }),
@@ -115,7 +119,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     caches: shared,
     events: new EventRecorder(registry, catalog, clock),
     clock,
-    dice,
+    random,
     authorizer,
     signingCa: settings.signingCa,
     accountTokens: { key: serviceAccounts.signing, rootCaPem: settings.rootCaPem },
@@ -176,7 +180,7 @@ function measured(caches: SharedCaches, clock: Clock): Measured {
 }
 
 function admissionPlugins(
-  { admission: flags, clock, dice }: ServerSettings,
+  { admission: flags, clock, random }: ServerSettings,
   { catalog, registry }: Storage,
   authorizer: Authorizer,
 ): readonly AdmissionPlugin[] {
@@ -191,6 +195,6 @@ function admissionPlugins(
     registry,
     settings: flags.settings ?? DEFAULT_ADMISSION_SETTINGS,
     clock,
-    dice,
+    random,
   });
 }

@@ -2,8 +2,8 @@ import type { Registry as MetricsRegistry } from 'prom-client';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Admission } from '../admission/plugin.ts';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
 import { StoreMetrics } from '../filters/store-metrics.ts';
+import type { Random } from '../random.ts';
 import { CachePool } from '../registry/cache-pool.ts';
 import { Catalog } from '../registry/catalog.ts';
 import { StoreRegistry } from '../registry/store-registry.ts';
@@ -26,12 +26,12 @@ interface StorageParts {
   readonly metrics: MetricsRegistry;
   readonly clock: Clock;
   readonly storeClock?: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
   readonly onError: (what: string, error: unknown) => void;
 }
 
 export function buildStorage(parts: StorageParts): Storage {
-  const { kv, storePrefix, transformerOf, admission, metrics, clock, storeClock, dice, onError } = parts;
+  const { kv, storePrefix, transformerOf, admission, metrics, clock, storeClock, random, onError } = parts;
   const catalog = new Catalog();
   const requests = new StoreMetrics(metrics, () => sizeOf(kv));
   const store = new ObjectStore(kv, {
@@ -40,8 +40,8 @@ export function buildStorage(parts: StorageParts): Storage {
     ...(transformerOf === undefined ? {} : { transformerOf }),
     answered: (operation, resource, seconds, hasFailed) => requests.answered(operation, resource, seconds, hasFailed),
   });
-  const caches = new CachePool({ store, catalog, clock, dice, onError });
-  return { catalog, store, caches, registry: new StoreRegistry({ store, caches, admission, clock, dice }) };
+  const caches = new CachePool({ store, catalog, clock, random, onError });
+  return { catalog, store, caches, registry: new StoreRegistry({ store, caches, admission, clock, random }) };
 }
 
 /** The store's size, for metrics; undefined when it does not answer. */

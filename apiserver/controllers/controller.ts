@@ -1,6 +1,6 @@
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
 import { ApiError } from '../errors.ts';
+import type { Random } from '../random.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';
@@ -18,7 +18,7 @@ export interface ControllerServices {
   readonly registry: Registry;
   readonly catalog: Catalog;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
   /** Told of failures; the work is tried again by itself. */
   readonly onError: (what: string, error: unknown) => void;
   /** Counts what the queues do; absent in tests. */

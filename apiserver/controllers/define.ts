@@ -1,9 +1,9 @@
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
 import { notFound } from '../errors.ts';
 import type { KeyPair } from '../pki/certificate.ts';
+import type { Random } from '../random.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { WriteOptions } from '../registry/registry.ts';
 import { apiVersionOf, conform } from '../scheme/decode.ts';
@@ -84,7 +84,7 @@ export interface Tools {
   /** Calls `reconcile` for this key again after a while. */
   again(delayMs: number): void;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
 }
 
 /** A new object: the registry adds kind, version, identity and defaults. */
@@ -171,8 +171,8 @@ class Workbench implements Tools {
   get clock(): Clock {
     return this.#services.clock;
   }
-  get dice(): Dice {
-    return this.#services.dice;
+  get random(): Random {
+    return this.#services.random;
   }
 
   get<T extends Stored>(shape: Shape<T>, namespace: string, name: string): T | undefined {

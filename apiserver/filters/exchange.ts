@@ -1,9 +1,9 @@
 import { assert } from '../../base/assert.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
 import type { AuditRecord } from '../audit/record.ts';
-import type { Dice } from '../dice.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Headers, Reply } from '../handlers/reply.ts';
+import type { Random } from '../random.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { RequestInfo, UserInfo } from '../request.ts';
 import { requestInfo } from './request-info.ts';
@@ -40,10 +40,10 @@ export class Exchange {
   #user: UserInfo | undefined;
   #signal: CancelSignal | undefined;
 
-  constructor(request: ApiRequest, { catalog, dice }: { readonly catalog: Catalog; readonly dice: Dice }) {
+  constructor(request: ApiRequest, { catalog, random }: { readonly catalog: Catalog; readonly random: Random }) {
     const given = request.headers['audit-id'];
     this.request = request;
-    this.auditId = typeof given === 'string' && /^[\x20-\x7e]{1,256}$/.test(given) ? given : dice.uuid();
+    this.auditId = typeof given === 'string' && /^[\x20-\x7e]{1,256}$/.test(given) ? given : random.uuid();
     const mark = request.url.indexOf('?');
     this.query = new URLSearchParams(mark < 0 ? '' : request.url.slice(mark + 1));
     this.info = requestInfo(request.method, mark < 0 ? request.url : request.url.slice(0, mark), this.query);

@@ -18,7 +18,7 @@ export async function connect(call: ResourceCall, to: Connect): Promise<Reply> {
     query: context.query,
     path,
     read: clusterOf(call.deps).read,
-    dice: call.deps.dice,
+    random: call.deps.random,
     kubeletAddressTypes: call.deps.kubelets?.addressTypes,
   });
   if (destination === undefined) return { type: 'bytes', status: 204, headers: {}, body: Buffer.alloc(0) };

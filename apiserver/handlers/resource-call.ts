@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
+import type { Random } from '../random.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Component, ResourceDefinition, Subresource } from '../registry/definition.ts';
 import type { StoreRegistry } from '../registry/store-registry.ts';
@@ -28,7 +28,7 @@ export interface HandlerDeps {
   readonly catalog: Catalog;
   readonly registry: StoreRegistry;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
   /** Aborted when the server begins to stop: watches end. */
   readonly stopping: AbortSignal;
   /** How the parts of the control plane are that this server knows of. */

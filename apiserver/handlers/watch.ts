@@ -1,4 +1,4 @@
-import type { Dice } from '../dice.ts';
+import type { Random } from '../random.ts';
 import { formFor } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { freshen } from './list.ts';
@@ -35,12 +35,12 @@ export async function watch(call: ResourceCall): Promise<Reply> {
         {
           cache: deps.registry.cache(definition),
           clock: deps.clock,
-          dice: deps.dice,
+          random: deps.random,
           selection,
           form,
           start,
           bookmarks: options.allowWatchBookmarks,
-          timeoutMs: watchSeconds(options.timeoutSeconds, deps.dice) * 1000,
+          timeoutMs: watchSeconds(options.timeoutSeconds, deps.random) * 1000,
           signal: deps.stopping,
           ...(onBegun === undefined ? {} : { onBegun }),
           onSent: (events) => deps.countWatchEvents(definition, events),
@@ -59,7 +59,7 @@ const withName = (selector: string, name: string): string => {
  * Without a wish a watch ends after half an hour to an hour, at random: clients of a restarted server must not come
  * back in step.
  */
-function watchSeconds(wanted: number | undefined, dice: Dice): number {
+function watchSeconds(wanted: number | undefined, random: Random): number {
   if (wanted !== undefined && wanted > 0) return Math.min(wanted, 2 ** 31 / 1000 - 1);
-  return HANDLER_LIMITS.minWatchSeconds * (1 + dice.unit());
+  return HANDLER_LIMITS.minWatchSeconds * (1 + random.unit());
 }

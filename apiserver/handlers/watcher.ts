@@ -1,7 +1,7 @@
 import type { CacheEvent, ResourceCache } from '../cache/types.ts';
 import { type Clock, sleep } from '../clock.ts';
-import type { Dice } from '../dice.ts';
 import { ApiError, expired, internalError } from '../errors.ts';
+import type { Random } from '../random.ts';
 import { WATCH_EXPIRED } from '../store/store-failure.ts';
 import { coalesce } from './encode.ts';
 import { HANDLER_LIMITS } from './limits.ts';
@@ -14,7 +14,7 @@ import { bookmarkLine, burstOf, type EventForm, errorLine, eventLine, stateLine 
 export interface WatcherOptions {
   readonly cache: ResourceCache;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
   readonly selection: Selection;
   readonly form: EventForm;
   readonly start: WatchStart;
@@ -155,13 +155,13 @@ export class Watcher {
   }
 
   async #bookmarks(stop: AbortSignal, deadlineMs: number): Promise<void> {
-    const { bookmarks, clock, dice } = this.#options;
+    const { bookmarks, clock, random } = this.#options;
     if (!bookmarks) return untilAborted(stop);
     let lastSent = false;
     while (!stop.aborted) {
       const leftMs = deadlineMs - clock.nowMs() - HANDLER_LIMITS.lastBookmarkMs;
       // A tenth of chance, so that the watchers of a server do not all wake at once.
-      const intervalMs = HANDLER_LIMITS.bookmarkIntervalMs * (0.95 + dice.unit() / 10);
+      const intervalMs = HANDLER_LIMITS.bookmarkIntervalMs * (0.95 + random.unit() / 10);
       if (lastSent || leftMs <= 0) return untilAborted(stop);
       lastSent = leftMs <= intervalMs;
       await sleep(clock, Math.min(intervalMs, leftMs), stop);

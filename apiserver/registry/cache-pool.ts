@@ -2,7 +2,7 @@ import { FreshRevision } from '../cache/fresh-revision.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
+import type { Random } from '../random.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import { parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
@@ -29,7 +29,7 @@ export class CachePool {
   readonly #store: ObjectStore;
   readonly #catalog: Catalog;
   readonly #clock: Clock;
-  readonly #dice: Dice;
+  readonly #random: Random;
   readonly #onError: (what: string, error: unknown) => void;
   readonly #pooled = new Map<string, Pooled>();
   readonly #fresh: FreshRevision;
@@ -40,13 +40,13 @@ export class CachePool {
     readonly store: ObjectStore;
     readonly catalog: Catalog;
     readonly clock: Clock;
-    readonly dice: Dice;
+    readonly random: Random;
     readonly onError: (what: string, error: unknown) => void;
   }) {
     this.#store = options.store;
     this.#catalog = options.catalog;
     this.#clock = options.clock;
-    this.#dice = options.dice;
+    this.#random = options.random;
     this.#onError = options.onError;
     // One read of the store's revision serves the waiting readers of all resources.
     this.#fresh = new FreshRevision(() =>
@@ -98,7 +98,7 @@ export class CachePool {
       call: { resource: groupResource(storage) },
       kind: `${apiVersionOf(storage)}, Kind=${storage.kind}`,
       clock: this.#clock,
-      dice: this.#dice,
+      random: this.#random,
       onError: this.#onError,
     });
   }

@@ -60,7 +60,7 @@ async function createWithGeneratedName(
   for (let attempt = 1; ; attempt++) {
     // What an attempt has filled in is filled in anew by the next one, except what was reserved for the first.
     const named = reserve === undefined ? object : copyObject(object);
-    metaOf(named).name = generateName(prefix, parts.dice);
+    metaOf(named).name = generateName(prefix, parts.random);
     const created = await tryCreate(parts, target, named, precondition);
     if (created !== undefined) return created;
     if (attempt === REGISTRY_LIMITS.generateNameAttempts) throw noUniqueName(target.definition, nameOf(named));
@@ -89,7 +89,7 @@ async function writeNew(
 ): Promise<KubeObject | undefined> {
   const { definition, options } = target;
   const { strategy } = definition;
-  fillForCreate(definition, object, { uid: parts.dice.uuid(), nowMs: parts.clock.wallMs() });
+  fillForCreate(definition, object, { uid: parts.random.uuid(), nowMs: parts.clock.wallMs() });
   await claim.take(object, undefined);
   strategy.prepareForCreate?.(object, options.context, parts.clock.wallMs());
   if (dropRepeatedOwners(object)) options.context?.warn(REPEATED_OWNERS);

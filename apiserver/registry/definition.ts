@@ -1,5 +1,5 @@
-import type { Dice } from '../dice.ts';
 import type { FieldError } from '../errors.ts';
+import type { Random } from '../random.ts';
 import type { RequestContext, Verb } from '../request.ts';
 import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
@@ -154,7 +154,7 @@ export interface ConnectRequest {
   readonly path: string;
   readonly read: ReadObject;
   /** Picks one of several servers that could answer. */
-  readonly dice: Dice;
+  readonly random: Random;
   /** The kinds of addresses at which kubelets are reached, best first; default: kube-apiserver's. */
   readonly kubeletAddressTypes?: readonly string[] | undefined;
 }

@@ -1,4 +1,4 @@
-import type { Dice } from '../dice.ts';
+import type { Random } from '../random.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 
 /** Without vowels and look-alikes, so that no words come out. Source: apimachinery util/rand. */
@@ -6,8 +6,8 @@ const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 const SUFFIX_LENGTH = 5;
 
 /** `base` cut to 58 characters and five random ones. */
-export function generateName(base: string, dice: Dice): string {
+export function generateName(base: string, random: Random): string {
   let name = base.slice(0, REGISTRY_LIMITS.generateNameBase);
-  for (let i = 0; i < SUFFIX_LENGTH; i++) name += ALPHABET[dice.between(0, ALPHABET.length - 1)];
+  for (let i = 0; i < SUFFIX_LENGTH; i++) name += ALPHABET[random.between(0, ALPHABET.length - 1)];
   return name;
 }

@@ -2,8 +2,8 @@ import type { Admission } from '../admission/plugin.ts';
 import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
 import { notFound } from '../errors.ts';
+import type { Random } from '../random.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import type { CachePool } from './cache-pool.ts';
@@ -22,7 +22,7 @@ export interface StoreRegistryOptions {
   readonly caches: CachePool;
   readonly admission: Admission;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
 }
 
 /** The Registry over the store: each verb has a file of its own. */

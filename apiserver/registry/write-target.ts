@@ -1,7 +1,7 @@
 import type { Admission } from '../admission/plugin.ts';
 import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { Clock } from '../clock.ts';
-import type { Dice } from '../dice.ts';
+import type { Random } from '../random.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectStore, StoreCall, StoredValue } from '../store/object-store.ts';
 import type { CachePool } from './cache-pool.ts';
@@ -18,7 +18,7 @@ export interface RegistryParts {
   readonly caches: CachePool;
   readonly admission: Admission;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
 }
 
 export type AppliedWriteOptions = WriteOptions & {

@@ -1,4 +1,4 @@
-import type { DiskFile } from '../../io/doors.ts';
+import type { DiskFile } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 
 /** As a segment of a member's log: writing goes round in it. */

@@ -1,4 +1,4 @@
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 
 interface Timer {
   readonly atMs: number;

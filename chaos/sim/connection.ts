@@ -1,5 +1,5 @@
 import { concatBytes } from '../../base/bytes.ts';
-import type { Connection } from '../../io/doors.ts';
+import type { Connection } from '../../io/interfaces.ts';
 import { SIM_NETWORK_LIMITS } from './limits.ts';
 
 /** The calls of one end of a connection to its network. */

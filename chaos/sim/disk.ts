@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import type { Prng } from '../../base/prng.ts';
-import { type Disk, DiskError, type DiskFile } from '../../io/doors.ts';
+import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import { SECTOR_BYTES, SimInode, type SurvivingWrites } from './disk-file.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { Prng } from '../../base/prng.ts';
-import { type Connection, type Network, NetworkError } from '../../io/doors.ts';
+import { type Connection, type Network, NetworkError } from '../../io/interfaces.ts';
 import type { SimClock } from './clock.ts';
 import { SimConnection } from './connection.ts';
 import { SIM_NETWORK_LIMITS } from './limits.ts';

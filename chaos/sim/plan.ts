@@ -85,7 +85,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
 /** Profiles with a guest cost a hundred times as much: they are asked for by name. */
 const DRAWN_PROFILES = PROFILE_NAMES.filter((name) => !('guest' in PROFILES[name]));
 
-/** Its own dice: what a profile leaves open does not depend on whether there is one. */
+/** Its own random source: what a profile leaves open does not depend on whether there is one. */
 function profileOf(seed: number): ProfileName {
   const prng = new Prng(seed ^ 0x70f1);
   return prng.chance(0.6) ? 'mixed' : prng.pick(DRAWN_PROFILES);

@@ -1,5 +1,5 @@
 import type { Prng } from '../../base/prng.ts';
-import type { Random } from '../../io/doors.ts';
+import type { Random } from '../../io/interfaces.ts';
 
 /** Chance that the seed decides: the same run draws the same ids and tokens. */
 export function simRandom(prng: Prng): Random {

@@ -100,7 +100,7 @@ async function live(world: World, onPassed: RunOptions['onPassed']): Promise<voi
 
 function begin(world: World): Guest | undefined {
   const prng = new Prng(world.plan.seed ^ 0x5eed);
-  const dice = (): Prng => new Prng(prng.uint32());
+  const random = (): Prng => new Prng(prng.uint32());
   world.start();
   const { clients, profile } = world.plan;
   const { leases, locks, transactions, watches } = world.plan.workers;
@@ -108,25 +108,25 @@ function begin(world: World): Guest | undefined {
     Array.from({ length: count }, (_, i) => run(first + i));
   const { aim, guest }: Profile = PROFILES[profile];
   const workers = [
-    ...many(clients, 0, (client) => runRegisterClient(world, client, dice())),
+    ...many(clients, 0, (client) => runRegisterClient(world, client, random())),
     ...Array.from({ length: watches }, (_, i) => {
       const kind = WATCH_KINDS[i % WATCH_KINDS.length] ?? { prefix: '' };
-      return runWatcher(world, FIRST_CLIENT.watches + i, { kind, prng: dice() });
+      return runWatcher(world, FIRST_CLIENT.watches + i, { kind, prng: random() });
     }),
-    ...many(leases, FIRST_CLIENT.leases, (client) => runLeaseClient(world, client, dice())),
-    ...many(locks, FIRST_CLIENT.locks, (client) => runLockClient(world, client, dice())),
-    ...many(transactions, FIRST_CLIENT.transactions, (client) => runTransactionClient(world, client, dice())),
-    runAuthClient(world, FIRST_CLIENT.auth, dice()),
-    runHashClient(world, FIRST_CLIENT.hashes, dice()),
-    runOperator(world, dice()),
-    runFaults(world, dice()),
-    ...(aim === undefined ? [] : [aimed(world, aim(world, dice()))]),
+    ...many(leases, FIRST_CLIENT.leases, (client) => runLeaseClient(world, client, random())),
+    ...many(locks, FIRST_CLIENT.locks, (client) => runLockClient(world, client, random())),
+    ...many(transactions, FIRST_CLIENT.transactions, (client) => runTransactionClient(world, client, random())),
+    runAuthClient(world, FIRST_CLIENT.auth, random()),
+    runHashClient(world, FIRST_CLIENT.hashes, random()),
+    runOperator(world, random()),
+    runFaults(world, random()),
+    ...(aim === undefined ? [] : [aimed(world, aim(world, random()))]),
   ];
   for (const worker of workers)
     worker.catch((error: unknown) => {
       world.violations.push(`the run broke: ${error instanceof Error ? error.stack : String(error)}`);
     });
-  return guest?.(world, dice());
+  return guest?.(world, random());
 }
 
 /** Says when what a profile aims at is over. */

@@ -1,10 +1,10 @@
 import { utf8Text } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { localClient } from '../../member/clients/local-client.ts';
 import type { MemberConfig } from '../../member/config.ts';
-import type { MemberDoors } from '../../member/doors.ts';
 import { type Member, startMember } from '../../member/member.ts';
+import type { MemberIo } from '../../member/member-io.ts';
 import type { MemberFact } from '../../member/observer.ts';
 import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
@@ -60,7 +60,7 @@ interface Storage {
   readonly backends: MemoryBackends;
 }
 
-/** A whole member on fake doors: its disk outlives its processes. */
+/** A whole member on fake I/O interfaces: its disk outlives its processes. */
 export class SimMember {
   readonly name: string;
   readonly #options: SimMemberOptions;
@@ -106,10 +106,10 @@ export class SimMember {
     this.#config = options.config;
     this.#prng = new Prng(options.prng.uint32());
     const latency = new Prng(options.prng.uint32());
-    const diskDice = new Prng(options.prng.uint32());
+    const diskRandom = new Prng(options.prng.uint32());
     this.#newStorage = () => ({
       disk: new SimDisk({
-        prng: diskDice,
+        prng: diskRandom,
         pause: (operation) => {
           if (operation !== 'sync' && latency.chance(0.7)) return undefined; // the page cache has room
           const usual = operation === 'sync' ? 0.2 + 3 * latency.unit() ** 4 : 0.05 * latency.unit();
@@ -302,7 +302,7 @@ export class SimMember {
     try {
       const { format } = this;
       const older = format < COMMAND_FORMAT && { format, directoryFormat: format }; // the first version had both alike
-      const member = await startMember({ ...this.#config, ...older }, this.#doors(life));
+      const member = await startMember({ ...this.#config, ...older }, this.#io(life));
       if (life.isOver) return;
       life.member = member;
       life.client = localClient(member);
@@ -332,7 +332,7 @@ export class SimMember {
     };
   }
 
-  #doors(life: Life): MemberDoors {
+  #io(life: Life): MemberIo {
     const { network, onFact } = this.#options;
     const clock = this.#clock(life);
     life.clock = clock;

@@ -1,5 +1,5 @@
 import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
-import type { MemberDoors } from '../../member/doors.ts';
+import type { MemberIo } from '../../member/member-io.ts';
 import { parseGoFlags } from '../flags/go-flags.ts';
 import { MEMBER_FLAGS } from '../flags/member-flags.ts';
 import { type MemberOptions, memberOptions } from '../flags/member-options.ts';
@@ -12,13 +12,13 @@ import { memberHelp } from './member-help.ts';
 
 /**
  * One store member that speaks etcd v3, until it is asked to stop; answers the exit code. `name`: what it was called
- * as, `etcd` by a link of that name; `doors` replaces some of those to the real world, for test builds. Errors:
+ * as, `etcd` by a link of that name; `I/O interfaces` replaces some of those to the real world, for test builds. Errors:
  * UsageError, before anything is written.
  */
 export async function runMemberCommand(
   name: string,
   args: readonly string[],
-  doors: Partial<MemberDoors> = {},
+  io: Partial<MemberIo> = {},
 ): Promise<number> {
   if (args[0] === 'gateway' || args[0] === 'grpc-proxy')
     throw new UsageError(`'${args[0]}' is not served: clients find every member by themselves`);
@@ -40,7 +40,7 @@ export async function runMemberCommand(
   const isKnown = ({ fields }: Notice): boolean => process.env[SUPERVISED] !== undefined && 'client-url' in fields;
   logNotices(logger, [...sources.notices, ...options.notices.filter((notice) => !isKnown(notice))]);
   const isInNewCluster = process.env[SUPERVISED] === IN_NEW_CLUSTER;
-  const member = await runMember(isInNewCluster ? inNewCluster(options) : options, logger, doors);
+  const member = await runMember(isInNewCluster ? inNewCluster(options) : options, logger, io);
   return runUntilStopped(() => member.close(), { logger, ended: member.ended, ready: member.ready });
 }
 

@@ -160,7 +160,7 @@ async function lockedDirectory(dataDir: string): Promise<{ release(): Promise<vo
   const [{ mkdir }, { lockDirectory }, { DiskError }] = await Promise.all([
     import('node:fs/promises'),
     import('../../io/node/lock.ts'),
-    import('../../io/doors.ts'),
+    import('../../io/interfaces.ts'),
   ]);
   await mkdir(dataDir, { recursive: true, mode: 0o700 });
   return lockDirectory(dataDir).catch((error: unknown) => {

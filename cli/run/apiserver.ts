@@ -5,12 +5,12 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { signingKey, type VerifyingKey, verifyingKey } from '../../apiserver/authn/token-keys.ts';
 import type { Clock } from '../../apiserver/clock.ts';
-import type { Dice } from '../../apiserver/dice.ts';
 import type { ServingTls } from '../../apiserver/http/serving-tls.ts';
 import { type KeyPair, LEAF_VALIDITY_MS } from '../../apiserver/pki/certificate.ts';
 import { ensureFrontProxy, FRONT_PROXY_CLIENT, type FrontProxy } from '../../apiserver/pki/front-proxy.ts';
 import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import { ensurePki, type Pki, servingCertificate } from '../../apiserver/pki/store.ts';
+import type { Random } from '../../apiserver/random.ts';
 import { type ApiServer, startApiServer } from '../../apiserver/server.ts';
 import { type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import type { KvClient } from '../../client/kv-client.ts';
@@ -19,7 +19,7 @@ import type { Logger } from '../log.ts';
 import { UsageError } from '../usage-error.ts';
 import { openAudit } from './audit.ts';
 import { warnOfDates } from './certificate-dates.ts';
-import { machineClock, machineDice } from './machine.ts';
+import { machineClock, machineRandom } from './machine.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
 import { reread } from './reread.ts';
 
@@ -30,7 +30,7 @@ export interface RunOptions {
   readonly clock?: Clock;
   /** The time by which the store ends leases. The machine's unless given. */
   readonly storeClock?: Clock;
-  readonly dice?: Dice;
+  readonly random?: Random;
   /** Those in --cert-dir unless given. */
   readonly keys?: ClusterKeys;
 }
@@ -50,7 +50,13 @@ export async function runApiServer(
   settings: ApiServerSettings,
   kv: KvClient | Promise<KvClient>,
   logger: Logger,
-  { storeServers, clock = machineClock, storeClock = machineClock, dice = machineDice, keys: given }: RunOptions = {},
+  {
+    storeServers,
+    clock = machineClock,
+    storeClock = machineClock,
+    random = machineRandom,
+    keys: given,
+  }: RunOptions = {},
 ): Promise<ApiServer> {
   const keys = given ?? (await keysIn(settings.certDir));
   const { pki } = keys;
@@ -66,7 +72,7 @@ export async function runApiServer(
     ...audit,
     clock,
     storeClock,
-    dice,
+    random,
     identity: `${hostname()}-${process.pid}`,
     kv: await kv,
     ...(storeServers === undefined ? {} : { storeServers }),

@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from '../../io/doors.ts';
+import { type Disk, DiskError } from '../../io/interfaces.ts';
 import { kindOfDirectory, lockDirectories } from '../../member/start/data-directory.ts';
 import { rejoinId, setDirectoryAside } from '../../member/start/rejoin.ts';
 import type { Member } from '../../proto/gen/etcd.ts';

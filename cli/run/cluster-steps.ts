@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { statusOf } from '../../client/status.ts';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { problemIn } from '../connection-problem.ts';
 import { EXIT, ExitError } from '../usage-error.ts';

@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Clock } from '../../apiserver/clock.ts';
-import { Dice } from '../../apiserver/dice.ts';
+import { Random } from '../../apiserver/random.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 
 /** Node fires timers above this bound at once. */
@@ -19,4 +19,4 @@ export const machineClock: Clock = {
 };
 
 /** Cryptographic chance from the operating system. */
-export const machineDice = new Dice(() => nodeRandom.uint32());
+export const machineRandom = new Random(() => nodeRandom.uint32());

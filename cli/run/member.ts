@@ -12,9 +12,9 @@ import type { TlsSource } from '../../io/node/tls/source.ts';
 import { withoutSync } from '../../io/node/unsynced-disk.ts';
 import { localAuth } from '../../member/auth/local-auth.ts';
 import { healthClient, localClient, publicClient } from '../../member/clients/local-client.ts';
-import type { MemberDoors } from '../../member/doors.ts';
 import { diskFull } from '../../member/failure.ts';
 import { type Member, startMember } from '../../member/member.ts';
+import type { MemberIo } from '../../member/member-io.ts';
 import type { MemberFact } from '../../member/observer.ts';
 import { prepareDirectory } from '../../member/start/data-directory.ts';
 import { rebuildCommand } from '../../member/start/forgotten.ts';
@@ -44,18 +44,18 @@ export interface RunningMember {
   close(): Promise<void>;
 }
 
-/** Starts a member on its data directory and serves the etcd API. `doors` replaces some of those to the real world. */
+/** Starts a member on its data directory and serves the etcd API. `I/O interfaces` replaces some of those to the real world. */
 export async function runMember(
   options: MemberOptions,
   logger: Logger,
-  doors: Partial<MemberDoors> = {},
+  io: Partial<MemberIo> = {},
 ): Promise<RunningMember> {
   logStart(logger, options);
   keepHiddenClasses();
   const registry = new Registry();
   collectProcessMetrics(registry);
   const { dataDir } = options.config;
-  await prepareDirectory(doors.disk ?? nodeDisk, options.config);
+  await prepareDirectory(io.disk ?? nodeDisk, options.config);
   const peerTls = await openTls(options.peerTls, 'peer', { dataDir, logger });
   const clientTls = await openTls(options.clientTls, 'client', { dataDir, logger });
   const disk = options.withoutFsync ? withoutSync(nodeDisk) : nodeDisk;
@@ -88,7 +88,7 @@ export async function runMember(
     },
     soon: (run) => void setImmediate(run),
     expectMessage: () => polling.expect(),
-    ...doors,
+    ...io,
   });
   const kv = localClient(member);
   exportMemberMetrics(registry, member);
@@ -156,13 +156,13 @@ function endingOf(fact: MemberFact): Ending {
   return { code: EXIT.failure, reason: 'reason' in fact ? `${fact.type}: ${fact.reason}` : fact.type };
 }
 
-async function startIt(options: MemberOptions, doors: MemberDoors): Promise<Member> {
+async function startIt(options: MemberOptions, io: MemberIo): Promise<Member> {
   try {
-    return await startMember(options.config, doors);
+    return await startMember(options.config, io);
   } catch (error) {
     if (error instanceof MemberRemovedError) throw new ExitError(EXIT.removed, error.message);
     if (error instanceof WalError && error.code === 'CORRUPT')
-      throw new ExitError(EXIT.corrupt, await rebuildText(error, options, doors));
+      throw new ExitError(EXIT.corrupt, await rebuildText(error, options, io));
     const full = diskFull(error);
     if (full !== undefined) throw new ExitError(EXIT.diskFull, `the disk is full: ${full.message}`);
     throw error;
@@ -173,8 +173,8 @@ async function startIt(options: MemberOptions, doors: MemberDoors): Promise<Memb
  * The message about a damaged log, and the command that repairs the member, with the settings that the other members
  * report.
  */
-async function rebuildText(error: WalError, { config, clientTls }: MemberOptions, doors: MemberDoors): Promise<string> {
-  const clientUrls = await otherClientUrls(config, doors);
+async function rebuildText(error: WalError, { config, clientTls }: MemberOptions, io: MemberIo): Promise<string> {
+  const clientUrls = await otherClientUrls(config, io);
   return `${error.message} On this machine: ${rebuildCommand(config, clientUrls, tlsFlags(clientTls))}`;
 }
 

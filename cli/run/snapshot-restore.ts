@@ -8,7 +8,7 @@ import { freeDiskBytes } from '../../io/node/free-space.ts';
 import { nodeNetwork } from '../../io/node/network.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 import type { MemberConfig } from '../../member/config.ts';
-import type { MemberDoors } from '../../member/doors.ts';
+import type { MemberIo } from '../../member/member-io.ts';
 import { importEtcdDirectory } from '../../member/start/import-etcd-directory.ts';
 import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
@@ -20,7 +20,7 @@ import type { ImportSettings, RestoreSettings } from '../flags/snapshot-options.
  * Makes a member's data directory from a snapshot file. Errors: EtcdFileError, naming the file; StoreError; DiskError.
  */
 export function restoreSnapshot(path: string, settings: RestoreSettings): Promise<Imported> {
-  return inFile(path, restoreEtcdFile(configOf(settings), doors(), { path, ...settings }));
+  return inFile(path, restoreEtcdFile(configOf(settings), io(), { path, ...settings }));
 }
 
 /** Makes a member's data directory from that of an etcd that has stopped. Errors: as restoreSnapshot. */
@@ -33,7 +33,7 @@ export async function importSnapshot(settings: ImportSettings): Promise<Imported
       `${from} is in use by etcd (process ${owner}): stop it first. Nothing was written`,
     );
   const walDir = fromWalDir === undefined ? {} : { walDir: fromWalDir };
-  return importEtcdDirectory(configOf(settings), doors(), { dataDir: from, ...walDir, bumpRevision, dropAuth });
+  return importEtcdDirectory(configOf(settings), io(), { dataDir: from, ...walDir, bumpRevision, dropAuth });
 }
 
 function configOf(settings: RestoreSettings): MemberConfig {
@@ -51,7 +51,7 @@ function configOf(settings: RestoreSettings): MemberConfig {
   };
 }
 
-const doors = (): MemberDoors => ({
+const io = (): MemberIo => ({
   clock: nodeClock,
   random: nodeRandom,
   disk: nodeDisk,

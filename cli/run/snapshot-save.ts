@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { type Disk, DiskError, type DiskFile } from '../../io/doors.ts';
+import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { assertDigest, digestOf } from '../../storage/etcd-file/digest.ts';
 

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path/posix';
-import { type Disk, DiskError, type DiskFile } from '../doors.ts';
+import { type Disk, DiskError, type DiskFile } from '../interfaces.ts';
 
 const NOTHING = new Uint8Array(0);
 

@@ -1,4 +1,4 @@
-import { type Connection, type Network, NetworkError } from '../doors.ts';
+import { type Connection, type Network, NetworkError } from '../interfaces.ts';
 
 /** Streams between the members of one process: addresses are names, and no port is taken. */
 export function createMemoryNetwork(): Network {

@@ -1,4 +1,4 @@
-import { NetworkError } from '../doors.ts';
+import { NetworkError } from '../interfaces.ts';
 
 /** Splits `host:port`; an IPv6 host stands in brackets. Fails with BAD_ADDRESS. */
 export function parseAddress(address: string): { readonly host: string; readonly port: number } {

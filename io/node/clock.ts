@@ -1,4 +1,4 @@
-import type { Clock } from '../doors.ts';
+import type { Clock } from '../interfaces.ts';
 
 /** Node's timers overflow above 2^31 - 1 ms and would fire at once; longer waits are made of several. */
 const MAX_TIMER_MS = 2_147_483_647;

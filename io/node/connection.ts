@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { Connection } from '../doors.ts';
+import type { Connection } from '../interfaces.ts';
 import { formatAddress } from './address.ts';
 
 /** Bounds of one connection, see io/limits.ts. */

@@ -1,4 +1,4 @@
-import { DiskError, type DiskErrorCode } from '../doors.ts';
+import { DiskError, type DiskErrorCode } from '../interfaces.ts';
 
 const CODE_OF: Readonly<Record<string, DiskErrorCode>> = {
   ENOENT: 'NOT_FOUND',

@@ -1,7 +1,7 @@
 import { constants, open } from 'node:fs';
 import { access, mkdir, open as openHandle, readdir, rename, rm, stat, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type Disk, DiskError } from '../doors.ts';
+import { type Disk, DiskError } from '../interfaces.ts';
 import { errnoOf, toDiskError } from './disk-error.ts';
 import { NodeFile } from './file.ts';
 import { lockDirectory } from './lock.ts';

@@ -1,5 +1,5 @@
 import { close, fdatasync, fstat, ftruncate, open, read, readSync, write, writeSync, writev } from 'node:fs';
-import { DiskError, type DiskFile, type WriteOptions } from '../doors.ts';
+import { DiskError, type DiskFile, type WriteOptions } from '../interfaces.ts';
 import { IO_LIMITS } from '../limits.ts';
 import { toDiskError } from './disk-error.ts';
 import { thisThread } from './waiting-thread.ts';

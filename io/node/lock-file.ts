@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { link, readFile, rename, rm, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { DiskError } from '../doors.ts';
+import { DiskError } from '../interfaces.ts';
 import { errnoOf } from './disk-error.ts';
 
 const LOCK_FILE = 'LOCK';

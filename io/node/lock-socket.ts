@@ -5,7 +5,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { DiskError } from '../doors.ts';
+import { DiskError } from '../interfaces.ts';
 import { errnoOf } from './disk-error.ts';
 
 /** How long a process that holds a directory may take to name itself; it holds it all the same. */

@@ -1,4 +1,4 @@
-import { NetworkError, type NetworkErrorCode } from '../doors.ts';
+import { NetworkError, type NetworkErrorCode } from '../interfaces.ts';
 import { errnoOf } from './disk-error.ts';
 
 const CODE_OF: Readonly<Record<string, NetworkErrorCode>> = {

@@ -1,6 +1,6 @@
 import { type AddressInfo, connect as connectTcp, createServer, isIP, type Server, type Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { type Connection, type Network, NetworkError } from '../doors.ts';
+import { type Connection, type Network, NetworkError } from '../interfaces.ts';
 import { IO_LIMITS } from '../limits.ts';
 import { formatAddress, parseAddress } from './address.ts';
 import { NodeConnection } from './connection.ts';

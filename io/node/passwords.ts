@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
-import { type Passwords, PasswordsBusyError } from '../doors.ts';
+import { type Passwords, PasswordsBusyError } from '../interfaces.ts';
 import { IO_LIMITS } from '../limits.ts';
 import type { PasswordJob, PasswordResult } from './password-worker.ts';
 

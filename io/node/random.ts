@@ -1,5 +1,5 @@
 import { randomBytes, randomFillSync } from 'node:crypto';
-import type { Random } from '../doors.ts';
+import type { Random } from '../interfaces.ts';
 
 const POOL_NUMBERS = 256;
 const pool = new Uint32Array(POOL_NUMBERS);

@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from '../doors.ts';
+import type { Disk, DiskFile } from '../interfaces.ts';
 
 /**
  * The same disk, which no longer waits until what was written is durable: a crash of the machine (not of the process)

@@ -1,6 +1,6 @@
 import type { Index } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { type Clock, DiskError } from '../../io/doors.ts';
+import { type Clock, DiskError } from '../../io/interfaces.ts';
 import type { Backend, BackendOp, BackendSize } from '../../storage/backend/backend.ts';
 import type { Machine, RevisionPair } from '../../storage/machine/machine.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';

@@ -1,6 +1,6 @@
 import type { Index, Revision } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock, DiskError } from '../../io/doors.ts';
+import type { Clock, DiskError } from '../../io/interfaces.ts';
 import type { ConfChange, ConfState, Entry } from '../../raft/types.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import type { Applied, Machine } from '../../storage/machine/machine.ts';

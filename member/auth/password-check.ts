@@ -1,6 +1,6 @@
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { type Passwords, PasswordsBusyError } from '../../io/doors.ts';
+import { type Passwords, PasswordsBusyError } from '../../io/interfaces.ts';
 import type { User } from '../../proto/gen/etcd.ts';
 import { TOKEN_LIMITS } from '../limits.ts';
 

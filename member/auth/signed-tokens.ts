@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type JWTPayload, jwtVerify, SignJWT } from 'jose';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import type { TokenConfig } from '../config.ts';
 import { TOKEN_LIMITS } from '../limits.ts';

@@ -1,6 +1,6 @@
 import { type MemberId, NO_MEMBER } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { type Deadline, pause, withDeadline } from './deadline.ts';
 

@@ -1,7 +1,7 @@
 import type { CancelSignal } from '../../base/cancel.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { CallOptions } from '../../client/kv-client.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 
 /** When a call gives up, and why. */
 export interface Deadline {

@@ -1,6 +1,6 @@
 import { StoreError } from '../../base/store-error.ts';
 import type { CallOptions } from '../../client/kv-client.ts';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type { SnapshotResponse } from '../../proto/gen/etcd.ts';
 import { backendHash } from '../../storage/etcd-file/backend-hash.ts';
 import { EXPORTED_VERSION, etcdBuckets } from '../../storage/etcd-file/export.ts';
@@ -74,7 +74,7 @@ export class EtcdSnapshots {
   }
 }
 
-function deadlineCheck({ doors: { clock } }: Member, options: CallOptions = {}): () => void {
+function deadlineCheck({ io: { clock } }: Member, options: CallOptions = {}): () => void {
   const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
   const endMs = clock.nowMs() + timeoutMs;
   return () => {

@@ -1,4 +1,4 @@
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 
 /** A wait that ends at a moment of the monotonic clock at the latest. */
 export interface Expiring {

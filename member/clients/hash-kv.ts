@@ -1,6 +1,6 @@
 import { keyBehind } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type { HashKVResponse, ResponseHeader } from '../../proto/gen/etcd.ts';
 import type { Backend, BackendView } from '../../storage/backend/backend.ts';
 import type { HashKv } from '../../storage/machine/machine.ts';

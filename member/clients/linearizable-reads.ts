@@ -1,6 +1,6 @@
 import type { Index } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { AppliedIndex } from '../apply/applied-index.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { type Deadline, withDeadline } from './deadline.ts';

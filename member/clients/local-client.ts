@@ -131,7 +131,7 @@ class LocalClient implements KvClient {
     const { response } = await this.#outcomeOf({ case: 'compaction', compaction: request }, 'compact', options);
     if (request.physical) {
       // The server sets itself no limit here: a million keys take their time. Source: etcd v3_server.go, Compact.
-      const { clock } = this.#member.doors;
+      const { clock } = this.#member.io;
       const callers = deadlineOf(clock, options, Number.POSITIVE_INFINITY);
       await withDeadline(clock, callers, this.#member.compactedPhysically());
     }
@@ -148,8 +148,8 @@ class LocalClient implements KvClient {
   }
 
   async leaseGrant(request: LeaseGrantRequest, options?: CallOptions): Promise<LeaseGrantResponse> {
-    const { times, doors } = this.#member;
-    const chosen = request.ID === 0n ? positiveId(doors.random.bytes(8)) : request.ID;
+    const { times, io } = this.#member;
+    const chosen = request.ID === 0n ? positiveId(io.random.bytes(8)) : request.ID;
     const leaseGrant = { ID: chosen, TTL: Math.max(request.TTL, times.minLeaseSeconds) };
     const { response } = await this.#outcomeOf({ case: 'leaseGrant', leaseGrant }, 'leaseGrant', options);
     return { ...response, header: this.#header(response.header) };
@@ -225,7 +225,7 @@ class LocalClient implements KvClient {
     const member = this.#member;
     member.assertRunning();
     await this.#demand(checkSomebody, options);
-    const size = await withDeadline(member.doors.clock, member.deadline(options), member.replica.writer.size());
+    const size = await withDeadline(member.io.clock, member.deadline(options), member.replica.writer.size());
     const { leader, term, commit, applied } = member.raftStatus();
     // Another member that has fenced itself is no reason not to be sent to this one.
     const isOurs = (active: ActiveAlarm): boolean => !isFenced(active) || active.memberID === member.id;
@@ -253,7 +253,7 @@ class LocalClient implements KvClient {
     const member = this.#member;
     member.assertRunning();
     await this.#demand(checkRoot, options);
-    return withDeadline(member.doors.clock, member.deadline(options), member.hashKv(request.revision));
+    return withDeadline(member.io.clock, member.deadline(options), member.hashKv(request.revision));
   }
 
   async hash(options?: CallOptions): Promise<HashResponse> {
@@ -330,8 +330,8 @@ class LocalClient implements KvClient {
     revisions: Parameters<Member['replica']['writer']['readRevisions']>[0],
     options?: CallOptions,
   ): Promise<readonly Uint8Array[]> {
-    const { doors, replica } = this.#member;
-    return withDeadline(doors.clock, this.#member.deadline(options), replica.writer.readRevisions(revisions));
+    const { io, replica } = this.#member;
+    return withDeadline(io.clock, this.#member.deadline(options), replica.writer.readRevisions(revisions));
   }
 
   #header(header: ResponseHeader | undefined): ResponseHeader {

@@ -167,7 +167,7 @@ export class LocalWatchStream implements WatchStream {
 
   /** Looks every tick whether there is a leader; returns what ends the looking. */
   #guardLeader(): () => void {
-    const { clock } = this.#member.doors;
+    const { clock } = this.#member.io;
     const { tickMs, electionMs } = this.#member.times;
     let lostMs: number | undefined;
     let cancel = (): void => undefined;

@@ -1,7 +1,7 @@
 import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { NO_MEMBER } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { type CommandBody, type CommandOptions, sealCommand } from '../../proto/command.ts';
 import type { Applied } from '../../storage/machine/machine.ts';
 import { costOf } from '../../storage/machine/quota.ts';

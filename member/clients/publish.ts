@@ -20,7 +20,7 @@ export async function publishAttributes(member: Member): Promise<boolean> {
     } catch (error) {
       if (error instanceof StoreError && error.code === 'STOPPED') return false;
     }
-    await pause(member.doors.clock, member.times.electionMs);
+    await pause(member.io.clock, member.times.electionMs);
   }
   return false;
 }

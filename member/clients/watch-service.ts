@@ -1,6 +1,6 @@
 import type { Revision } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { WatchCreateRequest, WatchResponse } from '../../proto/gen/etcd.ts';
 import type { Applied, HistoryRow } from '../../storage/machine/machine.ts';
 import type { CatchUp, WatchHub } from '../../watch/hub.ts';

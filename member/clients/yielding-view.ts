@@ -1,4 +1,4 @@
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { BackendView } from '../../storage/backend/backend.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { pause } from './deadline.ts';

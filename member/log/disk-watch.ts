@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 

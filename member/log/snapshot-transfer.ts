@@ -1,6 +1,6 @@
 import type { Index } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock, Disk } from '../../io/doors.ts';
+import type { Clock, Disk } from '../../io/interfaces.ts';
 import type { RaftNode, Ready, SnapshotMeta } from '../../raft/types.ts';
 import type { BackendView } from '../../storage/backend/backend.ts';
 import { beginRestore } from '../../storage/machine/restore.ts';

@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock, Connection } from '../../io/doors.ts';
+import type { Clock, Connection } from '../../io/interfaces.ts';
 import {
   decodePeerFrame,
   encodePeerFrame,

@@ -1,5 +1,5 @@
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { PeerAnswer, PeerCall, PeerCallError } from '../../proto/gen/peer.ts';
 import { Expiry } from '../clients/expiry.ts';
 

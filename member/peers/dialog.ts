@@ -1,8 +1,8 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { Connection } from '../../io/doors.ts';
+import type { Connection } from '../../io/interfaces.ts';
 import { decodePeerFrame, encodePeerFrame } from '../../proto/gen/peer.ts';
-import type { MemberDoors } from '../doors.ts';
 import { PEER_LIMITS } from '../limits.ts';
+import type { MemberIo } from '../member-io.ts';
 import { PeerCalls, type PeerQuestion, type PeerResult } from './calls.ts';
 import { FrameReader, framed } from './frames.ts';
 import { helloTo, type PeerIdentity } from './hello.ts';
@@ -15,19 +15,19 @@ export class PeerDialog {
   readonly #calls: PeerCalls;
   #isOpen = true;
 
-  private constructor(connection: Connection, doors: Pick<MemberDoors, 'clock'>) {
+  private constructor(connection: Connection, io: Pick<MemberIo, 'clock'>) {
     this.#connection = connection;
-    this.#calls = new PeerCalls(doors.clock);
+    this.#calls = new PeerCalls(io.clock);
   }
 
   /** `to`: the id of the member that is expected there; 0 when it is not known. Errors: NetworkError. */
   static async open(
     address: string,
-    doors: Pick<MemberDoors, 'clock' | 'network'>,
+    io: Pick<MemberIo, 'clock' | 'network'>,
     { self, to }: { readonly self: PeerIdentity; readonly to: bigint },
   ): Promise<PeerDialog> {
-    const connection = await doors.network.connect(address, { timeoutMs: PEER_LIMITS.connectTimeoutMs });
-    const dialog = new PeerDialog(connection, doors);
+    const connection = await io.network.connect(address, { timeoutMs: PEER_LIMITS.connectTimeoutMs });
+    const dialog = new PeerDialog(connection, io);
     const reader = new FrameReader(PEER_LIMITS.maxFrameBytes);
     connection.onClose(() => dialog.#end());
     connection.onData((chunk) => {

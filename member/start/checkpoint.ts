@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { allocateBytes, utf8Bytes, utf8Text } from '../../base/bytes.ts';
-import type { Disk, DiskFile } from '../../io/doors.ts';
+import type { Disk, DiskFile } from '../../io/interfaces.ts';
 import type { Checkpoint, CheckpointOf, StoredBlock } from '../../storage/machine/machine.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { MemberMetadata } from './metadata.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { StoreError } from '../../base/store-error.ts';
-import { type Disk, DiskError } from '../../io/doors.ts';
+import { type Disk, DiskError } from '../../io/interfaces.ts';
 import type { MemberConfig } from '../config.ts';
 import { finishSettingAside } from './rejoin.ts';
 import { finishRestore, RESTORING } from './restored-directory.ts';

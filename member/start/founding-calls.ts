@@ -14,7 +14,7 @@ import { foundingToWire, keepFounding, UNRECORDED } from './founding-record.ts';
 /** The founding of a member's cluster, with the world around it. */
 export function makeFounding(context: MemberContext): Founding {
   const { member, opened, events } = context;
-  const { clock, disk, random } = member.doors;
+  const { clock, disk, random } = member.io;
   const founders = opened.machine.members();
   const peers = (): Peers => context.peers;
   return new Founding({

@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
-import type { Clock, Random } from '../../io/doors.ts';
+import type { Clock, Random } from '../../io/interfaces.ts';
 import type { PeerFounding } from '../../proto/gen/peer.ts';
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';

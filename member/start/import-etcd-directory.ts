@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { StoreError } from '../../base/store-error.ts';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 import { BoltReader } from '../../storage/etcd-file/bolt-reader.ts';
 import { ETCD_META } from '../../storage/etcd-file/buckets.ts';
 import { digestOf } from '../../storage/etcd-file/digest.ts';
@@ -9,7 +9,7 @@ import { entriesBehind } from '../../storage/etcd-file/etcd-log.ts';
 import type { Imported, ImportOptions } from '../../storage/etcd-file/import.ts';
 import { assertEtcdFile } from '../../storage/etcd-file/recognize.ts';
 import type { MemberConfig } from '../config.ts';
-import type { MemberDoors } from '../doors.ts';
+import type { MemberIo } from '../member-io.ts';
 import { restoreEtcdFile } from './restore-etcd-file.ts';
 
 /** Where an etcd that has stopped keeps its data. Absolute paths. */
@@ -26,17 +26,17 @@ export interface EtcdDirectory {
  */
 export async function importEtcdDirectory(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   from: EtcdDirectory & ImportOptions,
 ): Promise<Imported> {
-  const { disk } = doors;
+  const { disk } = io;
   const path = join(from.dataDir, 'member', 'snap', 'db');
   if (!(await disk.exists(path)))
     throw new StoreError('INTERNAL', `${from.dataDir} is no data directory of etcd's: it has no member/snap/db`);
   const before = await lookAt(disk, path);
   await assertWhole(disk, from, before.applied);
   const { bumpRevision, dropAuth } = from;
-  return restoreEtcdFile(config, doors, {
+  return restoreEtcdFile(config, io, {
     path,
     skipHashCheck: true,
     bumpRevision,

@@ -5,8 +5,8 @@ import type { Backend } from '../../storage/backend/backend.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import { hashRows } from '../clients/hash-kv.ts';
 import { type MemberConfig, peerAddressOf } from '../config.ts';
-import type { MemberDoors } from '../doors.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
+import type { MemberIo } from '../member-io.ts';
 import { PeerDialog } from '../peers/dialog.ts';
 import { hex } from '../peers/hello.ts';
 import { resultOf } from '../peers/peers.ts';
@@ -21,7 +21,7 @@ import type { MemberMetadata } from './metadata.ts';
  */
 export async function initialCheck(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   own: { readonly identity: MemberMetadata; readonly machine: Machine; readonly backend: Backend },
 ): Promise<string | undefined> {
   const { identity, machine, backend } = own;
@@ -33,10 +33,10 @@ export async function initialCheck(
   if (value === undefined) return undefined; // cannot be: nothing is applied before it takes part
   const self = { member: identity.memberId, hash: value, compactRevision: hash.compactRevision };
   const others = await hashesOfOthers(machine, identity.memberId, (member) =>
-    ask(config, doors, { identity, machine, member, revision }),
+    ask(config, io, { identity, machine, member, revision }),
   );
   const comparison = compareHashes(self, others, machine.conf().voters);
-  doors.observer?.fact(comparisonFact(revision, comparison));
+  io.observer?.fact(comparisonFact(revision, comparison));
   if (comparison.isOutvoted) return `its rows up to revision ${revision} are not those of the majority`;
   if (comparison.differing.length === 0) return undefined;
   throw new StoreError(
@@ -48,7 +48,7 @@ export async function initialCheck(
 /** HashKV of another member, which this one is not connected with yet. Errors: NetworkError, StoreError. */
 async function ask(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   {
     identity,
     machine,
@@ -70,7 +70,7 @@ async function ask(
     commandFormat: config.format ?? COMMAND_FORMAT,
     clusterFormat: () => clusterFormat,
   };
-  const dialog = await PeerDialog.open(peerAddressOf(url), doors, { self, to: member });
+  const dialog = await PeerDialog.open(peerAddressOf(url), io, { self, to: member });
   try {
     const answer = await dialog.ask({ case: 'hashKv', hashKv: { revision } }, MEMBER_LIMITS.hashCallTimeoutMs);
     return resultOf(answer, 'hashKv').hashKv;

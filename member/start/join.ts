@@ -5,8 +5,8 @@ import type { Member, MemberListResponse } from '../../proto/gen/etcd.ts';
 import { EMPTY_PEER_FOUNDING } from '../../proto/gen/peer.ts';
 import { pause } from '../clients/deadline.ts';
 import { type MemberConfig, peerAddressOf } from '../config.ts';
-import type { MemberDoors } from '../doors.ts';
 import { MEMBER_LIMITS, PEER_LIMITS } from '../limits.ts';
+import type { MemberIo } from '../member-io.ts';
 import type { PeerQuestion, PeerResult } from '../peers/calls.ts';
 import { PeerDialog } from '../peers/dialog.ts';
 import { resultOf } from '../peers/peers.ts';
@@ -30,12 +30,12 @@ export interface DiscoveredCluster {
  */
 export async function discoverCluster(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   { isNew }: { readonly isNew: boolean },
 ): Promise<DiscoveredCluster> {
   let reasons: readonly string[] = [];
   for (let attempt = 1; ; attempt++) {
-    const asked = await askOthers(config, doors);
+    const asked = await askOthers(config, io);
     const lost: string[] = [];
     for (const { url, clusterId, members } of asked.lists) {
       const self = members.find((member) => sorted(member.peerURLs) === sorted(config.advertisePeerUrls));
@@ -47,7 +47,7 @@ export async function discoverCluster(
       const found = { clusterId, memberId: self.ID as MemberId, members };
       if (!isNew) return { ...found, founding: NO_RECORD };
       try {
-        return { ...found, founding: await askForFounding(peerAddressOf(url), config, doors) };
+        return { ...found, founding: await askForFounding(peerAddressOf(url), config, io) };
       } catch (error) {
         lost.push(`${url}: ${error instanceof Error ? error.message : String(error)}`); // it has just gone
       }
@@ -55,7 +55,7 @@ export async function discoverCluster(
     const strangers = asked.lists.map(({ url }) => `${url}: the cluster does not know this member, add it first`);
     reasons = lost.length > 0 ? lost : [...strangers, ...asked.reasons];
     if (attempt >= MEMBER_LIMITS.joinAttempts || reasons.length === 0) break;
-    await pause(doors.clock, MEMBER_LIMITS.joinPauseMs);
+    await pause(io.clock, MEMBER_LIMITS.joinPauseMs);
   }
   throw new StoreError(
     'MEMBER_NOT_FOUND',
@@ -64,8 +64,8 @@ export async function discoverCluster(
 }
 
 /** Client URLs of the other members, as far as one of them can be asked; none otherwise. */
-export async function otherClientUrls(config: MemberConfig, doors: MemberDoors): Promise<readonly string[]> {
-  const { lists } = await askOthers(config, doors);
+export async function otherClientUrls(config: MemberConfig, io: MemberIo): Promise<readonly string[]> {
+  const { lists } = await askOthers(config, io);
   const own = sorted(config.advertisePeerUrls);
   const others = (lists[0]?.members ?? []).filter(({ peerURLs }) => sorted(peerURLs) !== own);
   return others.flatMap(({ clientURLs }) => clientURLs);
@@ -76,8 +76,8 @@ export async function otherClientUrls(config: MemberConfig, doors: MemberDoors):
  * none of the others can be asked. Founders have names from the beginning, members that are added get theirs when they
  * start.
  */
-export async function addedMember(config: MemberConfig, doors: MemberDoors): Promise<MemberId | undefined> {
-  const { lists } = await askOthers(config, doors);
+export async function addedMember(config: MemberConfig, io: MemberIo): Promise<MemberId | undefined> {
+  const { lists } = await askOthers(config, io);
   const own = sorted(config.advertisePeerUrls);
   const self = lists.flatMap(({ members }) => members).find(({ peerURLs }) => sorted(peerURLs) === own);
   return self?.name === '' ? (self.ID as MemberId) : undefined;
@@ -91,12 +91,12 @@ export async function addedMember(config: MemberConfig, doors: MemberDoors): Pro
  */
 export async function assertNotRestoredAlone(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   { clusterId, memberId, members }: Omit<DiscoveredCluster, 'founding'>,
 ): Promise<void> {
   const others = members.filter(({ ID }) => ID !== memberId);
   const initialCluster = others.map(({ name, peerURLs }) => ({ name, peerUrls: peerURLs }));
-  const { lists } = await askOthers({ ...config, initialCluster }, doors);
+  const { lists } = await askOthers({ ...config, initialCluster }, io);
   const witness = lists.find((list) => list.clusterId === clusterId && hasTakenPart(list.members, memberId));
   if (witness !== undefined)
     throw new StoreError('INTERNAL', restoredAloneText(config, { self: memberId, members: witness.members }));
@@ -110,7 +110,7 @@ interface Asked {
 /**
  * What each of the other members of the initial cluster says, all asked at once; why there is nothing from the rest.
  */
-async function askOthers(config: MemberConfig, doors: MemberDoors): Promise<Asked> {
+async function askOthers(config: MemberConfig, io: MemberIo): Promise<Asked> {
   const own = sorted(config.advertisePeerUrls);
   const urls = config.initialCluster
     .filter((member) => sorted(member.peerUrls) !== own)
@@ -118,7 +118,7 @@ async function askOthers(config: MemberConfig, doors: MemberDoors): Promise<Aske
   const answers = await Promise.all(
     urls.map(async (url) => {
       try {
-        const { header, members } = await askForMembers(peerAddressOf(url), config, doors);
+        const { header, members } = await askForMembers(peerAddressOf(url), config, io);
         return { list: { url, clusterId: header?.clusterId ?? 0n, members } };
       } catch (error) {
         return { reason: `${url}: ${error instanceof Error ? error.message : String(error)}` };
@@ -155,16 +155,16 @@ function assertFresh(config: MemberConfig, members: readonly Member[], { ID, nam
   if (name !== '') throw new StoreError('INTERNAL', forgottenText(config, { self: ID, members, empty: [ID] }));
 }
 
-async function askForMembers(address: string, config: MemberConfig, doors: MemberDoors): Promise<MemberListResponse> {
+async function askForMembers(address: string, config: MemberConfig, io: MemberIo): Promise<MemberListResponse> {
   const question = { case: 'memberList', memberList: { linearizable: false } } as const;
-  return resultOf(await askOnce(address, question, { config, doors }), 'memberList').memberList;
+  return resultOf(await askOnce(address, question, { config, io }), 'memberList').memberList;
 }
 
 /** The founding of the cluster that is joined. An older version knows of none. Errors: StoreError, NetworkError. */
-async function askForFounding(address: string, config: MemberConfig, doors: MemberDoors): Promise<FoundingRecord> {
+async function askForFounding(address: string, config: MemberConfig, io: MemberIo): Promise<FoundingRecord> {
   const question = { case: 'founding', founding: EMPTY_PEER_FOUNDING } as const;
   try {
-    const { founding } = resultOf(await askOnce(address, question, { config, doors }), 'founding');
+    const { founding } = resultOf(await askOnce(address, question, { config, io }), 'founding');
     return { directory: 0n, incarnation: founding.incarnation, founders: foundersFromWire(founding) };
   } catch (error) {
     if (error instanceof StoreError && (error.code === 'UNIMPLEMENTED' || error.code === 'MEMBER_NOT_FOUND'))
@@ -177,7 +177,7 @@ async function askForFounding(address: string, config: MemberConfig, doors: Memb
 async function askOnce(
   address: string,
   question: PeerQuestion,
-  { config, doors }: { readonly config: MemberConfig; readonly doors: MemberDoors },
+  { config, io }: { readonly config: MemberConfig; readonly io: MemberIo },
 ): Promise<PeerResult> {
   const self = {
     clusterId: 0n,
@@ -187,7 +187,7 @@ async function askOnce(
     commandFormat: config.format ?? COMMAND_FORMAT,
     clusterFormat: () => FIRST_COMMAND_FORMAT,
   };
-  const dialog = await PeerDialog.open(address, doors, { self, to: 0n });
+  const dialog = await PeerDialog.open(address, io, { self, to: 0n });
   try {
     return await dialog.ask(question, PEER_LIMITS.helloTimeoutMs);
   } finally {

@@ -15,7 +15,7 @@ export async function settleForCheckpoint(member: Member, isDriven: Promise<void
   await isDriven;
   await Promise.race([
     member.replica.writer.reached(member.machine.applied).catch(() => undefined),
-    pause(member.doors.clock, MEMBER_LIMITS.checkpointWaitMs),
+    pause(member.io.clock, MEMBER_LIMITS.checkpointWaitMs),
   ]);
   return true;
 }
@@ -25,14 +25,14 @@ export async function settleForCheckpoint(member: Member, isDriven: Promise<void
  * without it, it reads all rows. Errors: DiskError.
  */
 export async function keepCheckpoint(member: Member, identity: MemberMetadata): Promise<void> {
-  const { machine, replica, doors, config } = member;
+  const { machine, replica, io, config } = member;
   const { writtenIndex, isDeleting } = replica.writer;
   const checkpoint = writtenIndex === machine.applied && !isDeleting ? machine.checkpoint() : undefined;
   if (checkpoint === undefined) return;
-  const freeBytes = (await doors.freeDiskBytes?.(config.dataDir)) ?? Number.POSITIVE_INFINITY;
+  const freeBytes = (await io.freeDiskBytes?.(config.dataDir)) ?? Number.POSITIVE_INFINITY;
   const { keys, liveBytes } = machine.size();
   if (freeBytes < 2 * (liveBytes + keys * MEMBER_LIMITS.checkpointKeyBytes) + MEMBER_LIMITS.minFreeDiskBytes) return;
-  const untilMs = doors.clock.nowMs() + MEMBER_LIMITS.checkpointWriteMs;
-  const isLate = (): boolean => doors.clock.nowMs() > untilMs;
-  await writeCheckpoint(doors.disk, config.dataDir, identity, { checkpoint, isLate });
+  const untilMs = io.clock.nowMs() + MEMBER_LIMITS.checkpointWriteMs;
+  const isLate = (): boolean => io.clock.nowMs() > untilMs;
+  await writeCheckpoint(io.disk, config.dataDir, identity, { checkpoint, isLate });
 }

@@ -1,7 +1,7 @@
 import type { MemberId } from '../../base/brand.ts';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 import type { BackendForm } from '../../storage/snapshots/backend-forms.ts';
 
 /** The newest format of a data directory: what is in it, and how. */

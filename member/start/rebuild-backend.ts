@@ -1,6 +1,6 @@
 import type { Index } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
 import type { SnapshotMeta } from '../../raft/types.ts';
 import { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
@@ -8,8 +8,8 @@ import type { IncomingBackend } from '../../storage/snapshots/incoming-backend.t
 import { type ReceivedSnapshot, SnapshotSink } from '../../storage/snapshots/sink.ts';
 import { SnapshotError } from '../../storage/snapshots/snapshot-error.ts';
 import { type MemberConfig, peerAddressOf } from '../config.ts';
-import type { MemberDoors } from '../doors.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
+import type { MemberIo } from '../member-io.ts';
 import { PeerDialog } from '../peers/dialog.ts';
 import { hex, type PeerIdentity } from '../peers/hello.ts';
 import { metaFromWire } from '../peers/message-codec.ts';
@@ -42,7 +42,7 @@ export function isDamage(error: unknown): error is DiskError | StoreError {
  */
 export async function rebuildBackend(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   damaged: {
     readonly identity: MemberMetadata;
     readonly logStart: Index;
@@ -55,13 +55,13 @@ export async function rebuildBackend(
     clusterId: identity.clusterId,
     begin: () =>
       BackendDirectory.beginReplacement(
-        doors.disk,
+        io.disk,
         backendDir,
-        doors.backends,
+        io.backends,
         formOf(config.directoryFormat ?? DIRECTORY_FORMAT),
       ),
   });
-  const { snapshot, from } = await fetchSnapshot(config, doors, { identity, logStart, sink }).catch(
+  const { snapshot, from } = await fetchSnapshot(config, io, { identity, logStart, sink }).catch(
     async (error: unknown) => {
       await sink.abandon();
       const why = error instanceof Error ? error.message : String(error);
@@ -71,16 +71,16 @@ export async function rebuildBackend(
       );
     },
   );
-  const aside = await BackendDirectory.replaceDamaged(doors.disk, backendDir, doors.backends, snapshot.target);
+  const aside = await BackendDirectory.replaceDamaged(io.disk, backendDir, io.backends, snapshot.target);
   return { reason, aside, from, index: snapshot.meta.index };
 }
 
 async function fetchSnapshot(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   { identity, logStart, sink }: { readonly identity: MemberMetadata; readonly logStart: Index; readonly sink: Sink },
 ): Promise<{ readonly snapshot: ReceivedSnapshot<IncomingBackend>; readonly from: bigint }> {
-  const { members } = await discoverCluster(config, doors, { isNew: false });
+  const { members } = await discoverCluster(config, io, { isNew: false });
   const self: PeerIdentity = {
     ...identity,
     serverVersion: config.serverVersion,
@@ -93,7 +93,7 @@ async function fetchSnapshot(
     if (ID === identity.memberId || name === '') continue;
     for (const url of peerURLs) {
       try {
-        const dialog = await PeerDialog.open(peerAddressOf(url), doors, { self, to: ID });
+        const dialog = await PeerDialog.open(peerAddressOf(url), io, { self, to: ID });
         try {
           return { snapshot: await download(dialog, sink, logStart), from: ID };
         } finally {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 
 /**
  * The member id (hexadecimal) under which a directory is to join its cluster: it stands there until there is a log.

@@ -1,6 +1,6 @@
 import { utf8Bytes } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 
 /** This member was removed from its cluster: it stays out, also after a restart. */
 export class MemberRemovedError extends StoreError {

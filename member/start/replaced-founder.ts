@@ -1,6 +1,6 @@
 import { walExists } from '../../storage/wal/open.ts';
 import type { MemberConfig } from '../config.ts';
-import type { MemberDoors } from '../doors.ts';
+import type { MemberIo } from '../member-io.ts';
 import { NOT_FOUNDED, readFounding } from './founding-record.ts';
 import { addedMember } from './join.ts';
 import { setDirectoryAside } from './rejoin.ts';
@@ -12,13 +12,13 @@ import { walPath } from './wal-place.ts';
  * found, and was then removed, added again and started as an existing cluster's. What lies there has promised nothing,
  * but would keep the id that was removed. Errors: DiskError, CORRUPT.
  */
-export async function clearReplacedFounder(config: MemberConfig, doors: MemberDoors): Promise<void> {
+export async function clearReplacedFounder(config: MemberConfig, io: MemberIo): Promise<void> {
   const { dataDir, walDir, initialClusterState } = config;
-  if (initialClusterState !== 'existing' || !(await walExists(doors.disk, walPath(config)))) return;
-  const record = await readFounding(doors.disk, dataDir);
+  if (initialClusterState !== 'existing' || !(await walExists(io.disk, walPath(config)))) return;
+  const record = await readFounding(io.disk, dataDir);
   if (record === undefined || record.directory === 0n || record.incarnation !== NOT_FOUNDED) return;
-  const added = await addedMember(config, doors);
+  const added = await addedMember(config, io);
   if (added === undefined) return;
-  const aside = await setDirectoryAside(doors.disk, { dataDir, walDir }, added);
-  if (aside !== undefined) await doors.disk.removeTree(aside);
+  const aside = await setDirectoryAside(io.disk, { dataDir, walDir }, added);
+  if (aside !== undefined) await io.disk.removeTree(aside);
 }

@@ -1,12 +1,12 @@
 import { StoreError } from '../../base/store-error.ts';
-import { type Disk, DiskError, type DiskFile } from '../../io/doors.ts';
+import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { auditBoltFile, BoltReader } from '../../storage/etcd-file/bolt-reader.ts';
 import { assertDigest, databaseBytes, digestOf } from '../../storage/etcd-file/digest.ts';
 import { type Imported, type ImportOptions, importRows } from '../../storage/etcd-file/import.ts';
 import { assertEtcdFile } from '../../storage/etcd-file/recognize.ts';
 import type { MemberConfig } from '../config.ts';
-import type { MemberDoors } from '../doors.ts';
+import type { MemberIo } from '../member-io.ts';
 import { isNobodys, lockDirectories } from './data-directory.ts';
 import { dropFounding } from './founding-record.ts';
 import { RESTORING, restoreInside } from './restored-directory.ts';
@@ -32,12 +32,8 @@ export interface RestoreOptions extends ImportOptions {
  * (restored-directory.ts). Errors: EtcdFileError for the file; INTERNAL with a text for the operator, when the data
  * directory is not empty or the configuration is wrong; DiskError.
  */
-export async function restoreEtcdFile(
-  config: MemberConfig,
-  doors: MemberDoors,
-  options: RestoreOptions,
-): Promise<Imported> {
-  const file = await doors.disk.open(options.path, 'read');
+export async function restoreEtcdFile(config: MemberConfig, io: MemberIo, options: RestoreOptions): Promise<Imported> {
+  const file = await io.disk.open(options.path, 'read');
   try {
     await assertEtcdFile(file);
     const digest = await digestOf(file);
@@ -45,11 +41,11 @@ export async function restoreEtcdFile(
     // Nothing else vouches for it.
     if (!digest.isEqual) await auditBoltFile(file, databaseBytes(await file.size()).sizeBytes);
     const token = `${config.initialClusterToken}/${digest.digest.toString('hex')}/${options.bumpRevision}`;
-    const lock = await takeEmpty(doors, config, await file.size());
+    const lock = await takeEmpty(io, config, await file.size());
     try {
-      return await restoreInside(doors.disk, config.dataDir, async (dataDir) => {
+      return await restoreInside(io.disk, config.dataDir, async (dataDir) => {
         const own = { ...config, dataDir, initialClusterState: 'new', initialClusterToken: token } as const;
-        const imported = await found(own, doors, { file, options });
+        const imported = await found(own, io, { file, options });
         await options.confirm?.();
         return imported;
       });
@@ -64,15 +60,15 @@ export async function restoreEtcdFile(
 /** Founds a member as any other is founded, and puts the rows of the file to those that it begins with. */
 async function found(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   { file, options }: { readonly file: DiskFile; readonly options: ImportOptions },
 ): Promise<Imported> {
   const { sizeBytes } = databaseBytes(await file.size());
   const reader = await BoltReader.open(file, sizeBytes, { audit: false });
-  const { wal, backends } = await openMember(config, doors, { clock: doors.clock, synced: () => undefined });
+  const { wal, backends } = await openMember(config, io, { clock: io.clock, synced: () => undefined });
   try {
     // It is known what the cluster begins with, and its id says so: no other member has to be asked.
-    await dropFounding(doors.disk, config.dataDir);
+    await dropFounding(io.disk, config.dataDir);
     return await load(reader, backends.backend, options);
   } finally {
     await wal.close();
@@ -97,11 +93,11 @@ async function load(reader: BoltReader, backend: Backend, options: ImportOptions
  * left. Errors: INTERNAL with a text for the operator; DiskError.
  */
 async function takeEmpty(
-  doors: MemberDoors,
+  io: MemberIo,
   config: MemberConfig,
   neededBytes: number,
 ): Promise<{ release(): Promise<void> }> {
-  const { disk, freeDiskBytes } = doors;
+  const { disk, freeDiskBytes } = io;
   const { dataDir } = config;
   await assertEmpty(disk, dataDir);
   const lock = await lockDirectories(disk, { dataDir });

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 
 /**
  * Where a restore fills a data directory, inside of it: it may be the root of a mounted file system, which has no

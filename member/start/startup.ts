@@ -1,7 +1,7 @@
 import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import { COMMAND_FORMAT } from '../../proto/command.ts';
 import { AlarmType, type Member } from '../../proto/gen/etcd.ts';
 import type { ConfState, RaftState } from '../../raft/types.ts';
@@ -17,7 +17,7 @@ import type { WalObserver, WalOptions } from '../../storage/wal/segmented-wal.ts
 import type { Wal } from '../../storage/wal/wal.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
 import type { MemberConfig } from '../config.ts';
-import type { MemberDoors } from '../doors.ts';
+import type { MemberIo } from '../member-io.ts';
 import { isOlderVersion } from '../peers/hello.ts';
 import { DamageReports } from '../upkeep/damage-reports.ts';
 import { type FoundCheckpoint, takeCheckpoint } from './checkpoint.ts';
@@ -75,33 +75,29 @@ export interface OpenedMember {
  * Opens the data directory, which the caller has locked, or founds or joins a cluster when there is nothing in it.
  * Errors: CORRUPT and WalError with a text for the operator; DiskError.
  */
-export async function openMember(
-  config: MemberConfig,
-  doors: MemberDoors,
-  observer: WalObserver,
-): Promise<OpenedMember> {
-  const { disk } = doors;
+export async function openMember(config: MemberConfig, io: MemberIo, observer: WalObserver): Promise<OpenedMember> {
+  const { disk } = io;
   const format = await readFormat(disk, config.dataDir, formatOf(config));
-  await clearReplacedFounder(config, doors);
+  await clearReplacedFounder(config, io);
   await assertNotRemoved(disk, config.dataDir);
   await settleWalPlace(disk, config);
-  if (await walExists(disk, walPath(config))) return reopen(config, doors, walOptions(config, { format, observer }));
-  await assertNoLostLog(config, doors);
+  if (await walExists(disk, walPath(config))) return reopen(config, io, walOptions(config, { format, observer }));
+  await assertNoLostLog(config, io);
   const rejoining = await rejoinId(disk, config.dataDir);
   if (config.initialClusterState === 'new' && rejoining === undefined) {
     const { clusterId, self: memberId, members } = foundingCluster(config);
-    return begin(config, doors, {
+    return begin(config, io, {
       identity: { clusterId, memberId },
       machine: foundingMachine(config, members),
       observer,
       knownMembers: [],
       isFounding: true,
-      founding: await foundersRecord(config, doors),
+      founding: await foundersRecord(config, io),
     });
   }
-  const { clusterId, memberId, members, founding } = await discoverCluster(config, doors, { isNew: true });
+  const { clusterId, memberId, members, founding } = await discoverCluster(config, io, { isNew: true });
   if (rejoining !== undefined && rejoining !== memberId) throw new MemberRemovedError(config.dataDir);
-  return begin(config, doors, {
+  return begin(config, io, {
     identity: { clusterId, memberId },
     machine: createMachine(machineOptions(config)),
     observer,
@@ -112,7 +108,7 @@ export async function openMember(
 }
 
 /** A start that did not come as far as the log has promised nothing, and may go on. */
-async function foundersRecord(config: MemberConfig, { disk, random }: MemberDoors): Promise<FoundingRecord> {
+async function foundersRecord(config: MemberConfig, { disk, random }: MemberIo): Promise<FoundingRecord> {
   if (isOlder(config)) return NO_RECORD;
   const found = await readFounding(disk, config.dataDir);
   return found?.incarnation === NOT_FOUNDED ? found : newFounding(random);
@@ -125,7 +121,7 @@ async function foundersRecord(config: MemberConfig, { disk, random }: MemberDoor
  */
 async function reopenedFounding(
   config: MemberConfig,
-  { disk }: MemberDoors,
+  { disk }: MemberIo,
   { isUntouched }: { readonly isUntouched: boolean },
 ): Promise<FoundingRecord> {
   const found = isOlder(config) ? undefined : await readFounding(disk, config.dataDir);
@@ -143,10 +139,10 @@ function isOlder({ format = COMMAND_FORMAT }: MemberConfig): boolean {
  * A database that has applied more than its founding had a log. To begin anew would delete it, and the member would
  * forget what it has promised. Errors: WalError CORRUPT.
  */
-async function assertNoLostLog(config: MemberConfig, doors: MemberDoors): Promise<void> {
+async function assertNoLostLog(config: MemberConfig, io: MemberIo): Promise<void> {
   const dir = backendPath(config);
-  if (!(await doors.disk.exists(`${dir}/CURRENT`))) return;
-  const backends = await openBackends(config, doors, { damage: new DamageReports(), keepsForm: true });
+  if (!(await io.disk.exists(`${dir}/CURRENT`))) return;
+  const backends = await openBackends(config, io, { damage: new DamageReports(), keepsForm: true });
   try {
     const row = await backends.backend.get('meta', META.applied);
     const applied = row && readApplied(row);
@@ -178,7 +174,7 @@ function foundingMachine(config: MemberConfig, members: readonly Member[]): Mach
 /** Lays down a new member. The log comes last: a directory without one has nothing in it that counts. */
 async function begin(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   start: {
     readonly identity: MemberMetadata;
     readonly machine: Machine;
@@ -190,13 +186,13 @@ async function begin(
 ): Promise<OpenedMember> {
   const { identity, machine, observer, knownMembers, isFounding, founding } = start;
   const damage = new DamageReports();
-  await noteFormat(doors.disk, config.dataDir, formatOf(config));
-  if (!isOlder(config)) await keepFounding(doors.disk, config.dataDir, founding);
-  const backends = await openBackends(config, doors, { damage, keepsForm: false });
+  await noteFormat(io.disk, config.dataDir, formatOf(config));
+  if (!isOlder(config)) await keepFounding(io.disk, config.dataDir, founding);
+  const backends = await openBackends(config, io, { damage, keepsForm: false });
   await removeAllRows(backends.backend); // of a start that did not come this far
   await backends.backend.write(machine.takeWrites(), { sync: true });
   const options = walOptions(config, { format: formatOf(config), observer });
-  const wal = await createWal(doors.disk, walPath(config), encodeMetadata(identity), options);
+  const wal = await createWal(io.disk, walPath(config), encodeMetadata(identity), options);
   const raftState = stateOf(machine);
   await wal.append({ hardState: raftState.hardState, snapshot: raftState.snapshot }, { sync: true });
   const rest = { knownMembers, repairedBytes: 0, isFounding, founding, storedValues: undefined };
@@ -204,9 +200,9 @@ async function begin(
 }
 
 /** Log, backend and checkpoint are read beside one another: most of it is waiting for the disk. */
-async function reopen(config: MemberConfig, doors: MemberDoors, options: WalOptions): Promise<OpenedMember> {
-  const opening = beginOpening(config, doors);
-  const { wal, content } = await openWal(doors.disk, walPath(config), options).catch(async (error: unknown) => {
+async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): Promise<OpenedMember> {
+  const opening = beginOpening(config, io);
+  const { wal, content } = await openWal(io.disk, walPath(config), options).catch(async (error: unknown) => {
     await closeCheckpoint(opening);
     await opening.backends.then(
       (backends) => backends.close(),
@@ -216,7 +212,7 @@ async function reopen(config: MemberConfig, doors: MemberDoors, options: WalOpti
   });
   const identity = decodeMetadata(content.metadata);
   const { snapshot, entries, hardState, repairedBytes } = content;
-  const state = await openState(config, doors, { identity, logStart: snapshot.index, opening });
+  const state = await openState(config, io, { identity, logStart: snapshot.index, opening });
   const { machine } = state;
   // Asked of a state that is whole: a damaged row may say anything.
   const { format = COMMAND_FORMAT } = config;
@@ -224,13 +220,13 @@ async function reopen(config: MemberConfig, doors: MemberDoors, options: WalOpti
   const { applied, appliedTerm } = machine;
   if (machine.isMemberRemoved(identity.memberId)) throw new MemberRemovedError(config.dataDir);
   const knownMembers =
-    machine.members().length > 0 ? [] : (await discoverCluster(config, doors, { isNew: false })).members;
+    machine.members().length > 0 ? [] : (await discoverCluster(config, io, { isNew: false })).members;
   const isUntouched = hardState.term <= 1 && entries.length === 0 && snapshot.index <= 1;
-  const founding = await reopenedFounding(config, doors, { isUntouched });
+  const founding = await reopenedFounding(config, io, { isUntouched });
   const isFounding = founding.incarnation === NOT_FOUNDED;
   const opened = { identity, wal, ...state, knownMembers, repairedBytes, isFounding, founding };
   // Only a restore gives keys to a member whose log is empty.
-  if (isUntouched && machine.applied === 1 && machine.revision > 1) await checkRestored(config, doors, opened);
+  if (isUntouched && machine.applied === 1 && machine.revision > 1) await checkRestored(config, io, opened);
   const termThere = applied === snapshot.index ? snapshot.term : entries[applied - snapshot.index - 1]?.term;
   if (termThere === appliedTerm) {
     const commit = Math.max(hardState.commit, applied) as Index;
@@ -249,12 +245,12 @@ async function reopen(config: MemberConfig, doors: MemberDoors, options: WalOpti
 /** Errors: see assertNotRestoredAlone; log and state are closed then. */
 async function checkRestored(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   opened: Omit<OpenedMember, 'raftState'>,
 ): Promise<void> {
   if (config.forceNewCluster === true) return;
   try {
-    await assertNotRestoredAlone(config, doors, { ...opened.identity, members: opened.machine.members() });
+    await assertNotRestoredAlone(config, io, { ...opened.identity, members: opened.machine.members() });
   } catch (error) {
     await Promise.allSettled([closeState(opened), opened.wal.close()]);
     throw error;
@@ -285,10 +281,10 @@ interface Opening {
   readonly checkpoint: Promise<FoundCheckpoint | undefined>;
 }
 
-function beginOpening(config: MemberConfig, doors: MemberDoors): Opening {
+function beginOpening(config: MemberConfig, io: MemberIo): Opening {
   const damage = new DamageReports();
-  const backends = openBackends(config, doors, { damage, keepsForm: true });
-  const checkpoint = takeCheckpoint(doors.disk, config.dataDir);
+  const backends = openBackends(config, io, { damage, keepsForm: true });
+  const checkpoint = takeCheckpoint(io.disk, config.dataDir);
   // The caller that waits for it later gets the failure.
   for (const opened of [backends, checkpoint]) opened.catch(() => undefined);
   return { damage, backends, checkpoint };
@@ -300,30 +296,30 @@ function beginOpening(config: MemberConfig, doors: MemberDoors): Opening {
  */
 async function openState(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   log: { readonly identity: MemberMetadata; readonly logStart: Index; readonly opening: Opening },
 ): Promise<OpenedState> {
   const { identity, logStart } = log;
   const backendDir = backendPath(config);
-  const asItIs = await restoreState(config, doors, log).catch((error: unknown) => {
+  const asItIs = await restoreState(config, io, log).catch((error: unknown) => {
     if (!isDamage(error)) throw error;
     return error;
   });
   let reason: string | undefined;
   if (asItIs instanceof Error) reason = asItIs.message;
   else {
-    reason = await whyNotToTrust(config, doors, { ...asItIs, identity });
+    reason = await whyNotToTrust(config, io, { ...asItIs, identity });
     if (reason === undefined) return asItIs;
     await closeState(asItIs);
   }
   const again = { identity, logStart };
   try {
-    const rebuilt = await rebuildBackend(config, doors, { ...again, reason, backendDir });
-    return { ...(await restoreState(config, doors, again)), rebuilt };
+    const rebuilt = await rebuildBackend(config, io, { ...again, reason, backendDir });
+    return { ...(await restoreState(config, io, again)), rebuilt };
   } catch (error) {
     if (asItIs instanceof Error || !isDamage(error)) throw error;
     // It can keep the log and vote, but serve no clients.
-    const fenced = await restoreState(config, doors, again);
+    const fenced = await restoreState(config, io, again);
     fenced.damage.report(new DiskError('CORRUPT', backendDir, reason));
     return fenced;
   }
@@ -337,14 +333,14 @@ async function closeState({ backends, storedValues }: OpenedState): Promise<void
 /** Undefined when the state that was restored may be used. Errors: see initialCheck; the state is closed then. */
 async function whyNotToTrust(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   state: OpenedState & { readonly identity: MemberMetadata },
 ): Promise<string | undefined> {
   const { identity, machine, backends } = state;
   if (isAccused(machine, identity.memberId)) return 'a majority of the members has another state';
   if (config.corruptChecks?.initial !== true || config.forceNewCluster === true) return undefined;
   try {
-    return await initialCheck(config, doors, { identity, machine, backend: backends.backend });
+    return await initialCheck(config, io, { identity, machine, backend: backends.backend });
   } catch (error) {
     await closeState(state);
     throw error;
@@ -357,10 +353,10 @@ async function whyNotToTrust(
  */
 async function restoreState(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   log: { readonly identity: MemberMetadata; readonly logStart: Index; readonly opening?: Opening },
 ): Promise<OpenedState> {
-  const { identity, logStart, opening = beginOpening(config, doors) } = log;
+  const { identity, logStart, opening = beginOpening(config, io) } = log;
   const { damage } = opening;
   let backends: BackendDirectory | undefined;
   let storedValues: StoredValues | undefined;
@@ -374,9 +370,9 @@ async function restoreState(
     }
     if (backends.form === 'plain' && Math.min(machine.clusterFormat, formatOf(config)) >= CHECKED_FORMAT) {
       await backends.close();
-      backends = await openBackends(config, doors, { damage, keepsForm: false });
+      backends = await openBackends(config, io, { damage, keepsForm: false });
     }
-    if (backends.form !== 'plain') await noteFormat(doors.disk, config.dataDir, formatWith(backends.form));
+    if (backends.form !== 'plain') await noteFormat(io.disk, config.dataDir, formatWith(backends.form));
     if (fromCheckpoint) storedValues = checkpoint?.values;
     return { backends, damage, machine, storedValues };
   } catch (error) {
@@ -422,12 +418,12 @@ const CHECKED_FORMAT = 2;
 
 function openBackends(
   config: MemberConfig,
-  doors: MemberDoors,
+  io: MemberIo,
   { damage, keepsForm }: { readonly damage: DamageReports; readonly keepsForm: boolean },
 ): Promise<BackendDirectory> {
   const onDamage = (error: DiskError): void => damage.report(error);
   const options = { form: formOf(formatOf(config)), onDamage, keepsForm };
-  return BackendDirectory.open(doors.disk, backendPath(config), doors.backends, options);
+  return BackendDirectory.open(io.disk, backendPath(config), io.backends, options);
 }
 
 /** Of the data directory. */

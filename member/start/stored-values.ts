@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { allocateBytes } from '../../base/bytes.ts';
-import { type Clock, DiskError, type DiskFile } from '../../io/doors.ts';
+import { type Clock, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import type { StoredBytes } from '../../storage/machine/machine.ts';
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';

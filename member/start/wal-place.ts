@@ -1,6 +1,6 @@
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 import { walExists } from '../../storage/wal/open.ts';
 import type { MemberConfig } from '../config.ts';
 

@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { HashKVResponse } from '../../proto/gen/etcd.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import type { CorruptChecks } from '../config.ts';

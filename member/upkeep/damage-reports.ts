@@ -1,4 +1,4 @@
-import type { DiskError } from '../../io/doors.ts';
+import type { DiskError } from '../../io/interfaces.ts';
 
 /** Brings what the backend finds damaged to the member; until there is one, what was reported is kept. */
 export class DamageReports {

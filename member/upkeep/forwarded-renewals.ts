@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { PeerQuestion, PeerResult } from '../peers/calls.ts';
 import { resultOf } from '../peers/peers.ts';

@@ -1,6 +1,6 @@
 import type { MemberId } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type {
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,

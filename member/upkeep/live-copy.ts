@@ -1,5 +1,5 @@
 import { compareBytes, keyBehind } from '../../base/bytes.ts';
-import { type Clock, DiskError } from '../../io/doors.ts';
+import { type Clock, DiskError } from '../../io/interfaces.ts';
 import type { Backend, BackendOp, BackendRow, Keyspace } from '../../storage/backend/backend.ts';
 import { KEYSPACES } from '../../storage/backend/keyspaces.ts';
 import type { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';

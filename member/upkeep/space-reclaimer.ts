@@ -1,6 +1,6 @@
 import type { Revision } from '../../base/brand.ts';
 import { keyBehind } from '../../base/bytes.ts';
-import { type Clock, DiskError } from '../../io/doors.ts';
+import { type Clock, DiskError } from '../../io/interfaces.ts';
 import type { Backend, BackendOp } from '../../storage/backend/backend.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';

@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { CommandBody } from '../../proto/command.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
 import { STATE_HASH_FORMAT } from '../../storage/machine/commands/cluster-format.ts';

@@ -5,9 +5,9 @@ import { NOBODY_KNOWN } from '../../storage/machine/commands/state-hash.ts';
 import type { ActiveAlarm } from '../../storage/machine/machine.ts';
 import type { MemberConfig } from '../config.ts';
 import type { MemberContext } from '../context.ts';
-import type { MemberDoors } from '../doors.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { Member } from '../member.ts';
+import type { MemberIo } from '../member-io.ts';
 import type { MemberMetrics } from '../metrics.ts';
 import type { MemberFact } from '../observer.ts';
 import { resultOf } from '../peers/peers.ts';
@@ -34,13 +34,13 @@ export class Upkeep {
 
   constructor(context: MemberContext) {
     const { member, metrics } = context;
-    const { config, doors, limits, id } = member;
-    const { freeDiskBytes } = doors;
+    const { config, io, limits, id } = member;
+    const { freeDiskBytes } = io;
     this.#member = member;
     this.#metrics = metrics;
     this.#autoCompactor = autoCompactorOf(config.autoCompaction);
     this.#space = new SpaceGuard({
-      clock: doors.clock,
+      clock: io.clock,
       self: id,
       quotaBytes: config.quotaBytes ?? 0,
       limits,
@@ -57,7 +57,7 @@ export class Upkeep {
     this.#format = new ClusterFormat({ ...common, format: member.format, others: () => member.otherMembers() });
     this.#stateCheck = new StateCheck({
       ...common,
-      clock: doors.clock,
+      clock: io.clock,
       self: id,
       isFenced: () => member.fenced !== undefined,
       intervalMs: limits.stateHashMs,
@@ -80,8 +80,8 @@ export class Upkeep {
   }
 
   #compact(): void {
-    const { doors, machine, isLeader } = this.#member;
-    const { clock } = doors;
+    const { io, machine, isLeader } = this.#member;
+    const { clock } = io;
     const revision = this.#autoCompactor?.tick(clock.nowMs(), { revision: machine.revision, isLeader });
     if (revision === undefined) return;
     this.#member
@@ -94,7 +94,7 @@ export class Upkeep {
   }
 
   #probe(): void {
-    const { clock } = this.#member.doors;
+    const { clock } = this.#member.io;
     const startMs = clock.nowMs();
     if (startMs < this.#nextProbeMs) return;
     this.#nextProbeMs = startMs + MEMBER_LIMITS.probeMs;
@@ -113,18 +113,18 @@ export class Upkeep {
 /** What is left where there is less: the log may lie on a disk of its own. Undefined when the system does not tell. */
 async function leastFreeBytes(
   config: MemberConfig,
-  freeDiskBytes: NonNullable<MemberDoors['freeDiskBytes']>,
+  freeDiskBytes: NonNullable<MemberIo['freeDiskBytes']>,
 ): Promise<number | undefined> {
   const [data, log] = await Promise.all([freeDiskBytes(config.dataDir), freeDiskBytes(walPath(config))]);
   return data === undefined || log === undefined ? (data ?? log) : Math.min(data, log);
 }
 
 function corruptCheckOf({ member, events }: MemberContext): CorruptCheck | undefined {
-  const { config, doors, id } = member;
+  const { config, io, id } = member;
   if (config.corruptChecks === undefined) return undefined;
   return new CorruptCheck({
     ...config.corruptChecks,
-    clock: doors.clock,
+    clock: io.clock,
     self: id,
     machine: () => member.machine,
     isFenced: () => member.fenced !== undefined,

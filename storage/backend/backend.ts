@@ -46,7 +46,7 @@ export interface BackendView {
 }
 
 /**
- * Errors are DiskError (io/doors.ts). After a failed write every later one fails too, so that no write is ever missing
+ * Errors are DiskError (io/interfaces.ts). After a failed write every later one fails too, so that no write is ever missing
  * in front of another. Bytes that were handed in must not change until their write resolves.
  */
 export interface Backend {

@@ -1,6 +1,6 @@
 import { allocateBytes, hexOf } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type {
   Backend,
   BackendOp,

@@ -1,4 +1,4 @@
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 
 export interface EarlySyncOptions {

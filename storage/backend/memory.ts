@@ -1,7 +1,7 @@
 import { byteString } from '../../base/bytes.ts';
 import { OrderedMap } from '../../base/ordered-map.ts';
 import type { Prng } from '../../base/prng.ts';
-import { DiskError, type DiskErrorCode } from '../../io/doors.ts';
+import { DiskError, type DiskErrorCode } from '../../io/interfaces.ts';
 import type {
   Backend,
   BackendOp,

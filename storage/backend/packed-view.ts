@@ -1,5 +1,5 @@
 import { compareBytes } from '../../base/bytes.ts';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type { BackendRow, BackendView, Keyspace } from './backend.ts';
 import { PACKED_SPACE } from './packs.ts';
 

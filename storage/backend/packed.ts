@@ -1,5 +1,5 @@
 import { compareBytes, hexOf } from '../../base/bytes.ts';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type {
   Backend,
   BackendOp,

@@ -1,5 +1,5 @@
 import type { RocksDatabase, Store, Transaction } from '@harperfast/rocksdb-js';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type { KeyOrder } from './backend.ts';
 import { STRANGE } from './keyspaces.ts';
 import { BACKEND_LIMITS } from './limits.ts';

@@ -1,4 +1,4 @@
-import { DiskError, type DiskErrorCode } from '../../io/doors.ts';
+import { DiskError, type DiskErrorCode } from '../../io/interfaces.ts';
 
 /** RocksDB says what happened only in words (Status::ToString). */
 const CODE_OF: readonly (readonly [RegExp, DiskErrorCode])[] = [

@@ -1,5 +1,5 @@
 import type { RocksDatabase, Transaction } from '@harperfast/rocksdb-js';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type { BackendRow, BackendView, Keyspace } from './backend.ts';
 import type { DatabaseKeys } from './keyspaces.ts';
 import { BACKEND_LIMITS } from './limits.ts';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { RocksDatabase, Transaction } from '@harperfast/rocksdb-js';
-import type { Disk } from '../../io/doors.ts';
-import { DiskError } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type {
   Backend,
   BackendOp,

@@ -1,4 +1,4 @@
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import type { BackendOp } from './backend.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 

@@ -1,4 +1,4 @@
-import type { DiskFile } from '../../io/doors.ts';
+import type { DiskFile } from '../../io/interfaces.ts';
 import { decodeMeta, type Meta, type PageHeader, readPageHeader } from './bolt-format.ts';
 import { EtcdFileError } from './etcd-file-error.ts';
 import { ETCD_FILE_LIMITS, PAGE_SIZES } from './limits.ts';

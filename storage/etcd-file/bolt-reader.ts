@@ -1,5 +1,5 @@
 import { byteString, compareBytes } from '../../base/bytes.ts';
-import type { DiskFile } from '../../io/doors.ts';
+import type { DiskFile } from '../../io/interfaces.ts';
 import {
   BUCKET_FLAG,
   BUCKET_HEADER_BYTES,

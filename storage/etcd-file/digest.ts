@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { DiskFile } from '../../io/doors.ts';
+import type { DiskFile } from '../../io/interfaces.ts';
 import { EtcdFileError } from './etcd-file-error.ts';
 
 /** Bytes of the SHA-256 that ends a snapshot file. */

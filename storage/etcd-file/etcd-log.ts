@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { crc32c } from '../../base/crc32c.ts';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 import { Reader, WireError } from '../../proto/reader.ts';
 import { EtcdFileError } from './etcd-file-error.ts';
 

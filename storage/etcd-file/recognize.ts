@@ -1,4 +1,4 @@
-import type { DiskFile } from '../../io/doors.ts';
+import type { DiskFile } from '../../io/interfaces.ts';
 import { BoltPages } from './bolt-pages.ts';
 import { databaseBytes } from './digest.ts';
 import { EtcdFileError } from './etcd-file-error.ts';

@@ -1,6 +1,6 @@
 import { bytesOf, utf8Text } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
-import type { DiskFile } from '../../io/doors.ts';
+import type { DiskFile } from '../../io/interfaces.ts';
 import { parseKeyValue } from '../mvcc/key-value.ts';
 import { BoltReader } from './bolt-reader.ts';
 import type { BoltRow } from './bolt-writer.ts';

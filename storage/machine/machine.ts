@@ -100,7 +100,7 @@ export type RangePlan = RangeAnswer;
 
 /**
  * The replicated state machine: the same entries give the same state on every member, whatever their timing. Pure: no
- * clock, no dice, no I/O; `apply` never throws for any bytes a proposer could have committed.
+ * clock, no random source, no I/O; `apply` never throws for any bytes a proposer could have committed.
  */
 export interface Machine {
   readonly applied: Index;

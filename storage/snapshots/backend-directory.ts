@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { keyBehind, utf8Bytes, utf8Text } from '../../base/bytes.ts';
-import { type Disk, DiskError } from '../../io/doors.ts';
+import { type Disk, DiskError } from '../../io/interfaces.ts';
 import type { Backend, BackendOp, BackendStore } from '../backend/backend.ts';
 import { KEYSPACES } from '../backend/keyspaces.ts';
 import { type BackendForm, FORMS, type FormedStore, formedStore } from './backend-forms.ts';

@@ -1,4 +1,4 @@
-import type { DiskError } from '../../io/doors.ts';
+import type { DiskError } from '../../io/interfaces.ts';
 import type { Backend, BackendStore, KeyOrder } from '../backend/backend.ts';
 import { checkedStore } from '../backend/checked.ts';
 import { packedStore } from '../backend/packed.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 import type { SnapshotMeta } from '../../raft/types.ts';
 import { removeFile } from '../backend/remove-database.ts';
 

@@ -1,5 +1,5 @@
 import { keyBehind } from '../../base/bytes.ts';
-import { type Disk, DiskError, type DiskFile } from '../../io/doors.ts';
+import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import type { SnapshotMeta } from '../../raft/types.ts';
 import type { BackendOp, BackendView } from '../backend/backend.ts';
 import { KEYSPACES } from '../backend/keyspaces.ts';

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { compareBytes } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 import { segmentName, sequenceOf } from './prologue.ts';
 import { readSegment, type SegmentContent } from './reader.ts';
 import { NO_SNAPSHOT, NO_STATE, Replay } from './replay.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { crc32c } from '../../base/crc32c.ts';
-import type { Disk, DiskFile, WriteOptions } from '../../io/doors.ts';
+import type { Disk, DiskFile, WriteOptions } from '../../io/interfaces.ts';
 import { encodeFrame, sizeOfFrame } from './frame.ts';
 import { encodePrologue, PROLOGUE_BYTES, type Prologue, segmentName } from './prologue.ts';
 import type { WalRecords } from './records.ts';

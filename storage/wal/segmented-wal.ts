@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Index } from '../../base/brand.ts';
-import type { Clock, Disk, DiskFile } from '../../io/doors.ts';
+import type { Clock, Disk, DiskFile } from '../../io/interfaces.ts';
 import type { Entry, HardState, SnapshotMeta } from '../../raft/types.ts';
 import { sizeOfFrame } from './frame.ts';
 import { WAL_LIMITS } from './limits.ts';

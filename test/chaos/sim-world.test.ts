@@ -4,7 +4,7 @@ import { Prng } from '../../base/prng.ts';
 import { SimClock } from '../../chaos/sim/clock.ts';
 import { SimDisk } from '../../chaos/sim/disk.ts';
 import { SimNetwork, type SimNetworkOptions } from '../../chaos/sim/network.ts';
-import { type Connection, NetworkError } from '../../io/doors.ts';
+import { type Connection, NetworkError } from '../../io/interfaces.ts';
 
 const hasCode = (code: string) => (error: unknown) => error instanceof NetworkError && error.code === code;
 

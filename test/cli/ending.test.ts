@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { endingOf } from '../../cli/ending.ts';
 import { ExitError, UsageError } from '../../cli/usage-error.ts';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 
 const noSpace = Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' });
 const noConnection = (problem: string): Error => new Error(`No connection established. Last error: ${problem}`);

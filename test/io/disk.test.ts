@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Prng } from '../../base/prng.ts';
 import { SimDisk } from '../../chaos/sim/disk.ts';
-import { type Disk, DiskError } from '../../io/doors.ts';
+import { type Disk, DiskError } from '../../io/interfaces.ts';
 import { createMemoryDisk } from '../../io/memory/disk.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 

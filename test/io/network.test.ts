@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Connection, NetworkError } from '../../io/doors.ts';
+import { type Connection, NetworkError } from '../../io/interfaces.ts';
 import { createMemoryNetwork } from '../../io/memory/network.ts';
 import { parseAddress } from '../../io/node/address.ts';
 import { nodeClock } from '../../io/node/clock.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { DiskError, type DiskFile } from '../../io/doors.ts';
+import { DiskError, type DiskFile } from '../../io/interfaces.ts';
 import { healthClient } from '../../member/clients/local-client.ts';
 import { startMember } from '../../member/member.ts';
 import { addedMemberId } from '../../member/start/identity.ts';
@@ -15,7 +15,7 @@ import {
   EMPTY_RANGE_REQUEST,
   EMPTY_WATCH_CREATE_REQUEST,
 } from '../../proto/gen/etcd.ts';
-import { freePort, RealCluster, realDoors, runningCluster, until } from './kit.ts';
+import { freePort, RealCluster, realIo, runningCluster, until } from './kit.ts';
 
 const TIMEOUT = { timeout: 40_000 };
 async function put(cluster: RealCluster, name: string, key: string, value: string): Promise<number> {
@@ -142,7 +142,7 @@ test('a single member serves at once, and locks its directory', TIMEOUT, async (
   const cluster = await runningCluster(1);
   await put(cluster, 'm1', 'a', 'b');
   const locked = (error: unknown): boolean => error instanceof DiskError && error.code === 'LOCKED';
-  await assert.rejects(startMember(cluster.config('m1'), realDoors()), locked);
+  await assert.rejects(startMember(cluster.config('m1'), realIo()), locked);
   assert.equal(await read(cluster, 'm1', 'a'), 'b');
 });
 
@@ -197,7 +197,7 @@ test('a log on a disk of its own: that disk being nearly full is an alarm, too',
   const config = cluster.config('m1');
   const walDir = `${config.dataDir}-log`;
   const freeDiskBytes = async (path: string): Promise<number> => (path === walDir ? 1000 : 1e12);
-  const member = await startMember({ ...config, walDir }, { ...realDoors(), freeDiskBytes });
+  const member = await startMember({ ...config, walDir }, { ...realIo(), freeDiskBytes });
   cluster.members.set('m1', member);
   await until(() => member.machine.alarms(AlarmType.NOSPACE).some(({ memberID }) => memberID === member.id));
 });
@@ -301,9 +301,9 @@ test(
     const [victim = '', other = ''] = othersThan(cluster, leader);
     await cluster.kill(victim);
     let isFull = false;
-    const doors = realDoors(cluster.facts.get(victim));
+    const io = realIo(cluster.facts.get(victim));
     const open = async (path: string, mode: 'read' | 'create' | 'write'): Promise<DiskFile> => {
-      const file = await doors.disk.open(path, mode);
+      const file = await io.disk.open(path, mode);
       return {
         read: (offset, sizeBytes) => file.read(offset, sizeBytes),
         readInto: (offset, into) => file.readInto(offset, into),
@@ -319,8 +319,8 @@ test(
         close: () => file.close(),
       };
     };
-    const disk = { ...doors.disk, open };
-    const member = await startMember(cluster.config(victim), { ...doors, disk });
+    const disk = { ...io.disk, open };
+    const member = await startMember(cluster.config(victim), { ...io, disk });
     cluster.members.set(victim, member);
     await put(cluster, other, 'a', '1');
     isFull = true;
@@ -354,7 +354,7 @@ test('a member that was removed while it was away is told so when it comes back,
   await cluster.start(away);
   assert.deepEqual(await cluster.member(away).ended, { type: 'removed' });
   cluster.members.delete(away);
-  await assert.rejects(startMember(cluster.config(away), realDoors()), MemberRemovedError);
+  await assert.rejects(startMember(cluster.config(away), realIo()), MemberRemovedError);
   await put(cluster, other, 'a', 'b');
 });
 

@@ -9,7 +9,7 @@ import { kindOfDirectory, takeDirectories } from '../../member/start/data-direct
 import { rejoinId, setDirectoryAside } from '../../member/start/rejoin.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
 import { temporaryDirectory } from '../storage/etcd-file/kit.ts';
-import { RealCluster, realDoors } from './kit.ts';
+import { RealCluster, realIo } from './kit.ts';
 
 /** A member that finds an incomplete or foreign data directory reports it and leaves it unchanged. */
 
@@ -49,7 +49,7 @@ test('a directory that holds something else is named, and nothing is written int
     assert.equal(await kindOfDirectory(nodeDisk, config.dataDir), kind);
     const before = await readdir(config.dataDir, { recursive: true });
     if (refusal === undefined) await (await takeDirectories(nodeDisk, config)).release();
-    else await assert.rejects(startMember(config, realDoors()), refusal);
+    else await assert.rejects(startMember(config, realIo()), refusal);
     assert.deepEqual(await readdir(config.dataDir, { recursive: true }), before);
   }
 });
@@ -61,7 +61,7 @@ test('a path that cannot be a directory is named, also where the system says tha
   const file = join(dataDir, 'file');
   for (const path of [file, join(file, 'below'), ...(process.platform === 'linux' ? ['/proc/keelson/m1'] : [])]) {
     const config = { ...cluster.config('m1'), dataDir: path };
-    await assert.rejects(startMember(config, realDoors()), (error: Error) =>
+    await assert.rejects(startMember(config, realIo()), (error: Error) =>
       error.message.startsWith(`${path}: a member cannot keep its data here: `),
     );
   }
@@ -74,7 +74,7 @@ test('a database whose log is lost is not begun anew', async () => {
   const config = cluster.config('m1');
   const [wal, aside] = [join(config.dataDir, 'wal'), join(folder.path, 'wal-aside')];
   await rename(wal, aside);
-  await assert.rejects(startMember(config, realDoors()), {
+  await assert.rejects(startMember(config, realIo()), {
     code: 'CORRUPT',
     message: /wal has no log, and the database in .* has applied \d+ entries: the log is lost\. Nothing was changed/,
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { Expiry } from '../../member/clients/expiry.ts';
 import { HandClock } from './hand-clock.ts';
 

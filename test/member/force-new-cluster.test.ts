@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startMember } from '../../member/member.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
-import { RealCluster, realDoors, until } from './kit.ts';
+import { RealCluster, realIo, until } from './kit.ts';
 
 test('a member of a lost cluster goes on alone with all that was acknowledged', { timeout: 60_000 }, async () => {
   const cluster = await RealCluster.create(3);
@@ -22,7 +22,7 @@ test('a member of a lost cluster goes on alone with all that was acknowledged', 
     // Twice: at the second start there is no other member left to remove.
     for (let start = 1; start <= 2; start++) {
       const config = { ...cluster.config('m2'), forceNewCluster: true };
-      cluster.members.set('m2', await startMember(config, realDoors()));
+      cluster.members.set('m2', await startMember(config, realIo()));
       const kv = cluster.client('m2');
       const found = await until(async () => {
         const { kvs } = await kv.range(rangeOf('k', 'l')).catch(() => ({ kvs: [] }));

@@ -1,4 +1,4 @@
-import type { Clock } from '../../io/doors.ts';
+import type { Clock } from '../../io/interfaces.ts';
 
 /** A clock that goes only as far as a test says. */
 export class HandClock implements Clock {

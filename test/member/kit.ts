@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { after } from 'node:test';
 import type { AuthClient } from '../../client/auth-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import type { Disk } from '../../io/doors.ts';
+import type { Disk } from '../../io/interfaces.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
@@ -14,8 +14,8 @@ import { nodeRandom } from '../../io/node/random.ts';
 import { localAuth } from '../../member/auth/local-auth.ts';
 import { localClient, publicClient } from '../../member/clients/local-client.ts';
 import type { InitialMember, MemberConfig } from '../../member/config.ts';
-import type { MemberDoors } from '../../member/doors.ts';
 import { type Member, startMember } from '../../member/member.ts';
+import type { MemberIo } from '../../member/member-io.ts';
 import type { MemberFact } from '../../member/observer.ts';
 import { COMMAND_FORMAT } from '../../proto/command.ts';
 import type { BackendStore } from '../../storage/backend/backend.ts';
@@ -23,8 +23,8 @@ import { rocksStore } from '../../storage/backend/rocks.ts';
 
 const passwords = createNodePasswords();
 
-/** The real world's doors; facts go to `facts`. */
-export function realDoors(facts: MemberFact[] = []): MemberDoors {
+/** The real world's I/O interfaces; facts go to `facts`. */
+export function realIo(facts: MemberFact[] = []): MemberIo {
   return {
     clock: nodeClock,
     random: nodeRandom,
@@ -113,8 +113,8 @@ export class RealCluster {
       const disk = this.disks.get(name);
       const backends = this.backends.get(name);
       const own = { ...(disk !== undefined && { disk }), ...(backends !== undefined && { backends }) };
-      const doors = { ...realDoors(facts), ...own };
-      this.members.set(name, await startMember(this.config(name), doors));
+      const io = { ...realIo(facts), ...own };
+      this.members.set(name, await startMember(this.config(name), io));
     }
   }
 

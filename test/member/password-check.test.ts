@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8Bytes } from '../../base/bytes.ts';
-import type { Passwords } from '../../io/doors.ts';
+import type { Passwords } from '../../io/interfaces.ts';
 import { createNodePasswords } from '../../io/node/passwords.ts';
 import { PasswordCheck } from '../../member/auth/password-check.ts';
 import type { User } from '../../proto/gen/etcd.ts';

@@ -10,7 +10,7 @@ import { startMember } from '../../member/member.ts';
 import { Authority, type Identity } from '../kit/authority.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
-import { RealCluster, realDoors, until } from './kit.ts';
+import { RealCluster, realIo, until } from './kit.ts';
 
 const skip = spawnSync('openssl', ['version']).status !== 0;
 
@@ -36,7 +36,7 @@ suite('members with TLS', { skip }, () => {
         onRejected: (one) => rejected.push(one),
       });
     const start = async (name: string, by = network(files, trusted)): Promise<void> => {
-      cluster.members.set(name, await startMember(cluster.config(name), { ...realDoors(), network: by }));
+      cluster.members.set(name, await startMember(cluster.config(name), { ...realIo(), network: by }));
     };
     try {
       await install(await first.issue('m', isMember));

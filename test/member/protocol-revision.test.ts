@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { MemberId, Term } from '../../base/brand.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
-import type { Connection } from '../../io/doors.ts';
+import type { Connection } from '../../io/interfaces.ts';
 import { Proposals } from '../../member/clients/proposals.ts';
 import { type AcceptorOptions, serveConnection } from '../../member/peers/acceptor.ts';
 import { FrameReader, framed } from '../../member/peers/frames.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { DiskError } from '../../io/doors.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import { startMember } from '../../member/member.ts';
@@ -11,7 +11,7 @@ import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts'
 import type { BackendRange, BackendStore } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
-import { RealCluster, realDoors, until } from './kit.ts';
+import { RealCluster, realIo, until } from './kit.ts';
 
 const MIB = 1024 * 1024;
 const ALL_ROWS = { limit: 1e6, maxBytes: 1e9 };
@@ -158,7 +158,7 @@ test('without room for a copy useless rows are deleted where they are', { timeou
   const freeDiskBytes = async (): Promise<number> => 2000; // enough to write, and no more than twice the least
   const config = cluster.config('m1');
   try {
-    cluster.members.set('m1', await startMember(config, { ...realDoors(), freeDiskBytes }));
+    cluster.members.set('m1', await startMember(config, { ...realIo(), freeDiskBytes }));
     await cluster.leader();
     const client = cluster.client('m1');
     await putTimes(client, 9);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import { Prng } from '../../base/prng.ts';
 import { SimDisk } from '../../chaos/sim/disk.ts';
-import type { Clock, DiskFile } from '../../io/doors.ts';
+import type { Clock, DiskFile } from '../../io/interfaces.ts';
 import { StoredValues } from '../../member/start/stored-values.ts';
 import type { StoredBytes } from '../../storage/machine/machine.ts';
 

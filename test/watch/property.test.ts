@@ -93,14 +93,14 @@ class Model {
   }
 
   step(i: number): void {
-    const dice = this.prng.unit();
-    if (dice < 0.5) this.write({ publish: true });
-    else if (dice < 0.65) this.create();
-    else if (dice < 0.75) this.serveOnce();
-    else if (dice < 0.9) this.read(this.prng.pick(this.streams));
-    else if (dice < 0.94) this.hub.requestProgress(this.prng.pick(this.streams).stream);
-    else if (dice < 0.96) this.hub.tick(i);
-    else if (dice < 0.98) this.compactAt(this.prng.between(Math.max(1, this.compact), this.revision));
+    const random = this.prng.unit();
+    if (random < 0.5) this.write({ publish: true });
+    else if (random < 0.65) this.create();
+    else if (random < 0.75) this.serveOnce();
+    else if (random < 0.9) this.read(this.prng.pick(this.streams));
+    else if (random < 0.94) this.hub.requestProgress(this.prng.pick(this.streams).stream);
+    else if (random < 0.96) this.hub.tick(i);
+    else if (random < 0.98) this.compactAt(this.prng.between(Math.max(1, this.compact), this.revision));
     else this.install();
   }
 

@@ -1,5 +1,5 @@
-import type { Dice } from '../../dice.ts';
 import { ApiError, type StatusDetails, type StatusReason } from '../../errors.ts';
+import type { Random } from '../../random.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import { at, isArray, isObject, type Json, type JsonObject, textAt } from '../../scheme/json.ts';
 import type { AdmissionRequest } from '../plugin.ts';
@@ -14,7 +14,7 @@ const OPTIONS = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'Del
 export async function requestFields(
   request: AdmissionRequest,
   seen: ResourceDefinition,
-  dice: Dice,
+  random: Random,
 ): Promise<JsonObject> {
   const { definition, subresource, namespace, operation, dryRun, context } = request;
   const { user } = context;
@@ -26,7 +26,7 @@ export async function requestFields(
   });
   const name = request.name || (request.object?.metadata?.name ?? '');
   return {
-    uid: dice.uuid(),
+    uid: random.uuid(),
     kind: kindOf(seen),
     resource: resourceOf(seen),
     ...(subresource === '' ? {} : { subResource: subresource }),

@@ -122,7 +122,7 @@ async function variablesOf(
   budget: Budget,
 ): Promise<Variables> {
   const hasNamespace = request.namespace !== '';
-  const variables = requestVariables(request, await requestFields(request, seen, services.dice), services.authorizer);
+  const variables = requestVariables(request, await requestFields(request, seen, services.random), services.authorizer);
   variables['params'] = params === undefined ? null : valueFrom(params, DYN);
   variables['namespaceObject'] = hasNamespace ? valueFrom(await namespaceOf(request, services.objects), DYN) : null;
   const own: (readonly [Value, Value])[] = [];

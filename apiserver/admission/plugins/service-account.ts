@@ -3,7 +3,7 @@ import type { Container } from '../../api/core/pod-spec/containers.ts';
 import type { PodSpec } from '../../api/core/pod-spec/pod-spec.ts';
 import type { Volume } from '../../api/core/pod-spec/volumes.ts';
 import { sleep } from '../../clock.ts';
-import type { Dice } from '../../dice.ts';
+import type { Random } from '../../random.ts';
 import { generateName } from '../../registry/generate-name.ts';
 import { changeOf, createdPod } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
@@ -32,8 +32,8 @@ const TOKEN_SECONDS = 3607;
 export function serviceAccount({
   objects,
   clock,
-  dice,
-}: Pick<AdmissionServices, 'objects' | 'clock' | 'dice'>): AdmissionPlugin {
+  random,
+}: Pick<AdmissionServices, 'objects' | 'clock' | 'random'>): AdmissionPlugin {
   const accountOf = async (
     request: AdmissionRequest,
     { serviceAccountName = '' }: PodSpec,
@@ -53,7 +53,7 @@ export function serviceAccount({
       if (!spec.serviceAccountName) spec.serviceAccountName = 'default';
       spec.serviceAccount = spec.serviceAccountName;
       const account = await accountOf(request, spec);
-      if (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true) mountToken(spec, dice);
+      if (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true) mountToken(spec, random);
       if ((spec.imagePullSecrets ?? []).length > 0 || account.imagePullSecrets === undefined) return;
       spec.imagePullSecrets = account.imagePullSecrets.map(({ name = '' }) => ({ name }));
     },
@@ -97,9 +97,9 @@ async function findPatiently(
 }
 
 /** Every container that mounts nothing there gets the token, the CA and the name of the namespace. */
-function mountToken(spec: PodSpec, dice: Dice): void {
+function mountToken(spec: PodSpec, random: Random): void {
   const existing = spec.volumes?.find(({ name }) => name.startsWith(VOLUME))?.name;
-  const name = existing ?? generateName(VOLUME, dice);
+  const name = existing ?? generateName(VOLUME, random);
   const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? [])].filter(
     ({ volumeMounts = [] }) => !volumeMounts.some(({ mountPath }) => mountPath === MOUNT_PATH),
   );

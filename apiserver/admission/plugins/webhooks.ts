@@ -51,7 +51,7 @@ async function versionFor(
   const seen = matchedVersion({ rules, matchPolicy }, request, services.catalog);
   if (seen === undefined || !(await isSelected(webhook, request, services.objects))) return undefined;
   if (matchConditions.length === 0) return seen;
-  const variables = requestVariables(request, await requestFields(request, seen, services.dice), services.authorizer);
+  const variables = requestVariables(request, await requestFields(request, seen, services.random), services.authorizer);
   try {
     const holds = await allHold(matchConditions, variables, new Budget(CEL_LIMITS.matchConditionsCost));
     return holds ? seen : undefined;
@@ -72,7 +72,7 @@ async function ask(
   if (request.dryRun && !['None', 'NoneOnDryRun'].includes(sideEffects ?? ''))
     throw badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`);
   const version = (admissionReviewVersions ?? []).find((one) => one === 'v1' || one === 'v1beta1') ?? 'v1';
-  const fields = await requestFields(request, options.seen, options.services.dice);
+  const fields = await requestFields(request, options.seen, options.services.random);
   const review = { kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request: fields };
   const timeoutMs = 1000 * Math.min(timeoutSeconds ?? EXTENSION_LIMITS.timeoutSeconds, 30);
   const { objects, settings } = options.services;

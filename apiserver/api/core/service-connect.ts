@@ -36,7 +36,7 @@ async function locateService(request: ConnectRequest): Promise<Destination> {
     return target === undefined ? [] : addresses.map((address) => ({ address, target }));
   });
   while (candidates.length > 0) {
-    const at = request.dice.between(0, candidates.length - 1);
+    const at = request.random.between(0, candidates.length - 1);
     const [chosen] = candidates.splice(at, 1);
     if (chosen === undefined || !(await isOfPod(chosen.address, request))) continue;
     return {

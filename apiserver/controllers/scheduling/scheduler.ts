@@ -82,7 +82,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
         waiting.add(keyText(key));
         return refuse(tools, view, { wishes, refusals });
       }
-      const room = tools.dice.pick(bestOf(free, wishes, { view, labelsOf }));
+      const room = tools.random.pick(bestOf(free, wishes, { view, labelsOf }));
       if (volumes.delayed.length > 0 && room.node !== undefined) {
         waiting.add(keyText(key));
         chosen.set(keyText(key), room.name);

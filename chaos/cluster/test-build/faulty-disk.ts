@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Disk, DiskError, type DiskFile } from '../../../io/doors.ts';
+import { type Disk, DiskError, type DiskFile } from '../../../io/interfaces.ts';
 import { type DiskFaults, GOOD_DISK } from './orders.ts';
 
 /** A disk that fails and slows down as it is told. The backend's own files do not go through it. */

@@ -16,5 +16,5 @@ process.on('message', (orders: DoorOrders) => {
   if (orders.disk !== undefined) disk.faults = orders.disk;
   if (orders.clock !== undefined) clock.faults = orders.clock;
 });
-const doors = { disk, clock, backends: rocksStore(disk) };
-process.exit(await runMemberCommand('member', process.argv.slice(3), doors));
+const io = { disk, clock, backends: rocksStore(disk) };
+process.exit(await runMemberCommand('member', process.argv.slice(3), io));

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../io/doors.ts';
+import type { Clock } from '../../../io/interfaces.ts';
 import { type ClockFaults, GOOD_CLOCK } from './orders.ts';
 
 /** A clock that jumps and drifts on command. Its monotonic time never goes back, whatever its rate is. */

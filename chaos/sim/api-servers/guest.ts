@@ -37,13 +37,13 @@ export class ApiServers implements Guest {
     this.#prng = prng;
     this.#homes = world.members.slice(0, 3);
     const { clock } = world;
-    const dice = new Prng(prng.uint32());
+    const random = new Prng(prng.uint32());
     this.#cluster = {
       members: [],
       apiservers: this.#homes.map(({ name }) => `https://${name}`),
       credentials: undefined,
       time: timeOf(clock),
-      connect: () => new SimTransport(clock, new Prng(dice.uint32()), (address) => this.#stationAt(address)),
+      connect: () => new SimTransport(clock, new Prng(random.uint32()), (address) => this.#stationAt(address)),
     };
     const seed = prng.uint32() % 1_000_000;
     this.#workloads = [

@@ -4,7 +4,7 @@ import type { Clock } from '../../../apiserver/clock.ts';
 import type { ServerSettings } from '../../../apiserver/composition/options.ts';
 import { buildServerCore, type ServerCore } from '../../../apiserver/composition/server-core.ts';
 import { API_CONTROLLERS } from '../../../apiserver/controllers/names.ts';
-import { Dice } from '../../../apiserver/dice.ts';
+import { Random } from '../../../apiserver/random.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
 import type { RunningLife, SimMember } from '../sim-member.ts';
@@ -30,7 +30,7 @@ export function startApiServer(member: SimMember, life: RunningLife, prng: Prng,
   const core = buildServerCore({
     ...SETTINGS,
     clock: clockOf(life),
-    dice: new Dice(() => prng.uint32()),
+    random: new Random(() => prng.uint32()),
     identity: member.name,
     kv: life.client,
     serviceAccounts: serviceAccounts(),

@@ -2,7 +2,7 @@ import { type AdmissionServices, DEFAULT_ADMISSION_SETTINGS } from '../../../api
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import { machineClock } from '../../../cli/run/machine.ts';
 import { fakeCluster } from '../controllers/fake-registry.ts';
-import { seededDice } from '../kit/seeded-dice.ts';
+import { seededRandom } from '../kit/seeded-random.ts';
 
 /** Services of a cluster that has nothing and allows everything, but for what a test gives. */
 export const fakeServices = (own: Partial<AdmissionServices>): AdmissionServices => ({
@@ -22,6 +22,6 @@ export const fakeServices = (own: Partial<AdmissionServices>): AdmissionServices
   registry: fakeCluster().registry,
   settings: DEFAULT_ADMISSION_SETTINGS,
   clock: machineClock,
-  dice: seededDice(),
+  random: seededRandom(),
   ...own,
 });

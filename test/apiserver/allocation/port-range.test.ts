@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freePort, parsePortRange, portsOfBits, portsToBits } from '../../../apiserver/allocation/port-range.ts';
-import { seededDice } from '../kit/seeded-dice.ts';
+import { seededRandom } from '../kit/seeded-random.ts';
 
 test('the record of ports is a number whose lowest bit is the first port', () => {
   const range = { first: 30_000, last: 30_099 };
@@ -20,10 +20,10 @@ test('the record of ports is a number whose lowest bit is the first port', () =>
 test('the last free port is found, and none when all are taken', () => {
   const range = { first: 30_000, last: 30_099 };
   const used = new Set(Array.from({ length: 100 }, (_, i) => 30_000 + i));
-  assert.equal(freePort(range, used, seededDice()), undefined);
+  assert.equal(freePort(range, used, seededRandom()), undefined);
   for (const port of [30_000, 30_050, 30_099]) {
     used.delete(port);
-    assert.equal(freePort(range, used, seededDice()), port);
+    assert.equal(freePort(range, used, seededRandom()), port);
     used.add(port);
   }
 });

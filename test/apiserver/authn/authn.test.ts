@@ -15,7 +15,7 @@ import { ApiError } from '../../../apiserver/errors.ts';
 import { at, type JsonObject, type KubeObject } from '../../../apiserver/scheme/json.ts';
 import { decoded } from '../kit/decoded.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
-import { seededDice } from '../kit/seeded-dice.ts';
+import { seededRandom } from '../kit/seeded-random.ts';
 import { FewObjects } from './objects.ts';
 
 const TOKENS = tokenFileAuthenticator('# people\ns3cret,jane,7,"dev,ops"\r\n\nplain,joe,8\n', 'tokens.csv');
@@ -136,7 +136,7 @@ describe('TokenRequest', () => {
     maxExpirationSeconds: 7200,
     lookup,
     clock: new ManualClock(Date.parse('2026-01-01T00:00:00Z')),
-    dice: seededDice(),
+    random: seededRandom(),
   };
   const account = decoded(serviceAccount, { metadata: { name: 'robot', namespace: 'ns', uid: 'u1' } });
   const warnings: string[] = [];

@@ -6,7 +6,7 @@ import { serviceAccountAuthenticator } from '../../../apiserver/authn/service-ac
 import { issueToken, type TokenSpec, TokenVerifier } from '../../../apiserver/authn/service-account-token.ts';
 import { signingKey, type VerifyingKey, verifyingKey } from '../../../apiserver/authn/token-keys.ts';
 import { machineClock } from '../../../cli/run/machine.ts';
-import { seededDice } from '../kit/seeded-dice.ts';
+import { seededRandom } from '../kit/seeded-random.ts';
 import { FewObjects } from './objects.ts';
 
 const ISSUER = 'https://issuer.example';
@@ -63,7 +63,7 @@ function authenticator() {
 const authenticate = (bearerToken: string, audiences: readonly string[] = [], by = authenticator()) =>
   by.authenticate({ bearerToken, clientCertificate: undefined, headers: {} }, audiences);
 const issue = async (spec: Partial<TokenSpec> = {}, key = EC.sign, issuer = ISSUER): Promise<string> =>
-  (await issueToken({ ...SPEC, ...spec }, { key, issuer, dice: seededDice() }, NOW)).token;
+  (await issueToken({ ...SPEC, ...spec }, { key, issuer, random: seededRandom() }, NOW)).token;
 
 describe('a good service-account token', () => {
   for (const [name, keys, issuer] of [

@@ -4,15 +4,15 @@ import type { Clock } from '../../../apiserver/clock.ts';
 import { EventRecorder } from '../../../apiserver/controllers/events.ts';
 import { SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
 import { crdStrategy } from '../../../apiserver/crd/strategy.ts';
-import type { Dice } from '../../../apiserver/dice.ts';
 import { alreadyExists, notFound } from '../../../apiserver/errors.ts';
+import type { Random } from '../../../apiserver/random.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
 import type { DeleteOptions, Registry, WriteOptions } from '../../../apiserver/registry/registry.ts';
 import { applySchemaDefaults } from '../../../apiserver/scheme/decode.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import { machineClock } from '../../../cli/run/machine.ts';
-import { seededDice } from '../kit/seeded-dice.ts';
+import { seededRandom } from '../kit/seeded-random.ts';
 import { echoServices } from '../services.ts';
 
 /** A watch cache filled by hand. */
@@ -174,7 +174,7 @@ export function fakeCluster(): {
   readonly errors: string[];
   readonly onError: (what: string, error: unknown) => void;
   readonly clock: Clock;
-  readonly dice: Dice;
+  readonly random: Random;
   readonly caches: SharedCaches;
   readonly events: EventRecorder;
   definition(group: string, plural: string): ResourceDefinition;
@@ -190,7 +190,7 @@ export function fakeCluster(): {
     events: new EventRecorder(registry, catalog, machineClock),
     errors,
     clock: machineClock,
-    dice: seededDice(),
+    random: seededRandom(),
     onError: (what, error) => errors.push(`${what}: ${String(error)}`),
     definition: (group, plural) => {
       const found = catalog.lookup(group, 'v1', plural);

@@ -12,7 +12,7 @@ export const mooringController = defineController({
     const seen = tools.get(berth, namespace, name);
     if (seen === undefined || seen.status.ship !== undefined) return;
     const moor = ({ status }: typeof seen): void => {
-      status.ship = `ship-${tools.dice.between(1, 99)}`;
+      status.ship = `ship-${tools.random.between(1, 99)}`;
     };
     await tools.update(berth, seen, moor, { subresource: 'status' });
   },

@@ -22,7 +22,7 @@ import { at } from '../../../apiserver/scheme/json.ts';
 import type { Schema } from '../../../apiserver/scheme/schema.ts';
 import type { TransformerOf } from '../../../apiserver/store/encryption/encryption.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
-import { machineDice as dice, machineClock } from '../../../cli/run/machine.ts';
+import { machineClock, machineRandom as random } from '../../../cli/run/machine.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 
@@ -144,8 +144,8 @@ export function makeRegistry(kv: KvClient, admission: Admission = noAdmission, t
   const catalog = new Catalog();
   catalog.replace([], [configMaps, namespaces, ...widgets]);
   const store = new ObjectStore(kv, { clock, ...(transformerOf === undefined ? {} : { transformerOf }) });
-  const caches = new CachePool({ store, catalog, clock, dice, onError: () => undefined });
-  const registry = new StoreRegistry({ store, caches, admission, clock, dice });
+  const caches = new CachePool({ store, catalog, clock, random, onError: () => undefined });
+  const registry = new StoreRegistry({ store, caches, admission, clock, random });
   return { catalog, store, caches, registry };
 }
 
@@ -171,7 +171,7 @@ export async function startApi(
     catalog,
     registry,
     clock,
-    dice,
+    random,
     stopping: stopping.signal,
     countWatchEvents: (definition, events) => metrics.watchEvents(definition, events),
     authenticator: tokens,

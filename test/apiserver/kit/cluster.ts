@@ -8,7 +8,7 @@ import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
 import { StoreRegistry } from '../../../apiserver/registry/store-registry.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
-import { machineClock as clock, machineDice as dice } from '../../../cli/run/machine.ts';
+import { machineClock as clock, machineRandom as random } from '../../../cli/run/machine.ts';
 import { echoServices } from '../services.ts';
 import { noAdmission, widgets } from './api.ts';
 import { MemoryKv } from './memory-kv.ts';
@@ -30,15 +30,15 @@ export function testCluster(kv: MemoryKv = new MemoryKv()): TestCluster {
   const errors: string[] = [];
   const onError = (what: string, error: unknown): void => void errors.push(`${what}: ${String(error)}`);
   const store = new ObjectStore(kv, { clock });
-  const caches = new CachePool({ store, catalog, clock, dice, onError });
-  const registry = new StoreRegistry({ store, caches, admission: noAdmission, clock, dice });
+  const caches = new CachePool({ store, catalog, clock, random, onError });
+  const registry = new StoreRegistry({ store, caches, admission: noAdmission, clock, random });
   const stops: (() => Promise<void>)[] = [];
   return {
     kv,
     catalog,
     registry,
     clock,
-    dice,
+    random,
     errors,
     onError,
     definition(resource) {

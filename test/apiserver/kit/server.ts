@@ -8,7 +8,7 @@ import { createCa, issueClient, issueServing } from '../../../apiserver/pki/cert
 
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../../apiserver/server.ts';
 
-import { machineClock, machineDice } from '../../../cli/run/machine.ts';
+import { machineClock, machineRandom } from '../../../cli/run/machine.ts';
 import { MemoryKv } from './memory-kv.ts';
 
 /** An answer of an API server; `body` is what its JSON says, of a watch the list of its events. */
@@ -71,7 +71,7 @@ export async function startWholeServer(
   const quiet = { info: () => undefined, warn: () => undefined, error: () => undefined };
   const server = await startApiServer({
     clock: machineClock,
-    dice: machineDice,
+    random: machineRandom,
     identity: 'test',
     kv: wanted.kv ?? new MemoryKv(),
     storePrefix: '/registry',

@@ -117,7 +117,7 @@ test('namespaces', () => {
   assert.deepEqual(
     [next['spec'], next['status']],
     [object['spec'], object['status']],
-    'spec and status have doors of their own',
+    'spec and status have endpoints of their own',
   );
 
   assert.equal(namespaces.strategy.beginDeletion?.(object, 0), true);

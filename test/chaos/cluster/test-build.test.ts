@@ -5,7 +5,7 @@ import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import { FaultyDisk } from '../../../chaos/cluster/test-build/faulty-disk.ts';
 import { GOOD_DISK } from '../../../chaos/cluster/test-build/orders.ts';
 import { SkewedClock } from '../../../chaos/cluster/test-build/skewed-clock.ts';
-import { DiskError } from '../../../io/doors.ts';
+import { DiskError } from '../../../io/interfaces.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
 import { SimDisk } from '../../../chaos/sim/disk.ts';
-import { DiskError } from '../../../io/doors.ts';
+import { DiskError } from '../../../io/interfaces.ts';
 import type { Backend, BackendRow } from '../../../storage/backend/backend.ts';
 import { checkedStore } from '../../../storage/backend/checked.ts';
 import { MemoryBackends } from '../../../storage/backend/memory.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Disk } from '../../../io/doors.ts';
+import type { Disk } from '../../../io/interfaces.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { EarlySync } from '../../../storage/backend/early-sync.ts';
 import { BACKEND_LIMITS } from '../../../storage/backend/limits.ts';

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { byteString, bytesOf, utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
-import { DiskError } from '../../../io/doors.ts';
+import { DiskError } from '../../../io/interfaces.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import type { Backend, BackendOp, BackendRow, BackendStore } from '../../../storage/backend/backend.ts';
 import { checkedStore } from '../../../storage/backend/checked.ts';

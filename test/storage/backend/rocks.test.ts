@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { RocksDatabase } from '@harperfast/rocksdb-js';
-import { DiskError } from '../../../io/doors.ts';
+import { DiskError } from '../../../io/interfaces.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { openRocksBackend, rocksStore } from '../../../storage/backend/rocks.ts';
 import { BackendDirectory } from '../../../storage/snapshots/backend-directory.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
-import { DiskError } from '../../../io/doors.ts';
+import { DiskError } from '../../../io/interfaces.ts';
 import type { Backend, BackendOp, BackendView, Keyspace } from '../../../storage/backend/backend.ts';
 
 /** A backend to be tried: each call gives an empty one, opened; `reopen` closes it and opens the same place again. */

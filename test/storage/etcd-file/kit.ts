@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { DiskFile } from '../../../io/doors.ts';
+import type { DiskFile } from '../../../io/interfaces.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { backendHash } from '../../../storage/etcd-file/backend-hash.ts';
 import { BoltReader } from '../../../storage/etcd-file/bolt-reader.ts';

@@ -15,7 +15,7 @@ import type { HashKVResponse } from '../../../proto/gen/etcd.ts';
 import { ETCD_FILE_LIMITS } from '../../../storage/etcd-file/limits.ts';
 import { etcdFileStatus } from '../../../storage/etcd-file/status.ts';
 import { putOf, rangeOf } from '../../kit/writers.ts';
-import { RealCluster, realDoors, until } from '../../member/kit.ts';
+import { RealCluster, realIo, until } from '../../member/kit.ts';
 import { hashOfFile, memoryFile, temporaryDirectory } from './kit.ts';
 
 /** A member with a history, its snapshot, and what comes of it. */
@@ -64,14 +64,14 @@ async function restored(options: Partial<RestoreOptions>, look: (store: KvClient
     dataDir: join(folder.path, `restored-${restores++}`),
     listenPeerAddresses: ['127.0.0.1:0'],
   };
-  await restoreEtcdFile(config, realDoors(), {
+  await restoreEtcdFile(config, realIo(), {
     path: file,
     skipHashCheck: false,
     bumpRevision: 0,
     dropAuth: false,
     ...options,
   });
-  const member = await startMember(config, realDoors());
+  const member = await startMember(config, realIo());
   try {
     await until(() => member.isLeader || undefined);
     await look(localClient(member));
@@ -198,7 +198,7 @@ test('nothing is left of a restore that failed, and nothing is written into a di
   const attempt = async (name: string, content: Buffer, options: Partial<RestoreOptions> = {}): Promise<void> => {
     const path = join(folder.path, name);
     await writeFile(path, content);
-    await restoreEtcdFile(config, realDoors(), {
+    await restoreEtcdFile(config, realIo(), {
       path,
       skipHashCheck: false,
       bumpRevision: 0,
@@ -219,9 +219,9 @@ test('nothing is left of a restore that failed, and nothing is written into a di
     (await readdir(folder.path)).filter((name) => name.startsWith('refused')),
     [],
   );
-  const doors = { ...realDoors(), freeDiskBytes: async () => 1000 };
+  const io = { ...realIo(), freeDiskBytes: async () => 1000 };
   const whole = { path: file, skipHashCheck: false, bumpRevision: 0, dropAuth: false };
-  await assert.rejects(restoreEtcdFile(config, doors, whole), { code: 'NO_SPACE' });
+  await assert.rejects(restoreEtcdFile(config, io, whole), { code: 'NO_SPACE' });
   assert.deepEqual(await readdir(dataDir), []);
   await attempt('bare.db', bytes.subarray(0, -32), { skipHashCheck: true });
   await assert.rejects(attempt('bare.db', bytes), /is not empty/);
@@ -237,9 +237,9 @@ test('a restore that was interrupted is begun anew, and no member starts in its 
   await writeFile(join(dataDir, 'restoring', 'wal', 'something'), utf8Bytes('half'));
   await mkdir(join(dataDir, 'lost+found'));
   const config = { ...cluster.config('m1'), dataDir };
-  await assert.rejects(startMember(config, realDoors()), /a restore into .*interrupted was interrupted: run it again/);
+  await assert.rejects(startMember(config, realIo()), /a restore into .*interrupted was interrupted: run it again/);
   const options = { path: file, skipHashCheck: false, bumpRevision: 0, dropAuth: false };
-  const done = await restoreEtcdFile(config, realDoors(), options);
+  const done = await restoreEtcdFile(config, realIo(), options);
   assert.equal(done.revision, hash.hashRevision);
   assert.deepEqual(await readdir(dataDir), ['FORMAT', 'backend', 'lost+found', 'wal']);
 });
@@ -248,7 +248,7 @@ test('a restore that was interrupted when all was there is finished by the next 
   const dataDir = join(folder.path, 'whole');
   const config = { ...cluster.config('m1'), dataDir };
   const options = { path: file, skipHashCheck: false, bumpRevision: 0, dropAuth: false };
-  await restoreEtcdFile(config, realDoors(), options);
+  await restoreEtcdFile(config, realIo(), options);
   const inOrder = ['wal', 'backend', 'FORMAT'];
   for (const [i, name] of inOrder.entries()) {
     await mkdir(join(dataDir, 'restored'), { recursive: true });
@@ -264,7 +264,7 @@ test('a restored member may start late, but is refused when it is restored again
   const restore = async (name: string): Promise<void> => {
     const config = three.config(name);
     await rm(config.dataDir, { recursive: true, force: true });
-    await restoreEtcdFile(config, realDoors(), { path: file, skipHashCheck: false, bumpRevision: 0, dropAuth: false });
+    await restoreEtcdFile(config, realIo(), { path: file, skipHashCheck: false, bumpRevision: 0, dropAuth: false });
   };
   for (const name of three.names) await restore(name);
   await three.start('m1', 'm2');

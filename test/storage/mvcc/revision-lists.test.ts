@@ -28,12 +28,12 @@ test('lists that grow at their ends and lose their begins do what arrays do', ()
   for (let main = 1; main <= 40_000; main++) {
     const one = all[random.chance(0.3) ? 0 : random.between(0, all.length - 1)];
     assert.ok(one !== undefined);
-    const dice = random.between(0, 99);
-    if (dice < 4) {
+    const roll = random.between(0, 99);
+    if (roll < 4) {
       const count = random.between(0, one.model.length);
       one.list = lists.withoutFirst(one.list, count);
       one.model.splice(0, count);
-    } else if (dice < 5) {
+    } else if (roll < 5) {
       lists.drop(one.list);
       one.list = NO_REVISIONS;
       one.model = [];

@@ -4,7 +4,7 @@ import type { Index, MemberId, Term } from '../../../base/brand.ts';
 import { utf8Text } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
 import { SimDisk } from '../../../chaos/sim/disk.ts';
-import { type Disk, DiskError } from '../../../io/doors.ts';
+import { type Disk, DiskError } from '../../../io/interfaces.ts';
 import type { SnapshotMeta } from '../../../raft/types.ts';
 import type { Backend, BackendOp } from '../../../storage/backend/backend.ts';
 import { KEYSPACES } from '../../../storage/backend/keyspaces.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Prng } from '../../../base/prng.ts';
 import { SimDisk } from '../../../chaos/sim/disk.ts';
-import { DiskError } from '../../../io/doors.ts';
+import { DiskError } from '../../../io/interfaces.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { WAL_LIMITS } from '../../../storage/wal/limits.ts';

@@ -4,7 +4,7 @@ import { nodeProxy, serviceProxy } from '../../../../apiserver/api/core/service-
 import { ApiError, notFound } from '../../../../apiserver/errors.ts';
 import type { Subresource } from '../../../../apiserver/registry/definition.ts';
 import type { KubeObject } from '../../../../apiserver/scheme/json.ts';
-import { seededDice } from '../../kit/seeded-dice.ts';
+import { seededRandom } from '../../kit/seeded-random.ts';
 
 /** Where the proxies of Services and Nodes lead to; nothing is sent. */
 
@@ -62,7 +62,7 @@ const OBJECTS: Readonly<Record<string, object>> = {
 async function lead(subresource: Subresource, name: string, kubeletAddressTypes?: readonly string[]): Promise<string> {
   const request = {
     ...{ name, namespace: 'shop', path: '/a', query: new URLSearchParams('b=c'), kubeletAddressTypes },
-    dice: seededDice(1),
+    random: seededRandom(1),
     read: async (kind: { readonly plural: string }, _: string, wanted: string) => {
       const found = OBJECTS[`${kind.plural}/${wanted}`];
       if (found === undefined) throw notFound({ group: '', resource: kind.plural }, wanted);

@@ -1,9 +1,9 @@
-import type { Clock, Disk, Network, Passwords, Random } from '../io/doors.ts';
+import type { Clock, Disk, Network, Passwords, Random } from '../io/interfaces.ts';
 import type { BackendStore } from '../storage/backend/backend.ts';
 import type { MemberObserver } from './observer.ts';
 
 /** Everything a member needs of the world. */
-export interface MemberDoors {
+export interface MemberIo {
   readonly clock: Clock;
   readonly random: Random;
   readonly disk: Disk;

@@ -1,5 +1,5 @@
 /**
- * The doors to the world. Nothing else touches the operating system; `io/node` is the real world and `chaos/sim`
+ * The I/O interfaces to the world. Nothing else touches the operating system; `io/node` is the real world and `chaos/sim`
  * the seeded one, so that a whole cluster can run in one process and replay.
  */
 

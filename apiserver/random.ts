@@ -1,7 +1,7 @@
 const HEX: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
 /** Chance, from outside: made of 32-bit numbers that the machine draws, or a seed. */
-export class Dice {
+export class Random {
   readonly #uint32: () => number;
 
   /** `uint32`: unsigned; the next one cannot be predicted, except in a simulation. */
