@@ -1,4 +1,4 @@
-import { memberOptions } from '../cli/flags/member-options.ts';
+import { guardedMemberOptions } from '../cli/flags/member-options.ts';
 import type { Logger } from '../cli/log.ts';
 import { type RunningMember, runMember } from '../cli/run/member.ts';
 import type { Disk, Network } from '../io/interfaces.ts';
@@ -48,7 +48,7 @@ export async function startEmbeddedMember(
     // Half of etcd's times: there is no network between the members. One that is alone has nobody to hear from.
     ...(names.length > 1 && { 'heartbeat-interval': '50', 'election-timeout': '500' }),
   };
-  const { config, ...options } = memberOptions(new Map(Object.entries(flags)));
+  const { config, ...options } = guardedMemberOptions(new Map(Object.entries(flags)));
   const io: Partial<MemberIo> = { network, ...place.memory, ...given };
   const initialCluster = names.map((name) => ({ name, peerUrls: [peerUrl(name)] }));
   const addresses = {

@@ -4,7 +4,7 @@ import type { Registry } from 'prom-client';
 import { ETCD_CLUSTER_VERSION, ETCD_SERVER_VERSION } from '../client/etcd-version.ts';
 import type { KvClient } from '../client/kv-client.ts';
 import { takesOnly, takeUpgrades } from '../http2/upgrade-offers.ts';
-import { allowOrigin, type CorsOrigins } from './gateway/cors.ts';
+import { allowOrigin, type CorsOrigins, isFromForeignPage } from './gateway/cors.ts';
 import type { JsonGateway } from './gateway/gateway.ts';
 import { type HealthCheck, healthReason, livenessChecks, readinessChecks } from './health-checks.ts';
 import { HealthLog } from './health-log.ts';
@@ -51,7 +51,7 @@ export function httpTransport(options: HttpOptions): HttpTransport {
   const routes = routesOf(options);
   const wantsWebSocket = (request: IncomingMessage): boolean => {
     const { pathname = '/' } = URL.parse(request.url ?? '/', 'http://localhost') ?? {};
-    const isOurs = foreignHostText(options.api?.hostWhitelist, request) === undefined;
+    const isOurs = rejectionOf(options, request) === undefined;
     return isOurs && options.api?.gateway?.owns(pathname) === true && asksForWebSocket(request);
   };
   const server = createServer(takesOnly(wantsWebSocket), (request, response) => {
@@ -101,20 +101,34 @@ function routesOf({ kv, registry, metrics, logger, api }: HttpOptions): Readonly
 
 async function serve(
   routes: ReadonlyMap<string, Route>,
-  { api, logger }: HttpOptions,
+  options: HttpOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
+  const { api, logger } = options;
   const url = URL.parse(request.url ?? '/', 'http://localhost');
-  const foreign = foreignHostText(api?.hostWhitelist, request);
-  if (foreign !== undefined) {
-    logger.warn({ host: request.headers.host }, 'rejecting HTTP request to prevent DNS rebinding attacks');
-    return send(response, text(421, foreign));
+  const rejection = rejectionOf(options, request);
+  if (rejection !== undefined) {
+    logger.warn({ host: request.headers.host, origin: request.headers.origin }, rejection.logMessage);
+    return send(response, rejection);
   }
   if (api !== undefined) allowOrigin(api.cors, request, response);
   if (api !== undefined && request.method === 'OPTIONS') response.writeHead(200, { 'Content-Length': 0 }).end();
   else if (api?.gateway?.owns(url?.pathname ?? '')) await api.gateway.serve(url?.pathname ?? '', request, response);
   else send(response, await answer(routes, url, request));
+}
+
+/** Returns the response to a request that --host-whitelist or --cors does not allow. */
+function rejectionOf({ api }: HttpOptions, request: IncomingMessage): (Answer & { logMessage: string }) | undefined {
+  if (api === undefined) return undefined;
+  const foreignHost = foreignHostText(api.hostWhitelist, request);
+  if (foreignHost !== undefined)
+    return { ...text(421, foreignHost), logMessage: 'rejecting HTTP request to prevent DNS rebinding attacks' };
+  if (!isFromForeignPage(api.cors, request)) return undefined;
+  return {
+    ...text(403, 'The origin of this request is not allowed. The flag --cors lists the origins that are.\n'),
+    logMessage: 'rejecting HTTP request from an origin that --cors does not list',
+  };
 }
 
 async function answer(routes: ReadonlyMap<string, Route>, url: URL | null, request: IncomingMessage): Promise<Answer> {

@@ -6,7 +6,7 @@ import { grouped } from '../flags/apiserver-groups.ts';
 import type { ApiServerSettings } from '../flags/apiserver-options.ts';
 import { type Flag, type Given, isForCompatibility } from '../flags/flag.ts';
 import { MEMBER_FLAGS, MEMBER_SECTIONS } from '../flags/member-flags.ts';
-import { memberOptions } from '../flags/member-options.ts';
+import { guardedMemberOptions } from '../flags/member-options.ts';
 import { memberSettings, withPlaces } from '../flags/member-sources.ts';
 import type { Logger } from '../log.ts';
 import { checkApiServer, checkMember } from '../run/preflight.ts';
@@ -34,7 +34,7 @@ Examples:
   );
   return command.allowExcessArguments(false).action(async () => {
     const sources = memberSettings(MEMBER_FLAGS, given, process.env);
-    const options = withPlaces(sources, () => memberOptions(sources.settings));
+    const options = withPlaces(sources, () => guardedMemberOptions(sources.settings));
     const { apiServerSettings } = await import('../flags/apiserver-options.ts');
     const settings = apiServerSettings(apiServerGiven(given, options.config.dataDir));
     const [{ createLogger, logNotices }, { runMember }] = await Promise.all([

@@ -8,6 +8,7 @@ import { MAX_NODES } from '../../apiserver/nodes/limits.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { APISERVER_FLAGS } from '../flags/apiserver-flags.ts';
 import { grouped } from '../flags/apiserver-groups.ts';
+import { isLoopback } from '../flags/exposure.ts';
 import { type Flag, FlagReader, type Given } from '../flags/flag.ts';
 import { logLevelOf } from '../flags/log-level.ts';
 import { assertCanListen, checkDirectory } from '../run/preflight.ts';
@@ -110,6 +111,10 @@ async function up(given: Given): Promise<NodeJS.Signals> {
     if (!isNew) await assertPortsFree(plan, isNew);
     const { environment, ignored } = environmentOfChildren(process.env);
     if (ignored.length > 0) say(`not used here, since this command decides it: ${ignored.join(', ')}`);
+    if (!isLoopback(plan.host))
+      say(
+        `warning: the store's client and peer ports on ${plan.host} have no authentication: anyone who can reach them can read and change everything, including Secrets`,
+      );
     const kept = isNew ? [] : keptSettings(plan, request).filter((name) => flags.has(name));
     if (kept.length > 0)
       say(

@@ -115,7 +115,7 @@ export const MEMBER_SECTIONS: readonly FlagSection[] = [
       names('cipher-suites', "ciphers of TLS 1.2, by Go's names"),
       { name: 'tls-min-version', value: 'VERSION', help: 'TLS1.2 or TLS1.3', default: 'TLS1.2' },
       { name: 'tls-max-version', value: 'VERSION', help: 'TLS1.2 or TLS1.3 (default: the newest)' },
-      names('cors', 'origins that browsers may call from', '*'),
+      names('cors', 'origins that web pages may call from, `*` or `none`; other origins get 403', '*'),
       names('host-whitelist', 'host names that requests without TLS may use', '*'),
       {
         name: 'auth-token',

@@ -9,6 +9,7 @@ import type { AutoCompaction } from '../../member/upkeep/auto-compactor.ts';
 import type { ConnectionOptions } from '../../rpc/connection-options.ts';
 import { UsageError } from '../usage-error.ts';
 import { authOptions } from './auth-options.ts';
+import { browserGuardFlags, exposureNotices } from './exposure.ts';
 import { enabledFeatureGates, SERVED_GATES } from './feature-gates.ts';
 import { FlagReader, type Given, urlFault, withoutSlash } from './flag.ts';
 import { type LogOptions, logOptions } from './log-options.ts';
@@ -51,7 +52,8 @@ const MAX_ELECTION_MS = 50_000;
 export function memberOptions(settings: Given): MemberOptions {
   const flags = new FlagReader(MEMBER_FLAGS, settings);
   const urls = urlsOf(flags);
-  const clientUrls = [...urls.client, ...urls.http, ...urls.metrics];
+  const apiUrls = [...urls.client, ...urls.http];
+  const clientUrls = [...apiUrls, ...urls.metrics];
   const hosts = flags.list('host-whitelist');
   return {
     config: configOf(flags, urls),
@@ -68,8 +70,15 @@ export function memberOptions(settings: Given): MemberOptions {
     log: logOptions(flags),
     busyPollMs: busyPollMs(flags),
     withoutFsync: flags.bool('unsafe-no-fsync'),
-    notices: noticesOf(flags, [...urls.client, ...urls.http]),
+    notices: [...noticesOf(flags, apiUrls), ...exposureNotices(flags, { client: apiUrls, peer: urls.peer })],
   };
+}
+
+/** Like `memberOptions`, for a member that holds an API server's objects: by default it rejects web pages. */
+export function guardedMemberOptions(settings: Given): MemberOptions {
+  const { client, http, advertiseClient } = urlsOf(new FlagReader(MEMBER_FLAGS, settings));
+  const defaults = browserGuardFlags({ listen: [...client, ...http], advertise: advertiseClient });
+  return memberOptions(new Map([...Object.entries(defaults), ...settings]));
 }
 
 interface MemberUrls {

@@ -4,6 +4,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import { ensurePki, type Pki } from '../../apiserver/pki/store.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
+import { browserGuardFlags } from '../flags/exposure.ts';
+import { variableOf } from '../flags/member-sources.ts';
 import { UsageError } from '../usage-error.ts';
 import { SupervisedChild } from './child.ts';
 import { type Endpoints, writeEndpoints } from './endpoints.ts';
@@ -162,8 +164,9 @@ export class LocalCluster {
   }
 
   #memberArgs(member: PlannedMember): readonly string[] {
-    const { dataDir, plan, logLevel, storePki } = this.#options;
+    const { dataDir, plan, logLevel, storePki, environment } = this.#options;
     const client = this.#clientUrl(member);
+    const guards = Object.entries(browserGuardFlags({ listen: [client] }));
     const peer = this.#peerUrl(member);
     const cluster = plan.members.map((each) => `${each.name}=${this.#peerUrl(each)}`).join(',');
     return [
@@ -173,6 +176,7 @@ export class LocalCluster {
       ...['--client-cert-auth', '--trusted-ca-file', storePki.ca],
       ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
       ...['--initial-cluster', cluster, '--initial-cluster-token', plan.token, '--log-level', logLevel],
+      ...guards.filter(([name]) => !environment[variableOf(name)]).map(([name, value]) => `--${name}=${value}`),
     ];
   }
 

@@ -189,7 +189,7 @@ suite('clients of the gateway on a member with HTTP of its own', () => {
     }
   });
 
-  // The same bytes that a real etcd with the same flag answers, for any request.
+  // A real etcd with the same flag sends the same headers, but also serves the origins that are not listed.
   test('browsers may call from the origins that were named, and from no other', TIMEOUT, async () => {
     const rows: readonly (readonly [origin: string, isAllowed: boolean])[] = [
       ['http://a.example', true],
@@ -210,7 +210,8 @@ suite('clients of the gateway on a member with HTTP of its own', () => {
         ['GET', '/health'],
         ['GET', '/metrics'],
       ] as const) {
-        const { headers } = await exchange(httpUrl + path, { method, headers: { origin } });
+        const { headers, status } = await exchange(httpUrl + path, { method, headers: { origin } });
+        assert.equal(status === 403, !isAllowed);
         assert.deepEqual(
           ['origin', 'methods', 'headers'].map((name) => headers[`access-control-allow-${name}`]),
           isAllowed
