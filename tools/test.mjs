@@ -1,8 +1,8 @@
 // Runs the compiled tests with node:test. `npm test` runs all but the conformance tests; arguments choose folders or
-// files (`npm test -- raft storage/wal`). `--conformance` runs the ones that drive real clients or compare with a real
-// etcd, wherever they lie: those of other rooms skip themselves in `npm test`, which must pass with nothing but Node.
+// files (`npm test -- raft storage/wal`). `--conformance` runs the tests that need real programs or recorded data. In
+// CI it fails when one of them is skipped.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import process from 'node:process';
 
@@ -22,11 +22,10 @@ function find(folder) {
 }
 
 const isConformance = (path) => path.startsWith(join('dist', 'test', 'conformance'));
-const asksForClients = (path) => readFileSync(join(root, path), 'utf8').includes('KEELSON_TEST_ETCD');
 
 const files = find(tests)
   .map((path) => relative(root, path))
-  .filter((path) => (conformance ? isConformance(path) || asksForClients(path) : !isConformance(path)))
+  .filter((path) => isConformance(path) === conformance)
   .filter((path) => wanted.length === 0 || wanted.some((part) => path.slice('dist/test/'.length).startsWith(part)))
   .sort();
 if (files.length === 0) {
@@ -50,6 +49,7 @@ if (conformance) {
 const concurrency = conformance ? 1 : 2;
 const flags = ['--test', `--test-concurrency=${concurrency}`, `--test-timeout=${conformance ? 600_000 : 180_000}`];
 // This reporter repeats what failed at the end, which is all that is kept of a long output in some places.
-const reporter = '--test-reporter=spec';
-const { status } = spawnSync(process.execPath, [...flags, reporter, ...files], { cwd: root, env, stdio: 'inherit' });
+const reporters = ['spec', ...(conformance && env.CI ? [new URL('no-skips.mjs', import.meta.url).href] : [])];
+flags.push(...reporters.flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']));
+const { status } = spawnSync(process.execPath, [...flags, ...files], { cwd: root, env, stdio: 'inherit' });
 process.exit(status ?? 1);

@@ -129,9 +129,10 @@ async function untilReady(target: ApiTarget, process: Running): Promise<void> {
   throw new Error(`an API server did not become ready\n${process.errors().slice(-3000)}`);
 }
 
-/** The one that test/conformance/kube-apiserver.sh has built, or another. */
+/** Returns the path of the kube-apiserver that the acceptance tests use. */
 function kubeApiserver(): string {
-  const path = process.env['KEELSON_TEST_KUBE_APISERVER'] ?? join('.cache', 'kube-apiserver', 'kube-apiserver');
-  if (!existsSync(path)) throw new Error(`no kube-apiserver at ${path}: test/conformance/kube-apiserver.sh builds one`);
+  const path =
+    process.env['KEELSON_TEST_KUBE_APISERVER'] ?? join('.cache', 'clients', 'conda', 'bin', 'kube-apiserver');
+  if (!existsSync(path)) throw new Error(`no kube-apiserver at ${path}: test/conformance/clients.sh fetches one`);
   return path;
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Brings the real clients and servers that the acceptance tests run, from Debian's packages, unpacked into .cache/clients:
-# nothing is installed over the system. Run again it does nothing.
+# Unpacks the real clients and servers that the acceptance tests run into .cache/clients. They come from Debian,
+# conda-forge and npm. Nothing is installed on the system, and a second run does nothing.
 #   clients.sh          prints the folder
 #   clients.sh --env    prints the variables that name each program
 # A row of `wanted` is a folder: its name, the suite, the packages that are unpacked into it together.
@@ -99,16 +99,37 @@ if [ "$(cat "$cache/npm/.done" 2>/dev/null)" != "$npm_packages" ]; then
   echo "$npm_packages" > "$cache/npm/.done"
 fi
 
+# Debian has no Kubernetes servers; conda-forge does.
+conda_packages='kubernetes-server=1.34 kubernetes-node=1.34 kubernetes-client=1.34'
+if [ "$(cat "$cache/conda/.done" 2>/dev/null)" != "$conda_packages" ]; then
+  if command -v micromamba >/dev/null; then
+    echo "clients: fetching the conda-forge packages $conda_packages" >&2
+    rm -rf "$cache/conda"
+    micromamba create --yes --quiet --prefix "$cache/conda" --override-channels --channel conda-forge $conda_packages >&2
+    echo "$conda_packages" > "$cache/conda/.done"
+  else
+    echo 'clients: micromamba is not installed, so the tests of the Kubernetes components are skipped' >&2
+  fi
+fi
+
+# A variable that is already set names another build of the program.
+program() { # variable file
+  local path="${!1:-$cache/conda/bin/$2}"
+  if [ -n "${!1:-}" ] || [ -x "$path" ]; then echo "$1=$path"; fi
+}
+
 if [ "${1:-}" = --env ]; then
   echo "KEELSON_TEST_ETCD=$cache/etcd/usr/bin/etcd"
   echo "KEELSON_TEST_ETCDCTL=$cache/etcdctl/usr/bin/etcdctl"
   echo "KEELSON_TEST_KUBECTL=$cache/kubectl/usr/bin/kubectl"
   echo "KEELSON_TEST_KUBECTL_NEW=$cache/kubectl-new/usr/bin/kubectl"
   echo "KEELSON_TEST_CLIENTS=$cache"
-  apiserver="$cache/../kube-apiserver/kube-apiserver"
-  if [ -n "${KEELSON_TEST_KUBE_APISERVER:-}" ] || [ -x "$apiserver" ]; then
-    echo "KEELSON_TEST_KUBE_APISERVER=${KEELSON_TEST_KUBE_APISERVER:-$apiserver}"
-  fi
+  program KEELSON_TEST_KUBE_APISERVER kube-apiserver
+  program KEELSON_TEST_KUBE_CONTROLLER_MANAGER kube-controller-manager
+  program KEELSON_TEST_KUBE_SCHEDULER kube-scheduler
+  program KEELSON_TEST_KUBELET kubelet
+  program KEELSON_TEST_KUBE_PROXY kube-proxy
+  program KEELSON_TEST_KUBEADM kubeadm
 else
   echo "$cache"
 fi

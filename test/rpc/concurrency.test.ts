@@ -6,14 +6,12 @@ import { connectKvClient } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { GrpcCode } from '../../client/status.ts';
 import { decodeKeyValue, ElectionService, EMPTY_RANGE_REQUEST, LockService } from '../../proto/gen/etcd.ts';
-import { client as program } from '../kit/cluster.ts';
-import { eventually, start } from '../kit/process.ts';
+import { eventually } from '../kit/process.ts';
 import { MethodClient } from './concurrency-client.ts';
 import { type Members, startMembers } from './members.ts';
 
 const TIMEOUT = { timeout: 40_000 };
 const SOON = { timeoutMs: 10_000, everyMs: 20 };
-const noEtcdctl = process.env['KEELSON_TEST_ETCDCTL'] === undefined;
 
 suite('locks and elections on three members', () => {
   let members: Members;
@@ -176,34 +174,5 @@ suite('locks and elections on three members', () => {
     await assert.rejects(at(0).call(ElectionService.Resign, { leader: undefined }), refusal);
     const request = { leader: undefined, value: EMPTY_BYTES };
     await assert.rejects(at(0).call(ElectionService.Proclaim, request), refusal);
-  });
-
-  test('etcdctl lock: one holder, and a killed one is followed', { ...TIMEOUT, skip: noEtcdctl }, async () => {
-    const etcdctl = (...words: string[]): ReturnType<typeof start> =>
-      start(program('ETCDCTL'), [`--endpoints=${members.urls.join(',')}`, ...words]);
-    const first = etcdctl('lock', '--ttl=2', 'ctl');
-    await first.waitFor(/ctl\/[0-9a-f]+/, 10_000);
-    const second = etcdctl('lock', '--ttl=2', 'ctl');
-    await untilWaiting('ctl/', 2);
-    assert.equal(second.output(), '');
-    await first.stop('SIGKILL');
-    await second.waitFor(/ctl\/[0-9a-f]+/, 20_000);
-    await second.stop();
-  });
-
-  test('etcdctl elect: campaign, listen', { ...TIMEOUT, skip: noEtcdctl }, async () => {
-    const etcdctl = (...words: string[]): ReturnType<typeof start> =>
-      start(program('ETCDCTL'), [`--endpoints=${members.urls.join(',')}`, ...words]);
-    const leads = etcdctl('elect', 'ctl-election', 'me');
-    await leads.waitFor(/me/, 10_000);
-    const listens = etcdctl('elect', '-l', 'ctl-election');
-    await listens.waitFor(/me/, 10_000);
-    const follows = etcdctl('elect', 'ctl-election', 'you');
-    await untilWaiting('ctl-election/', 2);
-    await leads.stop('SIGINT');
-    await follows.waitFor(/you/, 10_000);
-    await listens.waitFor(/you/, 10_000);
-    await follows.stop();
-    await listens.stop();
   });
 });

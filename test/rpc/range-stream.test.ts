@@ -102,13 +102,14 @@ for (const where of ['here', 'over gRPC'] as const) {
     });
 
     // Over gRPC the rest may be on its way by then.
-    test('it breaks off when its revision is compacted', { ...TIMEOUT, skip: where !== 'here' }, async () => {
-      const stream = kv.rangeStream(BIG)[Symbol.asyncIterator]();
-      await stream.next();
-      const { header } = (await put('s/000', 'now')) as RangeResponse;
-      await kv.compact({ revision: header?.revision ?? 0, physical: false });
-      await assert.rejects(piecesOf({ [Symbol.asyncIterator]: () => stream }), { code: 'COMPACTED' });
-    });
+    if (where === 'here')
+      test('it breaks off when its revision is compacted', TIMEOUT, async () => {
+        const stream = kv.rangeStream(BIG)[Symbol.asyncIterator]();
+        await stream.next();
+        const { header } = (await put('s/000', 'now')) as RangeResponse;
+        await kv.compact({ revision: header?.revision ?? 0, physical: false });
+        await assert.rejects(piecesOf({ [Symbol.asyncIterator]: () => stream }), { code: 'COMPACTED' });
+      });
 
     for (const [request, code, message] of [
       [{ key: '' }, 'KEY_EMPTY', ''],

@@ -10,14 +10,11 @@ import { Load } from './load.ts';
 
 /**
  * An unmodified kube-apiserver on three members, with kubectl, through the SIGKILL of the leader. The same on three
- * members of the real etcd, so that what is expected here is what Kubernetes sees there. Skipped where no
- * kube-apiserver is named: test/conformance/kube-apiserver.sh builds one.
+ * members of the real etcd, so that what is expected here is what Kubernetes sees there.
  */
 
 const SKIP =
-  KUBE_APISERVER === undefined
-    ? 'no kube-apiserver: test/conformance/kube-apiserver.sh builds one, KEELSON_TEST_KUBE_APISERVER names one'
-    : false;
+  KUBE_APISERVER === undefined ? 'no kube-apiserver: install micromamba, or set KEELSON_TEST_KUBE_APISERVER' : false;
 
 const STORES: Readonly<Record<string, (folder: string) => Promise<Store>>> = {
   Keelson: (folder) => startKeelson(folder, 3),

@@ -10,7 +10,7 @@ const FOLDER = process.env['KEELSON_TEST_KUBERNETES_DATA'] ?? resolve('..', 'sha
 /** For node:test's `skip`: false, or why. */
 export const noKubernetesData: string | false = existsSync(FOLDER)
   ? false
-  : 'no Kubernetes data: set KEELSON_TEST_KUBERNETES_DATA';
+  : 'no data: set KEELSON_TEST_KUBERNETES_DATA';
 
 export const kubernetesBytes = (...path: readonly string[]): Buffer => readFileSync(join(FOLDER, ...path));
 export const kubernetesJson = (...path: readonly string[]): unknown =>

@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { connectKvClient } from '../../client/grpc-client.ts';
-import type { KvClient } from '../../client/kv-client.ts';
-import { freePorts } from '../../io/node/free-ports.ts';
-import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
-import { client as program, temporaryFolder } from '../kit/cluster.ts';
-import { startRealEtcd } from '../kit/etcd.ts';
-import { run } from '../kit/process.ts';
-import { kvClientSuite } from './suite.ts';
+import { connectKvClient } from '../../../client/grpc-client.ts';
+import type { KvClient } from '../../../client/kv-client.ts';
+import { freePorts } from '../../../io/node/free-ports.ts';
+import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../../proto/gen/etcd.ts';
+import { kvClientSuite } from '../../client/suite.ts';
+import { client as program, temporaryFolder } from '../../kit/cluster.ts';
+import { startRealEtcd } from '../../kit/etcd.ts';
+import { run } from '../../kit/process.ts';
 
-const skip = process.env['KEELSON_TEST_ETCD'] === undefined;
 const TIMEOUT = { timeout: 60_000 };
 
-suite('the client over gRPC on a real etcd', { skip }, () => {
+suite('the client over gRPC on a real etcd', () => {
   kvClientSuite('grpc', async () => {
     const folder = await temporaryFolder();
     const etcd = await startRealEtcd(folder.path);
@@ -57,9 +56,7 @@ suite('the client over gRPC on a real etcd', { skip }, () => {
   });
 });
 
-suite('the client of a cluster with authentication', {
-  skip: skip || process.env['KEELSON_TEST_ETCDCTL'] === undefined,
-}, () => {
+suite('the client of a cluster with authentication', {}, () => {
   test('name and password earn a token, for calls and watches', TIMEOUT, async () => {
     const folder = await temporaryFolder();
     const etcd = await startRealEtcd(folder.path);

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { connectKvClient } from '../../client/grpc-client.ts';
-import type { KvClient } from '../../client/kv-client.ts';
-import type { TransportName } from '../../rpc/server.ts';
-import { kvClientSuite } from '../client/suite.ts';
-import { client as program, temporaryFolder } from '../kit/cluster.ts';
-import { type RealEtcd, startRealEtcd } from '../kit/etcd.ts';
-import { type RunResult, run, start } from '../kit/process.ts';
-import { eachTransport, type FakeServer, serveFake } from './fake-kv.ts';
+import { connectKvClient } from '../../../client/grpc-client.ts';
+import type { KvClient } from '../../../client/kv-client.ts';
+import type { TransportName } from '../../../rpc/server.ts';
+import { kvClientSuite } from '../../client/suite.ts';
+import { client as program, temporaryFolder } from '../../kit/cluster.ts';
+import { type RealEtcd, startRealEtcd } from '../../kit/etcd.ts';
+import { type RunResult, run, start } from '../../kit/process.ts';
+import { eachTransport, type FakeServer, serveFake } from '../../rpc/fake-kv.ts';
 
-const skip = process.env['KEELSON_TEST_ETCD'] === undefined || process.env['KEELSON_TEST_ETCDCTL'] === undefined;
 const TIMEOUT = { timeout: 30_000 };
 
 /** A server of ours before a real etcd: what etcdctl sees has gone through both of our sides. */
@@ -44,7 +43,7 @@ async function startProxy(transport: TransportName): Promise<Proxy> {
   }
 }
 
-eachTransport('etcdctl through our server to a real etcd', { skip }, (_, transport) => {
+eachTransport('etcdctl through our server to a real etcd', {}, (_, transport) => {
   let proxy: Proxy;
   const etcdctl = async (...words: string[]): Promise<string> => {
     const result: RunResult = await run(program('ETCDCTL'), ['--endpoints', proxy.served.url, ...words]);
@@ -123,7 +122,7 @@ eachTransport('etcdctl through our server to a real etcd', { skip }, (_, transpo
   });
 });
 
-eachTransport('our client through our server to a real etcd', { skip }, (_, transport) => {
+eachTransport('our client through our server to a real etcd', {}, (_, transport) => {
   kvClientSuite('proxied', async () => {
     const proxy = await startProxy(transport);
     const client = connectKvClient({ endpoints: [proxy.served.url] });

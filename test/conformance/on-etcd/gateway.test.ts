@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { connectKvClient } from '../../client/grpc-client.ts';
-import type { KvClient } from '../../client/kv-client.ts';
-import { temporaryFolder } from '../kit/cluster.ts';
-import { type RealEtcd, startRealEtcd } from '../kit/etcd.ts';
-import { type FakeServer, serveFake } from './fake-kv.ts';
-import { b64, exchange, lines, type RawAnswer } from './raw-http.ts';
-import { clientFrame, webSocket } from './raw-websocket.ts';
+import { connectKvClient } from '../../../client/grpc-client.ts';
+import type { KvClient } from '../../../client/kv-client.ts';
+import { temporaryFolder } from '../../kit/cluster.ts';
+import { type RealEtcd, startRealEtcd } from '../../kit/etcd.ts';
+import { type FakeServer, serveFake } from '../../rpc/fake-kv.ts';
+import { b64, exchange, lines, type RawAnswer } from '../../rpc/raw-http.ts';
+import { clientFrame, webSocket } from '../../rpc/raw-websocket.ts';
 
-const skip = process.env['KEELSON_TEST_ETCD'] === undefined;
 const TIMEOUT = { timeout: 30_000 };
 
 /** Path, body, and for streams how many lines to read before going. */
@@ -188,7 +187,7 @@ function headersIn(handshake: string): Readonly<Record<string, string>> {
   return { upgrade, connection, accept, protocol } as Readonly<Record<string, string>>;
 }
 
-suite('the JSON gateway answers as that of a real etcd', { skip }, () => {
+suite('the JSON gateway answers as that of a real etcd', () => {
   let etcds: readonly RealEtcd[] = [];
   let kv: KvClient | undefined;
   let ours: FakeServer;

@@ -8,20 +8,19 @@ import fc from 'fast-check';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import type { CommandBody } from '../../../proto/command.ts';
 import type { RangeRequest, RequestOp, TxnRequest } from '../../../proto/gen/etcd.ts';
-import { command, rangeRequest } from './arbitraries.ts';
-import { failed, type Plain, plainOutcome, plainRange } from './model.ts';
-import { askEtcd, hashOfEtcd, rangeOfEtcd } from './real-etcd.ts';
-import { World } from './world.ts';
+import { client } from '../../kit/cluster.ts';
+import { command, rangeRequest } from '../../storage/machine/arbitraries.ts';
+import { failed, type Plain, plainOutcome, plainRange } from '../../storage/machine/model.ts';
+import { askEtcd, hashOfEtcd, rangeOfEtcd } from '../../storage/machine/real-etcd.ts';
+import { World } from '../../storage/machine/world.ts';
 
-const binary = process.env['KEELSON_TEST_ETCD'];
 const seed = Number(process.env['KEELSON_SEED'] ?? 1);
 const COMMANDS = Number(process.env['KEELSON_RUNS'] ?? 300);
 
 test('the machine answers and hashes as a real etcd does', {
-  skip: binary === undefined,
   timeout: 120_000,
 }, async () => {
-  await using etcd = await startEtcd(binary ?? '');
+  await using etcd = await startEtcd(client('ETCD'));
   const world = new World();
   const commands = fc.sample(command.filter(etcdCopes), { numRuns: COMMANDS, seed });
   const ranges = fc.sample(rangeRequest, { numRuns: COMMANDS, seed });

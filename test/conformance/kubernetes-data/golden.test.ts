@@ -15,8 +15,8 @@ import {
   updateOptions,
 } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Schema } from '../../../apiserver/scheme/schema.ts';
-import { kubernetesBytes, kubernetesJson, noKubernetesData } from '../kubernetes-data.ts';
-import { echoServices } from '../services.ts';
+import { echoServices } from '../../apiserver/services.ts';
+import { kubernetesBytes, kubernetesJson, noKubernetesData } from './data.ts';
 
 const core = (kind: string, schema: Schema): WantedKind => ({ group: '', version: 'v1', kind, schema, builtIn: true });
 const kinds: readonly WantedKind[] = [

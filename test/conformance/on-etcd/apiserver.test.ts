@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connectKvClient } from '../../../client/grpc-client.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
+import { startApi, type TestApi } from '../../apiserver/kit/api.ts';
 import { type RealEtcd, startRealEtcd } from '../../kit/etcd.ts';
-import { startApi, type TestApi } from '../kit/api.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const map = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: 'b' } });
 
-describe('on a real etcd', { timeout: 30_000, skip: process.env['KEELSON_TEST_ETCD'] === undefined }, () => {
+describe('on a real etcd', { timeout: 30_000 }, () => {
   let folder: string;
   let etcd: RealEtcd;
   let kv: KvClient;
