@@ -6,7 +6,7 @@ import type { Entry, RaftState } from './types.ts';
 
 const NOTHING = { index: 0 as Index, term: 0 as Term, conf: EMPTY_CONF_STATE };
 
-/** The initial state of a member that joins a running cluster: empty. Its leader sends it the log, or a snapshot. */
+/** The empty initial state of a member that joins a running cluster. The leader sends it the log or a snapshot. */
 export const JOINING_STATE: RaftState = {
   hardState: { term: 0 as Term, vote: NO_MEMBER, commit: 0 as Index },
   snapshot: NOTHING,
@@ -15,9 +15,10 @@ export const JOINING_STATE: RaftState = {
 };
 
 /**
- * What each first member of a new cluster starts with: one committed entry per member, the same on all of them, so that
- * a member that joins later finds the first ones in the log. The caller puts it on disk before createRaft, and applies
- * the entries as it applies any; no member campaigns before it has. `context` is that of the ConfChange.
+ * Returns the initial state of a founding member of a new cluster: one committed entry per member, identical on all of
+ * them, so that members that join later find the founders in the log. The caller persists it before createRaft and
+ * applies the entries like any others; no member campaigns until it has applied them. `context` becomes the
+ * ConfChange's context.
  */
 export function bootstrapState(members: readonly { readonly id: MemberId; readonly context: Uint8Array }[]): RaftState {
   const term = 1 as Term;

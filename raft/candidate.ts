@@ -7,9 +7,9 @@ import { voteResult } from './quorum.ts';
 import type { Message } from './types.ts';
 
 /**
- * Stands for election, unless this member may not: as a non-voter, or while a committed membership change is not
- * applied (it would count by a configuration that is out of date). A transfer skips the pre-vote: the leader itself has
- * asked for it.
+ * Starts a campaign, unless this member is not a voter or has a committed but unapplied membership change (it would
+ * count votes against an outdated configuration). A leadership transfer skips the pre-vote because the leader requested
+ * it.
  */
 export function campaign(core: Core, { transfer }: { readonly transfer: boolean }): void {
   if (core.role === 'leader' || !core.isPromotable()) return;
@@ -18,7 +18,7 @@ export function campaign(core: Core, { transfer }: { readonly transfer: boolean 
   else startElection(core, transfer);
 }
 
-/** Votes as they come in, of the kind that the present campaign asked for. */
+/** Records a vote response if its type matches the current campaign. */
 export function onVoteResponse(
   core: Core,
   message: Extract<Message, { type: 'pre-vote-response' | 'vote-response' }>,
@@ -28,14 +28,14 @@ export function onVoteResponse(
   recordVote(core, message.from, message.granted);
 }
 
-/** This member's own vote is on disk: from here on it counts. */
+/** Called when this member's vote for itself is durable. The vote counts only from then on. */
 export function onOwnVotePersisted(core: Core, term: Term): void {
   if (core.role === 'candidate' && core.term === term) recordVote(core, core.id, true);
 }
 
 /**
- * Asks whether an election could be won, without a new term: a member that cannot win must not unseat a leader (Raft
- * thesis §9.6).
+ * Checks whether an election could be won without incrementing the term, so that a member that cannot win does not
+ * disrupt the leader (Raft thesis §9.6).
  */
 function startPreVote(core: Core): void {
   core.enterTerm(core.term);
@@ -51,8 +51,9 @@ function startPreVote(core: Core): void {
 }
 
 /**
- * The requests wait until term and vote are on disk, like the answers to them: a member that forgot them in a crash
- * could stand again in this term with a shorter log, and be elected by votes for the longer one.
+ * Starts an election. Vote requests, like vote responses, are sent only after the term and vote are durable. Otherwise
+ * a member that crashed could campaign again in the same term with a shorter log and be elected by votes that were cast
+ * for the longer one.
  */
 function startElection(core: Core, transfer: boolean): void {
   core.enterTerm((core.term + 1) as Term);

@@ -10,8 +10,8 @@ const TRANSITIONS = ['auto', 'joint-implicit', 'joint-explicit'] as const;
 const TYPES = ['add-voter', 'add-learner', 'remove'] as const;
 
 /**
- * The data of a `conf` entry: format, transition, count, then (type, member as u64 big-endian) each; the rest is the
- * context. At most MAX_CONF_CHANGES changes.
+ * Encodes the data of a `conf` entry: format, transition, count, then (type, member as u64 big-endian) per change,
+ * followed by the context. Accepts at most MAX_CONF_CHANGES changes.
  */
 export function encodeConfChange(change: ConfChange): Uint8Array {
   const { transition, changes, context } = change;
@@ -31,7 +31,7 @@ export function encodeConfChange(change: ConfChange): Uint8Array {
   return bytes;
 }
 
-/** Reads the data of a `conf` entry; the context is a view of `bytes`. Undefined if it is no such data. */
+/** Decodes the data of a `conf` entry, or returns undefined if it is malformed. The context is a view of `bytes`. */
 export function decodeConfChange(bytes: Uint8Array): ConfChange | undefined {
   const transition = TRANSITIONS[bytes[1] ?? TRANSITIONS.length];
   const count = bytes[2];

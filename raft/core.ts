@@ -10,26 +10,26 @@ import { ForwardedReads, ReadRounds } from './read-index.ts';
 import type { SnapshotReceiver } from './snapshot.ts';
 import type { HardState, Message, RaftOptions, RaftState, Role } from './types.ts';
 
-/** A message as its sender writes it: `send` fills in the sender and the term. */
+/** A message without sender and term, which `send` fills in. */
 export type Outgoing = Message extends infer M ? (M extends Message ? Omit<M, 'from' | 'term'> : never) : never;
 
 /** The state that only a leader has. */
 export interface Leadership {
-  /** All members of the configuration, this one included, ascending by id. */
+  /** Progress of every member of the configuration, including this one, in ascending order of id. */
   readonly progress: Map<MemberId, Progress>;
   /** No membership change may be proposed before this index is applied. */
   pendingConfIndex: Index;
-  /** The member that is to take over, or NO_MEMBER. */
+  /** The target of a leadership transfer, or NO_MEMBER. */
   transferee: MemberId;
-  /** The entry that goes to all members at once, to see which ones a quorum needs; undefined when that is known. */
+  /** The entry that is sent to all members at once to find the fastest quorum; undefined once the race is decided. */
   raceIndex: Index | undefined;
-  /** All members are asked about reads, to see which ones a quorum needs. */
+  /** Whether read rounds are sent to all voters, to find the fastest quorum. */
   readRace: boolean;
-  /** The newest read round when late ones were last looked for. */
+  /** The newest read round at the time of the last check for late rounds. */
   readsSeen: number;
 }
 
-/** The state of one member that every role works on; the roles are functions over it. */
+/** The state that all roles of a member share. Each role is a set of functions over this state. */
 export class Core {
   readonly options: RaftOptions;
   readonly id: MemberId;
@@ -46,13 +46,13 @@ export class Core {
   configuration: Configuration;
   /** Set exactly while `role` is 'leader'. */
   leadership: Leadership | undefined;
-  /** Votes heard in the present campaign. */
+  /** Votes received in the current campaign. */
   readonly votes = new Map<MemberId, boolean>();
   receiver: SnapshotReceiver | undefined;
-  /** No client waits here for what is replicated. */
+  /** Whether no client of this member is waiting for replicated entries. */
   unattended = false;
 
-  /** Ticks since a leader was heard (as a leader: since the quorum was last checked). */
+  /** Ticks since the last message from the leader or, on the leader, since the last quorum check. */
   electionElapsed = 0;
   heartbeatElapsed = 0;
   electionTimeout = 0;
@@ -66,7 +66,7 @@ export class Core {
     this.vote = hardState.vote;
     this.configuration = configurationOf(state.conf ?? snapshot.conf);
     this.forwardedReads = new ForwardedReads(options.electionTicks);
-    // Members are often given one seed: their jitter must differ all the same.
+    // Mix in the id: members often share a seed, but their election timeouts must differ.
     this.#prng = new Prng((options.seed ^ Number(BigInt.asUintN(32, options.id * 0x9e3779b1n))) >>> 0);
     this.resetTimers();
   }
@@ -75,19 +75,19 @@ export class Core {
     return { term: this.term, vote: this.vote, commit: this.log.commit };
   }
 
-  /** Sends in the present term; before anything of this Ready is on disk. */
+  /** Sends a message in the current term without waiting for this Ready to be persisted. */
   send(message: Outgoing): void {
     this.outbox.messages.push(this.#signed(message));
   }
 
-  /** Sends in the present term, once this Ready is on disk. */
+  /** Sends a message in the current term after this Ready is persisted. */
   sendAfterPersist(message: Outgoing): void {
     this.outbox.messagesAfterPersist.push(this.#signed(message));
   }
 
   /**
-   * The object itself becomes the message, so it must have been made for this call: a copy would cost more than all
-   * else about a heartbeat.
+   * Fills in the sender and term in place, so the caller must pass a fresh object. A copy would dominate the cost of a
+   * heartbeat.
    */
   #signed(message: Outgoing): Message {
     const signed: Outgoing & { from?: MemberId; term?: Term } = message;
@@ -96,12 +96,14 @@ export class Core {
     return signed as Message;
   }
 
-  /** Whether this member may campaign: it votes in the configuration it knows, and has installed what it received. */
+  /** Reports whether this member may campaign: it is a voter and has no snapshot waiting to be installed. */
   isPromotable(): boolean {
     return isVoter(this.configuration, this.id) && this.log.applied >= this.log.snapshotIndex;
   }
 
-  /** Whether a leader was heard so recently that an election would only disturb it (Raft thesis §6.4.1). */
+  /**
+   * Reports whether the leader was heard from so recently that an election would only disrupt it (Raft thesis §6.4.1).
+   */
   hasLeaderLease(): boolean {
     return this.options.checkQuorum && this.leader !== NO_MEMBER && this.electionElapsed < this.options.electionTicks;
   }
@@ -112,7 +114,7 @@ export class Core {
     this.setLeader(leader);
   }
 
-  /** The part that every change of role shares: a new term forgets the vote, and nothing of the old role remains. */
+  /** Resets the state of the previous role. Called on every role change; a new term also clears the vote. */
   enterTerm(term: Term): void {
     if (term !== this.term) {
       this.term = term;
@@ -126,7 +128,7 @@ export class Core {
     for (const read of this.reads.drain()) this.refuseRead(read.from, read.context);
   }
 
-  /** Reads that were sent to another leader will not be answered any more. */
+  /** Sets the leader and drops the reads forwarded to the previous one, which will never be answered. */
   setLeader(leader: MemberId): void {
     if (leader === this.leader) return;
     this.leader = leader;

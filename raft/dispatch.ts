@@ -10,11 +10,11 @@ import type { Message } from './types.ts';
 type Request = Extract<Message, { type: 'propose' | 'read-index' | 'transfer-leader' }>;
 type InTerm = Exclude<Message, Request>;
 
-/** Takes one message: its term is settled first, then it goes to the handler of its type. */
+/** Processes one message: handles its term first, then dispatches on its type. */
 export function step(core: Core, message: Message): void {
   if (message.to !== core.id) return;
   if (message.type === 'propose' || message.type === 'read-index' || message.type === 'transfer-leader') {
-    stepRequest(core, message); // bound to no term
+    stepRequest(core, message); // these requests are valid in any term
     return;
   }
   if (message.term > core.term && !enterHigherTerm(core, message)) return;
@@ -22,9 +22,7 @@ export function step(core: Core, message: Message): void {
   else stepInTerm(core, message);
 }
 
-/**
- * Requests of members to a leader. A member that does not lead refuses them: passing them on could go round in circles.
- */
+/** Handles a request addressed to the leader. Other members reject it, because forwarding could create a loop. */
 function stepRequest(core: Core, message: Request): void {
   const { leadership } = core;
   switch (message.type) {
@@ -48,13 +46,13 @@ function stepRequest(core: Core, message: Request): void {
   }
 }
 
-/** Follows into a higher term. False if the message is to be ignored. */
+/** Handles a message with a higher term, usually by becoming a follower. Returns false if it must be ignored. */
 function enterHigherTerm(core: Core, message: InTerm): boolean {
   if (message.type === 'pre-vote' || message.type === 'vote') {
     if (!message.transfer && core.hasLeaderLease()) return false;
-    if (message.type === 'pre-vote') return true; // asks about a term, is not in it
+    if (message.type === 'pre-vote') return true; // a pre-vote proposes a term without entering it
   }
-  // Granted: the answer is in the term that this member asked about, not one that anybody has entered.
+  // A granted pre-vote carries the term that this member proposed, which no member has entered yet.
   if (message.type === 'pre-vote-response' && message.granted) return true;
   const isLeaders = message.type === 'append' || message.type === 'heartbeat' || message.type === 'snapshot-chunk';
   core.becomeFollower(message.term, isLeaders ? message.from : NO_MEMBER);
@@ -62,9 +60,9 @@ function enterHigherTerm(core: Core, message: InTerm): boolean {
 }
 
 /**
- * A message of an older term is void, but its sender may be stuck: a leader that is ignored by a member with a higher
- * term, while that member is ignored as a candidate by the leader's followers; or a pre-candidate that has fallen
- * behind.
+ * Handles a message from an older term. The message has no effect, but two kinds of sender need a reply to make
+ * progress: a leader that this member ignores while the leader's followers ignore this member's campaigns, and a
+ * pre-candidate whose term is behind.
  */
 function stepStale(core: Core, message: InTerm): void {
   const { preVote, checkQuorum } = core.options;
@@ -86,7 +84,7 @@ function stepInTerm(core: Core, message: InTerm): void {
     case 'append':
     case 'heartbeat':
     case 'snapshot-chunk':
-      // There is one leader in a term: a second one is lying or lost, and not obeyed.
+      // A term has at most one leader, so a leader ignores another member that claims to lead it.
       if (core.role !== 'leader') stepFollower(core, message);
       return;
     case 'timeout-now':
@@ -101,7 +99,7 @@ function stepInTerm(core: Core, message: InTerm): void {
       onReadAnswer(core, message);
       return;
     case 'propose-response':
-      return; // a note for the driver: proposals carry no identity here
+      return; // handled by the driver; proposals have no identity in this module
     default:
       unreachable(message);
       return;

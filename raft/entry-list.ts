@@ -2,25 +2,25 @@ import type { Index, Term } from '../base/brand.ts';
 import { EntryMemory } from './entry-memory.ts';
 import type { Entry } from './types.ts';
 
-/** Room for so many settled entries at first; it doubles when it is full. */
+/** Initial capacity for settled entries. It doubles when full. */
 const FIRST_CAPACITY = 256;
-/** Numbers of a settled entry: term, whether it is a membership change, where its data are and how long. */
+/** Fields per settled entry: term, whether it is a membership change, and the address and length of its data. */
 const NUMBERS = 4;
 const [TERM, IS_CONF, ADDRESS, LENGTH] = [0, 1, 2, 3] as const;
-/** Entries are settled together: so many at least. */
-const LEAST_SETTLED = 64;
+/** Minimum number of entries to settle at once. */
+const MIN_SETTLE_BATCH = 64;
 
 /**
- * Entries by position. The first ones are *settled*: applied, and kept only for followers that are behind. They are
- * columns: an object and a view for each, of which hardly any is read again, would be copied and marked by every
- * collection that they live through. One that is read all the same is made anew.
+ * A list of entries, addressed by position. A prefix of the list is *settled*: applied, and retained only for lagging
+ * followers. Settled entries are rarely read, so they are stored in columns; an object and a view per entry would be
+ * copied and marked by every garbage collection. Reading a settled entry creates a new object.
  */
 export class EntryList {
   #numbers: Float64Array;
   readonly #memory = new EntryMemory();
   #settled: number;
   #recent: Entry[];
-  /** The index of position 0. */
+  /** The log index of position 0. */
   #firstIndex: number;
 
   constructor(firstIndex: Index) {
@@ -38,7 +38,7 @@ export class EntryList {
     this.#recent.push(entry);
   }
 
-  /** Undefined outside of the list. */
+  /** Returns the term at `position`, or undefined if it is out of range. */
   termAt(position: number): Term | undefined {
     if (position >= this.#settled) return this.#recent[position - this.#settled]?.term;
     return position < 0 ? undefined : (this.#numbers[NUMBERS * position + TERM] as Term);
@@ -49,7 +49,7 @@ export class EntryList {
     return this.#numbers[NUMBERS * position + IS_CONF] === 1;
   }
 
-  /** The entries at [start, end). */
+  /** Returns the entries in [start, end). */
   slice(start: number, end: number): readonly Entry[] {
     const settled = this.#settled;
     if (start >= settled) return this.#recent.slice(start - settled, end - settled);
@@ -59,12 +59,12 @@ export class EntryList {
     return entries;
   }
 
-  /** Forgets what lies behind the first `length`, none of which is settled. */
+  /** Discards all entries after the first `length`. Settled entries must not be discarded. */
   truncate(length: number): void {
     this.#recent.length = length - this.#settled;
   }
 
-  /** Forgets the first `count`. */
+  /** Discards the first `count` entries. */
   dropFirst(count: number): void {
     const settled = Math.min(count, this.#settled);
     this.#numbers.copyWithin(0, NUMBERS * settled, NUMBERS * this.#settled);
@@ -74,10 +74,10 @@ export class EntryList {
     this.#firstIndex += count;
   }
 
-  /** The first `count` will hardly be read again. */
+  /** Settles the first `count` entries, once enough are unsettled to form a batch. */
   settle(count: number): void {
     const settled = this.#settled;
-    if (count - settled < LEAST_SETTLED) return;
+    if (count - settled < MIN_SETTLE_BATCH) return;
     while (NUMBERS * count > this.#numbers.length) this.#grow();
     for (let position = settled; position < count; position++) {
       const { term, type, data } = this.#recent[position - settled] as Entry;

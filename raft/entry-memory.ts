@@ -1,32 +1,32 @@
 import { assert } from '../base/assert.ts';
 
 const CHUNK_BYTES = 256 * 1024;
-/** Data above this are kept where they are: to copy them would cost more than it brings. */
+/** Larger data is retained by reference, because a copy would cost more than it saves. */
 const LARGE_BYTES = CHUNK_BYTES / 4;
-/** Chunks that wait to be used again. */
-const MOST_SPARE = 16;
+/** Maximum number of free chunks kept for reuse. */
+const MAX_SPARE_CHUNKS = 16;
 
 interface Chunk {
   readonly bytes: Uint8Array;
-  /** Somebody may still read it after its entries are gone, so it is never written again. */
+  /** Whether a view of the chunk may outlive its entries. Such a chunk is never reused. */
   lent: boolean;
 }
 
 /**
- * The data of settled entries, in chunks that are used again. Where they came from is free at once: the memory of a
- * read from a socket, which an entry would otherwise hold until the log is compacted.
+ * Stores the data of settled entries in reusable chunks. Copying releases the original buffer, typically that of a
+ * socket read, which the entry would otherwise retain until the log is compacted.
  */
 export class EntryMemory {
   readonly #chunks: Chunk[] = [];
-  /** The number of #chunks[0]; chunks are numbered since the beginning. */
+  /** The sequence number of #chunks[0], counted from the first chunk ever allocated. */
   #first = 0;
-  /** Bytes used of the last chunk. */
+  /** Bytes used in the last chunk. */
   #used = 0;
-  /** What was free of a chunk when large data came behind it. */
+  /** The unused remainder of the chunk that preceded large data. */
   #rest: Uint8Array | undefined;
   readonly #spare: Chunk[] = [];
 
-  /** Keeps `data`, mostly as a copy. The answer is its address for `read`; addresses grow. */
+  /** Stores `data`, copying it unless it is large, and returns its address for `read`. Addresses increase. */
   add(data: Uint8Array): number {
     const { length } = data;
     const last = this.#chunks.at(-1);
@@ -39,7 +39,7 @@ export class EntryMemory {
       this.#used = length;
       return this.#addressOfLast();
     }
-    // An address at the very end of a chunk would be the next one's.
+    // The comparison is strict because an address at the end of a chunk would refer to the next chunk.
     const chunk = last !== undefined && this.#used + length < last.bytes.length ? last : this.#next(length);
     const address = this.#addressOfLast() + this.#used;
     chunk.bytes.set(data, this.#used);
@@ -49,22 +49,22 @@ export class EntryMemory {
 
   read(address: number, length: number): Uint8Array {
     const chunk = this.#chunks[Math.floor(address / CHUNK_BYTES) - this.#first];
-    assert(chunk !== undefined, 'what is read has not been released');
+    assert(chunk !== undefined, 'read of a released chunk');
     chunk.lent = true;
     const offset = address % CHUNK_BYTES;
     return chunk.bytes.subarray(offset, offset + length);
   }
 
-  /** Forgets what lies before `address`; undefined: everything. */
+  /** Releases the chunks before `address`, or all chunks if it is undefined. */
   releaseBefore(address: number | undefined): void {
     const gone = address === undefined ? this.#chunks.length : Math.floor(address / CHUNK_BYTES) - this.#first;
     this.#first += gone;
     for (const chunk of this.#chunks.splice(0, gone)) {
-      if (!chunk.lent && this.#spare.length < MOST_SPARE) this.#spare.push(chunk);
+      if (!chunk.lent && this.#spare.length < MAX_SPARE_CHUNKS) this.#spare.push(chunk);
     }
   }
 
-  /** Adds a chunk with room for so many bytes. */
+  /** Adds a chunk with space for `length` bytes. */
   #next(length: number): Chunk {
     const rest = this.#rest;
     this.#rest = undefined;

@@ -9,12 +9,12 @@ import type { Message, SnapshotMeta } from './types.ts';
 type Append = Extract<Message, { type: 'append' }>;
 type Chunk = Extract<Message, { type: 'snapshot-chunk' }>;
 
-/** The leader of this term speaks: it is obeyed. */
+/** Handles an append from the leader of the current term. */
 export function onAppend(core: Core, message: Append): void {
   if (!isContiguous(message)) return;
   heardLeader(core, message.from);
   const { log } = core;
-  // Entries that are committed here are in every later leader's log: the append may begin before it.
+  // Committed entries are in every later leader's log, so an append that starts before the commit index matches.
   const prev = Math.max(message.prevIndex, log.commit) as Index;
   if (prev === message.prevIndex && log.termOf(prev) !== message.prevTerm) {
     refuse(core, message);
@@ -37,7 +37,7 @@ export function onSnapshotChunk(core: Core, message: Chunk): void {
   heardLeader(core, message.from);
   const { log } = core;
   const { meta } = message;
-  // A log that contains the snapshot's last entry contains all before it: the snapshot is not needed.
+  // If the log contains the snapshot's last entry, it contains all earlier ones, and the snapshot is not needed.
   if (log.termOf(meta.index) === meta.term) log.commitTo(meta.index);
   if (meta.index <= log.commit) {
     core.receiver = undefined;
@@ -47,14 +47,14 @@ export function onSnapshotChunk(core: Core, message: Chunk): void {
   }
 }
 
-/** Answers a request for a vote or a pre-vote (Raft paper §5.2 and §5.4.1). */
+/** Handles a vote or pre-vote request (Raft paper §5.2 and §5.4.1). */
 export function onVoteRequest(core: Core, message: Extract<Message, { type: 'pre-vote' | 'vote' }>): void {
   const { from, term, type } = message;
   const isFree = core.vote === from || (core.vote === NO_MEMBER && core.leader === NO_MEMBER);
   const mayVote = isFree || (type === 'pre-vote' && term > core.term);
   const granted = mayVote && core.log.isUpToDate(message.lastIndex, message.lastTerm);
   if (type === 'pre-vote') {
-    // Granted in the term asked about, so that the candidate takes it for an answer and not for a higher term.
+    // A grant carries the proposed term, so that the pre-candidate does not discard it as stale.
     const answer = {
       type: 'pre-vote-response',
       from: core.id,
@@ -72,14 +72,15 @@ export function onVoteRequest(core: Core, message: Extract<Message, { type: 'pre
   core.sendAfterPersist({ type: 'vote-response', to: from, granted });
 }
 
-/** The leader hands over: campaign at once. */
+/** Handles a leadership transfer by campaigning immediately. */
 export function onTimeoutNow(core: Core): void {
   if (core.role === 'follower') campaign(core, { transfer: true });
 }
 
-/** A leader of an older term does not know that its time is over: any answer in the present term tells it. */
+/** Replies to a leader of an older term. Any response in the current term makes it step down. */
 export function answerStaleLeader(core: Core, to: MemberId): void {
-  // Not an append-response: should it be the leader of this term by now, that would tell it something about a log.
+  // Do not use an append-response: if the sender has since become leader of this term, it would misread the response as
+  // information about this member's log.
   core.send({ type: 'heartbeat-response', to, context: 0n, unattended: core.unattended });
 }
 
@@ -89,7 +90,7 @@ function heardLeader(core: Core, leader: MemberId): void {
   core.setLeader(leader);
 }
 
-/** A refusal promises nothing, so it does not wait for the disk. */
+/** Rejects an append. A rejection makes no durability promise, so it is sent without waiting for the disk. */
 function refuse(core: Core, { from, prevIndex, prevTerm }: Append): void {
   const { log } = core;
   const hintIndex = log.lastIndexWithin(Math.min(prevIndex, log.lastIndex) as Index, prevTerm);
@@ -97,7 +98,7 @@ function refuse(core: Core, { from, prevIndex, prevTerm }: Append): void {
   core.send({ type: 'append-response', to: from, index: prevIndex, rejected: true, hintIndex, hintTerm });
 }
 
-/** Several appends taken between two Readys are acknowledged by the last one alone. */
+/** Acknowledges the log up to `index`. Consecutive appends between two Readys share one acknowledgement. */
 function acknowledgeUpTo(core: Core, to: MemberId, index: Index): void {
   const pending = core.outbox.messagesAfterPersist;
   const previous = pending.at(-1);
@@ -123,18 +124,18 @@ function collect(core: Core, message: Chunk): void {
   }
   const { chunk, nextOffset, rejected } = core.receiver.receive(message);
   if (chunk !== undefined) core.outbox.snapshotChunks.push(chunk);
-  if (core.receiver.isComplete) return; // answered when it has been checked
+  if (core.receiver.isComplete) return; // the response is sent after the snapshot is verified
   core.sendAfterPersist({ type: 'snapshot-chunk-response', to, index: meta.index, nextOffset, rejected });
 }
 
 /**
- * The driver has looked at a snapshot that has come: it takes the place of the log, or is refused, and nothing has
- * changed.
+ * Called when the driver has verified a received snapshot. An intact snapshot replaces the log; a damaged one is
+ * rejected and changes nothing.
  */
 export function onSnapshotChecked(core: Core, meta: SnapshotMeta, isWhole: boolean): void {
   const { receiver, leader } = core;
   if (receiver === undefined || !receiver.isComplete || core.role !== 'follower') return;
-  if (!receiver.isOf(leader, core.term, meta)) return; // a new leader sends its own
+  if (!receiver.isOf(leader, core.term, meta)) return; // a new leader sends its own snapshot
   core.receiver = undefined;
   if (!isWhole) {
     core.send({ type: 'snapshot-chunk-response', to: leader, index: meta.index, nextOffset: 0, rejected: true });

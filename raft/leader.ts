@@ -14,17 +14,14 @@ import type { Entry, Message } from './types.ts';
 
 type Proposal = { readonly type: Entry['type']; readonly data: Uint8Array };
 
-/**
- * A candidate with a quorum's votes takes office: it knows nothing of the others and appends an empty entry of its
- * term.
- */
+/** Makes an elected candidate the leader: resets the followers' progress and appends an empty entry in the new term. */
 export function becomeLeader(core: Core): void {
   core.enterTerm(core.term);
   core.role = 'leader';
   core.setLeader(core.id);
   const leadership: Leadership = {
     progress: new Map(),
-    // There may be a membership change anywhere in the tail: wait until all of it is applied.
+    // The tail of the log may contain a membership change, so wait until all of it is applied.
     pendingConfIndex: core.log.lastIndex,
     transferee: NO_MEMBER,
     raceIndex: undefined,
@@ -34,7 +31,7 @@ export function becomeLeader(core: Core): void {
   core.leadership = leadership;
   updateMembers(core, leadership, { recentActive: false });
   startRace(core, leadership);
-  // Entries of older terms are committed only through one of this term (Raft paper §5.4.2): there must be one soon.
+  // Entries of older terms are committed only through an entry of this term (Raft paper §5.4.2), so append one now.
   core.log.append(core.term, 'normal', EMPTY_BYTES);
 }
 
@@ -43,7 +40,7 @@ export function tickLeader(core: Core, leadership: Leadership): void {
   core.heartbeatElapsed++;
   if (core.electionElapsed >= core.options.electionTicks) {
     core.electionElapsed = 0;
-    leadership.transferee = NO_MEMBER; // it had an election timeout to take over
+    leadership.transferee = NO_MEMBER; // abort a transfer that has not finished within an election timeout
     if (core.options.checkQuorum && !checkQuorum(core, leadership)) {
       core.becomeFollower(core.term, NO_MEMBER);
       return;
@@ -57,7 +54,7 @@ export function tickLeader(core: Core, leadership: Leadership): void {
   broadcastHeartbeat(core, leadership);
 }
 
-/** Prepares a leader's Ready: everything that follows from the state alone. */
+/** Generates the entries and messages that follow from the leader's state. Called before each Ready. */
 export function prepareReady(core: Core, leadership: Leadership): void {
   leaveJointWhenDue(core, leadership);
   replicate(core, leadership);
@@ -65,7 +62,8 @@ export function prepareReady(core: Core, leadership: Leadership): void {
 }
 
 /**
- * Appends proposals, all or none. False if they are dropped: leadership is being handed over, or a bound is reached.
+ * Appends all of the proposals or none. Returns false if they are dropped: a leadership transfer is in progress, a
+ * limit is reached, or a membership change is not allowed.
  */
 export function appendProposals(core: Core, leadership: Leadership, proposals: readonly Proposal[]): boolean {
   if (leadership.transferee !== NO_MEMBER || !leadership.progress.has(core.id)) return false;
@@ -86,7 +84,7 @@ export function appendProposals(core: Core, leadership: Leadership, proposals: r
   return true;
 }
 
-/** Messages that a leader expects in its own term. */
+/** Handles a response to the leader in its current term. */
 export function stepLeader(core: Core, leadership: Leadership, message: Message): void {
   const progress = leadership.progress.get(message.from);
   if (progress === undefined) return;
@@ -104,42 +102,40 @@ export function stepLeader(core: Core, leadership: Leadership, message: Message)
       else progress.sender.acknowledge(message.nextOffset);
       return;
     default:
-      return; // meant for another role that this member no longer has
+      return; // addressed to a role that this member no longer has
   }
 }
 
-/** This member's own log counts like a follower's, once it is on disk (Raft thesis §10.2.1). */
+/** Called when the leader's own entries are durable. Only then do they count toward a quorum (Raft thesis §10.2.1). */
 export function onOwnPersisted(core: Core, leadership: Leadership): void {
   if (leadership.progress.get(core.id)?.advanceTo(core.log.stable)) advanceCommit(core, leadership);
 }
 
-/** Starts to hand leadership over to a voter; done when it has the whole log. */
+/** Starts a leadership transfer to a voter. The transfer completes once that voter has the whole log. */
 export function startTransfer(core: Core, leadership: Leadership, to: MemberId): void {
   const progress = leadership.progress.get(to);
   if (progress === undefined || progress.learner || to === leadership.transferee) return;
   leadership.transferee = to === core.id ? NO_MEMBER : to;
   if (to === core.id) return;
-  core.electionElapsed = 0; // it has one election timeout
+  core.electionElapsed = 0; // the transfer gets a full election timeout
   if (progress.match === core.log.lastIndex) core.send({ type: 'timeout-now', to });
   else progress.nudged = true;
 }
 
-/** Gives up leadership, and asks the voter that is farthest along to take over at once. */
+/** Steps down and asks the active voter with the longest log to campaign immediately. */
 export function stepDown(core: Core, leadership: Leadership): void {
-  let heir: MemberId | undefined;
+  let successor: MemberId | undefined;
   let farthest = -1;
   for (const [member, { match, recentActive, learner }] of leadership.progress) {
     if (member === core.id || learner || !recentActive || match <= farthest) continue;
-    heir = member;
+    successor = member;
     farthest = match;
   }
   core.becomeFollower(core.term, NO_MEMBER);
-  if (heir !== undefined) core.send({ type: 'timeout-now', to: heir });
+  if (successor !== undefined) core.send({ type: 'timeout-now', to: successor });
 }
 
-/**
- * The configuration has changed: follow it, and leave office if this member is no voter any more (Raft thesis §4.2.2).
- */
+/** Called after a configuration change. The leader steps down if it is no longer a voter (Raft thesis §4.2.2). */
 export function onConfigurationChanged(core: Core, leadership: Leadership): void {
   updateMembers(core, leadership, { recentActive: true });
   startRace(core, leadership);
@@ -174,7 +170,7 @@ function onHeartbeatResponse(
   message: Extract<Message, { type: 'heartbeat-response' }>,
 ): void {
   progress.probeSent = false;
-  progress.nudged = progress.match < progress.next - 1; // what was sent may have been lost
+  progress.nudged = progress.match < progress.next - 1; // in-flight appends may have been lost
   if (message.unattended) progress.unattended = true;
   else attend(progress);
   const round = Number(message.context);
@@ -197,12 +193,12 @@ function broadcastHeartbeat(core: Core, leadership: Leadership): void {
   const context = BigInt(core.reads.newestContext);
   for (const [member, { match }] of leadership.progress) {
     if (member === core.id) continue;
-    // A follower must not commit what it may not have.
+    // A follower must not commit entries that it may not have.
     core.send({ type: 'heartbeat', to: member, commit: Math.min(match, core.log.commit) as Index, context });
   }
 }
 
-/** Whether a quorum was heard from since the last check. */
+/** Reports whether a quorum has been active since the last check, and resets the activity flags. */
 function checkQuorum(core: Core, leadership: Leadership): boolean {
   const heard = new Map<MemberId, boolean>();
   for (const [member, progress] of leadership.progress) {
@@ -224,7 +220,7 @@ function leaveJointWhenDue(core: Core, leadership: Leadership): void {
   leadership.pendingConfIndex = core.log.append(core.term, 'conf', encodeConfChange(LEAVE_JOINT));
 }
 
-/** Keeps `progress` in step with the configuration: what is known of a member stays, a new one starts from nothing. */
+/** Updates `progress` to match the configuration. Existing members keep their progress; new ones start in `probe`. */
 function updateMembers(core: Core, leadership: Leadership, fresh: { readonly recentActive: boolean }): void {
   const before = new Map(leadership.progress);
   const next = (core.log.lastIndex + 1) as Index;
@@ -233,7 +229,7 @@ function updateMembers(core: Core, leadership: Leadership, fresh: { readonly rec
     const learner = !isVoter(core.configuration, member);
     const progress = before.get(member) ?? new Progress(next, { ...core.options, ...fresh, learner });
     progress.learner = learner;
-    if (member === core.id) progress.state = 'replicate'; // nothing is sent to it, and nothing is in doubt
+    if (member === core.id) progress.state = 'replicate'; // the leader never probes its own log
     leadership.progress.set(member, progress);
   }
   if (isMember(core.configuration, core.id)) leadership.progress.get(core.id)?.advanceTo(core.log.stable);

@@ -12,47 +12,52 @@ export const RAFT_DEFAULTS = {
   heartbeatTicks: 1,
   preVote: true,
   checkQuorum: true,
-  /** An append message carries at most this much, but always one entry. */
+  /** Maximum size of an append message. A message always carries at least one entry. */
   maxMessageBytes: 1 * MIB,
-  /** Appends on the way to one follower; when full, replication to it waits for an answer. */
+  /** Maximum appends in flight to one follower. At the limit, replication to it waits for a response. */
   maxInflightMessages: 256,
   maxInflightBytes: 16 * MIB,
-  /** A leader's tail that is not committed; when full, proposals are dropped. */
+  /** Maximum size of the leader's uncommitted entries. At the limit, proposals are dropped. */
   maxUncommittedBytes: 128 * MIB,
   snapshotChunkBytes: 512 * KIB,
 } as const satisfies Omit<RaftOptions, 'id' | 'seed'>;
 
-/** The size of an entry beyond its data, in every bound that counts bytes. */
+/** Overhead that is added to an entry's data length in every byte limit. */
 export const ENTRY_OVERHEAD_BYTES = 24;
 
-/** Committed entries in one Ready; more wait for the next one. At least one entry is always handed out. */
+/** Maximum size of the committed entries in one Ready; the rest wait for the next. At least one entry is returned. */
 export const MAX_COMMITTED_BYTES_PER_READY = 4 * MIB;
 
-/** Committed entries handed out and not yet applied; when full, no more are handed out until applied() is called. */
+/**
+ * Maximum size of committed entries returned but not yet applied. At the limit, no more are returned until applied().
+ */
 export const MAX_APPLYING_BYTES = 32 * MIB;
 
-/** Reads that wait for their quorum round (on the leader) or for the leader's answer (elsewhere); more are dropped. */
+/** Maximum reads waiting for a quorum round (on the leader) or for the leader's response. Further reads are dropped. */
 export const MAX_WAITING_READS = 65_536;
 
-/** Read rounds on the way at once; while all are, new reads gather for the next round. */
+/** Maximum read rounds in flight. At the limit, new reads are batched into the next round. */
 export const MAX_READ_ROUNDS_IN_FLIGHT = 4;
 
-/** Log bytes held back from a follower that no quorum needs; more leave at once. */
+/** Maximum log bytes deferred for a follower that the quorum does not need. At the limit, they are sent immediately. */
 export const MAX_DEFERRED_BYTES = 64 * KIB;
 
-/** Snapshot chunks read or sent ahead of what the follower acknowledged. */
+/** Maximum snapshot chunks read or sent beyond the follower's last acknowledgement. */
 export const MAX_SNAPSHOT_CHUNKS_IN_FLIGHT = 4;
 
-/** Changes in one membership change. */
+/** Maximum number of changes in one ConfChange. */
 export const MAX_CONF_CHANGES = 64;
 
-/** Stops on options that contradict each other. */
+/** Asserts that the options are consistent. */
 export function assertOptions(options: RaftOptions): void {
   assert(options.id !== 0n, 'member id 0 means none');
-  assert(options.heartbeatTicks >= 1, 'a heartbeat takes at least a tick');
-  assert(options.heartbeatTicks < options.electionTicks, 'a leader must be heard before it is doubted');
-  assert(options.maxInflightMessages >= 1, 'at least one append must be allowed on its way');
-  assert(options.maxMessageBytes > 0 && options.snapshotChunkBytes > 0, 'messages need room');
-  assert(options.maxInflightBytes >= options.maxMessageBytes, 'what is in flight holds at least one message');
-  assert(options.maxUncommittedBytes >= options.maxMessageBytes, 'the uncommitted tail holds at least one message');
+  assert(options.heartbeatTicks >= 1, 'heartbeatTicks must be at least 1');
+  assert(options.heartbeatTicks < options.electionTicks, 'heartbeatTicks must be less than electionTicks');
+  assert(options.maxInflightMessages >= 1, 'maxInflightMessages must be at least 1');
+  assert(
+    options.maxMessageBytes > 0 && options.snapshotChunkBytes > 0,
+    'maxMessageBytes and snapshotChunkBytes must be positive',
+  );
+  assert(options.maxInflightBytes >= options.maxMessageBytes, 'maxInflightBytes must hold at least one message');
+  assert(options.maxUncommittedBytes >= options.maxMessageBytes, 'maxUncommittedBytes must hold at least one message');
 }

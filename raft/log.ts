@@ -4,30 +4,30 @@ import { EntryList } from './entry-list.ts';
 import { ENTRY_OVERHEAD_BYTES } from './limits.ts';
 import type { Entry } from './types.ts';
 
-/** The size of an entry in every bound that counts bytes. */
+/** Returns the size of an entry as counted by every byte limit. */
 export function entryBytes(entry: { readonly data: Uint8Array }): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES;
 }
 
 interface Write {
   readonly sequence: number;
-  /** The last index that is on disk with its present content once this write is. */
+  /** The last index that is durable, with its current content, once this write completes. */
   last: Index;
 }
 
 const NOTHING: readonly Entry[] = [];
 
 /**
- * The replicated log in memory, from the newest compaction to the end, and how far each stage of its life has come:
+ * The in-memory replicated log, from the last compaction to the end, with a cursor for each processing stage:
  *
  *     snapshotIndex <= applied <= handedOut <= min(commit, stable) <= stable <= handedToDisk <= lastIndex
  *
- * Committed entries are handed out only up to `stable`, also on a leader that a majority has overtaken: the state
- * machine stores its applied index without a sync, so it must never be ahead of the log that a crash leaves behind.
+ * Committed entries are handed out only up to `stable`, even on a leader whose followers persisted them first. The
+ * state machine stores its applied index without a sync, so it must never be ahead of the log that survives a crash.
  */
 export class RaftLog {
   #entries: EntryList;
-  /** Running total of bytes at each entry of #entries; makes the weight of any range one subtraction. */
+  /** Cumulative size at each entry of #entries, so that the size of any range is one subtraction. */
   #totals: number[];
   #totalBefore: number;
   #snapshotIndex: Index;
@@ -55,7 +55,7 @@ export class RaftLog {
     assert(progress.applied >= snapshot.index, 'the state machine is behind the snapshot that its log starts from');
     assert(progress.applied <= last, 'the state machine is ahead of its log');
     this.#applied = this.#handedOut = progress.applied;
-    // The commit index is written without a sync of its own, so a torn tail may be shorter than it says.
+    // The commit index is written without its own sync, so it may point past the end of a torn log.
     this.#commit = Math.min(Math.max(progress.commit, progress.applied), last) as Index;
     this.#stable = this.#handedToDisk = last;
     this.#entries.settle(progress.applied - snapshot.index);
@@ -76,7 +76,7 @@ export class RaftLog {
   get applied(): Index {
     return this.#applied;
   }
-  /** The last entry that is on disk with its present content. */
+  /** The last index that is durable with its current content. */
   get stable(): Index {
     return this.#stable;
   }
@@ -84,20 +84,20 @@ export class RaftLog {
     return this.#snapshotIndex;
   }
 
-  /** Undefined before the snapshot and after the end. */
+  /** Returns the term of `index`, or undefined if it is before the snapshot or past the end. */
   termOf(index: Index): Term | undefined {
     if (index === this.#snapshotIndex) return this.#snapshotTerm;
     return this.#entries.termAt(index - this.#snapshotIndex - 1);
   }
 
-  /** Whether a log that ends in (index, term) is at least as complete as this one (Raft paper §5.4.1). */
+  /** Reports whether a log that ends at (index, term) is at least as up-to-date as this one (Raft paper §5.4.1). */
   isUpToDate(index: Index, term: Term): boolean {
     return term > this.lastTerm || (term === this.lastTerm && index >= this.lastIndex);
   }
 
   /**
-   * The last index <= `index` whose term is <= `term`: the other side's log cannot agree after it, as terms never fall
-   * along a log. Below the snapshot nothing is known and the snapshot's index is the answer.
+   * Returns the last index <= `index` whose term is <= `term`. The other member's log cannot match beyond it, because
+   * terms never decrease along a log. The search stops at the snapshot index, since earlier terms are unknown.
    */
   lastIndexWithin(index: Index, term: Term): Index {
     let low = this.#snapshotIndex as number;
@@ -110,12 +110,12 @@ export class RaftLog {
     return Math.min(low, index) as Index;
   }
 
-  /** The weight of the entries in (after, upTo], both within the log. */
+  /** Returns the size of the entries in (after, upTo]. Both indexes must be within the log. */
   bytesBetween(after: Index, upTo: Index): number {
     return this.#totalAt(upTo) - this.#totalAt(after);
   }
 
-  /** Entries from `from` on that weigh at most `maxBytes` together, but at least one if there is one up to `upTo`. */
+  /** Returns entries in [from, upTo] totalling at most `maxBytes`, but at least one if the range is not empty. */
   slice(from: Index, upTo: Index, maxBytes: number): readonly Entry[] {
     if (from > upTo) return NOTHING;
     const start = from - this.#snapshotIndex - 1;
@@ -132,7 +132,7 @@ export class RaftLog {
     return this.#entries.slice(start, high + 1);
   }
 
-  /** Adds a leader's own entry at the end. */
+  /** Appends an entry on the leader and returns its index. */
   append(term: Term, type: Entry['type'], data: Uint8Array): Index {
     const index = (this.lastIndex + 1) as Index;
     const entry: Entry = { index, term, type, data };
@@ -142,8 +142,8 @@ export class RaftLog {
   }
 
   /**
-   * Takes over a leader's entries, the first of which follows an entry that matches. Equal entries stay; from the first
-   * conflict on the tail is replaced (Raft paper §5.3).
+   * Appends entries received from the leader; the entry before the first must match. Existing entries that match are
+   * kept, and the log is truncated at the first conflict (Raft paper §5.3).
    */
   take(entries: readonly Entry[]): void {
     let known = 0;
@@ -157,7 +157,7 @@ export class RaftLog {
     this.#push(known === 0 ? entries : entries.slice(known));
   }
 
-  /** True if the commit index moved. It never falls, and never points past the end. */
+  /** Advances the commit index and reports whether it changed. It never decreases or exceeds the last index. */
   commitTo(index: Index): boolean {
     if (index <= this.#commit) return false;
     if (index > this.lastIndex)
@@ -166,9 +166,9 @@ export class RaftLog {
     return true;
   }
 
-  /** Replaces everything by a snapshot that is ahead of the commit index. */
+  /** Replaces the log with a snapshot that is ahead of the commit index. */
   restore(index: Index, term: Term): void {
-    assert(index > this.#commit, 'a snapshot must not take back what is committed');
+    assert(index > this.#commit, 'a snapshot must be ahead of the commit index');
     this.#entries = new EntryList((index + 1) as Index);
     this.#totals = [];
     this.#totalBefore = 0;
@@ -178,7 +178,7 @@ export class RaftLog {
     for (const write of this.#writes) write.last = Math.min(write.last, index) as Index;
   }
 
-  /** Forgets entries up to and including `index`, which must be applied. */
+  /** Discards entries up to and including `index`, which must be applied. */
   compact(index: Index): void {
     assert(index <= this.#applied, 'only applied entries can be compacted');
     if (index <= this.#snapshotIndex) return;
@@ -190,7 +190,7 @@ export class RaftLog {
     this.#snapshotIndex = index;
   }
 
-  /** The entries that the disk has not been given yet, with the write that carries them under `sequence`. */
+  /** Returns the entries not yet handed to the disk, and records that write `sequence` carries them. */
   takeForDisk(sequence: number): readonly Entry[] {
     const last = this.lastIndex;
     const entries = this.slice((this.#handedToDisk + 1) as Index, last, Number.POSITIVE_INFINITY);
@@ -203,7 +203,7 @@ export class RaftLog {
     return this.#handedToDisk < this.lastIndex;
   }
 
-  /** The write `sequence` and all before it are on disk. */
+  /** Records that write `sequence` and all earlier writes are durable. */
   persisted(sequence: number): void {
     let done = 0;
     for (const write of this.#writes) {
@@ -214,7 +214,7 @@ export class RaftLog {
     if (done > 0) this.#writes.splice(0, done);
   }
 
-  /** Committed and stable entries not handed out before, at most `maxBytes` (one at least). */
+  /** Returns the next committed and stable entries: at most `maxBytes`, but at least one if any is available. */
   takeCommitted(maxBytes: number): readonly Entry[] {
     const entries = this.slice((this.#handedOut + 1) as Index, this.#handOutLimit(), maxBytes);
     this.#handedOut = (this.#handedOut + entries.length) as Index;
@@ -225,19 +225,19 @@ export class RaftLog {
     return this.#handedOut < this.#handOutLimit();
   }
 
-  /** The weight of what was handed out and is not applied yet. */
+  /** Returns the size of the entries that are handed out but not yet applied. */
   applyingBytes(): number {
     return this.bytesBetween(Math.max(this.#applied, this.#snapshotIndex) as Index, this.#handedOut);
   }
 
   appliedTo(index: Index): void {
-    assert(index <= this.#handedOut, 'only what was handed out can be applied');
+    assert(index <= this.#handedOut, 'only entries that were handed out can be applied');
     if (index <= this.#applied) return;
     this.#applied = index;
     this.#entries.settle(index - this.#snapshotIndex);
   }
 
-  /** Whether a membership change is among the entries in (after, upTo]. */
+  /** Reports whether (after, upTo] contains a membership change. */
   hasConfEntry(after: Index, upTo: Index): boolean {
     for (let index = Math.max(after, this.#snapshotIndex) + 1; index <= upTo; index++) {
       if (this.#entries.isConfAt(index - this.#snapshotIndex - 1)) return true;
@@ -257,8 +257,7 @@ export class RaftLog {
     const last = (index - 1) as Index;
     this.#stable = Math.min(this.#stable, last) as Index;
     this.#handedToDisk = Math.min(this.#handedToDisk, last) as Index;
-    // A write on its way still ends in the old tail: when it is done, only what lies before the cut is on disk as it is
-    // now.
+    // A write in flight still contains the old tail, so its completion makes only the retained prefix stable.
     for (const write of this.#writes) write.last = Math.min(write.last, last) as Index;
   }
 

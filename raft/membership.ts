@@ -2,10 +2,10 @@ import type { MemberId } from '../base/brand.ts';
 import type { Voters } from './quorum.ts';
 import type { ConfChange, ConfState } from './types.ts';
 
-/** A ConfState as sets. Never changed in place. */
+/** An immutable ConfState, represented as sets. */
 export interface Configuration extends Voters {
   readonly learners: ReadonlySet<MemberId>;
-  /** Voters of the outgoing half that become learners when it is left. */
+  /** Voters of the outgoing configuration that become learners when the joint configuration ends. */
   readonly learnersNext: ReadonlySet<MemberId>;
   readonly autoLeave: boolean;
 }
@@ -26,9 +26,9 @@ export const EMPTY_CONF_STATE: ConfState = {
 export const LEAVE_JOINT: ConfChange = { transition: 'auto', changes: [], context: new Uint8Array(0) };
 
 /**
- * `configuration` after `change`: no changes leave a joint configuration, a single one is made at once, several (or a
- * `joint-` transition) enter a joint one (Raft thesis §4.1 and §4.3). Refused if it does not fit: the answer is the
- * same on every member.
+ * Returns the result of applying `change`. An empty change leaves a joint configuration; a single change takes effect
+ * directly; several changes, or a `joint-` transition, enter a joint configuration (Raft thesis §4.1 and §4.3). An
+ * invalid change is rejected. The result is deterministic.
  */
 export function changeConfiguration(configuration: Configuration, change: ConfChange): ChangeResult {
   if (change.changes.length === 0) return leaveJoint(configuration);
@@ -37,12 +37,12 @@ export function changeConfiguration(configuration: Configuration, change: ConfCh
   return joint ? enterJoint(configuration, change) : changeOne(configuration, change);
 }
 
-/** Whether a configuration is between two majorities. */
+/** Reports whether the configuration is joint, and so requires two majorities. */
 export function isJoint(configuration: Voters): boolean {
   return configuration.outgoing.size > 0;
 }
 
-/** Whether a member takes part, as voter or learner. */
+/** Reports whether `member` is a voter or a learner. */
 export function isMember(configuration: Configuration, member: MemberId): boolean {
   return isVoter(configuration, member) || configuration.learners.has(member);
 }
@@ -51,7 +51,7 @@ export function isVoter(configuration: Voters, member: MemberId): boolean {
   return configuration.voters.has(member) || configuration.outgoing.has(member);
 }
 
-/** All members of the configuration, ascending, so that every walk over them is the same on every run. */
+/** Returns all members in ascending order, so that iteration is deterministic. */
 export function membersOf({ voters, outgoing, learners }: Configuration): readonly MemberId[] {
   return sorted(new Set([...voters, ...outgoing, ...learners]));
 }
@@ -66,7 +66,7 @@ export function configurationOf(state: ConfState): Configuration {
   };
 }
 
-/** Members in ascending order, so that equal configurations are equal bytes everywhere. */
+/** Returns the ConfState with sorted members, so that equal configurations encode to equal bytes. */
 export function confStateOf(configuration: Configuration): ConfState {
   return {
     voters: sorted(configuration.voters),
@@ -96,7 +96,7 @@ function enterJoint(configuration: Configuration, change: ConfChange): ChangeRes
 }
 
 function changeOne(configuration: Configuration, change: ConfChange): ChangeResult {
-  // One change adds or removes at most one voter, so old and new majorities always meet (Raft thesis §4.1).
+  // One change adds or removes at most one voter, so old and new majorities always overlap (Raft thesis §4.1).
   const next = withChanges(configuration, change);
   return next.voters.size === 0 ? refused('no voter would be left') : changed(next);
 }
@@ -111,7 +111,7 @@ function withChanges(configuration: Configuration, change: ConfChange): Configur
     learners.delete(member);
     learnersNext.delete(member);
     if (type === 'add-voter') voters.add(member);
-    // A voter of the outgoing half cannot become a learner before that half is left.
+    // An outgoing voter cannot become a learner until the joint configuration ends.
     else if (type === 'add-learner' && !isLearner && configuration.outgoing.has(member)) learnersNext.add(member);
     else if (type === 'add-learner') learners.add(member);
   }

@@ -39,7 +39,7 @@ import type {
   SoftState,
 } from './types.ts';
 
-/** A member's consensus core, as a follower of the state found on disk. */
+/** Creates a Raft node from the persisted state. It starts as a follower. */
 export function createRaft(options: RaftOptions, state: RaftState): RaftNode {
   assertOptions(options);
   return new Node(new Core(options, state), state);
@@ -53,7 +53,7 @@ class Node implements RaftNode {
   #hardState: HardState;
   #softState: SoftState;
   #hasNews = true;
-  /** The Ready that carries this member's vote for itself; the vote counts when that is on disk. */
+  /** The Ready that carries this member's vote for itself. The vote counts once that Ready is persisted. */
   #ballot: { readonly sequence: number; readonly term: Term } | undefined;
 
   constructor(core: Core, state: RaftState) {
@@ -88,7 +88,7 @@ class Node implements RaftNode {
     return this.#hasNews;
   }
 
-  /** The core, for a call that may leave something for the next Ready. */
+  /** Returns the core and sets `hasNews`. Used by every call that may produce output for the next Ready. */
   get #touched(): Core {
     this.#hasNews = true;
     return this.#core;
@@ -122,7 +122,7 @@ class Node implements RaftNode {
   applyConfChange(change: ConfChange): ConfState {
     const core = this.#touched;
     const result = changeConfiguration(core.configuration, change);
-    // A change that does not fit is passed over, by every member alike.
+    // Every member skips an invalid change in the same way.
     if (result.type === 'changed') {
       core.configuration = result.configuration;
       if (core.leadership !== undefined) onConfigurationChanged(core, core.leadership);
@@ -194,7 +194,7 @@ class Node implements RaftNode {
     const outgoing = core.outbox.take();
     const committed = hasRoom ? core.log.takeCommitted(MAX_COMMITTED_BYTES_PER_READY) : NOTHING;
     this.#hasNews = core.log.hasCommitted();
-    // Field by field: this is asked for with every message, and spreading costs as much as all the rest.
+    // List the fields explicitly: this runs for every message, and a spread would double its cost.
     return {
       sequence,
       softState,
@@ -230,7 +230,7 @@ class Node implements RaftNode {
   applied(index: Index): void {
     const { log, configuration } = this.#core;
     log.appliedTo(index);
-    // There is room for more, or a joint configuration may be left.
+    // More entries can now be handed out, or the leader may be able to leave a joint configuration.
     if (log.hasCommitted() || configuration.autoLeave) this.#hasNews = true;
   }
 
@@ -249,7 +249,7 @@ class Node implements RaftNode {
     if (core.leadership === undefined) return;
     raceForReads(core, core.leadership);
     const progress = core.leadership.progress.get(member);
-    // Messages in flight are probably lost: stop the pipeline and ask for the follower's position.
+    // Messages in flight are probably lost, so stop pipelining and probe the follower's log.
     if (progress?.state === 'replicate') progress.becomeProbe();
   }
 
@@ -321,7 +321,7 @@ class Node implements RaftNode {
     return now;
   }
 
-  /** Without a configuration of its own, the state has that of its snapshot and what was applied since. */
+  /** Rebuilds the configuration by replaying the applied membership changes on top of the snapshot's. */
   #replayConfiguration({ entries, applied }: RaftState): void {
     for (const { type, index, data } of entries) {
       if (type !== 'conf' || index > applied) continue;

@@ -5,7 +5,7 @@ import type { Entry, Message, Ready, SnapshotMeta } from './types.ts';
 type Mutable<Array> = Array extends readonly (infer Item)[] ? Item[] : never;
 type ForwardedEntry = { readonly type: Entry['type']; readonly data: Uint8Array };
 
-/** Messages and results that gather between two calls of ready(). */
+/** Messages and results that accumulate between two calls of ready(). */
 export class Outbox {
   messages: Mutable<Ready['messages']> = [];
   messagesAfterPersist: Mutable<Ready['messagesAfterPersist']> = [];
@@ -20,9 +20,7 @@ export class Outbox {
   #forwardedBytes = 0;
   #forwardedTotal = 0;
 
-  /**
-   * Passes a proposal on to the leader, together with others in one message. False beyond `maxTotalBytes` per Ready.
-   */
+  /** Adds a proposal to a batched message to the leader. Returns false beyond `maxTotalBytes` per Ready. */
   forward(
     route: { readonly from: MemberId; readonly to: MemberId },
     entry: ForwardedEntry,
@@ -60,7 +58,7 @@ export class Outbox {
     );
   }
 
-  /** Everything gathered; the next Ready starts from nothing. */
+  /** Returns the accumulated output and empties the outbox. */
   take(): Pick<
     Ready,
     'messages' | 'messagesAfterPersist' | 'reads' | 'readsDropped' | 'snapshotChunks' | 'snapshotReads' | 'snapshot'

@@ -1,7 +1,7 @@
 import type { Index } from '../base/brand.ts';
 import type { SnapshotSender } from './snapshot.ts';
 
-/** Appends on the way to one follower, oldest first: a ring bounded in messages and bytes. */
+/** The appends in flight to one follower, oldest first, in a ring limited by message count and bytes. */
 export class Inflights {
   readonly #maxMessages: number;
   readonly #maxBytes: number;
@@ -24,9 +24,9 @@ export class Inflights {
     return this.#count >= this.#maxMessages || this.#bytes >= this.#maxBytes;
   }
 
-  /** A message whose last entry is `last` has left. */
+  /** Records a sent message whose last entry is `last`. */
   add(last: Index, bytes: number): void {
-    // The ring grows as it is used, so that idle followers cost nothing.
+    // The ring grows on demand, so that idle followers cost nothing.
     const slot = (this.#head + this.#count) % this.#maxMessages;
     this.#lasts[slot] = last;
     this.#sizes[slot] = bytes;
@@ -34,7 +34,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Everything up to `index` has arrived. */
+  /** Frees the messages that are acknowledged up to `index`. */
   freeUpTo(index: Index): void {
     while (this.#count > 0 && (this.#lasts[this.#head] as Index) <= index) {
       this.#bytes -= this.#sizes[this.#head] as number;
@@ -49,37 +49,37 @@ export class Inflights {
 }
 
 /**
- * How far one member is, as its leader sees it. `probe`: one append at a time until the logs are known to agree;
- * `replicate`: appends are pipelined, `next` runs ahead of `match`; `snapshot`: nothing but chunks. match < next
- * always.
+ * A member's replication progress, as tracked by the leader. In `probe`, one append is sent at a time until the logs
+ * are known to match. In `replicate`, appends are pipelined and `next` runs ahead of `match`. In `snapshot`, only
+ * snapshot chunks are sent. Invariant: match < next.
  */
 export class Progress {
   match = 0 as Index;
   next: Index;
   state: 'probe' | 'replicate' | 'snapshot' = 'probe';
   learner: boolean;
-  /** Heard from since the last check of the quorum. */
+  /** Whether the member has responded since the last quorum check. */
   recentActive: boolean;
-  /** In `probe`: an append is on its way. Lifted by its answer, or by the answer to a heartbeat should it be lost. */
+  /** Whether a probe is in flight. Cleared by its response or, in case it was lost, by a heartbeat response. */
   probeSent = false;
-  /** An append is owed even if it is empty, to find out whether the pipeline still flows. */
+  /** Whether an append must be sent, even an empty one, to detect lost messages. */
   nudged = false;
   /** The commit index that the last append carried. */
   sentCommit = 0 as Index;
   /** The newest read round that this member has confirmed. */
   readRound = 0;
-  /** It was among the first to confirm the last race, and is asked about the rounds that follow. */
+  /** Whether the member was in the quorum that won the last read race, and so receives subsequent read rounds. */
   readsFirst = false;
-  /** No client waits there for what is replicated. */
+  /** Whether no client of the member is waiting for replicated entries. */
   unattended = false;
-  /** No quorum needs it and no client waits there: new entries for it are held back. */
+  /** Whether new entries are deferred, because the member is unattended and the quorum does not need it. */
   deferred = false;
-  /** Held back or not, it gets everything with the next Ready. */
+  /** Whether the next Ready sends all pending entries, even deferred ones. */
   due = false;
   sender: SnapshotSender | undefined;
-  /** It was sent a snapshot: more of the log is kept for it, so that it does not need another. */
+  /** Whether the member is catching up after a snapshot. More log is retained for it, to avoid a second snapshot. */
   followsSnapshot = false;
-  /** What it needs of the log is gone, or too much to keep: it gets a snapshot. */
+  /** Whether the entries that the member needs are compacted or too large to retain, so that it needs a snapshot. */
   isLeftBehind = false;
   readonly inflights: Inflights;
 
@@ -98,7 +98,7 @@ export class Progress {
     this.inflights = new Inflights(options.maxInflightMessages, options.maxInflightBytes);
   }
 
-  /** Starts over from what is known to match. After a snapshot its index counts as sent, though not as matched. */
+  /** Enters `probe` from the last known match. After a snapshot, its index counts as sent but not as matched. */
   becomeProbe(sentUpTo: Index = this.match): void {
     this.#enter('probe');
     this.next = (Math.max(this.match, sentUpTo) + 1) as Index;
@@ -117,7 +117,7 @@ export class Progress {
     this.isLeftBehind = false;
   }
 
-  /** The member has everything up to `index`. False if that is no news. */
+  /** Records that the member's log matches up to `index`. Returns false if that was already known. */
   advanceTo(index: Index): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -126,8 +126,8 @@ export class Progress {
   }
 
   /**
-   * The member refused an append after `refused`, and may agree up to `hint`. False if the refusal is stale: it answers
-   * an append that later ones have overtaken.
+   * Handles the rejection of the append that followed index `refused`; the logs may match up to `hint`. Returns false
+   * if the rejection is stale because later appends have superseded it.
    */
   backtrack(refused: Index, hint: Index): boolean {
     if (this.state === 'replicate') {

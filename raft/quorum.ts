@@ -9,15 +9,15 @@ export interface Voters {
 export type VoteResult = 'pending' | 'won' | 'lost';
 
 /**
- * The greatest value that a quorum has reached: a majority, and during joint consensus a majority of both halves.
- * `reached` is asked once per voter. Infinity when there are no voters.
+ * Returns the greatest value that a quorum has reached. A quorum is a majority or, during joint consensus, a majority
+ * of both configurations. Calls `reached` for each voter. Returns Infinity if there are no voters.
  */
 export function quorumValue({ voters, outgoing }: Voters, reached: (member: MemberId) => number): number {
   const incoming = majorityValue(voters, reached);
   return outgoing.size === 0 ? incoming : Math.min(incoming, majorityValue(outgoing, reached));
 }
 
-/** How a vote stands, given the votes cast so far. A configuration without voters lets everything pass. */
+/** Returns the result of an election, given the votes so far. A configuration without voters always wins. */
 export function voteResult({ voters, outgoing }: Voters, votes: ReadonlyMap<MemberId, boolean>): VoteResult {
   const incoming = majorityResult(voters, votes);
   const other = majorityResult(outgoing, votes);
@@ -28,7 +28,7 @@ export function voteResult({ voters, outgoing }: Voters, votes: ReadonlyMap<Memb
 
 function majorityValue(voters: ReadonlySet<MemberId>, reached: (member: MemberId) => number): number {
   if (voters.size === 0) return Number.POSITIVE_INFINITY;
-  // Kept in order as they come: there are few, and this is asked with every answer of a follower.
+  // Insertion sort: there are few voters, and this runs for every follower response.
   const falling: number[] = [];
   for (const voter of voters) {
     const value = reached(voter);

@@ -1,7 +1,9 @@
 import type { Index, MemberId } from '../base/brand.ts';
 import { MAX_READ_ROUNDS_IN_FLIGHT, MAX_WAITING_READS } from './limits.ts';
 
-/** A read that waits for its answer: `from`, another member in the leader's term or not, asked under `context`. */
+/**
+ * A read that member `from` requested under `context`. `isInTerm` is set if a follower sent it in the leader's term.
+ */
 export interface PendingRead {
   readonly from: MemberId;
   readonly context: bigint;
@@ -15,34 +17,33 @@ interface Round {
 }
 
 /**
- * Linearizable reads without a log entry (Raft thesis §6.4). Reads gather until a round starts; a round notes the
- * commit index and asks a quorum whether its sender still leads, with a heartbeat that carries a context which is never
- * used again: were it reused, an answer to an old round could confirm a new one, after another leader has taken over
- * unnoticed.
+ * Tracks linearizable reads that need no log entry (Raft thesis §6.4). Reads accumulate until a round starts. A round
+ * records the commit index and confirms leadership with a quorum, using heartbeats that carry a unique context. If a
+ * context were reused, a response to an old round could confirm a new one after another leader had been elected.
  */
 export class ReadRounds {
   #waiting: PendingRead[] = [];
   #rounds: Round[] = [];
   #lastContext = 0;
 
-  /** False when too many wait already. */
+  /** Queues a read. Returns false if too many are waiting. */
   add(read: PendingRead): boolean {
     if (this.#waiting.length >= MAX_WAITING_READS) return false;
     this.#waiting.push(read);
     return true;
   }
 
-  /** The newest round on its way, for heartbeats to repeat: its answers confirm the older ones too. 0 if none is. */
+  /** The newest round in flight, or 0. Heartbeats repeat it, and confirming it also confirms all older rounds. */
   get newestContext(): number {
     return this.#rounds.at(-1)?.context ?? 0;
   }
 
-  /** The oldest round on its way; 0 if none is. */
+  /** The oldest round in flight, or 0. */
   get oldestContext(): number {
     return this.#rounds[0]?.context ?? 0;
   }
 
-  /** Takes out the reads that wait for a round and need none. */
+  /** Removes and returns the waiting reads that need no round. */
   take(needsNone: (read: PendingRead) => boolean): readonly PendingRead[] {
     if (this.#waiting.length === 0) return this.#waiting;
     const taken = this.#waiting.filter(needsNone);
@@ -50,7 +51,7 @@ export class ReadRounds {
     return taken;
   }
 
-  /** Starts a round for all waiting reads at `commit`. False if none wait or enough rounds are on their way. */
+  /** Starts a round for all waiting reads at `commit`. Returns false if none wait or too many rounds are in flight. */
   start(commit: Index): boolean {
     if (this.#waiting.length === 0 || this.#rounds.length >= MAX_READ_ROUNDS_IN_FLIGHT) return false;
     this.#rounds.push({ context: ++this.#lastContext, index: commit, reads: this.#waiting });
@@ -58,14 +59,14 @@ export class ReadRounds {
     return true;
   }
 
-  /** The rounds that a quorum has confirmed, when it has confirmed `context`. */
+  /** Removes and returns the rounds up to `context`, which a quorum has confirmed. */
   confirm(context: number): readonly Round[] {
     const confirmed = this.#rounds.filter((round) => round.context <= context);
     if (confirmed.length > 0) this.#rounds = this.#rounds.slice(confirmed.length);
     return confirmed;
   }
 
-  /** Gives up all reads: this member leads no more. */
+  /** Removes and returns all reads. Called when the leader steps down. */
   drain(): readonly PendingRead[] {
     const reads = [...this.#rounds.flatMap((round) => round.reads), ...this.#waiting];
     this.#rounds = [];
@@ -74,30 +75,30 @@ export class ReadRounds {
   }
 }
 
-/** Reads that a follower has asked its leader for. One that is not answered within an election timeout is given up. */
+/** The reads that a follower has forwarded to the leader. A read expires after one election timeout. */
 export class ForwardedReads {
-  readonly #patienceTicks: number;
+  readonly #timeoutTicks: number;
   #now = 0;
-  /** Context to the tick of its end, oldest first. */
+  /** The expiry tick of each context, oldest first. */
   readonly #deadlines = new Map<bigint, number>();
 
-  constructor(patienceTicks: number) {
-    this.#patienceTicks = patienceTicks;
+  constructor(timeoutTicks: number) {
+    this.#timeoutTicks = timeoutTicks;
   }
 
-  /** False when too many wait already. */
+  /** Registers a read. Returns false if too many are waiting. */
   add(context: bigint): boolean {
     if (this.#deadlines.size >= MAX_WAITING_READS) return false;
-    this.#deadlines.set(context, this.#now + this.#patienceTicks);
+    this.#deadlines.set(context, this.#now + this.#timeoutTicks);
     return true;
   }
 
-  /** True if the read was waiting; it no longer is. */
+  /** Removes a read and reports whether it was waiting. */
   settle(context: bigint): boolean {
     return this.#deadlines.delete(context);
   }
 
-  /** A tick passed: the reads whose time is up. */
+  /** Advances time by one tick and returns the expired reads. */
   tick(): readonly bigint[] {
     this.#now++;
     const expired: bigint[] = [];

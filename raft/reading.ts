@@ -4,17 +4,18 @@ import { quorumValue } from './quorum.ts';
 import type { PendingRead } from './read-index.ts';
 
 /*
- * How a leader answers linearizable reads (ReadIndex, Raft thesis §6.4): with its commit index, once a quorum has shown
- * after the read had begun that nobody else leads. Only a quorum is asked, the followers that answered first in the last
- * race. A race goes to all: one is due with every heartbeat, after a change of the members and when an answer is late.
+ * Linearizable reads on the leader (ReadIndex, Raft thesis §6.4). The leader responds with its commit index once a
+ * quorum has confirmed, after the read began, that there is no newer leader. A round normally goes only to the
+ * followers that responded first in the last race. A race is a round that goes to all voters; one starts with every
+ * heartbeat, after a membership change, and when a response is late.
  */
 
-/** Answers the reads that need no round; all others that wait begin one, if one may begin. */
+/** Answers the reads that need no round, and starts a round for the others if the limit allows. */
 export function serveReads(core: Core, leadership: Leadership): void {
   const { log, reads, term } = core;
-  // Before its first own commit a leader may not know what is committed (Raft thesis §6.4).
+  // Until it commits an entry in its own term, a leader may not know the commit index (Raft thesis §6.4).
   if (log.termOf(log.commit) !== term) return;
-  // Who asks in this term has followed no later leader when the read had begun.
+  // A request in this term proves that its sender knew no newer leader when the read began.
   for (const read of reads.take(({ from, isInTerm }) => isInTerm && isQuorumWith(core, from)))
     answer(core, read, log.commit);
   if (!reads.start(log.commit)) return;
@@ -37,19 +38,19 @@ export function confirmReads(core: Core, leadership: Leadership): void {
   for (const progress of all.values()) progress.readsFirst = progress.readRound >= context;
 }
 
-/** Whether a round is on its way that not all were asked about. */
+/** Reports whether a round is in flight that was not sent to all voters. */
 export function holdsBackReads({ reads }: Core, leadership: Leadership): boolean {
   return !leadership.readRace && reads.newestContext > 0;
 }
 
-/** To be called again and again while `holdsBackReads`: a round that was there the last time is late, and all are asked. */
+/** Starts a race if a round has been in flight since the previous call. Called periodically while `holdsBackReads`. */
 export function hurryReads(core: Core, leadership: Leadership): void {
   const { oldestContext, newestContext } = core.reads;
   if (oldestContext > 0 && oldestContext <= leadership.readsSeen) raceForReads(core, leadership);
   leadership.readsSeen = newestContext;
 }
 
-/** All members are asked about the rounds on their way, and about the next. */
+/** Sends the rounds in flight, and the next round, to all voters. */
 export function raceForReads(core: Core, leadership: Leadership): void {
   if (leadership.readRace) return;
   leadership.readRace = true;

@@ -7,8 +7,8 @@ import { isHeldBack, missesChange } from './thrift.ts';
 import type { Entry, KeptLog, Message } from './types.ts';
 
 /**
- * Sends every follower what it lacks and its flow control allows. Called once per Ready: what was proposed since the
- * last one travels in as few messages as the size limit allows, and the commit index travels with it.
+ * Sends each follower its missing entries, as far as flow control allows. Called once per Ready, so the entries
+ * proposed since the last Ready are batched, with the commit index, into as few messages as the size limit allows.
  */
 export function replicate(core: Core, leadership: Leadership): void {
   for (const [member, progress] of leadership.progress) {
@@ -22,7 +22,7 @@ export function replicate(core: Core, leadership: Leadership): void {
   }
 }
 
-/** The follower refused or acknowledged an append. True if more of the log is known to be there. */
+/** Handles an append response. Returns true if the follower's match index advanced. */
 export function acknowledge(
   core: Core,
   progress: Progress,
@@ -37,13 +37,13 @@ export function acknowledge(
   const advanced = progress.advanceTo(message.index);
   if (progress.state === 'replicate') progress.inflights.freeUpTo(message.index);
   else if (progress.state === 'snapshot') {
-    // The log can go on from here: whether the snapshot has been installed or was not needed after all.
+    // Replication can resume from the log: the snapshot was installed or turned out to be unnecessary.
     if (advanced && progress.match >= core.log.snapshotIndex) progress.becomeReplicate();
   } else if (message.index === progress.match) progress.becomeReplicate();
   return advanced;
 }
 
-/** A chunk asked for by `askForChunks` has been read; undefined if there was none. */
+/** Sends a chunk that `askForChunks` requested. `chunk` is undefined if the driver could not read it. */
 export function sendSnapshotChunk(
   core: Core,
   to: MemberId,
@@ -51,7 +51,7 @@ export function sendSnapshotChunk(
   chunk: SnapshotChunk | undefined,
 ): void {
   if (chunk === undefined) sender.unavailable();
-  // It would leave a gap before the log's start.
+  // This snapshot would leave a gap before the first entry of the log.
   else if (chunk.meta.index < core.log.snapshotIndex) sender.outdated();
   else if (sender.provide(chunk)) sendChunk(core, to, chunk);
 }
@@ -61,9 +61,9 @@ function sendChunk(core: Core, to: MemberId, chunk: SnapshotChunk): void {
 }
 
 /**
- * How far the log may be compacted, when `wanted` is asked for: not past what a follower needs next. One that is away
- * for a moment goes on from there. One that is sent a snapshot is behind once it has installed it: without the log it
- * would need the next one, again and again.
+ * Returns the index, at most `wanted`, up to which the log can be compacted without discarding entries that a follower
+ * needs next. This lets a briefly disconnected follower resume from the log. It also protects a follower that is
+ * receiving a snapshot: it is behind again after installing it, and without the log would need snapshots indefinitely.
  */
 export function compactionLimit(
   core: Core,
@@ -78,21 +78,21 @@ export function compactionLimit(
     const { state, match } = progress;
     if (state === 'replicate' && match >= wanted) progress.isLeftBehind = progress.followsSnapshot = false;
     const needed = neededBy(progress) ?? log.snapshotIndex;
-    const mostBytes = progress.followsSnapshot ? afterSnapshotBytes : usualBytes;
-    const isGone = needed < log.snapshotIndex || log.bytesBetween(needed, wanted) > mostBytes;
+    const maxBytes = progress.followsSnapshot ? afterSnapshotBytes : usualBytes;
+    const isGone = needed < log.snapshotIndex || log.bytesBetween(needed, wanted) > maxBytes;
     if (isGone) progress.isLeftBehind = true;
     else if (needed < limit && (state === 'snapshot' || !progress.isLeftBehind)) limit = needed;
   }
   return limit;
 }
 
-/** What a follower will go on from; undefined while that is not known. */
+/** Returns the index after which replication to a follower resumes, or undefined if it is not known yet. */
 function neededBy({ state, sender, match }: Progress): Index | undefined {
   if (state === 'snapshot') return sender?.meta?.index;
   return match === 0 ? undefined : match;
 }
 
-/** Finds out where the logs agree: one append at a time. */
+/** Sends one append at a time to find where the logs match. */
 function probe(core: Core, to: MemberId, progress: Progress): void {
   if (progress.probeSent) return;
   const prevTerm = core.log.termOf((progress.next - 1) as Index);
@@ -105,7 +105,7 @@ function probe(core: Core, to: MemberId, progress: Progress): void {
   progress.probeSent = true;
 }
 
-/** Pipelines appends as if all went well; a refusal brings the follower back to `probe`. */
+/** Pipelines appends optimistically. A rejection returns the follower to `probe`. */
 function stream(core: Core, leadership: Leadership, to: MemberId, progress: Progress): void {
   const { log, options } = core;
   while (true) {
@@ -118,7 +118,7 @@ function stream(core: Core, leadership: Leadership, to: MemberId, progress: Prog
       startSnapshot(core, progress);
       return;
     }
-    // When full, an owed append goes out empty: were all that is in flight lost, its refusal would tell.
+    // When the window is full, a required append is sent empty. Its rejection reveals lost messages.
     const entries = log.slice(progress.next, flows ? log.lastIndex : prevIndex, options.maxMessageBytes);
     const quiet = entries.length === 0 && !progress.nudged && !missesChange(leadership, progress);
     sendAppend(core, to, { progress, prevTerm, entries, quiet });
@@ -147,9 +147,9 @@ function sendAppend(
 }
 
 function startSnapshot(core: Core, progress: Progress): void {
-  if (!progress.recentActive) return; // nothing is read from the disk for a member that may be gone
+  if (!progress.recentActive) return; // do not read a snapshot for a member that may be down
   const { snapshotChunkBytes, electionTicks } = core.options;
-  progress.becomeSnapshot(new SnapshotSender({ chunkBytes: snapshotChunkBytes, patienceTicks: electionTicks }));
+  progress.becomeSnapshot(new SnapshotSender({ chunkBytes: snapshotChunkBytes, timeoutTicks: electionTicks }));
 }
 
 function askForChunks(core: Core, to: MemberId, progress: Progress): void {

@@ -10,7 +10,7 @@ export interface SnapshotChunk {
   readonly done: boolean;
 }
 
-/** A piece of a snapshot that a leader wants to read. */
+/** A leader's request to read part of a snapshot. */
 export interface SnapshotRead {
   readonly meta: SnapshotMeta | undefined;
   readonly offset: number;
@@ -18,13 +18,13 @@ export interface SnapshotRead {
 }
 
 /**
- * A snapshot on its way to one follower: acked <= sent <= asked. The window between `acked` and `asked` is bounded;
- * silence or a refusal rewinds to what the follower has. When this snapshot is of no use any more, the newest takes its
- * place.
+ * Sends a snapshot to one follower. Invariant: acked <= sent <= asked, and the window between `acked` and `asked` is
+ * bounded. A timeout or a rejection rewinds to the follower's offset. If the snapshot becomes unusable, the transfer
+ * restarts with the newest one.
  */
 export class SnapshotSender {
   readonly #chunkBytes: number;
-  readonly #patienceTicks: number;
+  readonly #timeoutTicks: number;
   #meta: SnapshotMeta | undefined;
   #acked = 0;
   #sent = 0;
@@ -34,76 +34,79 @@ export class SnapshotSender {
   #pauseTicks = 0;
   #idleTicks = 0;
 
-  /** `patienceTicks`: after that long without an answer, what is on its way counts as lost. */
-  constructor(options: { readonly chunkBytes: number; readonly patienceTicks: number }) {
+  /** After `timeoutTicks` without a response, the chunks in flight are considered lost. */
+  constructor(options: { readonly chunkBytes: number; readonly timeoutTicks: number }) {
     this.#chunkBytes = options.chunkBytes;
-    this.#patienceTicks = options.patienceTicks;
+    this.#timeoutTicks = options.timeoutTicks;
   }
 
-  /** The snapshot on its way, once the first chunk of it has been read. */
+  /** The snapshot being sent, once its first chunk has been read. */
   get meta(): SnapshotMeta | undefined {
     return this.#meta;
   }
 
-  /** The reads that the window has room for; each is asked once. */
+  /** Returns the reads that fit in the window. Each is returned once. */
   takeReads(): readonly SnapshotRead[] {
     const reads: SnapshotRead[] = [];
     if (this.#pauseTicks > 0) return reads;
     const windowEnd = this.#acked + MAX_SNAPSHOT_CHUNKS_IN_FLIGHT * this.#chunkBytes;
     while (!this.#lastSent && this.#asked < windowEnd) {
-      if (this.#meta === undefined && this.#asked > 0) break; // which snapshot it is comes with the first chunk
+      if (this.#meta === undefined && this.#asked > 0) break; // the first chunk identifies the snapshot
       reads.push({ meta: this.#meta, offset: this.#asked, maxBytes: this.#chunkBytes });
       this.#asked += this.#chunkBytes;
     }
     return reads;
   }
 
-  /** A chunk was read. False if it is not the next one to send (an answer from before a rewind). */
+  /** Accepts a chunk that was read. Returns false if it is not the next to send, as happens after a rewind. */
   provide(chunk: SnapshotChunk): boolean {
     if (this.#lastSent || chunk.offset !== this.#sent) return false;
     if (this.#meta !== undefined && !sameSnapshot(this.#meta, chunk.meta)) return false;
     this.#meta = chunk.meta;
     this.#sent += chunk.data.length;
-    // After a short read the reads already asked lie at the wrong offsets: ask them again.
+    // After a short read, the outstanding reads have the wrong offsets and must be requested again.
     if (chunk.done || chunk.data.length !== this.#chunkBytes) this.#asked = this.#sent;
     this.#lastSent = chunk.done;
     return true;
   }
 
-  /** The snapshot cannot be read, or not any more: the next is the newest, a little later. */
+  /** Called when the snapshot cannot be read. Restarts with the newest snapshot after a pause. */
   unavailable(): void {
-    this.#startAnew();
-    this.#pauseTicks = this.#patienceTicks;
+    this.#restart();
+    this.#pauseTicks = this.#timeoutTicks;
   }
 
-  /** The log does not go on from this snapshot any more. If it had begun, the newest follows at once. */
+  /**
+   * Called when the log was compacted past this snapshot. Restarts with the newest, without a pause if sending had
+   * begun.
+   */
   outdated(): void {
     const hadBegun = this.#meta !== undefined;
-    this.#startAnew();
-    if (!hadBegun) this.#pauseTicks = this.#patienceTicks;
+    this.#restart();
+    if (!hadBegun) this.#pauseTicks = this.#timeoutTicks;
   }
 
-  /** The follower has everything before `nextOffset`. */
+  /** Records that the follower has all bytes before `nextOffset`. */
   acknowledge(nextOffset: number): void {
     if (nextOffset <= this.#acked) return;
     this.#acked = nextOffset;
-    if (nextOffset > this.#sent) this.#sent = nextOffset; // it kept more than a rewind assumed
+    if (nextOffset > this.#sent) this.#sent = nextOffset; // the follower has more than a rewind assumed
     if (nextOffset > this.#asked) this.#asked = nextOffset;
     this.#idleTicks = 0;
     this.#rewoundTo = -1;
   }
 
   /**
-   * The follower wants the snapshot from `nextOffset` on; from the beginning, when it had all of it: then that one is
-   * no good.
+   * Handles a rejection by rewinding to `nextOffset`. Offset 0 after the last chunk means that the snapshot failed
+   * verification, so the transfer restarts with the newest snapshot.
    */
   refuse(nextOffset: number): void {
     if (nextOffset === 0 && this.#lastSent) {
-      this.#startAnew();
-      this.#pauseTicks = this.#patienceTicks; // should it go on like that, it must not take up the network
+      this.#restart();
+      this.#pauseTicks = this.#timeoutTicks; // repeated failures must not saturate the network
       return;
     }
-    // Each chunk behind a lost one is refused: rewind for the first of them only.
+    // Every chunk after a lost one is rejected. Rewind only for the first rejection.
     if (nextOffset === this.#rewoundTo || nextOffset > this.#sent) return;
     this.#rewindTo(nextOffset);
     this.#rewoundTo = nextOffset;
@@ -114,10 +117,10 @@ export class SnapshotSender {
       this.#pauseTicks--;
       return;
     }
-    // While a whole snapshot is being made there is nothing to answer. A follower that has all of it is silent until it
-    // is installed, however long that takes.
+    // Time spent waiting for the driver to read the snapshot is not idle time. A follower that has all chunks does not
+    // respond until it has installed them, however long that takes.
     const isBeingRead = this.#asked > this.#sent;
-    if (!isBeingRead && ++this.#idleTicks >= this.#patienceTicks) this.#rewindTo(this.#acked);
+    if (!isBeingRead && ++this.#idleTicks >= this.#timeoutTicks) this.#rewindTo(this.#acked);
   }
 
   #rewindTo(offset: number): void {
@@ -127,25 +130,25 @@ export class SnapshotSender {
     this.#rewoundTo = -1;
   }
 
-  #startAnew(): void {
+  #restart(): void {
     this.#meta = undefined;
     this.#rewindTo(0);
   }
 }
 
-/** A follower's result for a chunk. */
+/** The result of receiving a chunk. */
 export interface ReceivedChunk {
-  /** To be appended to the file that collects the snapshot; undefined for a duplicate or a gap. */
+  /** The chunk to append to the incoming snapshot; undefined for a duplicate or a gap. */
   readonly chunk: SnapshotChunk | undefined;
   readonly nextOffset: number;
-  /** The chunk lies beyond a gap: send again from `nextOffset`. */
+  /** Whether an earlier chunk is missing, so that the leader must resend from `nextOffset`. */
   readonly rejected: boolean;
 }
 
 /**
- * Collects the snapshot that one leader sends in one term. Another leader's snapshot of the same index may be other
- * bytes, so a change of leader starts it anew; the same leader may resume it. (Hence a member must answer snapshotReads
- * of the same index and term with the same bytes for as long as it runs.)
+ * Receives the snapshot that one leader sends in one term. Another leader's snapshot at the same index may have
+ * different bytes, so a leader change restarts the transfer, while the same leader may resume it. A running member must
+ * therefore always return the same bytes for snapshotReads of the same index and term.
  */
 export class SnapshotReceiver {
   #from: MemberId;
@@ -168,17 +171,17 @@ export class SnapshotReceiver {
     return this.#meta;
   }
 
-  /** Everything has come, and the driver checks it: what comes again meanwhile says nothing new. */
+  /** Whether all chunks have arrived. Duplicates are ignored while the driver verifies the snapshot. */
   get isComplete(): boolean {
     return this.#isComplete;
   }
 
-  /** Whether this is the transfer of that snapshot, from the leader of that term. */
+  /** Reports whether this receiver is for the given leader, term and snapshot. */
   isOf(leader: MemberId, term: Term, meta: { readonly index: Index; readonly term: Term }): boolean {
     return leader === this.#from && term === this.#term && sameSnapshot(meta, this.#meta);
   }
 
-  /** Whether `message` belongs to this transfer. */
+  /** Reports whether `message` belongs to this transfer. */
   continues(message: Extract<Message, { type: 'snapshot-chunk' }>): boolean {
     return message.from === this.#from && message.term === this.#term && sameSnapshot(message.meta, this.#meta);
   }

@@ -4,24 +4,22 @@ import { MAX_DEFERRED_BYTES } from './limits.ts';
 import type { Progress } from './progress.ts';
 
 /*
- * Thrifty replication: an entry leaves at once for as many followers as its quorum needs, and for those where a client
- * waits for it. The others get it when the driver says so, with all that has come meanwhile: one message and one write
- * to the disk for many entries. News of the commit alone waits in the same way, wherever no client does: the next entry
- * brings it. Nothing that is promised depends on it: what is committed is on a majority as ever, and a follower that is
- * held back is only a little behind.
+ * Thrifty replication. An entry is sent immediately to the followers that its quorum needs and to those with a waiting
+ * client. The others receive it in a batch when the driver calls sendDeferred(), which costs one message and one disk
+ * write for many entries. A commit index update is deferred in the same way for followers without a waiting client, and
+ * travels with the next entry. Safety does not depend on any of this: a committed entry is still on a majority, and a
+ * deferred follower only lags slightly.
  */
 
-/**
- * With every heartbeat a race begins: the next entry goes to all members at once, and shows which ones a quorum needs.
- */
+/** Starts a race: the next entry is sent to all members to find the fastest quorum. Called on every heartbeat. */
 export function startRace(core: Core, leadership: Leadership): void {
   leadership.raceIndex = (core.log.lastIndex + 1) as Index;
   for (const progress of leadership.progress.values()) progress.deferred = false;
 }
 
 /**
- * The commit has moved: if that decides the race, the members that made the quorum get entries at once from then on,
- * and so do the others where a client waits.
+ * Called when the commit index advances. If that decides the race, defers the unattended followers that were not part
+ * of the quorum.
  */
 export function onCommitted(core: Core, leadership: Leadership): void {
   const { raceIndex, progress: all } = leadership;
@@ -32,41 +30,38 @@ export function onCommitted(core: Core, leadership: Leadership): void {
   }
 }
 
-/**
- * Whether what is new for a follower waits. What it lacks of a log that was shortened meanwhile does not: it needs a
- * snapshot.
- */
+/** Reports whether sending to a follower is deferred. A follower that needs a snapshot is never deferred. */
 export function isHeldBack(core: Core, leadership: Leadership, to: MemberId, progress: Progress): boolean {
   const { log } = core;
-  if (!isPatient(core, progress) || progress.nudged || leadership.transferee === to) return false;
+  if (!canWait(core, progress) || progress.nudged || leadership.transferee === to) return false;
   if (missesChange(leadership, progress)) return false;
   if (progress.next <= log.snapshotIndex) return false;
   return log.bytesBetween((progress.next - 1) as Index, log.lastIndex) < MAX_DEFERRED_BYTES;
 }
 
-/** Whether anything waits. */
+/** Reports whether entries or a commit index are deferred for any follower. */
 export function holdsBack(core: Core, leadership: Leadership): boolean {
   for (const progress of leadership.progress.values()) {
-    if (isPatient(core, progress) && isOwed(core, progress)) return true;
+    if (canWait(core, progress) && hasUnsent(core, progress)) return true;
   }
   return false;
 }
 
 /**
- * Every member gets what it lacks. If it is still not committed, the quorum that was counted on has become slow: then
- * no member is held back until another race is decided.
+ * Marks everything deferred as due. If a deferred entry is still uncommitted, the chosen quorum has become slow, so
+ * nothing is deferred until a new race is decided.
  */
 export function sendDeferred(core: Core, leadership: Leadership): void {
   let isLate = false;
   for (const progress of leadership.progress.values()) {
-    if (!isPatient(core, progress) || !isOwed(core, progress)) continue;
+    if (!canWait(core, progress) || !hasUnsent(core, progress)) continue;
     progress.due = true;
     if (progress.deferred && progress.next > core.log.commit) isLate = true;
   }
   if (isLate) startRace(core, leadership);
 }
 
-/** A client waits at this member. */
+/** Records that a client is waiting at `member`. */
 export function attendAt({ leadership }: Core, member: MemberId): void {
   const progress = leadership?.progress.get(member);
   if (progress !== undefined) attend(progress);
@@ -77,16 +72,19 @@ export function attend(progress: Progress): void {
   progress.deferred = false;
 }
 
-/** It was not told yet that a change of the members is committed. If that removes it, it hears nothing any more. */
+/**
+ * Reports whether the follower has yet to learn that the last membership change is committed. This must not be
+ * deferred, because a removed member receives no further messages.
+ */
 export function missesChange({ pendingConfIndex }: Leadership, { sentCommit }: Progress): boolean {
   return sentCommit < pendingConfIndex;
 }
 
-/** No quorum counts on it; or it has all entries, and nobody there waits to hear that they are committed. */
-function isPatient({ log }: Core, { deferred, unattended, next }: Progress): boolean {
+/** Reports whether a follower can wait: it is deferred, or it is unattended and lacks only the commit index. */
+function canWait({ log }: Core, { deferred, unattended, next }: Progress): boolean {
   return deferred || (unattended && next > log.lastIndex);
 }
 
-function isOwed({ log }: Core, { state, next, sentCommit }: Progress): boolean {
+function hasUnsent({ log }: Core, { state, next, sentCommit }: Progress): boolean {
   return state === 'replicate' && (next <= log.lastIndex || sentCommit < log.commit);
 }

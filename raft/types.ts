@@ -10,7 +10,7 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** What must be on disk before any message that depends on it leaves. */
+/** The state that must be durable before any message that depends on it is sent. */
 export interface HardState {
   readonly term: Term;
   readonly vote: MemberId;
@@ -29,17 +29,14 @@ export interface ConfState {
   readonly autoLeave: boolean;
 }
 
-/** The state machine's whole state after `index`. */
+/** Describes a snapshot of the state machine after applying `index`. */
 export interface SnapshotMeta {
   readonly index: Index;
   readonly term: Term;
   readonly conf: ConfState;
 }
 
-/**
- * One step of a membership change; several together go through joint consensus. `context` is opaque (member record
- * bytes).
- */
+/** A membership change. Several changes at once use joint consensus. `context` is opaque (an encoded member record). */
 export interface ConfChange {
   readonly transition: 'auto' | 'joint-implicit' | 'joint-explicit';
   readonly changes: readonly { readonly type: 'add-voter' | 'add-learner' | 'remove'; readonly member: MemberId }[];
@@ -50,13 +47,13 @@ interface Addressed {
   readonly from: MemberId;
   readonly to: MemberId;
   /**
-   * The sender's term; for pre-votes (and granted answers to them) the term to campaign at. Requests to a leader are
-   * bound to no term: 0, but for `read-index`, which shows whom its sender follows.
+   * The sender's term or, for pre-votes and granted pre-vote responses, the proposed term. Requests to the leader are
+   * valid in any term and carry 0, except `read-index`, whose term identifies the leader that its sender follows.
    */
   readonly term: Term;
 }
 
-/** Everything members say to each other (the wire form is in `proto/`). */
+/** A message between members. The wire format is defined in `proto/`. */
 export type Message =
   | (Addressed & {
       readonly type: 'pre-vote' | 'vote';
@@ -71,15 +68,15 @@ export type Message =
       readonly prevTerm: Term;
       readonly entries: readonly Entry[];
       readonly commit: Index;
-      /** Without entries, for the commit alone: it is answered only when it does not fit. */
+      /** Set on an empty append that only carries the commit index. The follower responds only to reject it. */
       readonly quiet: boolean;
     })
   | (Addressed & {
       readonly type: 'append-response';
-      /** Accepted: the last index known to match. Rejected: the index that was refused. */
+      /** If accepted, the last index known to match. If rejected, the `prevIndex` of the append. */
       readonly index: Index;
       readonly rejected: boolean;
-      /** With a rejection: where the follower's log may still agree (raft paper §5.3, fast backtracking by term). */
+      /** On rejection, the last index at which the logs may match (Raft paper §5.3, fast backtracking by term). */
       readonly hintIndex: Index;
       readonly hintTerm: Term;
     })
@@ -87,7 +84,7 @@ export type Message =
   | (Addressed & {
       readonly type: 'heartbeat-response';
       readonly context: bigint;
-      /** No client waits at the sender for what is replicated: it may come a little later, much at a time. */
+      /** Whether no client of the sender is waiting for entries, so that the leader may defer and batch them. */
       readonly unattended: boolean;
     })
   | (Addressed & {
@@ -120,51 +117,51 @@ export type Message =
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** What may be lost: for logs, metrics and status. */
+/** Volatile state for logs, metrics and status. It is not persisted. */
 export interface SoftState {
   readonly role: Role;
   readonly leader: MemberId;
   readonly term: Term;
 }
 
-/** Bytes of the log that a leader keeps for each follower that is behind, so that it can go on from there. */
+/** Limits on the log bytes that a leader retains for each lagging follower. */
 export interface KeptLog {
-  /** More costs more than a snapshot. */
+  /** The normal limit. Beyond it, a snapshot is cheaper. */
   readonly usualBytes: number;
-  /** From a snapshot on that it is sent. */
+  /** The limit for a follower that is receiving a snapshot or catching up after one. */
   readonly afterSnapshotBytes: number;
 }
 
 /**
- * Everything consensus asks of the world since the last call, in the order the world must do it:
- * 1. send `messages` (they do not depend on this Ready being durable: a leader's appends and heartbeats, requests,
- *    refusals);
- * 2. persist `snapshotChunks`, `hardState` and `entries` (with a sync when `mustSync`), then call
- *    `persisted(sequence)`;
- * 3. only then send `messagesAfterPersist` (votes, requests for votes, append-responses);
- * 4. install `snapshot` if present, then apply `committed` in order, then call `applied(index)`. Committed entries are
- *    always already durable *here*, not just on a majority: the applied index is stored without a sync of its own, and
- *    a member must never be found with a state that is ahead of its log. So applying them need not wait for step 2 of
- *    their own Ready, but for the installation of every snapshot before them;
- * 5. answer `reads`: a read with that context may be served once `index` is applied.
- * The next Ready may be taken before the previous one is persisted (pipelining); persisted() comes in sequence order.
+ * The work that consensus has produced since the last call. The driver must perform it in this order:
+ * 1. Send `messages`. They do not depend on this Ready being durable (a leader's appends and heartbeats, requests,
+ *    rejections).
+ * 2. Persist `snapshotChunks`, `hardState` and `entries`, with a sync if `mustSync`, then call `persisted(sequence)`.
+ * 3. Only then send `messagesAfterPersist` (votes, vote requests, append responses).
+ * 4. Install `snapshot` if present, apply `committed` in order, then call `applied(index)`. Committed entries are
+ *    already durable on this member, not just on a majority: the applied index is stored without its own sync, and the
+ *    state must never be ahead of the log. Applying therefore need not wait for step 2 of the same Ready, but must wait
+ *    until all earlier snapshots are installed.
+ * 5. Answer `reads`. A read may be served once its `index` is applied.
+ *
+ * The next Ready may be taken before the previous one is persisted, but persisted() must be called in sequence order.
  */
 export interface Ready {
   readonly sequence: number;
   readonly softState: SoftState | undefined;
   readonly hardState: HardState | undefined;
-  /** New entries to append. The first may lie at or below what was appended before: it then replaces that tail. */
+  /** Entries to append. If the first has an index that was appended before, they replace the log from that index on. */
   readonly entries: readonly Entry[];
   readonly mustSync: boolean;
   readonly messages: readonly Message[];
   readonly messagesAfterPersist: readonly Message[];
   readonly committed: readonly Entry[];
   readonly reads: readonly { readonly context: bigint; readonly index: Index }[];
-  /** Reads that will never be answered (leadership lost, no leader): retry or fail them. */
+  /** Reads that will never be answered, because leadership changed or there is no leader. Retry or fail them. */
   readonly readsDropped: readonly bigint[];
   /**
-   * Chunks of an incoming snapshot, in order, to append to the file that collects it (offset 0 starts it anew). When
-   * one that says `done` is durable, look at the whole and call snapshotChecked.
+   * Chunks of an incoming snapshot, in order, to append to its file; offset 0 restarts the file. Once the chunk marked
+   * `done` is durable, verify the snapshot and call snapshotChecked.
    */
   readonly snapshotChunks: readonly {
     readonly meta: SnapshotMeta;
@@ -173,15 +170,16 @@ export interface Ready {
     readonly done: boolean;
   }[];
   /**
-   * A whole snapshot has arrived and was checked (its chunks are all in earlier Readys): replace the state machine by
-   * it, then call applied(meta.index). It also replaces the whole log: step 2 makes its marker durable, before
-   * `entries`, so that a crash before step 4 can finish the installation from the collected file.
+   * A complete, verified snapshot whose chunks were all in earlier Readys. Replace the state machine with it, then call
+   * applied(meta.index). It also replaces the whole log: step 2 persists its marker before `entries`, so that after a
+   * crash before step 4 the installation can be finished from the received file.
    */
   readonly snapshot: SnapshotMeta | undefined;
   /**
-   * Outgoing snapshot data wanted: answer each with provideSnapshotChunk. offset 0 with no `meta`: pick the newest
-   * snapshot, of an applied index >= firstIndex - 1. With `meta`: that one again, the same bytes as before. All chunks
-   * are `maxBytes` long but the last, which says `done`; a read at the very end gives an empty one that is `done`.
+   * Requests for outgoing snapshot data; answer each with provideSnapshotChunk. Offset 0 without `meta` selects the
+   * newest snapshot, whose index must be >= firstIndex - 1. With `meta`, return the same bytes of that snapshot as
+   * before. Every chunk is `maxBytes` long except the last, which is marked `done`. A read at the end returns an empty
+   * `done` chunk.
    */
   readonly snapshotReads: readonly {
     readonly to: MemberId;
@@ -193,7 +191,7 @@ export interface Ready {
 
 export type ProposeResult = 'accepted' | 'forwarded' | 'dropped';
 
-/** How far a member is, as its leader sees it. */
+/** A member's replication progress, as tracked by the leader. */
 export interface ProgressStatus {
   readonly member: MemberId;
   readonly match: Index;
@@ -201,7 +199,7 @@ export interface ProgressStatus {
   readonly state: 'probe' | 'replicate' | 'snapshot';
   readonly recentActive: boolean;
   readonly learner: boolean;
-  /** What is new for it may be held back. */
+  /** Whether new entries for the member may be deferred. */
   readonly deferred: boolean;
 }
 
@@ -216,7 +214,7 @@ export interface RaftStatus {
   readonly firstIndex: Index;
   readonly conf: ConfState;
   readonly transferee: MemberId;
-  /** Only on the leader. */
+  /** Empty except on the leader. */
   readonly progress: readonly ProgressStatus[];
 }
 
@@ -227,7 +225,7 @@ export interface RaftOptions {
   readonly heartbeatTicks: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
-  /** Bounds, see raft/limits.ts for the defaults. */
+  /** Size limits. See raft/limits.ts for the defaults. */
   readonly maxMessageBytes: number;
   readonly maxInflightMessages: number;
   readonly maxInflightBytes: number;
@@ -237,62 +235,58 @@ export interface RaftOptions {
   readonly seed: number;
 }
 
-/** What was found on disk. `entries` follow `snapshot.index` without a gap. For a new member see raft/bootstrap.ts. */
+/** The state recovered from disk. `entries` follow `snapshot.index` without a gap. For new members see bootstrap.ts. */
 export interface RaftState {
   readonly hardState: HardState;
   readonly snapshot: SnapshotMeta;
   readonly entries: readonly Entry[];
-  /** The state machine has applied up to here (>= snapshot.index). */
+  /** The last index that the state machine has applied (>= snapshot.index). */
   readonly applied: Index;
-  /**
-   * The configuration in force at `applied`. Without it, `snapshot.conf` and the conf entries up to `applied` give it.
-   */
+  /** The configuration at `applied`. If absent, it is derived from `snapshot.conf` and the applied conf entries. */
   readonly conf?: ConfState;
 }
 
 /** The consensus core: messages in, Ready out. Deterministic: no clock, no random source but `seed`, no I/O. */
 export interface RaftNode {
-  /** Where it stands, for what asks too often for the whole `status()`. */
+  /** Cheap accessors for callers that cannot afford a full `status()`. */
   readonly role: Role;
   readonly term: Term;
   readonly lastIndex: Index;
   readonly commit: Index;
   /**
-   * Something is held back from followers that no quorum needs and where no client waits, or a read waits for an answer
-   * of some: call sendDeferred() soon. A tick sends it too.
+   * Whether entries are deferred for a follower, or a read round was sent to only some voters. If so, call
+   * sendDeferred() soon. A heartbeat tick also sends them.
    */
   readonly holdsBack: boolean;
-  /** Whether ready() may have something; false when it is known to have nothing. */
+  /** False if ready() is known to return nothing. */
   readonly hasNews: boolean;
   tick(): void;
   step(message: Message): void;
   propose(data: Uint8Array): ProposeResult;
   /**
-   * Dropped also when it does not fit the configuration, or while an earlier one is not applied. No changes: leave a
-   * joint one.
+   * Proposes a membership change; an empty one leaves a joint configuration. It is dropped if it is invalid or an
+   * earlier change is not applied yet.
    */
   proposeConfChange(change: ConfChange): ProposeResult;
   /**
-   * To be called when a committed conf entry is applied (before `applied` of its index); returns the configuration now
-   * in force. A change that does not fit the present one changes nothing. Read the entry with decodeConfChange.
+   * Applies a committed conf entry (see decodeConfChange) and returns the resulting configuration. Call it before
+   * `applied` for the entry's index. An invalid change has no effect.
    */
   applyConfChange(change: ConfChange): ConfState;
-  /** Asks for a linearizable read; `context` must never be used twice in a member's life. */
+  /** Requests a linearizable read. A member must never reuse a `context`. */
   readIndex(context: bigint): void;
-  /** Whether no client waits here for what is replicated; the leader hears it with the answers to its heartbeats. */
+  /** Sets whether no local client is waiting for entries. The leader learns it from heartbeat responses. */
   setUnattended(unattended: boolean): void;
-  /**
-   * A client waits at this member: nothing is held back from it, until its answers to heartbeats say that none does.
-   */
+  /** Records that a client is waiting at `member`. Nothing is deferred for it until it reports itself unattended. */
   attend(member: MemberId): void;
-  /** What is held back leaves with the next Ready; of a read, when it was there the last time. */
+  /** Sends deferred entries with the next Ready, and sends read rounds pending since the last call to all voters. */
   sendDeferred(): void;
   transferLeader(to: MemberId): void;
   campaign(): void;
   ready(): Ready | undefined;
   persisted(sequence: number): void;
   applied(index: Index): void;
-  /** Answers one of `snapshotReads`; `undefined` data: there is none to give now (the read is asked again later). */
+  /** Answers one of `snapshotReads`. Pass undefined if no snapshot is available; the read is retried later. */
   provideSnapshotChunk(
     to: MemberId,
     chunk:
@@ -300,22 +294,21 @@ export interface RaftNode {
       | undefined,
   ): void;
   /**
-   * A snapshot that has arrived was looked at. Whole: the next Ready has it as `snapshot`. Otherwise nothing of it was
-   * used, and the leader is told to send a new one. To be called after persisted() of the Ready with the last chunk.
+   * Reports the result of verifying a received snapshot. If it is intact, the next Ready carries it as `snapshot`;
+   * otherwise it is discarded and the leader is asked for a new one. Call this after persisted() for the Ready with the
+   * last chunk.
    */
   snapshotChecked(meta: SnapshotMeta, options: { readonly isWhole: boolean }): void;
-  /** The transport could not reach this member lately. */
+  /** Reports that the transport recently failed to reach `member`. */
   reportUnreachable(member: MemberId): void;
   /**
-   * Forgets entries up to and including `index` (<= applied); a follower that needs them gets a snapshot instead. A
-   * leader keeps more for followers that are behind, as far as `kept` allows: status().firstIndex tells.
+   * Discards entries up to and including `index` (<= applied); a follower that needs them receives a snapshot. A leader
+   * retains more for lagging followers, within `kept`. status().firstIndex shows the result.
    */
   compact(index: Index, kept: KeptLog): void;
-  /**
-   * Drops the leader's role (stalled disk, shutdown) and asks the follower that is farthest along to take over at once.
-   */
+  /** Steps down (on a stalled disk or shutdown) and asks the most up-to-date follower to campaign immediately. */
   stepDown(): void;
   status(): RaftStatus;
-  /** Term of an entry still in the log or of the snapshot; undefined when unknown. */
+  /** Returns the term of an entry in the log or of the snapshot, or undefined if it is unknown. */
   termOf(index: Index): Term | undefined;
 }

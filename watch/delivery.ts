@@ -2,20 +2,20 @@ import { type Event, EventType } from '../proto/gen/etcd.ts';
 import type { Shape, Watcher } from './hub-stream.ts';
 import type { PreparedEvent } from './watch-event.ts';
 
-/** What one watcher gets in one response. `events` is the same array for every watcher of the same range and shape. */
+/** The events of one response. Watchers with the same range and shape share the same `events` array. */
 export interface EventBatch {
   readonly events: readonly Event[];
-  /** More of the same response follows. */
+  /** Whether more fragments of the same response follow. */
   readonly fragment: boolean;
   readonly sizeBytes: number;
 }
 
-/** The events that one group is to get, formed at most once for every shape and start that occurs in it. */
+/** The events that match one group. Batches are built at most once per shape and start revision. */
 export class GroupDelivery {
   readonly matched: PreparedEvent[] = [];
   readonly #fragmentBytes: number;
   readonly #formed = new Map<Shape, Map<number, readonly EventBatch[]>>();
-  /** What the last watcher got: most of a group want the same. */
+  /** The previous result, cached because most watchers of a group need the same batches. */
   #last: { readonly shape: Shape; readonly skip: number; readonly batches: readonly EventBatch[] } | undefined;
 
   constructor(fragmentBytes: number) {
@@ -23,8 +23,7 @@ export class GroupDelivery {
   }
 
   /**
-   * What `watcher` gets: nothing when its filters or its start leave nothing, several batches when it asked for
-   * fragments.
+   * Returns the batches for `watcher`: none if its filters or start revision exclude all events, several if fragmented.
    */
   batchesFor(watcher: Watcher): readonly EventBatch[] {
     const skip = this.#countBefore(watcher.next);
@@ -42,7 +41,7 @@ export class GroupDelivery {
     return batches;
   }
 
-  /** How many of the events, which are in order of revision, lie before `revision`. */
+  /** Returns the number of matched events before `revision`. The events are ordered by revision. */
   #countBefore(revision: number): number {
     let low = 0;
     let high = this.matched.length;

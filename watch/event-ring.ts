@@ -1,18 +1,17 @@
 import type { WatchEvent } from './watch-event.ts';
 
-/** Room for so many events at first; it doubles when it is full. A power of two. */
+/** Initial capacity in events, a power of two. It doubles when full. */
 const FIRST_CAPACITY = 1024;
-/** Numbers of an event: type, then offset and length of `kv` and of `prevKv`. */
+/** Fields per event: the type, then the offset and length of `kv` and of `prevKv`. */
 const NUMBERS = 5;
 
 /**
- * Events in the order in which they were added, by number from 0 on; the oldest are let go. Kept as columns: an object
- * and two views an event, of which few are ever read back, would be copied and marked by each collection that they live
- * through.
+ * A queue of events, numbered from 0 in insertion order. Few events are ever read back, so they are stored in columns;
+ * an object and two views per event would be copied and marked by every garbage collection.
  */
 export class EventRing {
   #keys: string[];
-  /** What `kv` and `prevKv` of an event lie in. */
+  /** The buffers that hold each event's `kv` and `prevKv`. */
   #memory: (ArrayBufferLike | undefined)[];
   #numbers: Int32Array;
   #capacity: number;
@@ -28,7 +27,7 @@ export class EventRing {
     this.#end = 0;
   }
 
-  /** The number that the next event gets. */
+  /** The number of the next event to be added. */
   get end(): number {
     return this.#end;
   }
@@ -42,7 +41,7 @@ export class EventRing {
     this.#keep(slot, 1, event.prevKv);
   }
 
-  /** The event of a number that has not been let go. */
+  /** Returns the event with the given number, which must not have been dropped. */
   at(number: number): WatchEvent {
     const slot = number & (this.#capacity - 1);
     const type = this.#numbers[NUMBERS * slot] as number;
@@ -50,7 +49,7 @@ export class EventRing {
     return { key, event: { type, kv: this.#view(slot, 0), prevKv: this.#view(slot, 1) } };
   }
 
-  /** Lets all events before this number go. */
+  /** Drops all events before `number`. */
   dropBefore(number: number): void {
     for (; this.#first < number; this.#first++) {
       const slot = this.#first & (this.#capacity - 1);

@@ -11,15 +11,12 @@ export interface Group {
   readonly watchers: Set<Watcher>;
 }
 
-/**
- * Watchers by what they watch: those of one range share a group, so that an event is matched and formed once for all of
- * them.
- */
+/** Groups watchers by range, so that an event is matched and prepared once for all watchers of a range. */
 export class Groups {
   readonly #index = new RangeIndex<Group>();
   #size = 0;
 
-  /** How many groups there are. */
+  /** The number of groups. */
   get size(): number {
     return this.#size;
   }
@@ -46,7 +43,9 @@ export class Groups {
     return this.#index.get(watcher.start, watcher.end);
   }
 
-  /** All watchers. Asserts that every group has some, which watch its range, and that groups are counted. */
+  /**
+   * Returns all watchers. Asserts that no group is empty, that watchers match their group's range, and the group count.
+   */
   check(): ReadonlySet<Watcher> {
     const groups = this.#index.all();
     assert(groups.length === this.#size, 'groups are counted');
@@ -61,7 +60,7 @@ export class Groups {
     return watchers;
   }
 
-  /** What each group is to get of these events, in their order. */
+  /** Returns the events that match each group, in their original order. */
   match(events: readonly PreparedEvent[], fragmentBytes: number): Map<Group, GroupDelivery> {
     const deliveries = new Map<Group, GroupDelivery>();
     for (const event of events) {

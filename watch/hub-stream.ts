@@ -6,24 +6,24 @@ import type { WatchLimits } from './limits.ts';
 export interface Watcher {
   readonly id: number;
   readonly stream: HubStream;
-  /** It watches [start, end) of byte strings. */
+  /** The watched range [start, end), as byte strings. */
   readonly start: string;
   readonly end: string;
   readonly shape: Shape;
   readonly progressNotify: boolean;
-  /** As it was asked for; 0: from now on. Before the store has come so far, it is not told how far it is. */
+  /** The requested start revision; 0 means now. No progress is reported until the store reaches it. */
   readonly startRevision: number;
   /**
-   * The first revision that it has not been offered. Behind: where catching up continues. Synced: nothing older than
-   * this is delivered (a start in the future waits among the synced).
+   * The first revision not yet offered to the watcher. A watcher that is behind resumes here. A synced watcher receives
+   * nothing older, which lets one with a future start revision wait in the synced set.
    */
   next: number;
   synced: boolean;
-  /** Something was queued for it since the last progress notification was considered. */
-  spokenTo: boolean;
+  /** Whether events were queued for the watcher since the last progress notification interval. */
+  hasSentEvents: boolean;
 }
 
-/** How a watcher wants its events; watchers of one range and one shape share the very same array of events. */
+/** A watcher's event options. Watchers with the same range and shape share one array of events. */
 export interface Shape {
   readonly noPut: boolean;
   readonly noDelete: boolean;
@@ -32,24 +32,24 @@ export interface Shape {
 }
 
 /**
- * One client's stream: its watchers and the responses that wait for it to read. Only the hub changes it. Invariant:
- * `outbox` is in the order of sending; a watcher's `created` precedes its events, fragments of one response are
- * neighbours.
+ * One client's stream: its watchers and the responses it has yet to read. Only the hub modifies it. Invariant: the
+ * outbox is in sending order, a watcher's `created` response precedes its events, and the fragments of a response are
+ * adjacent.
  */
 export class HubStream {
   readonly watchers = new Map<number, Watcher>();
-  /** Watchers that are behind and wait for room here. */
+  /** Watchers that are behind and waiting for space in the outbox. */
   readonly stalled = new Set<Watcher>();
-  /** Watchers that are behind, stalled ones included. */
+  /** The number of watchers that are behind, including stalled ones. */
   behindCount = 0;
-  /** Where the search for a free watch id goes on. */
+  /** The next candidate for an automatically assigned watch id. */
   nextAutoId = 0;
-  /** A progress request waits for every watcher to be synced. */
+  /** Whether a progress request is waiting for all watchers to be synced. */
   progressRequested = false;
-  /** Milliseconds of the driver's clock at which progress notifications are due next, and how far apart they are. */
+  /** When the next progress notifications are due, on the driver's clock. */
   progressDueMs: number;
   readonly progressIntervalMs: number;
-  /** Set when the stream has ended: nothing is queued any more. */
+  /** Set when the stream has ended. Nothing is queued after that. */
   endedBy: StoreErrorCode | undefined;
 
   readonly #limits: WatchLimits;
@@ -76,12 +76,12 @@ export class HubStream {
     return this.#outbox.reduce((sum, { events }) => sum + events.length, 0);
   }
 
-  /** Whether events may be queued; one response may overshoot the bound, so that a big one gets through at all. */
+  /** Whether events may be queued. One response may exceed the limit, so that a large one can still be delivered. */
   get hasRoom(): boolean {
     return this.#outbox.length < this.#limits.outboxResponses && this.#outboxBytes < this.#limits.outboxBytes;
   }
 
-  /** An answer to a progress request waits unread; another would say nothing more. */
+  /** Whether the outbox holds a response to a progress request, which makes a second one redundant. */
   get hasUnreadProgress(): boolean {
     return this.#unreadProgress;
   }
@@ -93,16 +93,14 @@ export class HubStream {
     if (response.watchId === -1 && !response.created) this.#unreadProgress = true;
   }
 
-  /**
-   * Queues an answer to a request; these are not held back for want of room, but a client that never reads is let go.
-   */
+  /** Queues the response to a request, even if the outbox is full. Ends the stream if too many are unread. */
   pushAnswer(response: WatchResponse): void {
     this.push(response, 0);
     this.#unreadAnswers++;
     if (this.#unreadAnswers > this.#limits.unreadAnswers) this.endedBy = 'TOO_MANY_REQUESTS';
   }
 
-  /** Everything that waits, in order. */
+  /** Removes and returns all queued responses, in order. */
   drain(): readonly WatchResponse[] {
     const responses = this.#outbox;
     this.#outbox = [];

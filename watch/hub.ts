@@ -10,53 +10,53 @@ import { eventsResponse, NO_WATCH_ID, type ResponseFields, response } from './re
 import { type PreparedEvent, preparedEvent, type RevisionEvents, type WatchEvent } from './watch-event.ts';
 import { newWatcher } from './watcher.ts';
 
-/** What the driver is to do for the watchers that are behind. */
+/** The driver's next step for the watchers that are behind. */
 export type CatchUp =
-  /** All are synced, or wait for their clients to read. */
+  /** Every watcher is synced or waiting for its client to read. */
   | { readonly type: 'idle' }
-  /** Call again, after giving others a turn. */
+  /** Yield to other work, then call again. */
   | { readonly type: 'more' }
-  /** Read the events of [from, to] from the backend, as far as the bounds allow, and `supply` them. */
+  /** Read the events of [from, to] from the backend, within the limits, and pass them to `supply`. */
   | {
       readonly type: 'read';
       readonly from: number;
       readonly to: number;
       readonly maxRevisions: number;
       readonly maxBytes: number;
-      /** Some watcher wants previous values. */
+      /** Whether any watcher needs previous values. */
       readonly prevKv: boolean;
     };
 
 export interface WatchHubOptions {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** Where the store stands: the first revision to be published is the next one. */
+  /** The store's current revision. Publishing starts with the next one. */
   readonly revision: number;
   readonly compactRevision: number;
   readonly limits?: WatchLimits;
 }
 
-/** Figures for metrics. */
+/** Statistics for metrics. */
 export interface WatchHubStats {
   readonly streams: number;
   readonly watchers: number;
   /** Watchers that are behind ("slow" in etcd's metrics). */
   readonly behind: number;
   readonly recentBytes: number;
-  /** Changes in outboxes. */
+  /** Events queued in outboxes. */
   readonly pendingEvents: number;
 }
 
 /**
- * All watchers of a member. Told by its driver what happens (`publish`, `compacted`, `supply`, `tick`), it fills the
- * outboxes of its streams; `takeReady` names the streams that have something to read. Pure: time is an argument,
- * nothing waits in here.
+ * Manages all watchers of a member. The driver reports changes (`publish`, `compacted`, `supply`, `tick`), the hub
+ * fills the streams' outboxes, and `takeReady` returns the streams with responses to read. The hub is pure: time is an
+ * argument, and no method blocks.
  *
- * Revisions that are published one after the other are offered together: each watcher gets one response with the events
- * of all of them. Whatever else is asked of the hub comes after that.
+ * Consecutively published revisions are offered together, in one response per watcher. Every other operation flushes
+ * them first.
  *
- * Invariants: a watcher is offered every revision from its start exactly once and in order; it is either in `#synced`
- * (offered everything up to `revision` but for `#published`), in `#behind`, or in its stream's `stalled`.
+ * Invariants: a watcher is offered every revision from its start exactly once and in order. It is in exactly one of
+ * `#synced` (offered everything up to `revision` except `#published`), `#behind`, and its stream's `stalled`.
  */
 export class WatchHub {
   readonly #limits: WatchLimits;
@@ -66,10 +66,10 @@ export class WatchHub {
   readonly #synced = new Groups();
   readonly #behind = new Set<Watcher>();
   #ready = new Set<HubStream>();
-  /** Streams whose request for progress waits for the revision that one of their watchers starts at. */
+  /** Streams whose progress request is waiting for the store to reach a watcher's start revision. */
   readonly #early = new Set<HubStream>();
   #recent: RecentEvents;
-  /** Events of the newest revisions, not yet offered to those that are synced; and what they weigh. */
+  /** Events of the newest revisions, not yet offered to the synced watchers. */
   #published: PreparedEvent[] = [];
   #publishedBytes = 0;
   #revision: number;
@@ -92,7 +92,7 @@ export class WatchHub {
     return this.#revision;
   }
 
-  /** Whether `catchUp` has work: some watcher is behind whose client reads. */
+  /** Whether `catchUp` has work: a watcher is behind and not stalled. */
   get hasBehind(): boolean {
     return this.#behind.size > 0;
   }
@@ -117,17 +117,14 @@ export class WatchHub {
     };
   }
 
-  /** The term that headers carry from now on. */
+  /** Sets the term for subsequent response headers. */
   setRaftTerm(term: number): void {
     this.#offerPublished();
     this.#raftTerm = term;
     this.#header = this.#makeHeader(this.#revision);
   }
 
-  /**
-   * Opens a client's stream; watchers that ask for it are told every `progressIntervalMs` how far they are when nothing
-   * else was.
-   */
+  /** Opens a stream. Idle watchers that request progress notifications receive one every `intervalMs`. */
   openStream(progress: { readonly intervalMs: number; readonly nowMs: number }): HubStream {
     const stream = new HubStream(this.#limits, {
       intervalMs: progress.intervalMs,
@@ -137,7 +134,7 @@ export class WatchHub {
     return stream;
   }
 
-  /** Forgets a stream, its watchers and what waits in it. */
+  /** Closes a stream and discards its watchers and queued responses. */
   closeStream(stream: HubStream): void {
     this.#offerPublished();
     for (const watcher of stream.watchers.values()) this.#detach(watcher);
@@ -147,7 +144,7 @@ export class WatchHub {
     this.#early.delete(stream);
   }
 
-  /** Starts a watcher; the answer (`created`, with `canceled` and a reason when refused) is queued before any event. */
+  /** Creates a watcher. The `created` response precedes any event; on rejection it also has `canceled` and a reason. */
   create(stream: HubStream, request: WatchCreateRequest): void {
     this.#offerPublished();
     const watcher = newWatcher(stream, request, this.#revision);
@@ -162,13 +159,13 @@ export class WatchHub {
     else this.#addBehind(watcher);
   }
 
-  /** Answers a request for a watcher that may not be, with the reason why. */
+  /** Rejects a create request with the given reason. */
   refuse(stream: HubStream, cancelReason: string): void {
     this.#offerPublished();
     this.#answer(stream, { watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
   }
 
-  /** Stops a watcher and confirms it; an unknown id gets no answer (as etcd). */
+  /** Cancels a watcher and queues a confirmation. As in etcd, an unknown id gets no response. */
   cancel(stream: HubStream, watchId: number): void {
     this.#offerPublished();
     const watcher = stream.watchers.get(watchId);
@@ -179,8 +176,8 @@ export class WatchHub {
   }
 
   /**
-   * Asks for one response with watch id -1 once every watcher of the stream is synced and the store has come to where
-   * each starts; a stream without watchers gets none.
+   * Requests one response with watch id -1, sent once every watcher of the stream is synced and the store has reached
+   * its start revision. A stream without watchers gets no response.
    */
   requestProgress(stream: HubStream): void {
     this.#offerPublished();
@@ -188,7 +185,7 @@ export class WatchHub {
     this.#answerProgress(stream);
   }
 
-  /** Takes all responses that wait, which makes room for the watchers that fell behind. */
+  /** Removes and returns all queued responses, which lets the stream's stalled watchers catch up. */
   take(stream: HubStream): readonly WatchResponse[] {
     this.#offerPublished();
     const responses = stream.drain();
@@ -199,7 +196,7 @@ export class WatchHub {
     return responses;
   }
 
-  /** The streams that got something to read, or ended, since the last call. */
+  /** Returns the streams that have received responses, or ended, since the last call. */
   takeReady(): readonly HubStream[] {
     this.#offerPublished();
     if (this.#ready.size === 0) return [];
@@ -208,10 +205,7 @@ export class WatchHub {
     return ready;
   }
 
-  /**
-   * Takes the events of the next revision, to be offered to every synced watcher with those of the revisions that
-   * follow at once.
-   */
+  /** Publishes the events of the next revision. Consecutive revisions are batched before they are offered. */
   publish(revision: number, events: readonly WatchEvent[]): void {
     assert(revision === this.#revision + 1, 'revisions are published one after the other');
     this.#revision = revision;
@@ -223,7 +217,7 @@ export class WatchHub {
         this.#publishedBytes += prepared.sizeBytes;
       }
     }
-    // One that waits for a revision is told when it has come.
+    // Flush immediately if a progress request may be waiting for this revision.
     if (this.#publishedBytes >= this.#limits.togetherBytes || this.#early.size > 0) this.#offerPublished();
   }
 
@@ -245,15 +239,15 @@ export class WatchHub {
     for (const stream of this.#early) this.#answerProgress(stream);
   }
 
-  /** History before `revision` is gone: watchers that still need it will be cancelled by `catchUp`. */
+  /** Records a compaction. `catchUp` cancels the watchers that still need history before `revision`. */
   compacted(revision: number): void {
     this.#offerPublished();
     this.#compactRevision = Math.max(this.#compactRevision, revision);
   }
 
-  /** The store was replaced by a newer one (a snapshot was installed): all watchers catch up from the backend. */
+  /** Called after a snapshot has replaced the store. Watchers then catch up from the backend. */
   reset(revision: number, compactRevision: number): void {
-    assert(revision >= this.#revision, 'a snapshot never takes the store back');
+    assert(revision >= this.#revision, 'a snapshot must not lower the revision');
     this.#offerPublished();
     const offered = this.#revision + 1;
     for (const stream of this.#streams) {
@@ -272,7 +266,7 @@ export class WatchHub {
     for (const stream of this.#early) this.#answerProgress(stream);
   }
 
-  /** Serves watchers that are behind from memory as far as that reaches, and says what else they need. */
+  /** Serves watchers that are behind from the events in memory, and returns the driver's next step. */
   catchUp(): CatchUp {
     this.#offerPublished();
     for (let step = 0; step < this.#limits.catchUpSteps; step++) {
@@ -290,8 +284,8 @@ export class WatchHub {
   }
 
   /**
-   * Events read from the backend: all of the revisions [from, through], in order, with previous values when `prevKv`.
-   * Without them they are not for watchers that want some, which may have come while the backend was read.
+   * Delivers events read from the backend: all of revisions [from, through], in order, with previous values if
+   * `prevKv`. Without previous values it skips watchers that need them, which may have been created during the read.
    */
   supply(
     batches: readonly RevisionEvents[],
@@ -304,7 +298,7 @@ export class WatchHub {
     this.#settle();
   }
 
-  /** Goes through all watchers, and asserts the invariants that stand at this class. For tests and the simulator. */
+  /** Asserts the class invariants for all watchers. Used by tests and the simulator. */
   check(): void {
     const synced = this.#synced.check();
     const all = new Set<Watcher>();
@@ -315,24 +309,21 @@ export class WatchHub {
         assert(watcher.id === id && watcher.stream === stream, 'a watcher belongs to its stream');
         const places = [synced.has(watcher), this.#behind.has(watcher), stream.stalled.has(watcher)];
         assert(places.filter(Boolean).length === 1, 'a watcher is synced, behind or stalled');
-        assert(watcher.synced === synced.has(watcher), 'a watcher knows whether it is synced');
+        assert(watcher.synced === synced.has(watcher), 'the synced flag matches the synced set');
         if (watcher.synced) continue;
         behindCount++;
-        assert(
-          watcher.next <= this.#revision + 1,
-          'a watcher that is behind was offered nothing that is still to come',
-        );
+        assert(watcher.next <= this.#revision + 1, 'a watcher that is behind must not be past the next revision');
       }
-      assert(behindCount === stream.behindCount, 'a stream knows how many of its watchers are behind');
+      assert(behindCount === stream.behindCount, 'behindCount matches the watchers that are behind');
       for (const watcher of stream.stalled) assert(all.has(watcher), 'a stalled watcher belongs to its stream');
     }
     for (const watcher of [...synced, ...this.#behind]) assert(all.has(watcher), 'a watcher has an open stream');
     assert(all.size === this.#watcherCount, 'watchers are counted');
     for (const stream of [...this.#ready, ...this.#early]) assert(this.#streams.has(stream), 'a stream is open');
-    assert(this.#compactRevision <= this.#revision, 'nothing is compacted that is still to come');
+    assert(this.#compactRevision <= this.#revision, 'the compact revision must not exceed the current revision');
   }
 
-  /** Lets time pass: sends the progress notifications that are due. */
+  /** Sends the progress notifications that are due at `nowMs`. */
   tick(nowMs: number): void {
     this.#offerPublished();
     for (const stream of this.#streams) {
@@ -340,9 +331,9 @@ export class WatchHub {
       stream.progressDueMs = nowMs + stream.progressIntervalMs;
       for (const watcher of stream.watchers.values()) {
         if (!watcher.progressNotify) continue;
-        if (!watcher.spokenTo && watcher.synced && stream.hasRoom && watcher.startRevision <= this.#revision)
+        if (!watcher.hasSentEvents && watcher.synced && stream.hasRoom && watcher.startRevision <= this.#revision)
           this.#push(stream, response(this.#header, { watchId: watcher.id }), 0);
-        watcher.spokenTo = false;
+        watcher.hasSentEvents = false;
       }
     }
   }
@@ -373,11 +364,11 @@ export class WatchHub {
   #send(watcher: Watcher, delivery: GroupDelivery, header: ResponseHeader): void {
     for (const batch of delivery.batchesFor(watcher)) {
       this.#push(watcher.stream, eventsResponse(header, watcher.id, batch), batch.sizeBytes);
-      watcher.spokenTo = true;
+      watcher.hasSentEvents = true;
     }
   }
 
-  /** Cancels those whose history was compacted away, and promotes those that have caught up. */
+  /** Cancels watchers whose history was compacted, and marks those that have caught up as synced. */
   #settle(): void {
     for (const watcher of [...this.#behind]) {
       if (watcher.next < this.#compactRevision) this.#cancelCompacted(watcher);
@@ -392,7 +383,7 @@ export class WatchHub {
 
   #cancelCompacted(watcher: Watcher): void {
     this.#drop(watcher);
-    // Of no revision: nothing was delivered up to anywhere. As etcd.
+    // As in etcd, the header has revision 0, because this response implies no progress.
     const header = { ...this.#header, revision: 0 };
     const { id: watchId, stream } = watcher;
     this.#answer(stream, { header, watchId, canceled: true, compactRevision: this.#compactRevision });
@@ -462,7 +453,7 @@ export class WatchHub {
     if (!stream.progressRequested || stream.behindCount > 0 || stream.hasUnreadProgress) return;
     for (const { startRevision } of stream.watchers.values()) {
       if (startRevision <= this.#revision) continue;
-      this.#early.add(stream); // no watcher is told of a revision before the one it starts at (etcd #20221)
+      this.#early.add(stream); // never report a revision before a watcher's start revision (etcd #20221)
       return;
     }
     this.#early.delete(stream);

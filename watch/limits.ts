@@ -1,27 +1,22 @@
 import { assert } from '../base/assert.ts';
 
-/** The bounds of the watch room, and what happens at each. */
+/** The limits of the watch module, and the behaviour at each. */
 export interface WatchLimits {
   /** Newest revisions kept in memory; a watcher that is further behind reads the backend. */
   readonly recentRevisions: number;
   /** Bytes of events kept in memory for the same purpose. */
   readonly recentBytes: number;
-  /** Responses waiting in one stream; when full, its watchers fall behind and catch up once the client reads again. */
+  /** Responses queued per stream. At the limit, its watchers fall behind and catch up once the client reads again. */
   readonly outboxResponses: number;
-  /**
-   * Bytes of events of several revisions that a synced watcher gets in one response at most; those of one revision are
-   * never parted.
-   */
+  /** Event bytes at which a batch of revisions is flushed to synced watchers. A single revision is never split. */
   readonly togetherBytes: number;
-  /** Bytes waiting in one stream; one response may overshoot it. */
+  /** Bytes queued per stream. One response may exceed the limit. */
   readonly outboxBytes: number;
-  /** Answers to requests (created, canceled) that one stream may leave unread; past that the stream is ended. */
+  /** Unread responses to requests (created, canceled) per stream. Beyond the limit, the stream is ended. */
   readonly unreadAnswers: number;
-  /** Revisions that one step of catching up covers at most. */
+  /** Maximum revisions per catch-up step. */
   readonly catchUpRevisions: number;
-  /**
-   * Bytes of events that one step of catching up gathers before it stops (at least one revision is always gathered).
-   */
+  /** Event bytes at which a catch-up step stops. A step always covers at least one revision. */
   readonly catchUpBytes: number;
   /** Steps from memory per call of `catchUp`, so that a long history does not hold up the driver. */
   readonly catchUpSteps: number;
@@ -32,7 +27,7 @@ export interface WatchLimits {
   readonly fragmentBytes: number;
 }
 
-/** What a fragment may take beyond the largest request. Source: etcd grpcOverheadBytes. */
+/** Bytes by which a fragment may exceed the largest request. Source: etcd grpcOverheadBytes. */
 export const FRAGMENT_OVERHEAD_BYTES = 512 * 1024;
 
 export const WATCH_LIMITS: WatchLimits = checkedWatchLimits({
@@ -48,11 +43,11 @@ export const WATCH_LIMITS: WatchLimits = checkedWatchLimits({
   fragmentBytes: 1_572_864 + FRAGMENT_OVERHEAD_BYTES,
 });
 
-/** The same limits, after asserting how they relate. */
+/** Asserts that the limits are consistent and returns them. */
 export function checkedWatchLimits(limits: WatchLimits): WatchLimits {
   assert(limits.recentRevisions > 0 && limits.recentBytes >= 0, 'the newest revision is always kept');
   assert(limits.outboxResponses > 0 && limits.outboxBytes > 0, 'an outbox that is full when empty never drains');
-  assert(limits.catchUpRevisions > 0 && limits.catchUpSteps > 0, 'a step must get ahead');
+  assert(limits.catchUpRevisions > 0 && limits.catchUpSteps > 0, 'catch-up limits must be positive');
   assert(limits.catchUpBytes > 0 && limits.fragmentBytes > 0, 'a batch holds at least one event');
   return limits;
 }

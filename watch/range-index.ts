@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
 
-/** The end of a range that has none. It sorts after every byte string, whose chars are at most 0xff. */
+/** The end of an unbounded range. It sorts after every byte string, whose characters are at most 0xff. */
 export const END_OF_KEYS = '\uffff';
 
 interface Node<T> {
@@ -9,15 +9,16 @@ interface Node<T> {
   value: T;
   /** Height of the subtree; the heights of two siblings differ by one at most. */
   height: number;
-  /** The greatest `end` in the subtree: nothing below it covers a key at or past this. */
+  /** The greatest `end` in the subtree. No range in the subtree covers a key at or past it. */
   maxEnd: string;
   left: Node<T> | undefined;
   right: Node<T> | undefined;
 }
 
 /**
- * Values by half-open ranges [start, end) of byte strings; asks which ranges cover a key in O(log n + answers). Ranges
- * of a single key live in a hash table, all others in an AVL tree by (start, end) that knows the greatest end below.
+ * Maps half-open ranges [start, end) of byte strings to values, and finds the ranges that cover a key in O(log n +
+ * matches). Single-key ranges are stored in a hash table. The others are in an AVL tree ordered by (start, end) and
+ * augmented with each subtree's greatest end.
  */
 export class RangeIndex<T> {
   readonly #single = new Map<string, T>();
@@ -56,7 +57,7 @@ export class RangeIndex<T> {
     this.#root = this.#remove(this.#root, start, end);
   }
 
-  /** The values of all ranges, those of single keys first. Asserts the invariants of the tree. */
+  /** Returns the values of all ranges, single keys first, and asserts the tree's invariants. */
   all(): readonly T[] {
     const values = [...this.#single.values()];
     let previous: Node<T> | undefined;
@@ -70,10 +71,10 @@ export class RangeIndex<T> {
       const { height, maxEnd } = node;
       assert(Math.abs(heightOf(node.left) - heightOf(node.right)) <= 1, 'the tree is balanced');
       measured(node);
-      assert(node.height === height && node.maxEnd === maxEnd, 'a node knows its height and the greatest end below');
+      assert(node.height === height && node.maxEnd === maxEnd, 'the height and maxEnd of a node are up to date');
     };
     visit(this.#root);
-    assert(values.length === this.size, 'an index knows how many ranges it has');
+    assert(values.length === this.size, 'the size of the index matches its ranges');
     return values;
   }
 

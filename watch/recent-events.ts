@@ -2,18 +2,18 @@ import { assert } from '../base/assert.ts';
 import { EventRing } from './event-ring.ts';
 import { type PreparedEvent, preparedEvent, sizeOfEvent, type WatchEvent } from './watch-event.ts';
 
-/** Room for so many revisions at first; it doubles when it is full. A power of two. */
+/** Initial capacity in revisions, a power of two. It doubles when full. */
 const FIRST_CAPACITY = 1024;
 
-/** A run of revisions read back: the events in order, and the last revision they are complete up to. */
+/** The events of consecutive revisions, in order and complete up to revision `through`. */
 export interface RecentSlice {
   readonly events: readonly PreparedEvent[];
   readonly through: number;
 }
 
 /**
- * The newest revisions with their events, so that a watcher that is a little behind needs no disk.
- * Invariant: it holds the revisions [firstRevision, lastRevision] without a gap; it may be empty (first = last + 1).
+ * The events of the newest revisions, so that a watcher that is slightly behind needs no disk read. Invariant: it holds
+ * revisions [firstRevision, lastRevision] without a gap, and may be empty (first = last + 1).
  */
 export class RecentEvents {
   readonly #maxRevisions: number;
@@ -21,7 +21,7 @@ export class RecentEvents {
   #first: number;
   #bytes = 0;
   readonly #events = new EventRing();
-  /** By revision, in a ring: the number of its first event, and its bytes. */
+  /** Rings indexed by revision: the number of its first event, and its size in bytes. */
   #starts: Float64Array;
   #sizes: number[];
   #last: number;
@@ -47,7 +47,7 @@ export class RecentEvents {
     return this.#bytes;
   }
 
-  /** Adds the next revision and lets the oldest go while a bound is exceeded; the newest always stays. */
+  /** Adds the next revision and evicts the oldest while a limit is exceeded. The newest is always kept. */
   add(revision: number, events: readonly WatchEvent[]): void {
     assert(revision === this.#last + 1, 'revisions are published one after the other');
     if (revision - this.#first === this.#starts.length) this.#grow();
@@ -64,10 +64,7 @@ export class RecentEvents {
     while (this.#isOverfull()) this.#dropFirst();
   }
 
-  /**
-   * Up to `maxRevisions` revisions from `from`, stopping after about `maxBytes`; undefined when `from` is no longer
-   * here.
-   */
+  /** Returns up to `maxRevisions` revisions from `from`, about `maxBytes` at most; undefined if `from` was evicted. */
   slice(from: number, bounds: { readonly maxRevisions: number; readonly maxBytes: number }): RecentSlice | undefined {
     if (from < this.#first) return undefined;
     const events: PreparedEvent[] = [];
@@ -86,7 +83,7 @@ export class RecentEvents {
     return revision & (this.#starts.length - 1);
   }
 
-  /** The number of the first event of a revision that is here, or would be the next. */
+  /** Returns the number of the first event of a retained revision or of the next revision. */
   #startOf(revision: number): number {
     return revision > this.#last ? this.#events.end : (this.#starts[this.#slotOf(revision)] as number);
   }

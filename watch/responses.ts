@@ -1,11 +1,11 @@
 import type { Event, ResponseHeader, WatchResponse } from '../proto/gen/etcd.ts';
 
-/** The id in answers that belong to no watcher: refused creations, progress of a whole stream. */
+/** The watch id of responses that belong to no watcher: rejected creations and stream-wide progress. */
 export const NO_WATCH_ID = -1;
 
 export type ResponseFields = Partial<WatchResponse> & { readonly watchId: number };
 
-/** A response with these fields, all others empty. */
+/** Returns a response with the given fields and defaults for the rest. */
 export function response(header: ResponseHeader, fields: ResponseFields): WatchResponse {
   return {
     header,
@@ -19,7 +19,7 @@ export function response(header: ResponseHeader, fields: ResponseFields): WatchR
   };
 }
 
-/** What one watcher gets of a change, field by field: there is one for every watcher of every change. */
+/** Returns a response with events. It avoids a spread because it runs for every watcher of every change. */
 export function eventsResponse(
   header: ResponseHeader,
   watchId: number,

@@ -3,7 +3,7 @@ import type { Event } from '../proto/gen/etcd.ts';
 /** One change as the state machine reports it: `key` is the byte string of the key inside `event.kv`. */
 export interface WatchEvent {
   readonly key: string;
-  /** `prevKv` is filled when there was a previous value that is still known. */
+  /** `prevKv` is set if the key had a previous value that has not been compacted. */
   readonly event: Event;
 }
 
@@ -13,25 +13,25 @@ export interface RevisionEvents {
   readonly events: readonly WatchEvent[];
 }
 
-/** An event in the two shapes that watchers ask for; made once, shared by all of them. */
+/** An event with and without its previous value, built once and shared by all watchers. */
 export interface PreparedEvent {
   readonly key: string;
   readonly revision: number;
   readonly withPrevKv: Event;
   readonly bare: Event;
-  /** Encoded size of the shape with the previous value, nearly. */
+  /** Approximate encoded size, including the previous value. */
   readonly sizeBytes: number;
 }
 
 /** Field tags, lengths and the event's type around the encoded KeyValues. */
 const EVENT_OVERHEAD_BYTES = 16;
 
-/** Encoded size of an event with its previous value, nearly. */
+/** Returns the approximate encoded size of an event, including its previous value. */
 export function sizeOfEvent({ event }: WatchEvent): number {
   return (event.kv?.length ?? 0) + (event.prevKv?.length ?? 0) + EVENT_OVERHEAD_BYTES;
 }
 
-/** Both shapes of an event of `revision`. */
+/** Prepares both forms of an event of `revision`. */
 export function preparedEvent(revision: number, watched: WatchEvent): PreparedEvent {
   const { key, event } = watched;
   const bare = event.prevKv === undefined ? event : { type: event.type, kv: event.kv, prevKv: undefined };

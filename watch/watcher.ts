@@ -2,7 +2,7 @@ import { type WatchCreateRequest, WatchFilter } from '../proto/gen/etcd.ts';
 import type { HubStream, Shape, Watcher } from './hub-stream.ts';
 import { END_OF_KEYS } from './range-index.ts';
 
-/** The 16 shapes, so that equal ones are one object and can key a Map. */
+/** All 16 shapes, interned so that they can be Map keys. */
 const SHAPES: readonly Shape[] = Array.from({ length: 16 }, (_, bits) => ({
   noPut: (bits & 1) !== 0,
   noDelete: (bits & 2) !== 0,
@@ -10,7 +10,7 @@ const SHAPES: readonly Shape[] = Array.from({ length: 16 }, (_, bits) => ({
   fragment: (bits & 8) !== 0,
 }));
 
-/** The shape a request asks for; filters that are not known are ignored, as etcd does. */
+/** Returns the shape of a request. As in etcd, unknown filters are ignored. */
 export function shapeOf(request: WatchCreateRequest): Shape {
   let bits = 0;
   if (request.filters.includes(WatchFilter.NOPUT)) bits |= 1;
@@ -21,8 +21,8 @@ export function shapeOf(request: WatchCreateRequest): Shape {
 }
 
 /**
- * The half-open range of a request: no key means the first possible one, no end that one key, a single zero byte
- * everything from the key on. Undefined when the range is empty. Source: etcd v3rpc/watch.go.
+ * Returns the half-open range of a request, or undefined if it is empty. An empty key means the smallest key, an empty
+ * end means the single key, and an end of one zero byte means every key from `key` on. Source: etcd v3rpc/watch.go.
  */
 export function watchedRange(request: {
   readonly key: string;
@@ -34,16 +34,14 @@ export function watchedRange(request: {
   return start < request.rangeEnd ? { start, end: request.rangeEnd } : undefined;
 }
 
-/** etcd's texts for watchers that cannot be created (mvcc/watcher.go, v3rpc/watch.go). */
+/** etcd's messages for rejected create requests (mvcc/watcher.go, v3rpc/watch.go). */
 const REFUSAL = {
   COMPACTED: 'etcdserver: mvcc: required revision has been compacted',
   DUPLICATE_ID: 'mvcc: duplicate watch ID provided on the WatchStream',
   EMPTY_RANGE: 'mvcc: watcher range is empty',
 } as const;
 
-/**
- * The watcher that a request asks for, not yet known to its stream; or why there can be none. `revision`: the store's.
- */
+/** Returns an unregistered watcher for the request, or the reason for rejecting it. `revision` is the store's. */
 export function newWatcher(
   stream: HubStream,
   request: WatchCreateRequest,
@@ -62,11 +60,11 @@ export function newWatcher(
     startRevision: request.startRevision,
     next: request.startRevision === 0 ? revision + 1 : request.startRevision,
     synced: false,
-    spokenTo: false,
+    hasSentEvents: false,
   };
 }
 
-/** The next id of the stream's counter that no watcher has; 0 is the first. */
+/** Returns the next unused watch id of the stream, starting at 0. */
 function freeId(stream: HubStream): number {
   while (stream.watchers.has(stream.nextAutoId)) stream.nextAutoId++;
   return stream.nextAutoId++;

@@ -11,7 +11,7 @@ function progress(state: 'probe' | 'replicate' | 'snapshot', match: number, next
   const made = new Progress(at(next), { ...limits, learner: false, recentActive: true });
   made.match = at(match);
   if (state === 'replicate') made.becomeReplicate();
-  if (state === 'snapshot') made.becomeSnapshot(new SnapshotSender({ chunkBytes: 10, patienceTicks: 5 }));
+  if (state === 'snapshot') made.becomeSnapshot(new SnapshotSender({ chunkBytes: 10, timeoutTicks: 5 }));
   made.next = at(next);
   return made;
 }
@@ -87,7 +87,7 @@ test('what is in flight is bounded in messages and in bytes', () => {
 
 test('a snapshot goes out in a window that acknowledgements move', () => {
   const meta = { index: at(9), term: 2 as never, conf: {} as never };
-  const sender = new SnapshotSender({ chunkBytes: 10, patienceTicks: 3 });
+  const sender = new SnapshotSender({ chunkBytes: 10, timeoutTicks: 3 });
   const chunk = (offset: number, length: number, done = false) => ({
     meta,
     offset,
@@ -135,7 +135,7 @@ test('a snapshot goes out in a window that acknowledgements move', () => {
 });
 
 test('a follower may install a snapshot for as long as it takes', () => {
-  const sender = new SnapshotSender({ chunkBytes: 10, patienceTicks: 3 });
+  const sender = new SnapshotSender({ chunkBytes: 10, timeoutTicks: 3 });
   const meta = { index: at(7), term: 2 as never, conf: {} as never };
   sender.takeReads();
   assert.ok(sender.provide({ meta, offset: 0, data: new Uint8Array(10), done: false }));
