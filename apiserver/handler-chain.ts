@@ -11,7 +11,7 @@ import {
   version,
 } from './endpoints/documents.ts';
 import { type HealthChecks, health } from './endpoints/health.ts';
-import { resources } from './endpoints/resources.ts';
+import { resources, type VerbHandlers } from './endpoints/resources.ts';
 import { auditedAnswers, auditedRequests } from './filters/audit.ts';
 import { type AuthenticationParts, authentication } from './filters/authentication.ts';
 import { authorization } from './filters/authorization.ts';
@@ -24,7 +24,6 @@ import { responseHeaders } from './filters/response-headers.ts';
 import type { ApiRequest } from './handlers/api-request.ts';
 import { create } from './handlers/create.ts';
 import { deleteCollection, deleteOne } from './handlers/delete.ts';
-import type { VerbHandlers } from './handlers/dispatch.ts';
 import { get } from './handlers/get.ts';
 import { list } from './handlers/list.ts';
 import { patch } from './handlers/patch.ts';
@@ -34,9 +33,8 @@ import { watch } from './handlers/watch.ts';
 import type { OpenApi } from './openapi/open-api.ts';
 
 /**
- * The way of every request, from the protocol's door to its answer: the filters, then the first endpoint that knows the
- * path; for objects that is the handler of the verb, which reads and writes through the registry
- * (`registry/store-registry.ts`). It never throws.
+ * Returns the function that answers every request; it never throws. The request is resolved once (`filters/route.ts`),
+ * passes the filters, and is then served by its route.
  */
 export function handlerChain(server: ChainParts): (request: ApiRequest) => Promise<Reply> {
   const handle = chain(
@@ -52,21 +50,42 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
       deadline(server),
       authorization(server),
     ],
-    firstOf([
-      aggregatedApis(server.aggregation),
-      resources(server, VERBS),
-      readsOnly,
-      health(server.health),
-      version(server.version),
-      metrics(server.metrics.registry),
-      discovery(server.discovery),
-      openApi(server.openApi),
-      tokenKeys(server.tokenIssuer),
-      rootPaths(server.discovery),
-    ]),
+    serveRoute(server),
   );
   return (request) => handle(new Exchange(request, server));
 }
+
+function serveRoute(server: ChainParts): Handler {
+  const serveResource = resources(server, VERBS);
+  const serveAggregated = aggregatedApis(server.aggregation);
+  const serveDocument = firstOf([
+    readsOnly,
+    health(server.health),
+    version(server.version),
+    metrics(server.metrics.registry),
+    discovery(server.discovery),
+    openApi(server.openApi),
+    tokenKeys(server.tokenIssuer),
+    rootPaths(server.discovery),
+  ]);
+  return async (exchange) => {
+    const { route } = exchange;
+    switch (route.type) {
+      case 'objects':
+      case 'connect':
+        return serveResource(exchange, route);
+      case 'aggregated':
+        return serveAggregated(exchange, route.api);
+      case 'document':
+        return serveDocument(exchange);
+      case 'none':
+        if (route.error !== undefined) throw route.error();
+        return pageNotFound();
+    }
+  };
+}
+
+const pageNotFound = (): Reply => textReply(404, '404 page not found\n');
 
 /** The handler of each verb. */
 const VERBS: VerbHandlers = {
@@ -102,5 +121,5 @@ const firstOf =
       const reply = await endpoint(exchange);
       if (reply !== undefined) return reply;
     }
-    return textReply(404, '404 page not found\n');
+    return pageNotFound();
   };

@@ -14,6 +14,7 @@ export type Verb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'd
 /** Verb, resource and names of a request, read from method and URL (apiserver endpoints/request/requestinfo.go). */
 export interface RequestInfo {
   readonly isResourceRequest: boolean;
+  /** Decoded. */
   readonly path: string;
   /** A `Verb` for resource requests, the lower-case HTTP method otherwise. */
   readonly verb: string;
@@ -24,7 +25,9 @@ export interface RequestInfo {
   /** Plural name, '' for non-resource requests. */
   readonly resource: string;
   readonly subresource: string;
+  /** The name in the path, or the one name that the field selector of a list or watch requires. */
   readonly name: string;
+  /** The segments of the path from the resource on. */
   readonly parts: readonly string[];
   readonly fieldSelector: string;
   readonly labelSelector: string;

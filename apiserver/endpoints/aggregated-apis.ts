@@ -2,10 +2,12 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import { UnknownEndpoint } from '../admission/extensions/service-endpoint.ts';
 import { isAvailable, type RemoteApis } from '../aggregation/remote-apis.ts';
 import { type RemoteClient, RemoteFailure } from '../aggregation/remote-client.ts';
-import type { Endpoint, Exchange } from '../filters/exchange.ts';
+import type { APIService } from '../api/apiregistration/api-service.ts';
+import type { Exchange } from '../filters/exchange.ts';
 import { HOP_BY_HOP, passedOn } from '../handlers/forward.ts';
 import { type Reply, textReply } from '../handlers/reply.ts';
 import { joined, upgradeHeaders } from '../handlers/tunnel.ts';
+import { encodePath } from '../scheme/url-path.ts';
 
 /**
  * Hands requests for the groups and versions of other API servers on to those, in the name of the user. It comes after
@@ -13,14 +15,13 @@ import { joined, upgradeHeaders } from '../handlers/tunnel.ts';
  * Source: kube-aggregator pkg/apiserver/handler_proxy.go.
  */
 export const aggregatedApis =
-  ({ apis, client }: { readonly apis: RemoteApis; readonly client: RemoteClient }): Endpoint =>
-  async (exchange) => {
-    const [, group = '', version = ''] = GROUP_VERSION.exec(exchange.info.path) ?? [];
-    const api = version === '' ? undefined : apis.find(group, version);
-    if (api === undefined) return undefined;
+  ({ client }: { readonly apis: RemoteApis; readonly client: RemoteClient }) =>
+  async (exchange: Exchange, api: APIService): Promise<Reply> => {
     if (!isAvailable(api)) return unavailable();
-    const { request, user, signal } = exchange;
-    const { method, url } = request;
+    const { request, user, signal, info, query } = exchange;
+    const { method } = request;
+    // Encoded again from what was authorized: the other server might parse the original differently.
+    const url = `${encodePath(info.path)}${query.size === 0 ? '' : `?${query}`}`;
     const body = method === 'GET' || method === 'HEAD' ? undefined : await request.body();
     const upgrade = request.wantsUpgrade === true ? upgradeHeaders(request.headers) : {};
     const headers = { ...headersFor(exchange, body), ...upgrade };
@@ -34,8 +35,6 @@ export const aggregatedApis =
       throw error;
     }
   };
-
-const GROUP_VERSION = /^\/apis\/([^/]*)\/([^/]+)/;
 
 const unavailable = (): Reply => textReply(503, 'service unavailable\n');
 

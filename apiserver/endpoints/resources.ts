@@ -1,28 +1,36 @@
 import type { Authorizer } from '../authz/authorizer.ts';
 import { authorize } from '../filters/authorization.ts';
-import type { Endpoint } from '../filters/exchange.ts';
-import { definitionOf, dispatch, type VerbHandlers } from '../handlers/dispatch.ts';
-import { textReply } from '../handlers/reply.ts';
-import type { HandlerDeps } from '../handlers/resource-call.ts';
+import type { Exchange } from '../filters/exchange.ts';
+import type { Route } from '../filters/route.ts';
+import { readComputed } from '../handlers/computed.ts';
+import { connect } from '../handlers/connect.ts';
+import type { Reply } from '../handlers/reply.ts';
+import type { HandlerDeps, ResourceCall } from '../handlers/resource-call.ts';
+import type { Verb } from '../request.ts';
 
-/** Answers requests for objects, of built-in kinds and of CRDs: `handlers` has the function of each verb. */
+/** The handler of each verb. */
+export type VerbHandlers = Readonly<Record<Verb, (call: ResourceCall) => Promise<Reply>>>;
+
+/** Answers requests for objects of built-in kinds and of CRDs. Errors: ApiError. */
 export const resources =
-  (deps: HandlerDeps & { readonly authorizer: Authorizer }, handlers: VerbHandlers): Endpoint =>
-  async ({ request, info, user, query, auditId, signal, warnings, audit }) => {
-    if (!info.isResourceRequest) return undefined;
-    const definition = definitionOf(deps.catalog, info);
-    if (definition === undefined) return textReply(404, '404 page not found\n');
+  (deps: HandlerDeps & { readonly authorizer: Authorizer }, handlers: VerbHandlers) =>
+  (exchange: Exchange, route: Route & { readonly type: 'objects' | 'connect' }): Promise<Reply> => {
+    const { request, info, user, query, auditId, signal, warnings, audit } = exchange;
+    const { definition, subresource } = route;
     const { method, headers } = request;
     const userAgent = headers['user-agent'] ?? '';
-    const call = {
+    if (definition.deprecationWarning !== undefined) warnings.add(definition.deprecationWarning);
+    const call: ResourceCall = {
       deps,
       definition,
-      context: { info, user, query, userAgent, auditId, signal, audit, warn: (text: string) => warnings.add(text) },
+      subresource,
+      context: { info, user, query, userAgent, auditId, signal, audit, warn: (text) => warnings.add(text) },
       method,
       wantsUpgrade: request.wantsUpgrade === true,
       headers,
       authorizeCreate: () => authorize(deps.authorizer, { ...info, verb: 'create' }, user),
       body: () => request.body(),
     };
-    return dispatch(call, handlers);
+    if (route.type === 'connect') return connect(call, route.connect, route.path);
+    return definition.compute === undefined ? handlers[route.verb](call) : readComputed(call, definition.compute);
   };

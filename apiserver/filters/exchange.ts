@@ -4,9 +4,8 @@ import type { AuditRecord } from '../audit/record.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Headers, Reply } from '../handlers/reply.ts';
 import type { Random } from '../random.ts';
-import type { Catalog } from '../registry/catalog.ts';
 import type { RequestInfo, UserInfo } from '../request.ts';
-import { requestInfo } from './request-info.ts';
+import { type Route, type Routes, resolveRequest } from './route.ts';
 import { Warnings } from './warnings.ts';
 
 /** Answers a request, or throws an ApiError. */
@@ -26,6 +25,7 @@ export class Exchange {
   readonly auditId: string;
   readonly query: URLSearchParams;
   readonly info: RequestInfo;
+  readonly route: Route;
   /**
    * Watches and connections to containers last as long as both sides want: no limit of time or number holds for them.
    */
@@ -40,15 +40,15 @@ export class Exchange {
   #user: UserInfo | undefined;
   #signal: CancelSignal | undefined;
 
-  constructor(request: ApiRequest, { catalog, random }: { readonly catalog: Catalog; readonly random: Random }) {
+  constructor(request: ApiRequest, server: Routes & { readonly random: Random }) {
     const given = request.headers['audit-id'];
     this.request = request;
-    this.auditId = typeof given === 'string' && /^[\x20-\x7e]{1,256}$/.test(given) ? given : random.uuid();
-    const mark = request.url.indexOf('?');
-    this.query = new URLSearchParams(mark < 0 ? '' : request.url.slice(mark + 1));
-    this.info = requestInfo(request.method, mark < 0 ? request.url : request.url.slice(0, mark), this.query);
-    this.isLongRunning =
-      this.info.verb === 'watch' || request.wantsUpgrade === true || isConnection(catalog, this.info);
+    this.auditId = typeof given === 'string' && /^[\x20-\x7e]{1,256}$/.test(given) ? given : server.random.uuid();
+    const { info, query, route } = resolveRequest(server, request.method, request.url);
+    this.info = info;
+    this.query = query;
+    this.route = route;
+    this.isLongRunning = isLongRunning(route, info, request);
   }
 
   /** Whom the request acts as: the authenticated user, and behind the impersonation filter the impersonated one. */
@@ -71,11 +71,14 @@ export class Exchange {
   }
 }
 
-const isConnection = (catalog: Catalog, { group, version, resource, subresource }: RequestInfo): boolean =>
-  subresource !== '' &&
-  catalog
-    .lookup(group, version, resource)
-    ?.subresources.some(({ name, connect }) => name === subresource && connect !== undefined) === true;
+/** Source: kube-apiserver's BasicLongRunningRequestCheck. */
+const STREAMING_SUBRESOURCES: ReadonlySet<string> = new Set(['attach', 'exec', 'proxy', 'log', 'portforward']);
+
+/** An Upgrade header alone does not exempt a request from the deadline and from priority and fairness. */
+function isLongRunning(route: Route, info: RequestInfo, request: ApiRequest): boolean {
+  if (info.verb === 'watch' || route.type === 'connect') return true;
+  return route.type === 'aggregated' && (request.wantsUpgrade === true || STREAMING_SUBRESOURCES.has(info.subresource));
+}
 
 /** The filters in their order, and behind them `last`. */
 export const chain = (filters: readonly Filter[], last: Handler): Handler =>

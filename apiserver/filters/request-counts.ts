@@ -23,7 +23,7 @@ export const requestCounts =
     const isDryRun = exchange.query.get('dryRun') === 'All';
     metrics.answered(countable(catalog, exchange.info), reply.status, seconds, isDryRun);
     return exchange.info.verb === 'watch' && reply.type === 'stream'
-      ? countedWatch(reply, metrics, exchange.info)
+      ? countedWatch(reply, metrics, countable(catalog, exchange.info))
       : reply;
   };
 

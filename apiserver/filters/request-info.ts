@@ -1,30 +1,42 @@
 import type { RequestInfo } from '../request.ts';
 import { parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
 
-const VERBS: Readonly<Record<string, string>> = {
-  POST: 'create',
-  GET: 'get',
-  HEAD: 'get',
-  PUT: 'update',
-  PATCH: 'patch',
-  DELETE: 'delete',
-};
+const VERBS: ReadonlyMap<string, string> = new Map([
+  ['POST', 'create'],
+  ['GET', 'get'],
+  ['HEAD', 'get'],
+  ['PUT', 'update'],
+  ['PATCH', 'patch'],
+  ['DELETE', 'delete'],
+]);
 
-/** Subresources of a Namespace; anything else below it is a resource in it. */
+/** Subresources of a Namespace; any other segment below a Namespace names a resource in it. */
 const NAMESPACE_SUBRESOURCES: ReadonlySet<string> = new Set(['status', 'finalize']);
-/** First path parts that say the verb (deprecated forms). */
+/** Leading segments that name the verb (deprecated forms). */
 const VERB_PREFIXES: ReadonlySet<string> = new Set(['proxy', 'watch']);
 
+/** The attributes of a request, and the facts about its path that they do not contain. */
+export interface ParsedRequest {
+  readonly info: RequestInfo;
+  /** The verb comes from a leading `/watch/` or `/proxy/`, not from the method. */
+  readonly hasVerbPrefix: boolean;
+  /** The resource follows `/namespaces/NAME/`. False for a Namespace itself. */
+  readonly isBelowNamespace: boolean;
+}
+
 /**
- * Reads verb, resource and names from method and URL. `path` is decoded part by part; parts that cannot be decoded make
- * it a non-resource request. Source: apiserver endpoints/request/requestinfo.go.
+ * Reads the verb, resource and names from the method, the decoded path and the query, whether or not such a resource
+ * exists. Source: apiserver endpoints/request/requestinfo.go.
  */
-export function requestInfo(method: string, path: string, query: URLSearchParams): RequestInfo {
-  const nonResource: RequestInfo = {
+export function parseRequest(method: string, path: string, query: URLSearchParams): ParsedRequest {
+  const segments = segmentsOf(path);
+  const [prefix = ''] = segments;
+  const isApi = prefix === 'api' || prefix === 'apis';
+  const info: RequestInfo = {
     isResourceRequest: false,
     path,
     verb: method.toLowerCase(),
-    apiPrefix: '',
+    apiPrefix: isApi ? prefix : '',
     group: '',
     version: '',
     namespace: '',
@@ -35,78 +47,52 @@ export function requestInfo(method: string, path: string, query: URLSearchParams
     fieldSelector: '',
     labelSelector: '',
   };
-  const all = partsOf(path);
-  const prefix = all?.[0];
-  if (all === undefined || (prefix !== 'api' && prefix !== 'apis')) return nonResource;
-  const grouped = prefix === 'apis';
-  // /api/v1 and /apis/<group>/<version> themselves are discovery.
-  if (all.length < (grouped ? 4 : 3)) return { ...nonResource, apiPrefix: prefix };
-  const group = grouped ? (all[1] as string) : '';
-  const version = all[grouped ? 2 : 1] as string;
-  const rest = all.slice(grouped ? 3 : 2);
-  const info = { ...nonResource, isResourceRequest: true, apiPrefix: prefix, group, version };
-  return withVerb({ ...info, ...placeIn(rest, VERBS[method] ?? '') }, query);
+  const versionAt = prefix === 'apis' ? 2 : 1;
+  // /api/v1 and /apis/GROUP/VERSION themselves are discovery documents.
+  if (!isApi || segments.length < versionAt + 2) return { info, hasVerbPrefix: false, isBelowNamespace: false };
+  let parts = segments.slice(versionAt + 1);
+  const [first = ''] = parts;
+  const hasVerbPrefix = VERB_PREFIXES.has(first) && parts.length > 1;
+  if (hasVerbPrefix) parts = parts.slice(1);
+  const namespace = parts[0] === 'namespaces' ? (parts[1] ?? '') : '';
+  const isBelowNamespace = parts[0] === 'namespaces' && parts.length > 2 && !NAMESPACE_SUBRESOURCES.has(parts[2] ?? '');
+  if (isBelowNamespace) parts = parts.slice(2);
+  const verb = hasVerbPrefix ? first : (VERBS.get(method) ?? '');
+  const [resource = '', name = '', subresource = ''] = parts;
+  const named: RequestInfo = {
+    ...info,
+    isResourceRequest: true,
+    verb,
+    group: prefix === 'apis' ? (segments[1] ?? '') : '',
+    version: segments[versionAt] ?? '',
+    namespace,
+    resource,
+    name,
+    // Below /proxy/, the segments after the name are the proxied path.
+    subresource: verb === 'proxy' ? '' : subresource,
+    parts,
+  };
+  return { info: name === '' ? forCollection(named, query) : named, hasVerbPrefix, isBelowNamespace };
 }
 
-function partsOf(path: string): readonly string[] | undefined {
+function segmentsOf(path: string): readonly string[] {
   let [start, end] = [0, path.length];
   while (path[start] === '/') start++;
   while (end > start && path[end - 1] === '/') end--;
-  if (start === end) return [];
-  const parts = path.slice(start, end).split('/');
-  try {
-    return path.includes('%') ? parts.map(decodeURIComponent) : parts;
-  } catch {
-    return undefined;
-  }
+  return start === end ? [] : path.slice(start, end).split('/');
 }
 
-type Place = Pick<RequestInfo, 'verb' | 'namespace' | 'resource' | 'subresource' | 'name' | 'parts'>;
-
-function placeIn(rest: readonly string[], methodVerb: string): Place {
-  let parts = rest;
-  let verb = methodVerb;
-  if (VERB_PREFIXES.has(parts[0] ?? '') && parts.length > 1) {
-    verb = parts[0] as string;
-    parts = parts.slice(1);
-  }
-  let namespace = '';
-  if (parts[0] === 'namespaces') {
-    if (parts.length > 1) {
-      namespace = parts[1] as string;
-      // A Namespace itself: /namespaces/x and its subresources.
-      if (parts.length > 2 && !NAMESPACE_SUBRESOURCES.has(parts[2] as string)) parts = parts.slice(2);
-    }
-  }
-  return {
-    verb,
-    namespace,
-    parts,
-    resource: parts[0] ?? '',
-    name: parts[1] ?? '',
-    // /proxy/ paths go on with what is proxied.
-    subresource: verb === 'proxy' ? '' : (parts[2] ?? ''),
-  };
+function forCollection(info: RequestInfo, query: URLSearchParams): RequestInfo {
+  if (info.verb !== 'get' && info.verb !== 'delete') return info;
+  const fieldSelector = query.get('fieldSelector') ?? '';
+  const labelSelector = query.get('labelSelector') ?? '';
+  // A rule with resourceNames never allows deletecollection, whatever the selector is.
+  if (info.verb === 'delete') return { ...info, verb: 'deletecollection', fieldSelector, labelSelector };
+  const verb = isTrue(query.get('watch')) ? 'watch' : 'list';
+  // A list or watch that selects one name is authorized for that name.
+  return { ...info, verb, name: nameIn(fieldSelector), fieldSelector, labelSelector };
 }
 
-function withVerb(info: RequestInfo, query: URLSearchParams): RequestInfo {
-  let { verb, name } = info;
-  const selectors = {
-    fieldSelector: query.get('fieldSelector') ?? '',
-    labelSelector: query.get('labelSelector') ?? '',
-  };
-  if (name === '' && verb === 'get') {
-    verb = isTrue(query.get('watch')) ? 'watch' : 'list';
-    // A list of one name is authorized as that name.
-    name = nameIn(selectors.fieldSelector);
-  } else if (name === '' && verb === 'delete') {
-    verb = 'deletecollection';
-    name = nameIn(selectors.fieldSelector);
-  }
-  return { ...info, verb, name, ...(isCollection(verb) ? selectors : {}) };
-}
-
-const isCollection = (verb: string): boolean => verb === 'list' || verb === 'watch' || verb === 'deletecollection';
 const isTrue = (text: string | null): boolean => text !== null && text.toLowerCase() !== 'false' && text !== '0';
 
 function nameIn(fieldSelector: string): string {
@@ -114,7 +100,7 @@ function nameIn(fieldSelector: string): string {
     const name = requiredValue(parseFieldSelector(fieldSelector), 'metadata.name') ?? '';
     return name.includes('/') || name.includes('%') || name === '.' || name === '..' ? '' : name;
   } catch {
-    // The handler refuses a selector that cannot be parsed.
+    // The handler rejects a selector that cannot be parsed.
     return '';
   }
 }

@@ -5,7 +5,6 @@ import { applyAllDefaults } from '../registry/stored-form.ts';
 import { decodeBody, judgeFaults, type WantedKind } from '../scheme/decode.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import { checkPlace } from './check-place.ts';
 import { clusterOf } from './cluster.ts';
 import { negotiateBody } from './negotiation.ts';
 import { objectReply, writeForms } from './object-reply.ts';
@@ -31,8 +30,6 @@ export async function create(call: ResourceCall): Promise<Reply> {
     return objectReply(call, 201, answer, output);
   }
   if (definition.createdThrough !== undefined) return createThrough(call, object, options);
-  // Only the legacy paths of core v1 post to a name; it must be the object's.
-  if (name !== '' && definition.plural !== 'namespaces') checkPlace(definition, object, { namespace, name });
   if (definition.terminating === true) {
     const why = 'create not allowed while custom resource definition is terminating';
     throw forbidden(groupResource(definition), nameOf(object), why);

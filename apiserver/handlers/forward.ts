@@ -6,6 +6,7 @@ import type { Duplex } from 'node:stream';
 import { isGlobalUnicast } from '../api/core/workload-address.ts';
 import { ApiError, badRequest, internalError, serviceUnavailable } from '../errors.ts';
 import type { Destination } from '../registry/definition.ts';
+import { encodePath } from '../scheme/url-path.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import type { Reply, Sink } from './reply.ts';
 import type { KubeletAccess, ResourceCall } from './resource-call.ts';
@@ -143,7 +144,7 @@ function headersFor(call: ResourceCall, { isProxied }: Destination, body: Buffer
     if (value !== undefined && !isOurs && !name.startsWith(':') && !name.startsWith('impersonate-'))
       headers[name] = value;
   }
-  headers['x-forwarded-uri'] = call.context.info.path;
+  headers['x-forwarded-uri'] = encodePath(call.context.info.path);
   headers['x-forwarded-host'] = call.headers.host ?? '';
   headers['x-forwarded-proto'] = 'https';
   if (body !== undefined) headers['content-length'] = String(body.length);

@@ -1,4 +1,6 @@
+import { badRequest } from '../errors.ts';
 import type { Random } from '../random.ts';
+import { parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
 import { formFor } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { freshen } from './list.ts';
@@ -50,10 +52,14 @@ export async function watch(call: ResourceCall): Promise<Reply> {
   };
 }
 
-const withName = (selector: string, name: string): string => {
+/** A watch covers only the name that was authorized. Errors: ApiError 400. */
+function withName(selector: string, name: string): string {
   if (name === '') return selector;
-  return selector === '' ? `metadata.name=${name}` : `${selector},metadata.name=${name}`;
-};
+  if (selector === '') return `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`;
+  if (requiredValue(parseFieldSelector(selector), 'metadata.name') !== name)
+    throw badRequest("fieldSelector metadata.name doesn't match requested name");
+  return selector;
+}
 
 /**
  * Without a wish a watch ends after half an hour to an hour, at random: clients of a restarted server must not come

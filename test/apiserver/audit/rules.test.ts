@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { auditRules } from '../../../apiserver/audit/rules.ts';
-import { requestInfo } from '../../../apiserver/filters/request-info.ts';
+import { parseRequest } from '../../../apiserver/filters/request-info.ts';
 import { ConfigFileError } from '../../../apiserver/scheme/config-file.ts';
 
 const of = (rules: string, more = ''): string =>
@@ -33,7 +33,7 @@ describe('the rules of an audit policy', () => {
   for (const [rule, request, fits] of rows) {
     it(`${rule} ${fits ? 'fits' : 'does not fit'} ${request}`, () => {
       const [method = '', path = ''] = request.split(' ');
-      const info = requestInfo(method, path, new URLSearchParams());
+      const info = parseRequest(method, path, new URLSearchParams()).info;
       assert.equal(auditRules(of(`{level: Request, ${rule}}`))(info, bob).level, fits ? 'Request' : 'None');
     });
   }
@@ -41,7 +41,7 @@ describe('the rules of an audit policy', () => {
   it('the first one counts, with what the policy says for all', () => {
     const more = 'omitStages: [RequestReceived], omitManagedFields: true,';
     const text = '{level: Metadata, omitStages: [Panic], omitManagedFields: false}, {level: Request}';
-    const rule = auditRules(of(text, more))(requestInfo('GET', '/version', new URLSearchParams()), undefined);
+    const rule = auditRules(of(text, more))(parseRequest('GET', '/version', new URLSearchParams()).info, undefined);
     assert.deepEqual(rule, {
       level: 'Metadata',
       omitStages: ['RequestReceived', 'Panic'],

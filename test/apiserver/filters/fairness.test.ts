@@ -10,7 +10,7 @@ import { classifier } from '../../../apiserver/filters/fairness/classify.ts';
 import { deal } from '../../../apiserver/filters/fairness/fair-queues.ts';
 import { Fairness, type Turn } from '../../../apiserver/filters/fairness/fairness.ts';
 import { RetryAfter } from '../../../apiserver/filters/fairness/retry-after.ts';
-import { requestInfo } from '../../../apiserver/filters/request-info.ts';
+import { parseRequest } from '../../../apiserver/filters/request-info.ts';
 import type { UserInfo } from '../../../apiserver/request.ts';
 import { Cancellation } from '../../../base/cancel.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
@@ -33,7 +33,7 @@ const user = (name: string, ...groups: readonly string[]): UserInfo => ({
 });
 const info = (method: string, url: string) => {
   const [path = '', query = ''] = url.split('?');
-  return requestInfo(method, path, new URLSearchParams(query));
+  return parseRequest(method, path, new URLSearchParams(query)).info;
 };
 const LEASE = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/x';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InFlight } from '../../../apiserver/filters/in-flight.ts';
-import { requestInfo } from '../../../apiserver/filters/request-info.ts';
+import { parseRequest } from '../../../apiserver/filters/request-info.ts';
 import { Warnings } from '../../../apiserver/filters/warnings.ts';
 import { goDurationMs } from '../../../apiserver/scheme/go-duration.ts';
 
@@ -72,7 +72,7 @@ const rows: [
   ],
   [
     'GET',
-    '/apis/rbac.authorization.k8s.io/v1/clusterroles/system%3Anode',
+    '/apis/rbac.authorization.k8s.io/v1/clusterroles/system:node',
     'get',
     'rbac.authorization.k8s.io',
     'v1',
@@ -87,7 +87,7 @@ describe('request info', () => {
   for (const [method, url, ...expected] of rows) {
     it(`${method} ${url}`, () => {
       const [path = '', query = ''] = url.split('?');
-      const info = requestInfo(method, path, new URLSearchParams(query));
+      const info = parseRequest(method, path, new URLSearchParams(query)).info;
       assert.ok(info.isResourceRequest);
       const { verb, group, version, namespace, resource, subresource, name } = info;
       assert.deepEqual([verb, group, version, namespace, resource, subresource, name], expected);
@@ -104,10 +104,9 @@ describe('request info', () => {
     '/apis/apps/v1',
     '/apis/apps/v1/',
     '/version',
-    '/api/v1/pods/%ZZ',
   ]) {
     it(`${path} is no resource`, () => {
-      const info = requestInfo('GET', path, new URLSearchParams());
+      const info = parseRequest('GET', path, new URLSearchParams()).info;
       assert.equal(info.isResourceRequest, false);
       assert.equal(info.verb, 'get');
       assert.equal(info.path, path);
