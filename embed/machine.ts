@@ -1,5 +1,4 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { WORKLOADS } from '../apiserver/controllers/names.ts';
 import type { ApiServer } from '../apiserver/server.ts';
 import { APISERVER_FLAGS } from '../cli/flags/apiserver-flags.ts';
 import { apiServerSettings } from '../cli/flags/apiserver-options.ts';
@@ -8,6 +7,7 @@ import { type ClusterKeys, runApiServer } from '../cli/run/apiserver.ts';
 import type { RunningMember } from '../cli/run/member.ts';
 import { UsageError } from '../cli/usage-error.ts';
 import type { Network } from '../io/interfaces.ts';
+import { WORKLOADS } from '../workloads/names.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';
 import type { World } from './world.ts';

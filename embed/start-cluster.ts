@@ -1,7 +1,6 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { MAX_NODES } from '../apiserver/nodes/limits.ts';
 import { issueClient } from '../apiserver/pki/certificate.ts';
 import { createFrontProxy } from '../apiserver/pki/front-proxy.ts';
 import { writeKubeconfig } from '../apiserver/pki/kubeconfig.ts';
@@ -10,6 +9,7 @@ import type { Logger } from '../cli/log.ts';
 import { type ClusterKeys, keysIn } from '../cli/run/apiserver.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
+import { MAX_NODES } from '../workloads/nodes/limits.ts';
 import { apiClient } from './api-client.ts';
 import type { Cluster, ClusterOptions, ClusterUser } from './keelson.d.ts';
 import { EMBED_LIMITS } from './limits.ts';

@@ -32,11 +32,25 @@ const MAY_IMPORT = {
   member: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client'],
   rpc: ['base', 'io', 'proto', 'http2', 'client'],
   apiserver: ['base', 'proto', 'http2', 'client'],
+  workloads: ['base', 'apiserver'],
   console: ['base', 'proto', 'client', 'console/page'],
   'console/page': [],
   chaos: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client', 'member', 'apiserver'],
-  cli: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client', 'member', 'rpc', 'apiserver', 'console'],
-  embed: ['base', 'io', 'proto', 'storage', 'client', 'member', 'apiserver', 'cli'],
+  cli: [
+    'base',
+    'io',
+    'proto',
+    'raft',
+    'storage',
+    'watch',
+    'client',
+    'member',
+    'rpc',
+    'apiserver',
+    'workloads',
+    'console',
+  ],
+  embed: ['base', 'io', 'proto', 'storage', 'client', 'member', 'apiserver', 'workloads', 'cli'],
   'chaos/cluster': ['base', 'io', 'proto', 'storage', 'client', 'member', 'apiserver', 'cli', 'chaos'],
   'test/kit': ['base', 'io', 'proto', 'client'],
   bench: ['base', 'io', 'proto', 'http2', 'client', 'rpc', 'test/kit'],
@@ -53,6 +67,7 @@ const MAY_IMPORT = {
     'member',
     'rpc',
     'apiserver',
+    'workloads',
     'console',
     'cli',
     'embed',
@@ -84,8 +99,8 @@ const APISERVER_FLOORS = [
   ['cache'],
   ['admission/plugin.ts', 'admission/reinvocation.ts', 'registry'],
   ['authn', 'authz', 'admission', 'crd', 'allocation', 'aggregation', 'audit'],
+  ['client'],
   ['controllers'],
-  ['nodes'],
   ['discovery', 'openapi'],
   ['handlers'],
   ['http'],
@@ -94,6 +109,22 @@ const APISERVER_FLOORS = [
   ['handler-chain.ts'],
   ['lookup.ts', 'composition', 'server.ts'],
 ];
+
+/**
+ * The parts of the API server that workloads may import: the client interface, the types of the kinds, and libraries
+ * without state. The registry, the caches and the catalog are reached only through `apiserver/client`.
+ */
+const OPEN_TO_WORKLOADS = [
+  'client/',
+  'api/',
+  'scheme/',
+  'selectors/',
+  'cel/',
+  'pki/',
+  'errors.ts',
+  'clock.ts',
+  'version.ts',
+].map((path) => `apiserver/${path}`);
 
 /** The machine's own clock, timers and chance. */
 const MACHINE =
@@ -217,7 +248,7 @@ export function checkLayers(root) {
       file,
       imports.filter((i) => i.local).map((i) => i.target),
     );
-    if (room === 'apiserver' && !USES_MACHINE.some((path) => file.startsWith(path))) {
+    if ((room === 'apiserver' || room === 'workloads') && !USES_MACHINE.some((path) => file.startsWith(path))) {
       const found = MACHINE.exec(readFileSync(join(root, file), 'utf8'))?.[0];
       if (found !== undefined)
         problems.push(`${file}: ${found} is the machine's; take the Clock or Random that are given`);
@@ -235,6 +266,8 @@ export function checkLayers(root) {
       }
       const allowed = to === room || MAY_IMPORT[room].some((name) => to === name || to?.startsWith(`${name}/`));
       if (!allowed) problems.push(`${file}: ${room} may not import ${to ?? target}`);
+      if (room === 'workloads' && to === 'apiserver' && !OPEN_TO_WORKLOADS.some((path) => target.startsWith(path)))
+        problems.push(`${file}: imports ${target}; workloads reach the API server through apiserver/client`);
       if (room === 'apiserver' && to === 'apiserver') {
         const [from, dest] = [floorOf(file), floorOf(target)];
         if (from < 0) problems.push(`${file}: no floor of the API server names it (tools/layers.mjs)`);

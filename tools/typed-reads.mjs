@@ -22,18 +22,18 @@ const READS_UNKNOWN_JSON = {
   'crd/scale.ts': 'fields of custom resources that a CRD names',
 };
 
-const IMPORTS_READER = /import \{[^}]*\b(?:at|textAt)\b[^}]*\} from '[./]*(?:scheme\/)?json\.ts'/;
+const IMPORTS_READER = /import \{[^}]*\b(?:at|textAt)\b[^}]*\} from '[./]*(?:apiserver\/)?(?:scheme\/)?json\.ts'/;
 
 /** Every file that reads fields by name without a reason in the table: one line each. */
 export function checkTypedReads(root) {
-  const folder = join(root, 'apiserver');
-  const places = Object.keys(READS_UNKNOWN_JSON);
-  return readdirSync(folder, { recursive: true })
+  const places = Object.keys(READS_UNKNOWN_JSON).map((place) => `apiserver/${place}`);
+  return ['apiserver', 'workloads']
+    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((path) => `${folder}/${path}`))
     .map((path) => path.replaceAll('\\', '/'))
     .filter((path) => path.endsWith('.ts') && !places.some((place) => path === place || path.startsWith(`${place}/`)))
-    .filter((path) => IMPORTS_READER.test(readFileSync(join(folder, path), 'utf8')))
+    .filter((path) => IMPORTS_READER.test(readFileSync(join(root, path), 'utf8')))
     .map(
       (path) =>
-        `apiserver/${path}: reads fields by name. Use the type of the kind (object as Deployment); JSON that no type describes has its reason in tools/typed-reads.mjs`,
+        `${path}: reads fields by name. Use the type of the kind (object as Deployment); JSON that no type describes has its reason in tools/typed-reads.mjs`,
     );
 }

@@ -1,10 +1,11 @@
 import type { ServiceNetwork } from '../allocation/service-network.ts';
+import type { ApiClient } from '../client/api-client.ts';
 import { bootstrap } from '../controllers/bootstrap.ts';
 import { crdServing } from '../controllers/crd-serving.ts';
-import type { WorkloadServices } from '../controllers/define.ts';
 import { KubernetesService } from '../controllers/kubernetes-service.ts';
 import { Leadership } from '../controllers/leadership.ts';
 import { startControllers, untilDone } from '../controllers/run.ts';
+import type { RecordServices } from '../controllers/runner.ts';
 import { copyEarlierCrds } from '../crd/earlier-place.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
 import { followFlowControl } from '../filters/fairness/follow.ts';
@@ -19,7 +20,8 @@ import type { Storage } from './storage.ts';
 export interface BackgroundParts {
   readonly settings: ServerSettings;
   readonly storage: Storage;
-  readonly services: WorkloadServices;
+  readonly services: RecordServices;
+  readonly client: ApiClient;
   readonly authorization: Authorization;
   readonly aggregation: Aggregation;
   readonly pools: ServicePools;
@@ -66,7 +68,7 @@ export function startBackground(parts: BackgroundParts, port: number, signal: Ab
     await defaults();
     if (signal.aborted) return async () => undefined;
     void service();
-    return startControllers(controllersOf(settings, services, { ...pools, aggregation }));
+    return startControllers(controllersOf(settings, services, { ...pools, aggregation, client: parts.client }));
   };
   // As much as possible at the same time.
   const start = async (): Promise<void> => {
@@ -124,7 +126,7 @@ async function follow({ fairness, storage }: BackgroundParts): Promise<() => Pro
   return async () => end?.();
 }
 
-function compact(settings: ServerSettings, { onError }: WorkloadServices, signal: AbortSignal): void {
+function compact(settings: ServerSettings, { onError }: RecordServices, signal: AbortSignal): void {
   const { kv, clock, compactionIntervalMs: intervalMs = STORE_LIMITS.compactionIntervalMs } = settings;
   if (intervalMs > 0) void keepCompacting({ kv, clock, intervalMs, signal, onFailure: onError });
 }

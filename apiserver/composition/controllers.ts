@@ -1,25 +1,21 @@
 import { RemoteContent } from '../aggregation/remote-content.ts';
 import type { ClusterIps } from '../allocation/cluster-ips.ts';
 import type { NodePorts } from '../allocation/node-ports.ts';
+import type { ApiClient } from '../client/api-client.ts';
 import type { Clock } from '../clock.ts';
 import { apiAvailability } from '../controllers/api-availability.ts';
 import { apiServiceRegistration } from '../controllers/api-services.ts';
 import type { Controller } from '../controllers/controller.ts';
 import { crdLifecycle } from '../controllers/crd-lifecycle.ts';
-import { controllerOf, type WorkloadServices } from '../controllers/define.ts';
 import { flowControl } from '../controllers/flow-control.ts';
 import { garbageCollection } from '../controllers/garbage-collection/collector.ts';
 import { namespaceDefaults } from '../controllers/namespace-defaults.ts';
 import { namespaceDeletion } from '../controllers/namespace-deletion.ts';
 import { roleAggregation } from '../controllers/role-aggregation.ts';
+import { controllerOf, type RecordServices } from '../controllers/runner.ts';
 import { ServiceRepair, serviceRepair } from '../controllers/service-repair.ts';
 import { standIn } from '../controllers/stand-in.ts';
 import { systemContext } from '../controllers/system-context.ts';
-import { workloadControllers } from '../controllers/workloads.ts';
-import { nodeHeartbeat } from '../nodes/node-heartbeat.ts';
-import { simulatedNodes } from '../nodes/node-objects.ts';
-import { podRunner } from '../nodes/pod-runner.ts';
-import { volumeProvisioner } from '../nodes/volumes.ts';
 import type { Aggregation } from './aggregation.ts';
 import type { ServerSettings } from './options.ts';
 
@@ -32,9 +28,9 @@ export interface ServicePools {
 
 /** The controllers of the API server that leads. */
 export function controllersOf(
-  { controllers, rootCaPem, simulatedNodes: count = 0, simulationRules }: ServerSettings,
-  services: WorkloadServices,
-  { aggregation, ...pools }: ServicePools & { readonly aggregation: Aggregation },
+  { controllers, rootCaPem, extension }: ServerSettings,
+  services: RecordServices,
+  { aggregation, client, ...pools }: ServicePools & { readonly aggregation: Aggregation; readonly client: ApiClient },
 ): readonly Controller[] {
   const always = [
     controllerOf(crdLifecycle(services), services),
@@ -50,15 +46,9 @@ export function controllersOf(
     standIn(services, controllerOf(namespaceDefaults(services, { rootCaPem }), services)),
     controllerOf(roleAggregation, services),
   ];
-  return [
-    ...always,
-    ...switchable.filter(({ name }) => controllers.includes(name)),
-    ...workloadControllers(services, controllers),
-    ...(count === 0 ? [] : simulation(count, simulationRules).map((record) => controllerOf(record, services))),
-  ];
-}
-
-function simulation(count: number, rules: ServerSettings['simulationRules']) {
-  const nodes = simulatedNodes(count);
-  return [nodeHeartbeat(nodes), podRunner(nodes, rules), volumeProvisioner];
+  const added = (extension?.controllers(client) ?? []).map(({ record, yieldsTo }) => {
+    const controller = controllerOf(record, services);
+    return yieldsTo === undefined ? controller : standIn(services, controller, yieldsTo);
+  });
+  return [...always, ...switchable.filter(({ name }) => controllers.includes(name)), ...added];
 }

@@ -7,10 +7,10 @@ import type { RuntimeConfig } from '../api/runtime-config.ts';
 import type { AuditSettings } from '../audit/audit-log.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
+import type { Extension } from '../client/api-client.ts';
 import type { Clock } from '../clock.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
 import type { Logger } from '../logger.ts';
-import type { SimulationRule } from '../nodes/simulation-rules.ts';
 import type { KeyPair } from '../pki/certificate.ts';
 import type { Random } from '../random.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
@@ -83,9 +83,7 @@ export interface ServerSettings {
   readonly runtimeConfig?: RuntimeConfig;
   /** Names of controllers/names.ts. */
   readonly controllers: readonly string[];
-  /** How many nodes are simulated; absent: none. */
-  readonly simulatedNodes?: number;
-  /** How their Pods are simulated where the Pods do not say so. */
-  readonly simulationRules?: readonly SimulationRule[];
+  /** Additional controllers and kinds: the workloads. */
+  readonly extension?: Extension;
   readonly logger: Logger;
 }

@@ -9,8 +9,6 @@ import { NodePorts } from '../allocation/node-ports.ts';
 import { serviceClaims } from '../allocation/service-claims.ts';
 import { DEFAULT_SERVICE_NETWORK } from '../allocation/service-network.ts';
 import { builtInResources } from '../api/built-ins.ts';
-import { node } from '../api/core/node.ts';
-import { pod } from '../api/core/pod.ts';
 import { servedVersions } from '../api/runtime-config.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { buildAuthentication } from '../authn/build.ts';
@@ -18,16 +16,14 @@ import { legacyTokenUse } from '../authn/legacy-token-use.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { escalationCheck } from '../authz/escalation.ts';
 import { authorizerUnion } from '../authz/modes.ts';
-import type { Clock } from '../clock.ts';
-import type { WorkloadServices } from '../controllers/define.ts';
 import { EventRecorder } from '../controllers/events.ts';
+import { localClient } from '../controllers/local-client.ts';
 import { QueueMetrics } from '../controllers/queue-metrics.ts';
+import type { RecordServices } from '../controllers/runner.ts';
 import { SharedCaches } from '../controllers/shared-cache.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { clusterLookup, clusterNamespaces, clusterObjects, secretLabels, systemSecrets } from '../lookup.ts';
-import { type Measured, simulatedMetrics } from '../nodes/metrics.ts';
-import { simulatedUsage } from '../nodes/usage.ts';
 import { buildAggregation } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
 import type { ServerSettings } from './options.ts';
@@ -100,9 +96,20 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     ...reviewHandlers(settings, { tokens: authentication.tokens, authorizer, lookup }),
     serviceClaims: serviceClaims({ ...pools, registry, families, onError }),
   });
-  const shared = new SharedCaches(registry, catalog);
-  const metricsKinds = settings.simulatedNodes ? simulatedMetrics(measured(shared, clock)) : [];
-  catalog.replace([], [...servedVersions(kinds, settings.runtimeConfig ?? new Map()), ...metricsKinds]);
+  const services: RecordServices = {
+    registry,
+    catalog,
+    onError,
+    queues: new QueueMetrics(metrics, clock),
+    caches: new SharedCaches(registry, catalog),
+    events: new EventRecorder(registry, catalog, clock),
+    clock,
+    random,
+  };
+  const { signingCa, rootCaPem } = settings;
+  const client = localClient(services, { authorizer, signingCa, rootCaPem, tokenKey: serviceAccounts.signing });
+  const addedKinds = settings.extension?.kinds(client) ?? [];
+  catalog.replace([], [...servedVersions(kinds, settings.runtimeConfig ?? new Map()), ...addedKinds]);
 
   const authorization = buildAuthorization(settings.authorizationModes, storage, onError);
   const useAuthorizers: ServerCore['useAuthorizers'] = (modes) =>
@@ -111,26 +118,12 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   plugins.push(...admissionPlugins(settings, storage, authorizer));
   if (authorization.policies !== undefined) plugins.push(escalationCheck(authorization.policies, authorizer));
 
-  const services: WorkloadServices = {
-    registry,
-    catalog,
-    onError,
-    queues: new QueueMetrics(metrics, clock),
-    caches: shared,
-    events: new EventRecorder(registry, catalog, clock),
-    clock,
-    random,
-    authorizer,
-    signingCa: settings.signingCa,
-    accountTokens: { key: serviceAccounts.signing, rootCaPem: settings.rootCaPem },
-    usageOf: simulatedUsage,
-  };
   const aggregation = buildAggregation(storage, { clock, identity: settings.proxyClient }, onError);
   const stopping = new AbortController();
   setMaxListeners(0, stopping.signal); // every watch listens
   const fairness = buildFairness(settings);
   const life = new ServerLife(
-    { settings, storage, services, authorization, aggregation, pools, network, fairness },
+    { settings, storage, services, client, authorization, aggregation, pools, network, fairness },
     stopping,
   );
   const audit = settings.audit === undefined ? undefined : new AuditLog(settings.audit, { metrics, logger });
@@ -159,23 +152,6 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     close,
     useIssuers: remote.useIssuers,
     useAuthorizers,
-  };
-}
-
-/** The Pods and nodes whose usage is reported, from the caches that the controllers use. */
-function measured(caches: SharedCaches, clock: Clock): Measured {
-  return {
-    pods: async () => {
-      const cache = caches.of(pod);
-      await cache?.cache.ready();
-      return cache?.list() ?? [];
-    },
-    nodes: async () => {
-      const cache = caches.of(node)?.cache;
-      await cache?.ready();
-      return cache?.list() ?? [];
-    },
-    now: () => clock.wallMs(),
   };
 }
 

@@ -5,10 +5,11 @@ import type { RemoteClient } from '../aggregation/remote-client.ts';
 import { type APIService, type APIServiceCondition, apiService } from '../api/apiregistration/api-service.ts';
 import { type Service, service as serviceShape } from '../api/core/service.ts';
 import { type EndpointSlice, endpointSlice } from '../api/discovery/endpoint-slice.ts';
-import { isConflict, isNotFound, timestamp, unless } from './controller.ts';
-import { type ControllerRecord, defineController } from './define.ts';
-import type { SharedCaches } from './shared-cache.ts';
-import { each, ifServed, type Key, keyOf, relatedByName } from './watches.ts';
+import { isConflict, isNotFound, unless } from '../client/calls.ts';
+import type { Informers } from '../client/informer.ts';
+import { type ControllerRecord, defineController } from '../client/record.ts';
+import { each, ifServed, type Key, keyOf, relatedByName } from '../client/watches.ts';
+import { timestamp } from '../registry/object-meta.ts';
 
 const SERVICE_LABEL = 'kubernetes.io/service-name';
 
@@ -49,7 +50,7 @@ export const apiAvailability = ({
   });
 
 /** The APIServices whose server is behind this Service. */
-const behind = (caches: SharedCaches, { namespace, name }: Key): readonly Key[] =>
+const behind = (caches: Informers, { namespace, name }: Key): readonly Key[] =>
   (caches.of(apiService)?.list() ?? [])
     .filter((api) => isRemote(api) && api.spec.service?.namespace === namespace && api.spec.service.name === name)
     .map(keyOf);

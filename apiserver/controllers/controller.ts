@@ -1,5 +1,4 @@
 import type { Clock } from '../clock.ts';
-import { ApiError } from '../errors.ts';
 import type { Random } from '../random.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
@@ -33,11 +32,6 @@ export const builtIn = (
   plural: string,
 ): ResourceDefinition | undefined => catalog.lookup(group, version, plural);
 
-export const isNotFound = (error: unknown): boolean => error instanceof ApiError && error.code === 404;
-export const isConflict = (error: unknown): boolean => error instanceof ApiError && error.reason === 'Conflict';
-export const isAlreadyThere = (error: unknown): boolean =>
-  error instanceof ApiError && error.reason === 'AlreadyExists';
-
 /** For `registry.update` of a built-in object that exists: `change` gets the copy that is to be written, with the type of its kind. */
 export const editing =
   <T>(change: (draft: T) => void) =>
@@ -45,47 +39,3 @@ export const editing =
     change(current as unknown as T);
     return current;
   };
-
-/** Waits for `work`; an error that `passes` takes counts as done. */
-export async function unless<T>(work: Promise<T>, passes: (error: unknown) => boolean): Promise<T | undefined> {
-  try {
-    return await work;
-  } catch (error) {
-    if (passes(error)) return undefined;
-    throw error;
-  }
-}
-
-/**
- * Waits for `work` and returns its failure, so that a status can tell how far it came before the failure is thrown;
- * undefined: all went well.
- */
-export const failureOf = (work: Promise<unknown>): Promise<unknown> =>
-  work.then(
-    () => undefined,
-    (error: unknown) => error,
-  );
-
-/** Runs `work` on every item, at most `concurrency` at once; the first failure is thrown when all have ended. */
-export async function forEachBounded<T>(
-  items: readonly T[],
-  concurrency: number,
-  work: (item: T) => Promise<unknown>,
-): Promise<void> {
-  let next = 0;
-  const failures: unknown[] = [];
-  const worker = async (): Promise<void> => {
-    for (let i = next++; i < items.length; i = next++) {
-      try {
-        await work(items[i] as T);
-      } catch (error) {
-        failures.push(error);
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, worker));
-  if (failures.length > 0) throw failures[0];
-}
-
-/** Metadata timestamps: whole seconds, RFC 3339. */
-export const timestamp = (atMs: number): string => `${new Date(atMs).toISOString().slice(0, 19)}Z`;

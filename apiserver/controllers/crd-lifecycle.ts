@@ -1,15 +1,17 @@
 import { type CustomResourceDefinition, customResourceDefinition } from '../api/apiextensions/crd-schema.ts';
+import { forEachBounded, isConflict, isNotFound, unless } from '../client/calls.ts';
+import type { Change, Informers } from '../client/informer.ts';
+import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
+import { type Key, keyOf, related } from '../client/watches.ts';
 import { isTrue, setCondition } from '../crd/conditions.ts';
 import { storageDefinitionOf } from '../crd/definitions-of.ts';
 import { CLEANUP_CONCURRENCY, SETTLE_CONCURRENCY } from '../crd/limits.ts';
 import { acceptedNames, settleNames } from '../crd/names.ts';
 import { CLEANUP_FINALIZER } from '../crd/strategy.ts';
+import { timestamp } from '../registry/object-meta.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { JsonObject } from '../scheme/json.ts';
-import { forEachBounded, isConflict, isNotFound, timestamp, unless } from './controller.ts';
-import { type ControllerRecord, defineController, type RecordServices, type Tools } from './define.ts';
-import type { Change, SharedCaches } from './shared-cache.ts';
-import { type Key, keyOf, related } from './watches.ts';
+import type { RecordServices } from './runner.ts';
 
 /** A CRD's name is `<plural>.<group>`. */
 const groupOf = (name: string): string => name.slice(name.indexOf('.') + 1);
@@ -128,7 +130,7 @@ const say = (
   );
 
 /** The CRDs of a group. */
-const inGroup = (caches: SharedCaches, group: string): readonly Key[] =>
+const inGroup = (caches: Informers, group: string): readonly Key[] =>
   (caches.of(customResourceDefinition)?.cache.list() ?? [])
     .filter(({ name }) => groupOf(name) === group)
     .map(({ name }) => ({ namespace: '', name }));

@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto';
+import { isAlreadyThere, isNotFound, unless } from '../client/calls.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
+import { timestamp } from '../registry/object-meta.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import { builtIn, type ControllerServices, isAlreadyThere, isNotFound, timestamp, unless } from './controller.ts';
+import { builtIn, type ControllerServices } from './controller.ts';
 
 /** What a controller has to say about an object. */
 export interface Report {

@@ -1,28 +1,12 @@
+import type { EventFacts, EventSubject } from '../client/record.ts';
 import type { Clock } from '../clock.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { EventCorrelator, remember } from './event-correlation.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import { systemContext } from './system-context.ts';
-
-/** What an event says. */
-export interface EventFacts {
-  readonly type: 'Normal' | 'Warning';
-  readonly reason: string;
-  readonly message: string;
-  /** What was done or tried, as the scheduler says it; such events have an eventTime. */
-  readonly action?: string;
-}
-
-/** The object that an event is about. */
-export interface EventSubject {
-  readonly kind?: string | undefined;
-  readonly apiVersion?: string | undefined;
-  readonly metadata: ObjectMeta;
-}
 
 /**
  * Writes events beside the work, which never waits for them. The same event about the same object raises the count of the first one, and many similar ones

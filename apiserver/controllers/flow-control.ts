@@ -5,13 +5,14 @@ import {
   priorityLevelConfiguration,
 } from '../api/flowcontrol/priority-level-configuration.ts';
 import { same } from '../api/meta/rules.ts';
+import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../client/calls.ts';
+import { defineController, type New, type Tools } from '../client/record.ts';
+import { together } from '../client/watches.ts';
+import { timestamp } from '../registry/object-meta.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import type { Shape } from '../scheme/shapes.ts';
-import { forEachBounded, isAlreadyThere, isConflict, isNotFound, timestamp, unless } from './controller.ts';
-import { defineController, type New, type Tools } from './define.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
-import { together } from './watches.ts';
 
 const AUTO_UPDATE = 'apf.kubernetes.io/autoupdate-spec';
 

@@ -6,20 +6,14 @@ import { formatCidr, formatIp } from '../api/meta/ip.ts';
 import { familyOf } from '../api/meta/ip-rules.ts';
 import type { ServiceCIDR } from '../api/networking/service-cidr.ts';
 import { serviceCidrs } from '../api/networking/service-cidr-kind.ts';
+import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../client/calls.ts';
 import { type Clock, every } from '../clock.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
+import { timestamp } from '../registry/object-meta.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { ApiServerLeases } from './api-server-leases.ts';
-import {
-  builtIn,
-  type ControllerServices,
-  forEachBounded,
-  isAlreadyThere,
-  isNotFound,
-  timestamp,
-  unless,
-} from './controller.ts';
+import { builtIn, type ControllerServices } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
 const NAME = 'kubernetes';

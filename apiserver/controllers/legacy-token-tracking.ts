@@ -1,4 +1,5 @@
-import { builtIn, type ControllerServices, isAlreadyThere, unless } from './controller.ts';
+import { isAlreadyThere, unless } from '../client/calls.ts';
+import { builtIn, type ControllerServices } from './controller.ts';
 
 const NAMESPACE = 'kube-system';
 const NAME = 'kube-apiserver-legacy-service-account-token-tracking';

@@ -53,24 +53,6 @@ export const CONTROLLER_LIMITS = {
   /** Events that a controller may write about an object at once, and the time after which it may write one more. */
   eventBurst: 25,
   eventRefillMs: 300_000,
-  /** Pods that one controller creates or deletes in one go. Source: pkg/controller/replicaset BurstReplicas. */
-  podBurst: 500,
-  /** Pods that are given to nodes at the same time. */
-  bindingsAtOnce: 128,
-  /** Nodes that are compared for one Pod, when more have room. */
-  comparedNodes: 100,
-  /** Pods without a node are tried again this long after room was made. */
-  waitingPodsMs: 100,
-  /** A node that was not heard of for this long is unreachable. Source: --node-monitor-grace-period. */
-  silentNodeMs: 50_000,
-  /** Silent nodes are looked for no more often than this. */
-  silenceLookMs: 1_000,
-  /** A simulated node is welcomed with an event while no more nodes than these are known: thousands come at once. */
-  welcomedNodes: 100,
-  /** Pods whose node does not exist stay this long. Source: pkg/controller/podgc quarantineTime. */
-  lostNodeMs: 40_000,
-  /** Pods that one controller writes at once. */
-  podConcurrency: 32,
 } as const;
 
 assert(

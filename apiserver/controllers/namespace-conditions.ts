@@ -1,5 +1,5 @@
 import type { NamespaceCondition } from '../api/core/namespace.ts';
-import { timestamp } from './controller.ts';
+import { timestamp } from '../registry/object-meta.ts';
 
 /** What is left of a resource in a namespace after its objects were told to go. */
 export interface Remains {

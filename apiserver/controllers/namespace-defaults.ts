@@ -1,11 +1,12 @@
 import { type ConfigMap, configMap } from '../api/core/config-map.ts';
 import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
 import { serviceAccount } from '../api/core/service-account.ts';
-import { type ControllerServices, isAlreadyThere, isNotFound, unless } from './controller.ts';
-import { type ControllerRecord, defineController, type Tools } from './define.ts';
+import { isAlreadyThere, isNotFound, unless } from '../client/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
+import { each, type Key, relatedByName } from '../client/watches.ts';
+import type { ControllerServices } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
-import { isTerminating, whileItStays } from './namespace-stays.ts';
-import { each, type Key, relatedByName } from './watches.ts';
+import { isTerminating } from './namespace-stays.ts';
 
 const ACCOUNT_NAME = 'default';
 const ROOT_CA_NAME = 'kube-root-ca.crt';
@@ -53,7 +54,7 @@ async function ensureAccount(tools: Tools, namespace: Namespace): Promise<void> 
   const { name: home = '' } = namespace.metadata;
   if (tools.get(serviceAccount, home, ACCOUNT_NAME) !== undefined) return;
   const metadata = { name: ACCOUNT_NAME, namespace: home };
-  const options = { namespacePrecondition: whileItStays(tools, namespace) };
+  const options = { inActiveNamespace: namespace };
   await unless(tools.create(serviceAccount, { metadata }, options), isAlreadyThere);
 }
 
@@ -67,7 +68,7 @@ async function ensureRootCa(
   if (found === undefined) {
     const annotations = { 'kubernetes.io/description': ROOT_CA_TEXT };
     const metadata = { name: ROOT_CA_NAME, namespace: home, annotations };
-    const options = { namespacePrecondition: whileItStays(tools, namespace) };
+    const options = { inActiveNamespace: namespace };
     await unless(tools.create(configMap, { metadata, data }, options), isAlreadyThere);
     return;
   }

@@ -1,11 +1,12 @@
 import type { RemoteContent, RemoteResource } from '../aggregation/remote-content.ts';
 import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
+import { forEachBounded, isConflict, isNotFound, unless } from '../client/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
+import { each } from '../client/watches.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { type ControllerServices, forEachBounded, isConflict, isNotFound, unless } from './controller.ts';
-import { type ControllerRecord, defineController, type Tools } from './define.ts';
+import type { ControllerServices } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import { conditionsOf, type Obstacles, type Remains } from './namespace-conditions.ts';
-import { each } from './watches.ts';
 
 const FINALIZER = 'kubernetes';
 /** How soon a namespace whose content waits for finalizers is looked at again; its objects going also wakes it. */

@@ -1,8 +1,8 @@
 import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
+import type { Tools } from '../client/record.ts';
 import { notFound } from '../errors.ts';
 import { type NamespacePrecondition, namespacePrecondition } from '../registry/namespace-precondition.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import type { Tools } from './define.ts';
 
 export const isTerminating = ({ metadata, status }: Namespace): boolean =>
   status.phase === 'Terminating' || metadata.deletionTimestamp !== undefined;

@@ -6,19 +6,11 @@ import type { RoleBinding } from '../api/rbac/role-binding.ts';
 import { AUTOUPDATE_ANNOTATION, bootstrapPolicy } from '../authz/policy/bootstrap.ts';
 import { rulesIn } from '../authz/policy-index.ts';
 import { uncovered } from '../authz/rules.ts';
+import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../client/calls.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
-import {
-  builtIn,
-  type ControllerServices,
-  editing,
-  forEachBounded,
-  isAlreadyThere,
-  isConflict,
-  isNotFound,
-  unless,
-} from './controller.ts';
+import { builtIn, type ControllerServices, editing } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import { aggregatedRules } from './role-aggregation.ts';
 

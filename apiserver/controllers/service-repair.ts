@@ -7,11 +7,12 @@ import { services as serviceKind } from '../api/core/service-kind.ts';
 import { formatIp, parseIp } from '../api/meta/ip.ts';
 import type { IPAddress } from '../api/networking/ip-address.ts';
 import { ipAddresses } from '../api/networking/ip-address-kind.ts';
+import { isAlreadyThere, unless } from '../client/calls.ts';
+import { type ControllerRecord, defineController } from '../client/record.ts';
+import { atStart } from '../client/watches.ts';
 import type { Clock } from '../clock.ts';
-import { type ControllerServices, isAlreadyThere, unless } from './controller.ts';
-import { type ControllerRecord, defineController } from './define.ts';
+import type { ControllerServices } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
-import { atStart } from './watches.ts';
 
 /**
  * Mends what a writer left behind that ended between taking an address or port and writing the Service, or between deleting the Service and giving them

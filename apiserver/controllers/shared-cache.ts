@@ -1,25 +1,12 @@
 import type { CachedObject, ResourceCache } from '../cache/types.ts';
+import type { Change, Informer, Informers, Stored } from '../client/informer.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';
-import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { Shape } from '../scheme/shapes.ts';
 
-/** What every stored object has. */
-export interface Stored {
-  readonly metadata: ObjectMeta;
-}
-
-/** A change of one object. */
-export interface Change<T> {
-  /** Undefined: the object is gone. */
-  readonly now: T | undefined;
-  /** Undefined: the object is new. */
-  readonly before: T | undefined;
-}
-
 /** One kind as all controllers of a server see it: the watch cache, with an index by controlling owner. Objects are frozen. */
-export class SharedCache<T extends Stored> {
+export class SharedCache<T extends Stored> implements Informer<T> {
   readonly definition: ResourceDefinition;
   readonly cache: ResourceCache;
   /** Objects by the uid of their controlling owner, '' for those without one; then by path. */
@@ -113,7 +100,7 @@ function controllerUid(object: CachedObject): string {
 }
 
 /** The shared caches of one server, by kind. */
-export class SharedCaches {
+export class SharedCaches implements Informers {
   readonly #registry: Registry;
   readonly #catalog: Catalog;
   readonly #caches = new Map<Shape<unknown>, SharedCache<Stored>>();

@@ -1,6 +1,7 @@
 import { DEFAULT_NODE_PORTS, DEFAULT_SERVICE_RANGE } from '../../apiserver/allocation/service-network.ts';
 import { ADDRESS_TYPES } from '../../apiserver/api/core/node-address.ts';
-import { API_CONTROLLERS, WORKLOAD_CONTROLLERS, WORKLOADS } from '../../apiserver/controllers/names.ts';
+import { API_CONTROLLERS } from '../../apiserver/controllers/names.ts';
+import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
 import { AUDIT_FLAGS } from './audit-flags.ts';
 import type { Flag } from './flag.ts';
 import { FRONT_PROXY_FLAGS } from './front-proxy-options.ts';

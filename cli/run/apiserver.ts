@@ -14,6 +14,7 @@ import type { Random } from '../../apiserver/random.ts';
 import { type ApiServer, startApiServer } from '../../apiserver/server.ts';
 import { type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import { workloads } from '../../workloads/workloads.ts';
 import type { ApiServerSettings } from '../flags/apiserver-options.ts';
 import type { Logger } from '../log.ts';
 import { UsageError } from '../usage-error.ts';
@@ -106,8 +107,7 @@ export async function runApiServer(
     maxWrites: settings.maxWrites,
     priorityAndFairness: settings.priorityAndFairness,
     controllers: settings.controllers,
-    simulatedNodes: settings.simulatedNodes,
-    simulationRules: settings.simulationRules,
+    extension: workloads(settings),
     kubelets: settings.kubelets,
     ...(await frontProxyOf(settings, keys)),
     logger,

@@ -1,22 +1,11 @@
 import type { PersistentVolumeClaim } from '../../api/core/persistent-volume-claim.ts';
+import { newestOf } from '../../api/meta/default-class.ts';
 import type { Ingress } from '../../api/networking/ingress.ts';
 import type { IngressClass } from '../../api/networking/ingress-class.ts';
 import { isDefaultClass, type StorageClass } from '../../api/storage/storage-class.ts';
 import { changeOf } from '../object-of.ts';
 import type { AdmissionPlugin } from '../plugin.ts';
 import type { AdmissionServices } from '../services.ts';
-
-interface Named {
-  readonly metadata: { readonly name?: string | undefined; readonly creationTimestamp?: string | null | undefined };
-}
-
-/** Of several default classes, the newest, and then the first by name. */
-export const newestOf = <T extends Named>(classes: readonly T[]): string | undefined =>
-  [...classes].sort((a, b) => {
-    const [older, newer] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''];
-    if (older !== newer) return older < newer ? 1 : -1;
-    return (a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1;
-  })[0]?.metadata.name;
 
 /** Claims that name no class get the default one. Source: plugin/pkg/admission/storage/storageclass/setdefault. */
 export function defaultStorageClass({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {

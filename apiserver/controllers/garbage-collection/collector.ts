@@ -1,14 +1,8 @@
 import type { CachedObject } from '../../cache/types.ts';
+import { forEachBounded, isConflict, isNotFound, unless } from '../../client/calls.ts';
 import type { DeleteOptions } from '../../registry/registry.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
-import {
-  type Controller,
-  type ControllerServices,
-  forEachBounded,
-  isConflict,
-  isNotFound,
-  unless,
-} from '../controller.ts';
+import type { Controller, ControllerServices } from '../controller.ts';
 import { CONTROLLER_LIMITS } from '../limits.ts';
 import { WorkQueue } from '../work-queue.ts';
 import { type Dependent, Dependents } from './dependents.ts';

@@ -1,6 +1,7 @@
+import { isNotFound, unless } from '../../client/calls.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import type { KubeObject } from '../../scheme/json.ts';
-import { type ControllerServices, isNotFound, unless } from '../controller.ts';
+import type { ControllerServices } from '../controller.ts';
 import { warnAbout } from '../event-recorder.ts';
 import { CONTROLLER_LIMITS } from '../limits.ts';
 import { FOREGROUND_FINALIZER, type OwnerReference, ownershipOf, servedUid } from './ownership.ts';

@@ -5,10 +5,9 @@ import { DEFAULT_SERVICE_NETWORK, parseServiceRanges } from '../../../apiserver/
 import type { IpRange } from '../../../apiserver/api/meta/ip.ts';
 import { signingKey, verifyingKey } from '../../../apiserver/authn/token-keys.ts';
 import { createCa, issueClient, issueServing } from '../../../apiserver/pki/certificate.ts';
-
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../../apiserver/server.ts';
-
 import { machineClock, machineRandom } from '../../../cli/run/machine.ts';
+import { workloads } from '../../../workloads/workloads.ts';
 import { MemoryKv } from './memory-kv.ts';
 
 /** An answer of an API server; `body` is what its JSON says, of a watch the list of its events. */
@@ -43,7 +42,6 @@ export async function startWholeServer(
     Pick<
       ApiServerOptions,
       | 'controllers'
-      | 'simulatedNodes'
       | 'runtimeConfig'
       | 'kv'
       | 'admission'
@@ -57,7 +55,7 @@ export async function startWholeServer(
       | 'anonymous'
       | 'remoteIdentity'
       | 'authorizationModes'
-    >
+    > & { readonly simulatedNodes: number }
   > & { readonly ranges?: string } = {},
 ): Promise<WholeServer> {
   const now = Date.now();
@@ -105,7 +103,7 @@ export async function startWholeServer(
     ...(wanted.requestHeaders === undefined ? {} : { requestHeaders: wanted.requestHeaders }),
     ...(wanted.trustsFrontProxies === undefined ? {} : { trustsFrontProxies: wanted.trustsFrontProxies }),
     controllers: wanted.controllers ?? [],
-    simulatedNodes: wanted.simulatedNodes ?? 0,
+    extension: workloads({ controllers: wanted.controllers ?? [], simulatedNodes: wanted.simulatedNodes ?? 0 }),
     logger: quiet,
   });
   await server.ready;

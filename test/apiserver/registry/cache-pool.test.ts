@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { simulatedMetrics } from '../../../apiserver/nodes/metrics.ts';
+import { simulatedMetrics } from '../../../workloads/nodes/metrics.ts';
 import { testCluster } from '../kit/cluster.ts';
 
 test('the caches of built-in kinds stay when kinds come, also beside others of the same name', async () => {

@@ -1,0 +1,11 @@
+interface Named {
+  readonly metadata: { readonly name?: string | undefined; readonly creationTimestamp?: string | null | undefined };
+}
+
+/** Of several default classes, the newest, and then the first by name. */
+export const newestOf = <T extends Named>(classes: readonly T[]): string | undefined =>
+  [...classes].sort((a, b) => {
+    const [older, newer] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''];
+    if (older !== newer) return older < newer ? 1 : -1;
+    return (a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1;
+  })[0]?.metadata.name;

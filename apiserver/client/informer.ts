@@ -1,0 +1,61 @@
+import type { KubeObject } from '../scheme/json.ts';
+import type { ObjectMeta } from '../scheme/meta-v1.ts';
+import type { Shape } from '../scheme/shapes.ts';
+
+/** Any stored object. */
+export interface Stored {
+  readonly metadata: ObjectMeta;
+}
+
+/** A change of one object. */
+export interface Change<T> {
+  /** Undefined: the object was deleted. */
+  readonly now: T | undefined;
+  /** Undefined: the object is new. */
+  readonly before: T | undefined;
+}
+
+/** The informers that all controllers of a server share. */
+export interface Informers {
+  /** Returns undefined when the server does not serve the kind. */
+  of<T extends Stored>(shape: Shape<T>): Informer<T> | undefined;
+}
+
+/** A read-only, continuously updated view of the objects of one kind. The objects are frozen. */
+export interface Informer<T extends Stored> {
+  get(namespace: string, name: string): T | undefined;
+  /** Returns the objects of one namespace or of all, ordered by namespace and name. */
+  list(namespace?: string): readonly T[];
+  /** Returns the objects whose controlling owner has this uid. */
+  controlledBy(uid: string): readonly T[];
+  /** Calls `listener` after each change has been applied. Returns a function that unsubscribes. */
+  listen(listener: (change: Change<T>) => void): () => void;
+  /** The same objects before decoding, for controllers that need only names and labels. */
+  readonly cache: EncodedObjects;
+}
+
+/** The objects of one resource as JSON. */
+export interface EncodedObjects {
+  /** Resolves when the initial state has been loaded. That state produces no events. */
+  ready(): Promise<void>;
+  list(namespace?: string): readonly EncodedObject[];
+  /** Returns a function that unsubscribes. */
+  subscribe(onEvents: (events: readonly EncodedEvent[]) => void): () => void;
+  /** Aborted when the view is no longer updated, for example because its CRD was deleted. */
+  readonly closed: AbortSignal;
+}
+
+export interface EncodedObject {
+  readonly namespace: string;
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly bytes: Buffer;
+  /** Decodes the object; the result is frozen. */
+  object(): KubeObject;
+}
+
+export interface EncodedEvent {
+  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
+  readonly object: EncodedObject;
+  readonly previous: EncodedObject | undefined;
+}

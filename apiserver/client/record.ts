@@ -1,0 +1,102 @@
+import type { Namespace } from '../api/core/namespace.ts';
+import type { Clock } from '../clock.ts';
+import type { Random } from '../random.ts';
+import type { ObjectMeta } from '../scheme/meta-v1.ts';
+import type { Shape } from '../scheme/shapes.ts';
+import type { Stored } from './informer.ts';
+import type { Key, Watch } from './watches.ts';
+
+/** One controller: the changes that trigger it, and its work for one object. */
+export interface ControllerRecord {
+  /** The name in `--controllers` and in the metrics. */
+  readonly name: string;
+  /**
+   * The source of its events, and the name of the service account that it writes as. Without one, it writes as the API
+   * server itself: its objects skip admission and are not decoded again like those of a client.
+   */
+  readonly component?: string;
+  /** The manager in managedFields for writes of a record without a component. Default: kube-apiserver. */
+  readonly fieldManager?: string;
+  readonly watches: readonly Watch[];
+  /** A changed key waits this long, so that changes that arrive together cause one call. */
+  readonly gatherMs?: number;
+  /** Called at each start, also when a server becomes the leader again, so that a record can reset its state. */
+  readonly begin?: () => void;
+  /** Maximum number of keys that are reconciled at once. */
+  readonly concurrency?: number;
+  /**
+   * Called for a key after a change, after a failure, and when `again` scheduled it; never twice at once for one key.
+   * The caches contain all writes of the previous call for the key.
+   */
+  readonly reconcile: (key: Key, tools: Tools) => Promise<void>;
+}
+
+/** Checks the type of a record. */
+export const defineController = (record: ControllerRecord): ControllerRecord => record;
+
+/** The reads and writes of one call of `reconcile`. Cached objects are frozen and may be slightly stale. */
+export interface Tools {
+  get<T extends Stored>(shape: Shape<T>, namespace: string, name: string): T | undefined;
+  list<T extends Stored>(shape: Shape<T>, namespace?: string): readonly T[];
+  /** Returns the objects whose controlling owner is `owner`. */
+  controlledBy<T extends Stored>(shape: Shape<T>, owner: Stored): readonly T[];
+  /** Returns the objects of a namespace that have no controlling owner. */
+  orphans<T extends Stored>(shape: Shape<T>, namespace: string): readonly T[];
+  /** Waits until the caches of these kinds contain everything that was committed before the call. */
+  fresh(...shapes: readonly Shape<Stored>[]): Promise<void>;
+  /** Reads the object from the store. */
+  live<T extends Stored>(shape: Shape<T>, namespace: string, name: string): Promise<T | undefined>;
+  /** An object without a name gets one from `metadata.generateName`. Errors: ApiError. */
+  create<T extends Stored>(shape: Shape<T>, object: New<T>, options?: CreateOptions): Promise<T>;
+  /**
+   * `change` modifies the stored object, which may be newer than `seen`, and is called again after a conflict. Errors:
+   * ApiError; 404 when the name now belongs to another object.
+   */
+  update<T extends Stored>(
+    shape: Shape<T>,
+    seen: Stored,
+    change: (draft: T) => void,
+    options?: { readonly subresource?: string },
+  ): Promise<T>;
+  /** Succeeds if the object no longer exists. Errors: ApiError. */
+  remove<T extends Stored>(
+    shape: Shape<T>,
+    object: Stored,
+    options?: {
+      readonly gracePeriodSeconds?: number;
+      readonly propagationPolicy?: 'Orphan' | 'Background' | 'Foreground';
+    },
+  ): Promise<void>;
+  event(about: EventSubject, facts: EventFacts): void;
+  /** Schedules another call of `reconcile` for this key. */
+  again(delayMs: number): void;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** A new object: the server adds kind, version, identity and defaults. */
+export type New<T extends Stored> = { readonly metadata: T['metadata'] } & { readonly [K in keyof T]?: Partial<T[K]> };
+
+export interface CreateOptions {
+  /**
+   * The object's namespace as the caller saw it. The create fails with 404 if that namespace is being deleted, however
+   * stale the copy is. Only a record without a component needs this: for the others, admission checks it.
+   */
+  readonly inActiveNamespace?: Namespace;
+}
+
+/** The content of an event. */
+export interface EventFacts {
+  readonly type: 'Normal' | 'Warning';
+  readonly reason: string;
+  readonly message: string;
+  /** The attempted action, as the scheduler reports it. Such events have an eventTime. */
+  readonly action?: string;
+}
+
+/** The object that an event is about. */
+export interface EventSubject {
+  readonly kind?: string | undefined;
+  readonly apiVersion?: string | undefined;
+  readonly metadata: ObjectMeta;
+}

@@ -1,0 +1,40 @@
+import type { Scale } from '../api/autoscaling/scale.ts';
+import type { Scales, ScaleTarget } from '../client/api-client.ts';
+import { ApiError, notFound } from '../errors.ts';
+import type { ResourceDefinition, Subresource } from '../registry/definition.ts';
+import type { KubeObject } from '../scheme/json.ts';
+import type { ControllerServices } from './controller.ts';
+import { systemContext } from './system-context.ts';
+
+/** Reads and writes the `scale` subresource through the registry. */
+export function localScales({ registry, catalog }: ControllerServices): Scales {
+  const find = ({ kind, apiVersion = 'v1' }: ScaleTarget) => {
+    const [version = '', group = ''] = apiVersion.split('/').reverse();
+    const definition = catalog.lookupKind(group, version, kind);
+    const view = definition?.subresources.find(({ name }) => name === 'scale')?.view;
+    if (definition === undefined || view === undefined)
+      throw new ApiError(404, 'NotFound', `no matches for kind "${kind}" in group "${group}"`);
+    return { definition, view };
+  };
+  return {
+    async read(namespace, reference) {
+      const { definition, view } = find(reference);
+      return view.read(await registry.get(definition, namespace, reference.name)) as unknown as Scale;
+    },
+    async write(namespace, reference, { replicas, component }) {
+      const { definition, view } = find(reference);
+      await registry.update(definition, namespace, reference.name, change(definition, view, reference.name, replicas), {
+        subresource: 'scale',
+        context: systemContext(component),
+      });
+    },
+  };
+}
+
+const change =
+  (definition: ResourceDefinition, view: NonNullable<Subresource['view']>, name: string, replicas: number) =>
+  (current: KubeObject | undefined): KubeObject => {
+    if (current === undefined) throw notFound({ group: definition.group, resource: definition.plural }, name);
+    const scale = view.read(current) as unknown as Scale;
+    return view.write(current, { ...scale, spec: { replicas } } as unknown as KubeObject);
+  };

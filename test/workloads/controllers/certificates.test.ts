@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { generateKeyPairSync, X509Certificate } from 'node:crypto';
+import { request as httpsRequest } from 'node:https';
+import { after, before, describe, it } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { certificateRequest } from '../../apiserver/kit/certificate-request.ts';
+import { type Answer, startWholeServer, type WholeServer } from '../../apiserver/kit/server.ts';
+
+const REQUESTS = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
+const CLIENT_USAGES = ['digital signature', 'client auth'];
+const NODE = { commonName: 'system:node:a', organizations: ['system:nodes'] };
+
+describe('certificates that clients request', { timeout: 60_000 }, () => {
+  const keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  let server: WholeServer;
+  before(async () => {
+    const controllers = ['approving', 'signing', 'cleaner'].map((name) => `certificatesigningrequest-${name}`);
+    server = await startWholeServer({ controllers });
+  });
+  after(() => server.close());
+
+  const ask = async (name: string, signer: string, usages: readonly string[], request: string): Promise<void> => {
+    const spec = { signerName: `kubernetes.io/${signer}`, usages, request: Buffer.from(request).toString('base64') };
+    const object = {
+      apiVersion: 'certificates.k8s.io/v1',
+      kind: 'CertificateSigningRequest',
+      metadata: { name },
+      spec,
+    };
+    const { code, body } = await server.send('POST', REQUESTS, object);
+    assert.equal(code, 201, body.message);
+  };
+  const approve = async (name: string): Promise<void> => {
+    const { body } = await server.send('GET', `${REQUESTS}/${name}`);
+    body.status.conditions = [{ type: 'Approved', status: 'True', reason: 'Test', message: 'fine' }];
+    assert.equal((await server.send('PUT', `${REQUESTS}/${name}/approval`, body)).code, 200);
+  };
+  const until = async (name: string, holds: (status: Answer['body']) => boolean): Promise<Answer['body']> => {
+    for (;;) {
+      const { status } = (await server.send('GET', `${REQUESTS}/${name}`)).body;
+      if (holds(status)) return status;
+      await pause(20);
+    }
+  };
+
+  it('a user gets one that the API accepts, once somebody has approved it', async () => {
+    await ask(
+      'ada',
+      'kube-apiserver-client',
+      CLIENT_USAGES,
+      certificateRequest(keys, { commonName: 'ada', organizations: ['crew'] }),
+    );
+    await pause(100);
+    assert.deepEqual((await server.send('GET', `${REQUESTS}/ada`)).body.status, {});
+    await approve('ada');
+    const { certificate } = await until('ada', (status) => status.certificate !== undefined);
+    const cert = Buffer.from(certificate, 'base64').toString();
+    const parsed = new X509Certificate(cert);
+    assert.ok(parsed.checkPrivateKey(keys.privateKey));
+    assert.deepEqual([parsed.subject, parsed.ca], ['O=crew\nCN=ada', false]);
+    assert.deepEqual(parsed.keyUsage, ['1.3.6.1.5.5.7.3.2']);
+
+    const key = keys.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+    const whoami = await new Promise<string>((resolve, reject) => {
+      const options = {
+        ca: server.tls.ca,
+        cert,
+        key,
+        agent: false,
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+      };
+      const sent = httpsRequest(
+        `${server.url}/apis/authentication.k8s.io/v1/selfsubjectreviews`,
+        options,
+        (response) => {
+          let text = '';
+          response.on('data', (part) => (text += String(part)));
+          response.on('end', () => resolve(JSON.parse(text).status.userInfo.username));
+        },
+      );
+      sent.on('error', reject);
+      sent.end('{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview"}');
+    });
+    assert.equal(whoami, 'ada');
+  });
+
+  it('a kubelet that may ask gets its own without a person, and one to serve with its names when a person approves', async () => {
+    await ask('node', 'kube-apiserver-client-kubelet', CLIENT_USAGES, certificateRequest(keys, NODE));
+    const { conditions } = await until('node', (status) => status.certificate !== undefined);
+    assert.deepEqual([conditions[0].type, conditions[0].reason], ['Approved', 'AutoApproved']);
+    const serving = certificateRequest(keys, { ...NODE, dnsNames: ['a.nodes.example'] });
+    await ask('serving', 'kubelet-serving', ['digital signature', 'server auth'], serving);
+    await approve('serving');
+    const { certificate } = await until('serving', (status) => status.certificate !== undefined);
+    assert.equal(new X509Certificate(Buffer.from(certificate, 'base64')).subjectAltName, 'DNS:a.nodes.example');
+  });
+
+  it('a request that its signer does not sign fails, and says why', async () => {
+    await ask('odd', 'kube-apiserver-client', ['server auth'], certificateRequest(keys, { commonName: 'ada' }));
+    await approve('odd');
+    const { conditions } = await until('odd', (status) => status.conditions.length === 2);
+    const { type, reason, message } = conditions[1];
+    assert.deepEqual(
+      [type, reason, message],
+      ['Failed', 'SignerValidationFailure', 'invalid usage for client certificate: server auth'],
+    );
+  });
+});

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
+import { countedDeletions } from '../../../workloads/controllers/core/counted-deletions.ts';
+import { widgets } from '../../apiserver/kit/api.ts';
+import { eventually, testCluster } from '../../apiserver/kit/cluster.ts';
+
+test('a deletion of what quotas count wakes those of its namespace, and the end of the kind wakes all', async () => {
+  const cluster = testCluster();
+  const { registry, catalog } = cluster;
+  const [widget, quotas] = [cluster.definition('widgets.test.io'), cluster.definition('resourcequotas')];
+  for (const namespace of ['a', 'b']) {
+    await registry.create(quotas, namespace, { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'q' } });
+    await registry.create(widget, namespace, { apiVersion: 'test.io/v1', kind: 'Widget', metadata: { name: 'w' } });
+  }
+  await registry.cache(quotas).waitFresh();
+  await registry.cache(widget).waitFresh();
+  const { watch, follow } = countedDeletions();
+  const woken: string[] = [];
+  const stop = watch(new SharedCaches(registry, catalog))?.start(({ namespace }) => void woken.push(namespace));
+  follow(registry.cache(widget));
+
+  await registry.delete(widget, 'b', 'w');
+  await eventually(() => woken.length > 0, 'the quota wakes');
+  assert.deepEqual(woken, ['b']);
+  catalog.replace(widgets, []);
+  assert.deepEqual(woken, ['b', 'a', 'b']);
+  stop?.();
+  await cluster.close();
+});

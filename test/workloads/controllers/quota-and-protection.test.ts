@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { startWholeServer, type WholeServer } from '../../apiserver/kit/server.ts';
+
+const QUOTA = '/api/v1/namespaces/default/resourcequotas';
+const CLAIMS = '/api/v1/namespaces/default/persistentvolumeclaims';
+const MAPS = '/api/v1/namespaces/default/configmaps';
+
+async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  for (let attempt = 0; attempt < 300; attempt++) {
+    if (await holds()) return;
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  }
+  assert.fail(`${what} did not happen`);
+}
+
+const claim = (name: string) => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name },
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+});
+
+describe('what a namespace uses', () => {
+  let server: WholeServer;
+  before(async () => {
+    server = await startWholeServer({ controllers: ['resourcequota', 'pvc-protection'] });
+  });
+  after(() => server.close());
+
+  it('never exceeds its quota, however many create at once, and is free again after deletions', async () => {
+    const { send } = server;
+    const hard = { persistentvolumeclaims: '10', 'requests.storage': '100Gi' };
+    await send('POST', QUOTA, { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'small' }, spec: { hard } });
+    const used = async () => (await send('GET', `${QUOTA}/small`)).body.status?.used ?? {};
+    await until('the first count', async () => (await used()).persistentvolumeclaims === '0');
+    const answers = await Promise.all(Array.from({ length: 100 }, (_, i) => send('POST', CLAIMS, claim(`c${i}`))));
+    const made = answers.filter(({ code }) => code === 201);
+    assert.equal(made.length, 10);
+    const refusals = new Set(
+      answers
+        .filter(({ code }) => code !== 201)
+        .map(({ code, body }) => `${code} ${body.message.replace(/"c\d+"/, '"c"')}`),
+    );
+    assert.deepEqual(
+      [...refusals],
+      [
+        '403 persistentvolumeclaims "c" is forbidden: exceeded quota: small, requested: persistentvolumeclaims=1, used: persistentvolumeclaims=10, limited: persistentvolumeclaims=10',
+      ],
+    );
+    assert.deepEqual(await used(), { persistentvolumeclaims: '10', 'requests.storage': '10Gi' });
+    const gone = made.slice(0, 4).map(({ body }) => body.metadata.name);
+    await Promise.all(gone.map((name) => send('DELETE', `${CLAIMS}/${name}`)));
+    await until('the count after the deletions', async () => (await used()).persistentvolumeclaims === '6');
+  });
+
+  it('is not counted for what was not made', async () => {
+    const { send } = server;
+    const hard = { 'count/configmaps': '50' };
+    await send('POST', QUOTA, { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'maps' }, spec: { hard } });
+    const used = async () => (await send('GET', `${QUOTA}/maps`)).body.status?.used?.['count/configmaps'];
+    await until('the first count', async () => (await used()) !== undefined);
+    const before = Number(await used());
+    const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'once' } };
+    const answers = await Promise.all(Array.from({ length: 20 }, () => send('POST', MAPS, map)));
+    assert.equal(answers.filter(({ code }) => code === 201).length, 1);
+    assert.equal(Number(await used()), before + 1);
+  });
+});

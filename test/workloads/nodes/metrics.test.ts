@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.ts';
+import { simulatedMetrics } from '../../../workloads/nodes/metrics.ts';
+
+const SIMULATED = { 'simulation.keelson/node': 'simulated' };
+
+function pod(name: string, nodeName: string, annotations: Record<string, string>, ready = 'True'): Pod {
+  const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: 'web', controller: true };
+  return {
+    metadata: { name, namespace: 'default', uid: name, annotations, ownerReferences: [owner] },
+    spec: { nodeName, containers: [{ name: 'main', resources: { requests: { cpu: '100m', memory: '64Mi' } } }] },
+    status: { phase: 'Running', hostIP: '198.19.0.1', conditions: [{ type: 'Ready', status: ready }] },
+  } as unknown as Pod;
+}
+
+async function usageOf(plural: string, pods: readonly Pod[]): Promise<Record<string, unknown>> {
+  const nodes = [{ name: 'node-1', labels: SIMULATED }, { name: 'node-2', labels: SIMULATED }, { name: 'real' }];
+  const measured = { pods: async () => pods, nodes: async () => nodes, now: () => 0 };
+  const found = simulatedMetrics(measured).find((definition) => definition.plural === plural);
+  const objects: readonly KubeObject[] = (await found?.compute?.([])) ?? [];
+  const usage = (one: KubeObject): unknown => {
+    const [first] = (one['containers'] ?? [one]) as readonly Json[];
+    return at(first, 'usage', 'cpu');
+  };
+  return Object.fromEntries(objects.map((one) => [one.metadata?.name, usage(one)]));
+}
+
+test('a node uses what its Pods use, and real nodes are left to their own server', async () => {
+  const pods = [pod('a', 'node-1', {}), pod('b', 'node-1', { 'simulation.keelson/cpu': '2' })];
+  assert.deepEqual(await usageOf('nodes', pods), { 'node-1': '2050m', 'node-2': '0' });
+});
+
+test('a shared load is spread over the ready Pods of an owner', async () => {
+  const shared = { 'simulation.keelson/shared-cpu': '1' };
+  const pods = [pod('a', 'node-1', shared), pod('b', 'node-2', shared), pod('c', 'node-2', shared, 'False')];
+  assert.deepEqual(await usageOf('pods', pods), { a: '500m', b: '500m', c: '0' });
+});
+
+test('ten thousand Pods on as many nodes are measured in a moment', async () => {
+  const shared = { 'simulation.keelson/shared-cpu': '10k' };
+  const pods = Array.from({ length: 10_000 }, (_, i) => pod(`pod-${i}`, `node-${(i % 2) + 1}`, shared));
+  // A comparison of each Pod with all others would not end within the time of a test.
+  assert.deepEqual(await usageOf('nodes', pods), { 'node-1': '5k', 'node-2': '5k' });
+});

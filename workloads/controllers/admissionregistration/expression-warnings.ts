@@ -1,0 +1,65 @@
+import { policyTypes } from '../../../apiserver/api/admissionregistration/policy-rules.ts';
+import type {
+  ExpressionWarning,
+  ValidatingAdmissionPolicySpec,
+} from '../../../apiserver/api/admissionregistration/validating-admission-policy.ts';
+import type { Environment } from '../../../apiserver/cel/environment.ts';
+import { ExpressionError } from '../../../apiserver/cel/errors.ts';
+import { compileExpression } from '../../../apiserver/cel/program.ts';
+import { typeOfKind } from '../../../apiserver/cel/schema-types.ts';
+import type { Discovery, ServedKind } from '../../../apiserver/client/api-client.ts';
+import { judgedKinds } from './judged-kinds.ts';
+
+/** The variables of a policy's expressions when it judges objects of one kind. */
+interface KindTypes {
+  readonly kind: ServedKind;
+  readonly environment: Environment;
+}
+
+/**
+ * The mistakes in the validations of a policy that only show when the types of its objects are known. Source: apiserver
+ * pkg/admission/plugin/policy/validating/typechecking.go.
+ */
+export function expressionWarnings(
+  spec: ValidatingAdmissionPolicySpec,
+  discovery: Discovery,
+): readonly ExpressionWarning[] {
+  const params = paramKindOf(spec, discovery);
+  const known = params === undefined ? {} : { params: typeOfKind(params.schema, params.kind) };
+  const types = judgedKinds(spec.matchConstraints?.resourceRules ?? [], discovery).map((kind) => ({
+    kind,
+    environment: policyTypes(spec, { ...known, object: typeOfKind(kind.schema, kind.kind) }),
+  }));
+  return (spec.validations ?? []).flatMap(({ expression, messageExpression = '' }, i) => [
+    ...warningOf(expression, `spec.validations[${i}].expression`, types),
+    ...(messageExpression === ''
+      ? []
+      : warningOf(messageExpression, `spec.validations[${i}].messageExpression`, types)),
+  ]);
+}
+
+/** Undefined: there are no parameters, or nothing is known of their kind. */
+function paramKindOf({ paramKind }: ValidatingAdmissionPolicySpec, discovery: Discovery): ServedKind | undefined {
+  if (paramKind === undefined) return undefined;
+  const [version = '', group = ''] = (paramKind.apiVersion ?? '').split('/').reverse();
+  return discovery.lookupKind(group, version, paramKind.kind ?? '');
+}
+
+/** One warning for the expression, with a paragraph for each kind that it does not fit. */
+function warningOf(expression: string, fieldRef: string, types: readonly KindTypes[]): readonly ExpressionWarning[] {
+  const paragraphs = types.flatMap(({ kind: { group, version, kind }, environment }) => {
+    const problem = problemOf(expression, environment);
+    return problem === undefined ? [] : [`${group}/${version}, Kind=${kind}: ${problem}\n`];
+  });
+  return paragraphs.length === 0 ? [] : [{ fieldRef, warning: paragraphs.join('\n') }];
+}
+
+function problemOf(expression: string, environment: Environment): string | undefined {
+  try {
+    compileExpression(expression, environment);
+    return undefined;
+  } catch (error) {
+    if (error instanceof ExpressionError) return error.message;
+    throw error;
+  }
+}

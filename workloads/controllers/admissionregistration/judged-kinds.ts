@@ -1,0 +1,39 @@
+import type { NamedRuleWithOperations } from '../../../apiserver/api/admissionregistration/match-resources.ts';
+import type { Discovery, ServedKind } from '../../../apiserver/client/api-client.ts';
+
+/** When a rule has named this many kinds, no further ones are looked for. Source: typechecking.go, maxTypesToCheck. */
+const MOST_KINDS = 10;
+
+/**
+ * The kinds that the rules of a policy name, by group, version and kind. Rules with a wildcard in their groups or
+ * versions are left out; so are resources with one, subresources and what is not served.
+ */
+export function judgedKinds(rules: readonly NamedRuleWithOperations[], discovery: Discovery): readonly ServedKind[] {
+  const found = new Set<ServedKind>();
+  for (const rule of rules) {
+    const kinds = kindsOf(rule, discovery).slice(0, MOST_KINDS);
+    for (const kind of kinds) found.add(kind);
+    if (kinds.length === MOST_KINDS) break;
+  }
+  return [...found].sort(byKind);
+}
+
+function kindsOf(
+  { apiGroups = [], apiVersions = [], resources = [] }: NamedRuleWithOperations,
+  discovery: Discovery,
+): readonly ServedKind[] {
+  if ([...apiGroups, ...apiVersions].some((name) => name.includes('*'))) return [];
+  const names = resources.filter((name) => !/[*/]/.test(name)).sort();
+  return [...apiGroups]
+    .sort()
+    .flatMap((group) =>
+      [...apiVersions]
+        .sort()
+        .flatMap((version) => names.flatMap((resource) => discovery.lookup(group, version, resource) ?? [])),
+    );
+}
+
+const byKind = (a: ServedKind, b: ServedKind): number =>
+  compare(a.group, b.group) || compare(a.version, b.version) || compare(a.kind, b.kind);
+
+const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

@@ -1,0 +1,88 @@
+import { type DaemonSet, daemonSet } from '../../../apiserver/api/apps/daemon-set.ts';
+import type { Node } from '../../../apiserver/api/core/node.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import type { PodSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
+import type { Toleration } from '../../../apiserver/api/core/pod-spec/scheduling.ts';
+import type { New } from '../../../apiserver/client/record.ts';
+import { untolerated, wantsNode } from '../../scheduler/node-match.ts';
+import { podOf } from '../core/pod-control.ts';
+import { REVISION_HASH } from './revision-history.ts';
+
+/** Pods of a DaemonSet: bound to one node by its name, and not put off by what ails it. Source: pkg/controller/daemon/util. */
+
+const GENERATION = 'deprecated.daemonset.template.generation';
+
+const stands = (condition: string, effect: string): Toleration => ({
+  key: `node.kubernetes.io/${condition}`,
+  operator: 'Exists',
+  effect,
+});
+const TOLERATIONS: readonly Toleration[] = [
+  stands('not-ready', 'NoExecute'),
+  stands('unreachable', 'NoExecute'),
+  stands('disk-pressure', 'NoSchedule'),
+  stands('memory-pressure', 'NoSchedule'),
+  stands('pid-pressure', 'NoSchedule'),
+  stands('unschedulable', 'NoSchedule'),
+];
+
+function tolerationsOf({ tolerations = [], hostNetwork }: PodSpec): Toleration[] {
+  const own = hostNetwork === true ? [...TOLERATIONS, stands('network-unavailable', 'NoSchedule')] : TOLERATIONS;
+  const isNew = ({ key, effect }: Toleration): boolean =>
+    !tolerations.some((one) => one.key === key && one.effect === effect);
+  return [...tolerations, ...own.filter(isNew)];
+}
+
+/** Whether a node is to have a Pod. */
+export function mayRunOn(set: DaemonSet, node: Node): boolean {
+  const { spec } = set.spec.template;
+  const tolerant = { ...spec, tolerations: tolerationsOf(spec) };
+  return wantsNode(spec, node) && untolerated(tolerant, node, ['NoSchedule', 'NoExecute']) === undefined;
+}
+
+/** Whether a Pod that is there may stay: a taint against new Pods does not drive it away. */
+export function mayStayOn(set: DaemonSet, node: Node): boolean {
+  const { spec } = set.spec.template;
+  return (
+    wantsNode(spec, node) &&
+    untolerated({ ...spec, tolerations: tolerationsOf(spec) }, node, ['NoExecute']) === undefined
+  );
+}
+
+export function daemonPod(set: DaemonSet, { node, hash }: { readonly node: Node; readonly hash: string }): New<Pod> {
+  const { template } = set.spec;
+  const generation = set.metadata.annotations?.[GENERATION];
+  const labels = {
+    ...template.metadata.labels,
+    [REVISION_HASH]: hash,
+    ...(generation === undefined ? {} : { 'pod-template-generation': generation }),
+  };
+  const pod = podOf(daemonSet, set, { ...template, metadata: { ...template.metadata, labels } });
+  const matchFields = [{ key: 'metadata.name', operator: 'In', values: [node.metadata.name ?? ''] }];
+  const { affinity = {} } = template.spec;
+  const required = { nodeSelectorTerms: [{ matchFields }] };
+  const nodeAffinity = { ...affinity.nodeAffinity, requiredDuringSchedulingIgnoredDuringExecution: required };
+  return {
+    ...pod,
+    spec: { ...pod.spec, affinity: { ...affinity, nodeAffinity }, tolerations: tolerationsOf(template.spec) },
+  };
+}
+
+/** The node that a Pod is on or is meant for. */
+export function homeOf({ spec }: Pod): string | undefined {
+  if (spec.nodeName) return spec.nodeName;
+  const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
+  return terms?.[0]?.matchFields?.find(({ key }) => key === 'metadata.name')?.values?.[0];
+}
+
+/** Pods by the name of the node that they are for. */
+export function byHomeOf(pods: readonly Pod[]): ReadonlyMap<string | undefined, readonly Pod[]> {
+  const byHome = new Map<string | undefined, Pod[]>();
+  for (const pod of pods) {
+    const home = homeOf(pod);
+    const own = byHome.get(home);
+    if (own === undefined) byHome.set(home, [pod]);
+    else own.push(pod);
+  }
+  return byHome;
+}

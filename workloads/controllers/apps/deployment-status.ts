@@ -1,0 +1,171 @@
+import type { Deployment, DeploymentCondition, DeploymentStatus } from '../../../apiserver/api/apps/deployment.ts';
+import type { ReplicaSet } from '../../../apiserver/api/apps/replica-set.ts';
+import { timestamp } from '../../../apiserver/client/calls.ts';
+import { availableIn, isComplete, maxUnavailable, replicasOf, wantedIn } from './deployment-sizes.ts';
+
+/** The status of a Deployment and its conditions. Source: pkg/controller/deployment/{sync,progress}.go. */
+
+/** The reasons of the condition Progressing that decide what comes next. */
+const AVAILABLE = 'NewReplicaSetAvailable';
+const TIMED_OUT = 'ProgressDeadlineExceeded';
+const PAUSED = 'DeploymentPaused';
+/** This deadline means none. */
+const NEVER = 2 ** 31 - 1;
+
+export const conditionOf = (status: DeploymentStatus, type: string): DeploymentCondition | undefined =>
+  status.conditions?.find((condition) => condition.type === type);
+
+export const hasDeadline = ({ spec }: Deployment): boolean =>
+  spec.progressDeadlineSeconds !== undefined && spec.progressDeadlineSeconds !== NEVER;
+
+export interface ConditionFacts {
+  readonly type: 'Available' | 'Progressing' | 'ReplicaFailure';
+  readonly status: 'True' | 'False' | 'Unknown';
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** Sets a condition, unless status and reason are as they were. `renew`: its time counts, so that it is written all the same. */
+export function setCondition(
+  status: DeploymentStatus,
+  facts: ConditionFacts,
+  { nowMs, renew = false }: { readonly nowMs: number; readonly renew?: boolean },
+): void {
+  const before = conditionOf(status, facts.type);
+  if (!renew && before?.status === facts.status && before.reason === facts.reason) return;
+  const now = timestamp(nowMs);
+  const lastTransitionTime = before?.status === facts.status ? before.lastTransitionTime : now;
+  const { type, status: state, reason, message } = facts;
+  const condition = { type, status: state, lastUpdateTime: now, lastTransitionTime, reason, message };
+  status.conditions = [...(status.conditions ?? []).filter((one) => one.type !== type), condition];
+}
+
+function removeCondition(status: DeploymentStatus, type: string): void {
+  const left = (status.conditions ?? []).filter((one) => one.type !== type);
+  if (left.length > 0) status.conditions = left;
+  else delete status.conditions;
+}
+
+/** Tells that a Deployment is paused, or not any more. True when that is news. */
+export function notePause({ spec, status }: Deployment, nowMs: number): boolean {
+  const before = conditionOf(status, 'Progressing');
+  if (before?.reason === TIMED_OUT || (before?.reason === PAUSED) === (spec.paused === true)) return false;
+  const [reason, message] = spec.paused
+    ? [PAUSED, 'Deployment is paused']
+    : ['DeploymentResumed', 'Deployment is resumed'];
+  setCondition(status, { type: 'Progressing', status: 'Unknown', reason, message }, { nowMs });
+  return true;
+}
+
+/** What the ReplicaSets say, all together. */
+export function countedStatus(
+  deployment: Deployment,
+  sets: readonly ReplicaSet[],
+  { newest, nowMs }: { readonly newest: ReplicaSet | undefined; readonly nowMs: number },
+): DeploymentStatus {
+  const sum = (of: (set: ReplicaSet) => number | undefined): number =>
+    sets.reduce((all, set) => all + (of(set) ?? 0), 0);
+  const available = availableIn(sets);
+  const counts = {
+    replicas: sum(({ status }) => status.replicas),
+    updatedReplicas: newest?.status.replicas ?? 0,
+    readyReplicas: sum(({ status }) => status.readyReplicas),
+    availableReplicas: available,
+    unavailableReplicas: Math.max(0, wantedIn(sets) - available),
+  };
+  const status: DeploymentStatus = { observedGeneration: deployment.metadata.generation };
+  for (const [name, count] of Object.entries(counts)) if (count > 0) status[name as keyof typeof counts] = count;
+  const isTold = sets.every((set) => !set.status.observedGeneration || set.status.terminatingReplicas !== undefined);
+  if (isTold) status.terminatingReplicas = sum((set) => set.status.terminatingReplicas);
+  const { conditions, collisionCount } = deployment.status;
+  if (collisionCount !== undefined) status.collisionCount = collisionCount;
+  if (conditions !== undefined) status.conditions = [...conditions];
+  const isEnough = available >= replicasOf(deployment) - maxUnavailable(deployment);
+  setCondition(
+    status,
+    isEnough
+      ? {
+          type: 'Available',
+          status: 'True',
+          reason: 'MinimumReplicasAvailable',
+          message: 'Deployment has minimum availability.',
+        }
+      : {
+          type: 'Available',
+          status: 'False',
+          reason: 'MinimumReplicasUnavailable',
+          message: 'Deployment does not have minimum availability.',
+        },
+    { nowMs },
+  );
+  return status;
+}
+
+/** The same with what can be said about the progress of a rollout. */
+export function rolloutStatus(
+  deployment: Deployment,
+  sets: readonly ReplicaSet[],
+  at: { readonly newest: ReplicaSet | undefined; readonly nowMs: number },
+): DeploymentStatus {
+  const status = countedStatus(deployment, sets, at);
+  if (hasDeadline(deployment)) noteProgress(deployment, status, at);
+  else removeCondition(status, 'Progressing');
+  const ofNewest = at.newest?.status.conditions ?? [];
+  const failure = [...ofNewest, ...sets.flatMap((set) => set.status.conditions ?? [])].find(
+    ({ type }) => type === 'ReplicaFailure',
+  );
+  if (failure === undefined) removeCondition(status, 'ReplicaFailure');
+  else {
+    const { status: state, reason = '', message = '' } = failure;
+    const facts = { type: 'ReplicaFailure', status: state as 'True', reason, message } as const;
+    setCondition(status, facts, { nowMs: Date.parse(failure.lastTransitionTime ?? '') || at.nowMs });
+  }
+  return status;
+}
+
+function noteProgress(
+  deployment: Deployment,
+  status: DeploymentStatus,
+  { newest, nowMs }: { readonly newest: ReplicaSet | undefined; readonly nowMs: number },
+): void {
+  const before = conditionOf(deployment.status, 'Progressing');
+  // The last rollout has ended: what changes since then is no progress of a new one.
+  if ((status.replicas ?? 0) === (status.updatedReplicas ?? 0) && before?.reason === AVAILABLE) return;
+  const subject =
+    newest === undefined ? `Deployment "${deployment.metadata.name}"` : `ReplicaSet "${newest.metadata.name}"`;
+  const type = 'Progressing';
+  if (isComplete(deployment, status)) {
+    const message = `${subject} has successfully progressed.`;
+    setCondition(status, { type, status: 'True', reason: AVAILABLE, message }, { nowMs });
+  } else if (hasProgressed(deployment.status, status)) {
+    const facts = { type, status: 'True', reason: 'ReplicaSetUpdated', message: `${subject} is progressing.` } as const;
+    setCondition(status, facts, { nowMs, renew: true });
+  } else if (isTimedOut(deployment, status, nowMs)) {
+    const message = `${subject} has timed out progressing.`;
+    setCondition(status, { type, status: 'False', reason: TIMED_OUT, message }, { nowMs });
+  }
+}
+
+function hasProgressed(before: DeploymentStatus, now: DeploymentStatus): boolean {
+  const old = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus): number => replicas - updatedReplicas;
+  const more = (name: 'updatedReplicas' | 'readyReplicas' | 'availableReplicas'): boolean =>
+    (now[name] ?? 0) > (before[name] ?? 0);
+  return more('updatedReplicas') || old(now) < old(before) || more('readyReplicas') || more('availableReplicas');
+}
+
+function isTimedOut(deployment: Deployment, status: DeploymentStatus, nowMs: number): boolean {
+  const condition = conditionOf(status, 'Progressing');
+  if (condition === undefined || condition.reason === AVAILABLE) return false;
+  return condition.reason === TIMED_OUT || deadlineMs(deployment, condition) < nowMs;
+}
+
+const deadlineMs = ({ spec }: Deployment, { lastUpdateTime }: DeploymentCondition): number =>
+  (Date.parse(lastUpdateTime ?? '') || 0) + (spec.progressDeadlineSeconds ?? 0) * 1000;
+
+/** When to look whether a rollout without progress has run out of time; undefined: it needs no look. */
+export function untilDeadlineMs(deployment: Deployment, status: DeploymentStatus, nowMs: number): number | undefined {
+  const condition = conditionOf(deployment.status, 'Progressing');
+  if (!hasDeadline(deployment) || condition === undefined) return undefined;
+  if (isComplete(deployment, status) || condition.reason === TIMED_OUT) return undefined;
+  return Math.max(0, deadlineMs(deployment, condition) - nowMs) + 1_000;
+}

@@ -1,0 +1,143 @@
+import type { ReplicaSetCondition, ReplicaSetStatus } from '../../../apiserver/api/apps/replica-set.ts';
+import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
+import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
+import { selects } from '../../../apiserver/api/meta/label-selector.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
+import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import type { Stored } from '../../../apiserver/client/informer.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
+import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import type { LabelSelector } from '../../../apiserver/scheme/meta-v1.ts';
+import type { Shape } from '../../../apiserver/scheme/shapes.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { claim } from '../claim.ts';
+import { podsToDelete } from '../core/deletion-order.ts';
+import { createPod, deletePod, isLeavingNamespace, messageOf, podOf, slowStart } from '../core/pod-control.ts';
+import { isActive, isAvailable, isReady, isTerminating, untilAvailableMs } from '../core/pod-state.ts';
+
+/** ReplicaSets and ReplicationControllers, as far as they are the same. */
+export interface Replicated extends Stored {
+  readonly spec: {
+    readonly replicas?: number | undefined;
+    readonly minReadySeconds?: number | undefined;
+    readonly template?: PodTemplateSpec | undefined;
+  };
+  status: ReplicaSetStatus;
+}
+
+/** What is particular to one of the two kinds. */
+export interface ReplicasFacts<T extends Replicated> {
+  readonly name: string;
+  readonly component: string;
+  readonly shape: Shape<T>;
+  readonly selectorOf: (set: T) => LabelSelector | undefined | null;
+  /** Its status counts the Pods that are being deleted. */
+  readonly countsTerminating: boolean;
+}
+
+/** Keeps as many Pods as an object wants. Source: pkg/controller/replicaset. */
+export function replicasController<T extends Replicated>(facts: ReplicasFacts<T>): ControllerRecord {
+  const { name: controller, component, shape, selectorOf, countsTerminating } = facts;
+  return defineController({
+    name: controller,
+    component,
+    watches: [each(shape), ownedBy(shape, pod, selectorOf)],
+    async reconcile({ namespace, name }, tools) {
+      const set = tools.get(shape, namespace, name);
+      if (set === undefined) return;
+      const pods = await claim(tools, shape, set, { shape: pod, selector: selectorOf(set), mayAdopt: isActive });
+      const active = pods.filter(isActive);
+      const failure = set.metadata.deletionTimestamp ? undefined : await manage(tools, shape, set, active);
+      const terminating = countsTerminating ? pods.filter(isTerminating).length : undefined;
+      const status = statusOf(set, { active, terminating, failure }, tools.clock.wallMs());
+      if (!same(status, set.status))
+        await unless(
+          tools.update<T>(shape, set, (draft) => void (draft.status = status), { subresource: 'status' }),
+          isNotFound,
+        );
+      if (failure !== undefined && !isLeavingNamespace(failure)) throw failure;
+      lookAgain(tools, set, active);
+    },
+  });
+}
+
+/** Creates or deletes Pods. Returns the first failure. */
+async function manage<T extends Replicated>(
+  tools: Tools,
+  shape: Shape<T>,
+  set: T,
+  active: readonly Pod[],
+): Promise<unknown> {
+  const { template } = set.spec;
+  if (template === undefined) return undefined;
+  const missing = (set.spec.replicas ?? 1) - active.length;
+  const count = Math.min(Math.abs(missing), WORKLOAD_LIMITS.podBurst);
+  try {
+    if (missing > 0) {
+      await slowStart(new Array(count).fill(0), () => createPod(tools, set, podOf(shape, set, template)));
+    } else if (missing < 0) {
+      const order = { related: relatedPods(tools, shape, set), nowMs: tools.clock.wallMs() };
+      const surplus = podsToDelete(active, count, order);
+      await forEachBounded(surplus, WORKLOAD_LIMITS.podConcurrency, (one) => deletePod(tools, set, one));
+    }
+    // What the burst left out comes with the next call: the Pods that were created wake the controller.
+    return undefined;
+  } catch (error) {
+    return error;
+  }
+}
+
+/** The Pods of all objects with the same controller. */
+function relatedPods<T extends Replicated>(tools: Tools, shape: Shape<T>, set: T): readonly Pod[] {
+  const owner = set.metadata.ownerReferences?.find(({ controller }) => controller === true);
+  if (owner === undefined) return tools.controlledBy(pod, set);
+  const siblings = tools.controlledBy(shape, { metadata: { uid: owner.uid } });
+  return siblings.flatMap((sibling) => tools.controlledBy(pod, sibling));
+}
+
+function statusOf(
+  { spec, status, metadata }: Replicated,
+  found: { readonly active: readonly Pod[]; readonly terminating: number | undefined; readonly failure: unknown },
+  nowMs: number,
+): ReplicaSetStatus {
+  const { active, terminating, failure } = found;
+  const labels = { matchLabels: spec.template?.metadata.labels ?? {} };
+  const ready = active.filter(isReady);
+  const next: ReplicaSetStatus = {
+    replicas: active.length,
+    fullyLabeledReplicas: active.filter((one) => selects(labels, one.metadata.labels)).length,
+    readyReplicas: ready.length,
+    availableReplicas: ready.filter((one) => isAvailable(one, spec.minReadySeconds ?? 0, nowMs)).length,
+    ...(terminating === undefined ? {} : { terminatingReplicas: terminating }),
+    observedGeneration: metadata.generation,
+  };
+  const conditions = conditionsOf(status.conditions ?? [], active.length - (spec.replicas ?? 1), failure, nowMs);
+  if (conditions.length > 0) next.conditions = conditions;
+  // Zeros are left out as they are in what is stored.
+  for (const count of ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const)
+    if (next[count] === 0) delete next[count];
+  return next;
+}
+
+function conditionsOf(
+  before: readonly ReplicaSetCondition[],
+  surplus: number,
+  failure: unknown,
+  nowMs: number,
+): ReplicaSetCondition[] {
+  const others = before.filter(({ type }) => type !== 'ReplicaFailure');
+  if (failure === undefined) return others;
+  if (others.length < before.length) return [...before];
+  const reason = surplus < 0 ? 'FailedCreate' : 'FailedDelete';
+  const at = timestamp(nowMs);
+  const message = messageOf(failure);
+  return [...others, { type: 'ReplicaFailure', status: 'True', lastTransitionTime: at, reason, message }];
+}
+
+/** Pods become available by time alone. */
+function lookAgain(tools: Tools, { spec }: Replicated, active: readonly Pod[]): void {
+  const waits = active
+    .map((one) => untilAvailableMs(one, spec.minReadySeconds ?? 0, tools.clock.wallMs()))
+    .filter((ms) => ms !== undefined && ms > 0) as number[];
+  if (waits.length > 0) tools.again(Math.min(...waits));
+}

@@ -1,0 +1,114 @@
+import { type StatefulSet, statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
+import {
+  persistentVolumeClaim as claimShape,
+  type PersistentVolumeClaim,
+} from '../../../apiserver/api/core/persistent-volume-claim.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { isAlreadyThere, isNotFound, unless } from '../../../apiserver/client/calls.ts';
+import type { Tools } from '../../../apiserver/client/record.ts';
+import { ifServed, keyOf, related, type Watch } from '../../../apiserver/client/watches.ts';
+import { copyJson } from '../../../apiserver/scheme/defaults.ts';
+import type { Json } from '../../../apiserver/scheme/json.ts';
+import type { OwnerReference } from '../../../apiserver/scheme/meta-v1.ts';
+import { controllerReference } from '../claim.ts';
+
+/** The claims of a StatefulSet's Pods: one of each template for each number. Source: pkg/controller/statefulset. */
+
+export const claimName = (set: StatefulSet, template: string, ordinal: number): string =>
+  `${template}-${set.metadata.name}-${ordinal}`;
+
+export const tell = (tools: Tools, set: StatefulSet, reason: string, message: string): void =>
+  tools.event(set, { type: reason.startsWith('Failed') ? 'Warning' : 'Normal', reason, message });
+
+/** Wakes the sets whose Pods may lack a claim that is gone. */
+export const lostClaims: Watch = ifServed(
+  related(claimShape, ({ metadata: { name = '', namespace } }, caches, { now }) =>
+    now !== undefined
+      ? []
+      : (caches.of(statefulSet)?.list(namespace) ?? [])
+          .filter(({ metadata, spec }) =>
+            spec.volumeClaimTemplates?.some((one) => name.startsWith(`${one.metadata.name}-${metadata.name}-`)),
+          )
+          .map(keyOf),
+  ),
+);
+
+/**
+ * Creates the claims that the Pod with this number lacks; `pod`: the one that there is. The answer tells which claim is
+ * on its way out: no Pod may start with it.
+ */
+export async function createClaims(
+  tools: Tools,
+  set: StatefulSet,
+  { ordinal, pod }: { readonly ordinal: number; readonly pod: Pod | undefined },
+): Promise<string | undefined> {
+  const { namespace = '' } = set.metadata;
+  const podName = `${set.metadata.name}-${ordinal}`;
+  // A claim goes with the Pod that owns it, also when the next Pod has the same name.
+  const isOfOther = ({ kind, name, uid }: OwnerReference): boolean =>
+    kind === 'Pod' && name === podName && uid !== pod?.metadata.uid;
+  let leaving: string | undefined;
+  for (const template of set.spec.volumeClaimTemplates ?? []) {
+    const name = claimName(set, template.metadata.name ?? '', ordinal);
+    const found = tools.get(claimShape, namespace, name);
+    if (found?.metadata.deletionTimestamp || found?.metadata.ownerReferences?.some(isOfOther)) leaving = name;
+    if (found !== undefined) continue;
+    const { metadata, spec } = copyJson(template as Json) as PersistentVolumeClaim;
+    const labels = { ...metadata.labels, ...set.spec.selector?.matchLabels };
+    const created = await unless(
+      tools.create<PersistentVolumeClaim>(claimShape, {
+        metadata: {
+          name,
+          namespace,
+          labels,
+          ...(metadata.annotations === undefined ? {} : { annotations: metadata.annotations }),
+          ...(goesWithSet(set) ? { ownerReferences: [controllerReference(statefulSet, set)] } : {}),
+        },
+        spec,
+      }),
+      isAlreadyThere,
+    );
+    const message = `Create Claim ${name} Pod ${podName} in StatefulSet ${set.metadata.name} success`;
+    if (created !== undefined) tell(tools, set, 'SuccessfulCreate', message);
+  }
+  return leaving;
+}
+
+const goesWithSet = ({ spec }: StatefulSet): boolean =>
+  spec.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
+
+/**
+ * Gives the claims of a Pod the owner that the retention policy asks for, which may have changed: the set, or the Pod
+ * that leaves a smaller set. `isSurplus`: the set does not want this Pod any more.
+ */
+export async function ownClaims(
+  tools: Tools,
+  set: StatefulSet,
+  { pod, ordinal, isSurplus }: { readonly pod: Pod; readonly ordinal: number; readonly isSurplus: boolean },
+): Promise<void> {
+  const goesWithPod = isSurplus && set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
+  const owner = goesWithPod
+    ? controllerReference(podShape, pod)
+    : goesWithSet(set)
+      ? controllerReference(statefulSet, set)
+      : undefined;
+  const ours = [set.metadata.uid, pod.metadata.uid];
+  for (const { metadata } of set.spec.volumeClaimTemplates ?? []) {
+    const name = claimName(set, metadata.name ?? '', ordinal);
+    const claim = tools.get(claimShape, set.metadata.namespace ?? '', name);
+    if (claim === undefined) continue;
+    const { ownerReferences = [] } = claim.metadata;
+    const others = ownerReferences.filter(({ uid }) => !ours.includes(uid));
+    // Another controller has the last word.
+    const wanted = owner === undefined || others.some(({ controller }) => controller === true) ? [] : [owner];
+    const found = ownerReferences.filter(({ uid }) => ours.includes(uid)).map(({ uid }) => uid);
+    if (String(found) === String(wanted.map(({ uid }) => uid))) continue;
+    const change = (draft: PersistentVolumeClaim): void => {
+      const left = (draft.metadata.ownerReferences ?? []).filter(({ uid }) => !ours.includes(uid));
+      const owners = [...left, ...wanted];
+      if (owners.length > 0) draft.metadata.ownerReferences = owners;
+      else delete draft.metadata.ownerReferences;
+    };
+    await unless(tools.update<PersistentVolumeClaim>(claimShape, claim, change), isNotFound);
+  }
+}

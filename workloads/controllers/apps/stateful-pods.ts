@@ -1,0 +1,73 @@
+import type { ControllerRevision } from '../../../apiserver/api/apps/controller-revision.ts';
+import { type StatefulSet, statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
+import type { Tools } from '../../../apiserver/client/record.ts';
+import { messageOf, podOf } from '../core/pod-control.ts';
+import { REVISION_HASH, templateIn } from './revision-history.ts';
+import { claimName, createClaims, tell } from './stateful-claims.ts';
+
+/** The Pods of a StatefulSet, each with a number, a name and claims of its own. Source: pkg/controller/statefulset/stateful_pod_control.go. */
+
+/** The number in a Pod's name; -1 for one that is no Pod of the set. */
+export function ordinalOf({ metadata }: StatefulSet, { metadata: { name = '' } }: Pod): number {
+  const prefix = `${metadata.name}-`;
+  const rest = name.startsWith(prefix) ? name.slice(prefix.length) : '';
+  return /^\d{1,9}$/.test(rest) ? Number(rest) : -1;
+}
+
+/** Creates the Pod with this number and the claims that it lacks. */
+export async function createMember(
+  tools: Tools,
+  set: StatefulSet,
+  { ordinal, revision }: { readonly ordinal: number; readonly revision: ControllerRevision },
+): Promise<void> {
+  const name = `${set.metadata.name}-${ordinal}`;
+  try {
+    const leaving = await createClaims(tools, set, { ordinal, pod: undefined });
+    if (leaving !== undefined) {
+      const why = `pvc ${leaving} is being deleted`;
+      tell(tools, set, 'FailedCreate', `Create Pod ${name} in StatefulSet ${set.metadata.name} failed error: ${why}`);
+      return;
+    }
+    const template = templateIn(revision);
+    template.metadata.labels = {
+      ...template.metadata.labels,
+      'apps.kubernetes.io/pod-index': String(ordinal),
+      [REVISION_HASH]: revision.metadata.name ?? '',
+      'statefulset.kubernetes.io/pod-name': name,
+    };
+    const claims = (set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => ({
+      name: metadata.name ?? '',
+      persistentVolumeClaim: { claimName: claimName(set, metadata.name ?? '', ordinal) },
+    }));
+    const others = (template.spec.volumes ?? []).filter((volume) => !claims.some((one) => one.name === volume.name));
+    if (claims.length + others.length > 0) template.spec.volumes = [...claims, ...others];
+    template.spec.hostname = name;
+    template.spec.subdomain = set.spec.serviceName ?? '';
+    const { metadata } = podOf(statefulSet, set, template);
+    await tools.create<Pod>(podShape, { metadata: { ...metadata, name }, spec: template.spec });
+    tell(tools, set, 'SuccessfulCreate', `Create Pod ${name} in StatefulSet ${set.metadata.name} successful`);
+  } catch (error) {
+    // The Pod before it may not be gone from the store yet.
+    if (isAlreadyThere(error)) return;
+    tell(
+      tools,
+      set,
+      'FailedCreate',
+      `Create Pod ${name} in StatefulSet ${set.metadata.name} failed error: ${messageOf(error)}`,
+    );
+    throw error;
+  }
+}
+
+/** Deletes a Pod; its claims stay, or go with it when they belong to it. */
+export async function deleteMember(tools: Tools, set: StatefulSet, pod: Pod): Promise<void> {
+  await tools.remove(podShape, pod);
+  tell(
+    tools,
+    set,
+    'SuccessfulDelete',
+    `Delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name} successful`,
+  );
+}

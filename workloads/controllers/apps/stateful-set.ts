@@ -1,0 +1,186 @@
+import { type ControllerRevision, controllerRevision } from '../../../apiserver/api/apps/controller-revision.ts';
+import { type StatefulSet, type StatefulSetStatus, statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
+import { failureOf, forEachBounded } from '../../../apiserver/client/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/client/record.ts';
+import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { claim } from '../claim.ts';
+import { hasEnded, isAvailable, isReady, untilAvailableMs } from '../core/pod-state.ts';
+import { forgetRevisions, REVISION_HASH, revisionsOf } from './revision-history.ts';
+import { createClaims, lostClaims, ownClaims } from './stateful-claims.ts';
+import { createMember, deleteMember, ordinalOf } from './stateful-pods.ts';
+
+/** A set with everything that a step looks at. */
+interface Scene {
+  readonly set: StatefulSet;
+  /** By their places: the first one is the lowest number. */
+  readonly members: readonly (Pod | undefined)[];
+  /** Pods above the wanted number, highest first. */
+  readonly surplus: readonly Pod[];
+  readonly start: number;
+  readonly current: ControllerRevision;
+  readonly update: ControllerRevision;
+  readonly isAvailable: (pod: Pod | undefined) => boolean;
+}
+
+/** Runs numbered Pods, one after the other unless the set allows all at once. Source: pkg/controller/statefulset. */
+export const statefulSetController = defineController({
+  name: 'statefulset',
+  component: 'statefulset-controller',
+  watches: [
+    each(statefulSet),
+    ownedBy(statefulSet, podShape, ({ spec }) => spec.selector),
+    ownedBy(statefulSet, controllerRevision, ({ spec }) => spec.selector),
+    lostClaims,
+  ],
+  async reconcile({ namespace, name }, tools) {
+    const set = tools.get(statefulSet, namespace, name);
+    if (set === undefined) return;
+    const { selector } = set.spec;
+    const pods = await claim(tools, statefulSet, set, {
+      shape: podShape,
+      selector,
+      mayAdopt: (pod) => ordinalOf(set, pod) >= 0,
+    });
+    const revisions = await revisionsOf(tools, statefulSet, set);
+    const scene = sceneOf(tools, set, { pods, revisions });
+    if (!set.metadata.deletionTimestamp)
+      for (const pod of pods)
+        await ownClaims(tools, set, { pod, ordinal: ordinalOf(set, pod), isSurplus: scene.surplus.includes(pod) });
+    const failure = set.metadata.deletionTimestamp ? undefined : await failureOf(manage(tools, scene));
+    await writeStatus(tools, scene, pods);
+    const inUse = new Set([scene.current.metadata.name, scene.update.metadata.name, ...pods.map(revisionOf)]);
+    await forgetRevisions(tools, set, revisions, ({ metadata }) => inUse.has(metadata.name));
+    const nowMs = tools.clock.wallMs();
+    const waits = pods
+      .map((pod) => untilAvailableMs(pod, set.spec.minReadySeconds ?? 0, nowMs) ?? 0)
+      .filter((ms) => ms > 0);
+    if (waits.length > 0) tools.again(Math.min(...waits));
+    if (failure !== undefined) throw failure;
+  },
+});
+
+async function manage(tools: Tools, scene: Scene): Promise<void> {
+  if (await settle(tools, scene)) await replaceOld(tools, scene);
+}
+
+const revisionOf = (pod: Pod): string | undefined => pod.metadata.labels?.[REVISION_HASH];
+
+function sceneOf(
+  tools: Tools,
+  set: StatefulSet,
+  { pods, revisions }: { readonly pods: readonly Pod[]; readonly revisions: readonly ControllerRevision[] },
+): Scene {
+  const start = set.spec.ordinals?.start ?? 0;
+  const members: (Pod | undefined)[] = new Array(set.spec.replicas ?? 1).fill(undefined);
+  const surplus: Pod[] = [];
+  for (const pod of pods) {
+    const place = ordinalOf(set, pod) - start;
+    if (place >= 0 && place < members.length) members[place] = pod;
+    else if (ordinalOf(set, pod) >= 0) surplus.push(pod);
+  }
+  surplus.sort((a, b) => ordinalOf(set, b) - ordinalOf(set, a));
+  const update = revisions.at(-1) as ControllerRevision;
+  const current = revisions.find(({ metadata }) => metadata.name === set.status.currentRevision) ?? update;
+  const nowMs = tools.clock.wallMs();
+  return {
+    set,
+    members,
+    surplus,
+    start,
+    current,
+    update,
+    isAvailable: (pod) =>
+      pod !== undefined && !pod.metadata.deletionTimestamp && isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs),
+  };
+}
+
+/** Makes what is missing and deletes what is too much. True when all is as it should be, but for old revisions. */
+async function settle(tools: Tools, scene: Scene): Promise<boolean> {
+  const { set, members, surplus } = scene;
+  if (set.spec.podManagementPolicy === 'Parallel') {
+    const places = [...members.keys()];
+    await forEachBounded(places, WORKLOAD_LIMITS.podConcurrency, (place) => tend(tools, scene, place));
+    const alive = surplus.filter(({ metadata }) => !metadata.deletionTimestamp);
+    await forEachBounded(alive, WORKLOAD_LIMITS.podConcurrency, (pod) => deleteMember(tools, set, pod));
+    return true;
+  }
+  for (const [place, pod] of members.entries()) {
+    await tend(tools, scene, place);
+    // Each Pod begins when the one before it is available.
+    if (!scene.isAvailable(pod)) return false;
+  }
+  const [last] = surplus;
+  if (last === undefined) return true;
+  const firstUnavailable = [...surplus].reverse().find((pod) => !scene.isAvailable(pod));
+  const mayGo = scene.isAvailable(last) || last === firstUnavailable;
+  if (!last.metadata.deletionTimestamp && mayGo) await deleteMember(tools, set, last);
+  return false;
+}
+
+/** Creates the Pod of a place, or deletes it when it has ended, so that it is created again. */
+async function tend(tools: Tools, scene: Scene, place: number): Promise<void> {
+  const { set, members, start, current, update } = scene;
+  const pod = members[place];
+  const ordinal = start + place;
+  if (pod !== undefined) {
+    if (pod.metadata.deletionTimestamp) return;
+    if (hasEnded(pod)) await deleteMember(tools, set, pod);
+    else if (pod.status.phase === 'Pending') await createClaims(tools, set, { ordinal, pod });
+    return;
+  }
+  const { type, rollingUpdate } = set.spec.updateStrategy;
+  // Places that an update leaves out keep the old revision.
+  const isOld = type !== 'OnDelete' && place < (rollingUpdate?.partition ?? 0);
+  await createMember(tools, set, { ordinal, revision: isOld ? current : update });
+}
+
+/**
+ * Deletes the Pod of an old revision with the highest number when all above it are available. Whether it is available
+ * itself does not matter: a Pod that cannot start is replaced by one that can.
+ */
+async function replaceOld(tools: Tools, { set, members, update, isAvailable }: Scene): Promise<void> {
+  const { type, rollingUpdate } = set.spec.updateStrategy;
+  if (type === 'OnDelete') return;
+  for (const pod of members.slice(rollingUpdate?.partition ?? 0).reverse()) {
+    if (pod !== undefined && revisionOf(pod) !== update.metadata.name && !pod.metadata.deletionTimestamp)
+      return deleteMember(tools, set, pod);
+    if (!isAvailable(pod)) return;
+  }
+}
+
+async function writeStatus(tools: Tools, scene: Scene, pods: readonly Pod[]): Promise<void> {
+  const { set, current, update, isAvailable } = scene;
+  const alive = pods.filter(({ metadata }) => !metadata.deletionTimestamp);
+  const ofRevision = (revision: ControllerRevision): number =>
+    alive.filter((pod) => revisionOf(pod) === revision.metadata.name).length;
+  const updated = ofRevision(update);
+  const ready = pods.filter(isReady).length;
+  const wanted = set.spec.replicas ?? 1;
+  // The update is complete: the new revision is the current one.
+  const isDone = updated === wanted && ready === wanted && pods.length === wanted;
+  const status: StatefulSetStatus = {
+    ...set.status,
+    observedGeneration: set.metadata.generation,
+    replicas: pods.length,
+    availableReplicas: pods.filter(isAvailable).length,
+    currentRevision: (isDone ? update : current).metadata.name,
+    updateRevision: update.metadata.name,
+    collisionCount: set.status.collisionCount ?? 0,
+  };
+  const counts = {
+    readyReplicas: ready,
+    currentReplicas: isDone ? updated : ofRevision(current),
+    updatedReplicas: updated,
+  };
+  for (const [name, count] of Object.entries(counts) as [keyof typeof counts, number][]) {
+    if (count > 0) status[name] = count;
+    else delete status[name];
+  }
+  if (!same(status, set.status))
+    await tools.update<StatefulSet>(statefulSet, set, (draft) => void (draft.status = status), {
+      subresource: 'status',
+    });
+}

@@ -1,0 +1,114 @@
+import type {
+  HorizontalPodAutoscalerSpec,
+  HPAScalingRules,
+} from '../../../apiserver/api/autoscaling/horizontal-pod-autoscaler-v2.ts';
+
+/** Keeps the number of replicas from jumping about. Source: Kubernetes pkg/controller/podautoscaler/horizontal.go. */
+
+/** How long a greater number that was wanted holds a smaller one back, unless the rules say otherwise. */
+const STABLE_MS = 300_000;
+const LONGEST_MS = 3_600_000;
+
+interface Moment {
+  readonly atMs: number;
+  readonly count: number;
+}
+
+/** A number, and the condition that says how it came to be. */
+export interface Limited {
+  readonly replicas: number;
+  readonly isLimited: boolean;
+  readonly reason: string;
+  readonly message: string;
+}
+
+const STABILIZED = {
+  up: {
+    reason: 'ScaleUpStabilized',
+    message: 'recent recommendations were lower than current one, applying the lowest recent recommendation',
+  },
+  down: {
+    reason: 'ScaleDownStabilized',
+    message: 'recent recommendations were higher than current one, applying the highest recent recommendation',
+  },
+  none: { reason: 'ReadyForNewScale', message: 'recommended size matches current size' },
+};
+
+/** What one autoscaler wanted and did of late. */
+export class ScalingHistory {
+  #wanted: readonly Moment[];
+  /** Changes of the number: negative when there were fewer. */
+  #changes: readonly Moment[] = [];
+
+  constructor(current: number, nowMs: number) {
+    this.#wanted = [{ atMs: nowMs, count: current }];
+  }
+
+  /** The number as it may be after what was wanted lately. */
+  stabilize(wanted: number, current: number, behavior: Behavior, nowMs: number): Limited {
+    const upMs = (behavior?.scaleUp?.stabilizationWindowSeconds ?? 0) * 1000;
+    const downMs = (behavior?.scaleDown?.stabilizationWindowSeconds ?? STABLE_MS / 1000) * 1000;
+    const since = (windowMs: number): readonly number[] =>
+      this.#wanted.filter(({ atMs }) => atMs > nowMs - windowMs).map(({ count }) => count);
+    const least = Math.min(wanted, ...since(upMs));
+    const most = Math.max(wanted, ...since(downMs));
+    this.#wanted = [...this.#wanted.filter(({ atMs }) => atMs > nowMs - LONGEST_MS), { atMs: nowMs, count: wanted }];
+    const replicas = behavior ? Math.min(Math.max(current, least), most) : most;
+    const why = replicas === wanted ? 'none' : behavior && wanted >= current ? 'up' : 'down';
+    return { replicas, isLimited: replicas !== wanted, ...STABILIZED[why] };
+  }
+
+  /** The number as it may be within the bounds of the autoscaler and its rates. */
+  limit(wanted: number, current: number, spec: HorizontalPodAutoscalerSpec, nowMs: number): Limited {
+    const { minReplicas = 1, maxReplicas, behavior } = spec;
+    const most = behavior
+      ? Math.max(current, this.#bound(behavior.scaleUp, 1, current, nowMs))
+      : Math.max(2 * current, 4);
+    const least = behavior ? Math.min(current, this.#bound(behavior.scaleDown, -1, current, nowMs)) : 0;
+    const fewest = Math.max(minReplicas, least);
+    if (wanted > Math.min(maxReplicas, most))
+      return most < maxReplicas
+        ? limited(most, 'ScaleUpLimit', 'the desired replica count is increasing faster than the maximum scale rate')
+        : limited(maxReplicas, 'TooManyReplicas', 'the desired replica count is more than the maximum replica count');
+    if (wanted < fewest)
+      return least > minReplicas
+        ? limited(least, 'ScaleDownLimit', 'the desired replica count is decreasing faster than the maximum scale rate')
+        : limited(minReplicas, 'TooFewReplicas', 'the desired replica count is less than the minimum replica count');
+    return {
+      replicas: wanted,
+      isLimited: false,
+      reason: 'DesiredWithinRange',
+      message: 'the desired count is within the acceptable range',
+    };
+  }
+
+  changed(from: number, to: number, nowMs: number): void {
+    const recent = this.#changes.filter(({ atMs }) => atMs > nowMs - LONGEST_MS);
+    this.#changes = [...recent, { atMs: nowMs, count: to - from }];
+  }
+
+  /** How far the rules let the number go; `way` is 1 for more replicas, -1 for fewer. */
+  #bound(rules: HPAScalingRules | null | undefined, way: 1 | -1, current: number, nowMs: number): number {
+    const { selectPolicy = 'Max', policies = [] } = rules ?? {};
+    if (selectPolicy === 'Disabled') return current;
+    const bounds = policies.map(({ type, value, periodSeconds }) => {
+      const lately = this.#changes.filter(({ atMs }) => atMs > nowMs - periodSeconds * 1000);
+      const before = current - lately.reduce((sum, { count }) => sum + count, 0);
+      if (type === 'Pods') return before + way * value;
+      const share = before * (1 + (way * value) / 100);
+      return way === 1 ? Math.ceil(share) : Math.trunc(share);
+    });
+    if (bounds.length === 0) return current;
+    // The greatest change is the greatest number on the way up, and the smallest one on the way down.
+    return (selectPolicy === 'Min') === (way === 1) ? Math.min(...bounds) : Math.max(...bounds);
+  }
+}
+
+type Behavior = HorizontalPodAutoscalerSpec['behavior'];
+
+const limited = (replicas: number, reason: string, message: string): Limited => ({
+  replicas,
+  isLimited: true,
+  reason,
+  message,
+});

@@ -1,0 +1,184 @@
+import { type CronJob, type CronJobStatus, cronJob as cronJobShape } from '../../../apiserver/api/batch/cron-job.ts';
+import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
+import { isAlreadyThere, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/client/record.ts';
+import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import { copyJson } from '../../../apiserver/scheme/defaults.ts';
+import type { Json } from '../../../apiserver/scheme/json.ts';
+import { controllerReference } from '../claim.ts';
+import { messageOf } from '../core/pod-control.ts';
+import { isFinished } from './job-end.ts';
+import { type Schedule, scheduleOf } from './schedule.ts';
+
+const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
+/** More missed times than this are warned of. Source: pkg/controller/cronjob mostRecentScheduleTime. */
+const MANY = 100;
+
+/** Makes Jobs at the times of a schedule. Source: pkg/controller/cronjob. */
+export const cronJobController = defineController({
+  name: 'cronjob',
+  component: 'cronjob-controller',
+  watches: [each(cronJobShape), ownedBy(cronJobShape, jobShape)],
+  async reconcile({ namespace, name }, tools) {
+    const cron = tools.get(cronJobShape, namespace, name);
+    if (cron === undefined || cron.metadata.deletionTimestamp) return;
+    const jobs = tools.controlledBy(jobShape, cron);
+    const status = seenJobs(tools, cron, jobs);
+    if (cron.spec.suspend !== true) await schedule(tools, cron, { jobs, status });
+    if (!same(status, cron.status))
+      await unless(
+        tools.update<CronJob>(cronJobShape, cron, (draft) => void (draft.status = status), { subresource: 'status' }),
+        isNotFound,
+      );
+    await cleanUp(tools, cron, jobs);
+  },
+});
+
+const referenceTo = ({ metadata: { name = '', namespace = '', uid = '', resourceVersion = '' } }: Job) => ({
+  kind: 'Job',
+  namespace,
+  name,
+  uid,
+  apiVersion: 'batch/v1',
+  resourceVersion,
+});
+
+/** Drops Jobs that have ended from the list of active ones. */
+function seenJobs(tools: Tools, cron: CronJob, jobs: readonly Job[]): CronJobStatus {
+  const status: CronJobStatus = { ...cron.status };
+  const active = (status.active ?? []).filter(({ uid, name }) => {
+    const job = jobs.find(({ metadata }) => metadata.uid === uid);
+    if (job !== undefined && !isFinished(job)) return true;
+    if (job === undefined) {
+      tools.event(cron, { type: 'Normal', reason: 'MissingJob', message: `Active job went missing: ${name}` });
+      return false;
+    }
+    const condition = hasSucceeded(job) ? 'Complete' : 'Failed';
+    const message = `Saw completed job: ${name}, condition: ${condition}`;
+    tools.event(cron, { type: 'Normal', reason: 'SawCompletedJob', message });
+    return false;
+  });
+  for (const job of jobs.filter(hasSucceeded)) {
+    const { completionTime } = job.status;
+    if (completionTime && Date.parse(completionTime) > (Date.parse(status.lastSuccessfulTime ?? '') || 0))
+      status.lastSuccessfulTime = completionTime;
+  }
+  if (active.length > 0) status.active = active;
+  else delete status.active;
+  return status;
+}
+
+const hasSucceeded = ({ status }: Job): boolean =>
+  status.conditions?.some(({ type, status: state }) => type === 'Complete' && state === 'True') === true;
+
+async function schedule(
+  tools: Tools,
+  cron: CronJob,
+  { jobs, status }: { readonly jobs: readonly Job[]; readonly status: CronJobStatus },
+): Promise<void> {
+  const nowMs = tools.clock.wallMs();
+  const times = scheduleOf(cron.spec.schedule, cron.spec.timeZone);
+  const next = times.next(nowMs);
+  // A little later, so that the clock has surely passed it.
+  if (next !== undefined) tools.again(next - nowMs + 100);
+  const due = latestDue(tools, cron, { times, nowMs });
+  if (due === undefined) return;
+  const deadline = cron.spec.startingDeadlineSeconds;
+  if (deadline !== undefined && due + Number(deadline) * 1000 < nowMs) {
+    const message = `Missed scheduled time to start a job: ${new Date(due).toUTCString()}`;
+    tools.event(cron, { type: 'Warning', reason: 'MissSchedule', message });
+    return;
+  }
+  if ((status.active ?? []).length > 0) {
+    if (cron.spec.concurrencyPolicy === 'Forbid') {
+      const message = 'Not starting job because prior execution is running and concurrency policy is Forbid';
+      tools.event(cron, { type: 'Normal', reason: 'JobAlreadyActive', message });
+      return;
+    }
+    if (cron.spec.concurrencyPolicy === 'Replace') {
+      for (const job of jobs.filter((one) => !isFinished(one))) await remove(tools, cron, job);
+      delete status.active;
+    }
+  }
+  await start(tools, cron, { due, status });
+}
+
+/** The last time that has passed and was not served; undefined: none. */
+function latestDue(
+  tools: Tools,
+  { metadata, spec, status }: CronJob,
+  { times, nowMs }: { readonly times: Schedule; readonly nowMs: number },
+): number | undefined {
+  const since = Date.parse(status.lastScheduleTime ?? metadata.creationTimestamp ?? '') || nowMs;
+  const deadline = spec.startingDeadlineSeconds;
+  let latest: number | undefined;
+  let missed = 0;
+  let time = times.next(deadline === undefined ? since : Math.max(since, nowMs - Number(deadline) * 1000));
+  while (time !== undefined && time <= nowMs) {
+    latest = time;
+    missed++;
+    // After a long pause only the last time counts: the ones before are passed over in growing steps.
+    const leap = missed > MANY ? Math.floor((nowMs - time) / 2) : 0;
+    time = times.next(time + leap) ?? Number.POSITIVE_INFINITY;
+    if (leap > 0 && time > nowMs) time = times.next(latest);
+  }
+  if (missed > MANY) {
+    const message = `too many missed start times: ${missed}. Set or decrease .spec.startingDeadlineSeconds or check clock skew`;
+    tools.event(
+      { metadata, kind: 'CronJob', apiVersion: 'batch/v1' },
+      { type: 'Warning', reason: 'TooManyMissedTimes', message },
+    );
+  }
+  return latest;
+}
+
+async function start(
+  tools: Tools,
+  cron: CronJob,
+  { due, status }: { readonly due: number; readonly status: CronJobStatus },
+): Promise<void> {
+  const { namespace = '', name = '' } = cron.metadata;
+  const { metadata, spec } = copyJson(cron.spec.jobTemplate as Json) as CronJob['spec']['jobTemplate'];
+  // The name follows from the time, so that no time is served twice.
+  const jobName = `${name}-${Math.floor(due / 60_000)}`;
+  const annotations = { ...metadata.annotations, [SCHEDULED]: timestamp(due) };
+  try {
+    const job = await tools.create<Job>(jobShape, {
+      metadata: {
+        name: jobName,
+        namespace,
+        annotations,
+        ...(metadata.labels === undefined ? {} : { labels: metadata.labels }),
+        ownerReferences: [controllerReference(cronJobShape, cron)],
+      },
+      spec,
+    });
+    tools.event(cron, { type: 'Normal', reason: 'SuccessfulCreate', message: `Created job ${jobName}` });
+    status.active = [...(status.active ?? []), referenceTo(job)];
+  } catch (error) {
+    if (!isAlreadyThere(error)) {
+      tools.event(cron, {
+        type: 'Warning',
+        reason: 'FailedCreate',
+        message: `Error creating job: ${messageOf(error)}`,
+      });
+      throw error;
+    }
+  }
+  status.lastScheduleTime = timestamp(due);
+}
+
+async function remove(tools: Tools, cron: CronJob, job: Job): Promise<void> {
+  await tools.remove(jobShape, job, { propagationPolicy: 'Background' });
+  tools.event(cron, { type: 'Normal', reason: 'SuccessfulDelete', message: `Deleted job ${job.metadata.name}` });
+}
+
+/** Keeps as many ended Jobs as the CronJob says, the newest. */
+async function cleanUp(tools: Tools, cron: CronJob, jobs: readonly Job[]): Promise<void> {
+  const { successfulJobsHistoryLimit: good = 3, failedJobsHistoryLimit: bad = 1 } = cron.spec;
+  const started = ({ status }: Job): number => Date.parse(status.startTime ?? '') || 0;
+  const ended = jobs.filter(isFinished).sort((a, b) => started(b) - started(a));
+  const surplus = [...ended.filter(hasSucceeded).slice(good), ...ended.filter((job) => !hasSucceeded(job)).slice(bad)];
+  for (const job of surplus) await remove(tools, cron, job);
+}

@@ -1,0 +1,108 @@
+import type { Job, JobCondition, JobStatus } from '../../../apiserver/api/batch/job.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { timestamp } from '../../../apiserver/client/calls.ts';
+import { isActive } from '../core/pod-state.ts';
+import { countIndexes } from './job-indexes.ts';
+import { isEnough, verdictOn } from './job-policies.ts';
+import { totals } from './job-tracking.ts';
+
+/** When and how a Job ends. Source: pkg/controller/job syncJob. */
+
+export interface ConditionFacts {
+  readonly type: string;
+  readonly status: 'True' | 'False';
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** First it is said what will come, then that it has. */
+export interface End {
+  readonly target: ConditionFacts;
+  readonly last: 'Complete' | 'Failed';
+}
+
+/** What is known of a Job's Pods at one moment. */
+export interface Moment {
+  readonly status: JobStatus;
+  readonly pods: readonly Pod[];
+  /** Failed Pods that are not in the status yet. */
+  readonly uncounted: number;
+  readonly nowMs: number;
+}
+
+export const isTrue = ({ conditions = [] }: JobStatus, type: string): boolean =>
+  conditions.some((one) => one.type === type && one.status === 'True');
+export const isFinished = ({ status }: Job): boolean => isTrue(status, 'Complete') || isTrue(status, 'Failed');
+
+/** What was decided earlier; undefined: nothing. */
+export function decidedEnd({ conditions = [] }: JobStatus): End | undefined {
+  const decided = conditions.find(({ type }) => type === 'FailureTarget' || type === 'SuccessCriteriaMet');
+  if (decided === undefined) return undefined;
+  const { type, reason = '', message = '' } = decided;
+  const last = type === 'FailureTarget' ? 'Failed' : 'Complete';
+  return { target: { type, status: 'True', reason, message }, last };
+}
+
+export function endOf(job: Job, moment: Moment): End | undefined {
+  const { status, pods } = moment;
+  const decided = decidedEnd(status);
+  if (decided !== undefined) return decided;
+  const failure = failureOf(job, moment);
+  if (failure !== undefined) {
+    const [reason, message] = failure;
+    return { target: { type: 'FailureTarget', status: 'True', reason, message }, last: 'Failed' };
+  }
+  const { completions } = job.spec;
+  const { succeeded } = totals(job, status);
+  const matched = isEnough(job, status.completedIndexes ?? '');
+  const isReached = completions === undefined ? succeeded > 0 && !pods.some(isActive) : succeeded >= completions;
+  if (matched === undefined && !isReached) return undefined;
+  const [reason, message] =
+    matched === undefined
+      ? ['CompletionsReached', 'Reached expected number of succeeded pods']
+      : ['SuccessPolicy', matched];
+  return { target: { type: 'SuccessCriteriaMet', status: 'True', reason, message }, last: 'Complete' };
+}
+
+function failureOf(
+  job: Job,
+  { status, pods, uncounted, nowMs }: Moment,
+): readonly [reason: string, message: string] | undefined {
+  const { backoffLimit = 6, activeDeadlineSeconds, template, completions = 0, maxFailedIndexes } = job.spec;
+  const failed = pods.filter(({ status: { phase } }) => phase === 'Failed');
+  const verdict = failed.map((pod) => verdictOn(job, pod)).find(({ action }) => action === 'FailJob');
+  if (verdict !== undefined) return ['PodFailurePolicy', verdict.message];
+  const restarts = pods
+    .filter(isActive)
+    .flatMap(({ status: { initContainerStatuses = [], containerStatuses = [] } }) => [
+      ...initContainerStatuses,
+      ...containerStatuses,
+    ])
+    .reduce((sum, { restartCount }) => sum + restartCount, 0);
+  const isTooOften = totals(job, status).failed + uncounted > backoffLimit;
+  if (isTooOften || (template.spec.restartPolicy === 'OnFailure' && restarts > 0 && restarts >= backoffLimit))
+    return ['BackoffLimitExceeded', 'Job has reached the specified backoff limit'];
+  const isLate =
+    activeDeadlineSeconds !== undefined &&
+    Boolean(status.startTime) &&
+    nowMs - Date.parse(status.startTime ?? '') >= Number(activeDeadlineSeconds) * 1000;
+  if (isLate) return ['DeadlineExceeded', 'Job was active longer than specified deadline'];
+  const lost = countIndexes(status.failedIndexes ?? '');
+  if (maxFailedIndexes !== undefined && lost > maxFailedIndexes)
+    return ['MaxFailedIndexesExceeded', 'Job has exceeded the specified maximal number of failed indexes'];
+  return lost > 0 && lost + (status.succeeded ?? 0) >= completions
+    ? ['FailedIndexes', 'Job has failed indexes']
+    : undefined;
+}
+
+export function addCondition(
+  status: JobStatus,
+  { type, status: state, reason, message }: ConditionFacts,
+  nowMs: number,
+): void {
+  const before = status.conditions?.find((one) => one.type === type);
+  if (before?.status === state && before.reason === reason) return;
+  const now = timestamp(nowMs);
+  const condition: JobCondition = { type, status: state, lastProbeTime: now, lastTransitionTime: now, reason, message };
+  status.conditions = [...(status.conditions ?? []).filter((one) => one.type !== type), condition];
+}

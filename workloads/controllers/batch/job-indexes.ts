@@ -1,0 +1,52 @@
+import type { JobStatus } from '../../../apiserver/api/batch/job.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+
+/** The annotation and label with a Pod's number in an indexed Job. */
+export const INDEX = 'batch.kubernetes.io/job-completion-index';
+
+/** -1 without one. */
+export function indexOf({ metadata }: Pod): number {
+  const text = metadata.annotations?.[INDEX] ?? '';
+  return /^\d{1,9}$/.test(text) ? Number(text) : -1;
+}
+
+/** The indexes that a status names: `1,3-5`. */
+export function readIndexes(text: string): Set<number> {
+  const indexes = new Set<number>();
+  for (const part of text.split(',').filter((one) => one !== '')) {
+    const [first = 0, last = first] = part.split('-').map(Number);
+    for (let index = first; index <= last; index++) indexes.add(index);
+  }
+  return indexes;
+}
+
+/** The indexes that get no more Pods: they succeeded, or failed too often. */
+export const settledIndexes = ({ completedIndexes = '', failedIndexes = '' }: JobStatus): Set<number> =>
+  readIndexes(`${completedIndexes},${failedIndexes}`);
+
+/** How many indexes a text names. */
+export const countIndexes = (text: string): number =>
+  text
+    .split(',')
+    .filter((part) => part !== '')
+    .reduce((sum, part) => {
+      const [first = 0, last = first] = part.split('-').map(Number);
+      return sum + last - first + 1;
+    }, 0);
+
+/** The text with more indexes in it. */
+export function addIndexes(text: string, more: ReadonlySet<number>): string {
+  const all = [...readIndexes(text), ...more].filter((index) => index >= 0);
+  const sorted = [...new Set(all)].sort((a, b) => a - b);
+  const parts: [first: number, last: number][] = [];
+  for (const index of sorted) {
+    const part = parts.at(-1);
+    if (part !== undefined && part[1] === index - 1) part[1] = index;
+    else parts.push([index, index]);
+  }
+  return parts
+    .map(([first, last]) =>
+      first === last ? String(first) : last === first + 1 ? `${first},${last}` : `${first}-${last}`,
+    )
+    .join(',');
+}

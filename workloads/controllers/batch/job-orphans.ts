@@ -1,0 +1,38 @@
+import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { defineController } from '../../../apiserver/client/record.ts';
+import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { isTracked, stopTracking } from './job-tracking.ts';
+
+/**
+ * Lets Pods go whose Job is gone, or that no controller owns any more. Nobody else takes away the finalizer that kept them until they were counted, and they
+ * would hold their namespace for ever. Source: pkg/controller/job syncOrphanPod.
+ */
+export const jobOrphansController = defineController({
+  name: 'job-orphan-pod',
+  component: 'job-controller',
+  watches: [
+    related(podShape, (pod, caches) =>
+      isAbandoned(pod, (namespace, name) => caches.of(jobShape)?.get(namespace, name)) ? [keyOf(pod)] : [],
+    ),
+    related(jobShape, ({ metadata }, caches, { now }) =>
+      now === undefined ? (caches.of(podShape)?.controlledBy(metadata.uid ?? '') ?? []).map(keyOf) : [],
+    ),
+  ],
+  async reconcile({ namespace, name }, tools) {
+    // The cache may not have a new Job yet.
+    await tools.fresh(jobShape);
+    const pod = tools.get(podShape, namespace, name);
+    if (pod !== undefined && isAbandoned(pod, (...job) => tools.get(jobShape, ...job)))
+      await stopTracking(tools, [pod]);
+  },
+});
+
+function isAbandoned(pod: Pod, jobNamed: (namespace: string, name: string) => Job | undefined): boolean {
+  if (!isTracked(pod)) return false;
+  const { namespace = '', ownerReferences = [] } = pod.metadata;
+  const owner = ownerReferences.find(({ controller }) => controller === true);
+  if (owner === undefined) return true;
+  const isOfJob = owner.kind === 'Job' && owner.apiVersion === 'batch/v1';
+  return isOfJob && jobNamed(namespace, owner.name)?.metadata.uid !== owner.uid;
+}

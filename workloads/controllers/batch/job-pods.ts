@@ -1,0 +1,175 @@
+import { type Job, type JobStatus, job as jobShape } from '../../../apiserver/api/batch/job.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import type { Container } from '../../../apiserver/api/core/pod-spec/containers.ts';
+import { forEachBounded } from '../../../apiserver/client/calls.ts';
+import type { New, Tools } from '../../../apiserver/client/record.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { podsToDelete } from '../core/deletion-order.ts';
+import { createPod, deletePod, podOf, slowStart } from '../core/pod-control.ts';
+import { hasEnded, podCondition } from '../core/pod-state.ts';
+import { earlierFailures, failureCounts, hasIndexLimits } from './job-index-limits.ts';
+import { INDEX, indexOf, settledIndexes } from './job-indexes.ts';
+import { stopTracking, TRACKING, totals } from './job-tracking.ts';
+
+/** Creates and deletes the Pods of a Job. Source: pkg/controller/job manageJob. */
+
+/** How many Pods may run at the same time. */
+function wantedPods(job: Job, status: JobStatus): number {
+  const { completions, parallelism = 1 } = job.spec;
+  const { succeeded } = totals(job, status);
+  // Without a number of completions, one success means that the others may end, and no new ones begin.
+  if (completions === undefined) return succeeded > 0 ? Number.POSITIVE_INFINITY : parallelism;
+  return Math.max(0, Math.min(parallelism, completions - succeeded));
+}
+
+/** Active Pods that the Job has no use for: too many, two of one index, or an index beyond its completions. */
+export function surplusOf(job: Job, status: JobStatus, active: readonly Pod[], nowMs: number): readonly Pod[] {
+  const surplus = new Set<Pod>();
+  if (job.spec.completionMode === 'Indexed') {
+    const kept = new Set<number>();
+    for (const pod of active) {
+      const index = indexOf(pod);
+      if (index < 0 || index >= (job.spec.completions ?? 0) || kept.has(index)) surplus.add(pod);
+      kept.add(index);
+    }
+  }
+  const left = active.filter((pod) => !surplus.has(pod));
+  const tooMany = Math.max(0, left.length - wantedPods(job, status));
+  return [...surplus, ...podsToDelete(left, tooMany, { related: [], nowMs })];
+}
+
+/** Deletes Pods. They count as failed only when `isCounted`: those of a suspended Job did nothing wrong. */
+export async function removePods(
+  tools: Tools,
+  job: Job,
+  { pods, isCounted }: { readonly pods: readonly Pod[]; readonly isCounted: boolean },
+): Promise<void> {
+  if (!isCounted) await stopTracking(tools, pods);
+  await forEachBounded(pods, WORKLOAD_LIMITS.podConcurrency, (pod) => deletePod(tools, job, pod));
+}
+
+/** Creates Pods, after a pause when earlier ones failed. `replaced`: the failed Pods that get a successor, by index. Returns how many. */
+export async function createMissing(
+  tools: Tools,
+  job: Job,
+  {
+    status,
+    pods,
+    active,
+    replaced,
+  }: {
+    readonly status: JobStatus;
+    readonly pods: readonly Pod[];
+    readonly active: readonly Pod[];
+    readonly replaced: ReadonlyMap<number, Pod>;
+  },
+): Promise<number> {
+  const wanted = wantedPods(job, status);
+  const ending =
+    job.spec.podReplacementPolicy === 'Failed'
+      ? pods.filter((pod) => pod.metadata.deletionTimestamp && !hasEnded(pod))
+      : [];
+  const taken = active.length + ending.length;
+  const missing = wanted === Number.POSITIVE_INFINITY ? 0 : Math.min(wanted - taken, WORKLOAD_LIMITS.podBurst);
+  if (missing <= 0) return 0;
+  const nowMs = tools.clock.wallMs();
+  const pauseMs = hasIndexLimits(job) ? 0 : pauseOf(pods, nowMs);
+  if (pauseMs > 0) {
+    tools.again(pauseMs);
+    return 0;
+  }
+  const wishes =
+    job.spec.completionMode === 'Indexed'
+      ? ripe(tools, freeIndexes(job, status, [...active, ...ending]).slice(0, missing), { replaced, nowMs }).map(
+          (index) => indexedPod(job, index, replaced.get(index)),
+        )
+      : new Array(missing).fill(0).map(() => podWith(job));
+  await slowStart(wishes, (pod) => createPod(tools, job, pod));
+  return wishes.length;
+}
+
+/** The indexes whose last Pod failed long enough ago. */
+function ripe(
+  tools: Tools,
+  indexes: readonly number[],
+  { replaced, nowMs }: { readonly replaced: ReadonlyMap<number, Pod>; readonly nowMs: number },
+): readonly number[] {
+  const pauses = indexes.map((index) => {
+    const before = replaced.get(index);
+    return before === undefined ? 0 : pauseAfter(earlierFailures(before) + 1, endMsOf(before), nowMs);
+  });
+  const waits = pauses.filter((ms) => ms > 0);
+  if (waits.length > 0) tools.again(Math.min(...waits));
+  return indexes.filter((_, i) => pauses[i] === 0);
+}
+
+const FIRST_PAUSE_MS = 10_000;
+const LONGEST_PAUSE_MS = 600_000;
+
+/** Failures count from the last success on. Source: pkg/controller/job/backoff_utils.go. */
+function pauseOf(pods: readonly Pod[], nowMs: number): number {
+  const endsOf = (phase: string): readonly number[] => pods.filter(({ status }) => status.phase === phase).map(endMsOf);
+  const lastSuccessMs = Math.max(0, ...endsOf('Succeeded'));
+  const failures = endsOf('Failed').filter((ms) => ms > lastSuccessMs);
+  return failures.length === 0 ? 0 : pauseAfter(failures.length, Math.max(...failures), nowMs);
+}
+
+const pauseAfter = (failures: number, lastMs: number, nowMs: number): number =>
+  Math.max(0, lastMs + Math.min(FIRST_PAUSE_MS * 2 ** Math.min(failures - 1, 20), LONGEST_PAUSE_MS) - nowMs);
+
+/** When a Pod ended: its containers say so, or else its conditions. */
+function endMsOf(pod: Pod): number {
+  const ends = (pod.status.containerStatuses ?? []).map(({ state }) => Date.parse(state.terminated?.finishedAt ?? ''));
+  const lastMs = Math.max(...ends);
+  if (ends.length > 0 && !Number.isNaN(lastMs)) return lastMs;
+  return Date.parse(podCondition(pod, 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp ?? '') || 0;
+}
+
+function freeIndexes({ spec }: Job, status: JobStatus, active: readonly Pod[]): readonly number[] {
+  const taken = settledIndexes(status);
+  for (const pod of active) taken.add(indexOf(pod));
+  return Array.from({ length: spec.completions ?? 0 }, (_, index) => index).filter((index) => !taken.has(index));
+}
+
+function podWith(job: Job): New<Pod> {
+  const { metadata, spec } = podOf(jobShape, job, job.spec.template);
+  return { metadata: { ...metadata, finalizers: [...(metadata.finalizers ?? []), TRACKING] }, spec: spec ?? {} };
+}
+
+/** The name of a Pod may have this many characters before the random ones. */
+const LONGEST_PREFIX = 58;
+
+function indexedPod(job: Job, index: number, before: Pod | undefined): New<Pod> {
+  const { metadata, spec = {} } = podWith(job);
+  const text = String(index);
+  const { name = '' } = job.metadata;
+  const end = `-${text}-`;
+  const counts = hasIndexLimits(job) ? failureCounts(job, before) : {};
+  return {
+    metadata: {
+      ...metadata,
+      generateName: `${name.slice(0, LONGEST_PREFIX - end.length)}${end}`,
+      annotations: { ...metadata.annotations, [INDEX]: text, ...counts },
+      labels: { ...metadata.labels, [INDEX]: text },
+    },
+    spec: {
+      ...spec,
+      hostname: `${name}-${text}`,
+      ...(spec.initContainers === undefined ? {} : { initContainers: spec.initContainers.map(withIndex) }),
+      containers: (spec.containers ?? []).map(withIndex),
+    },
+  };
+}
+
+const VARIABLE = 'JOB_COMPLETION_INDEX';
+
+const withIndex = (container: Container): Container =>
+  container.env?.some(({ name }) => name === VARIABLE)
+    ? container
+    : {
+        ...container,
+        env: [
+          ...(container.env ?? []),
+          { name: VARIABLE, valueFrom: { fieldRef: { fieldPath: `metadata.labels['${INDEX}']` } } },
+        ],
+      };

@@ -1,0 +1,110 @@
+import { type Job, type JobStatus, job as jobShape } from '../../../apiserver/api/batch/job.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
+import { failureOf, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/client/record.ts';
+import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import { claim } from '../claim.ts';
+import { hasEnded, isActive, isReady, isTerminating } from '../core/pod-state.ts';
+import { addCondition, decidedEnd, type End, endOf, isFinished, isTrue } from './job-end.ts';
+import { awaitingSuccessor, hasIndexLimits, newlyFailedIndexes } from './job-index-limits.ts';
+import { addIndexes, indexOf } from './job-indexes.ts';
+import { createMissing, removePods, surplusOf } from './job-pods.ts';
+import { verdictOn } from './job-policies.ts';
+import { countEnded, hasFailed, isTracked, stopTracking } from './job-tracking.ts';
+
+/** Runs Pods until enough of them have succeeded. Source: pkg/controller/job. */
+export const jobController = defineController({
+  name: 'job',
+  component: 'job-controller',
+  watches: [each(jobShape), ownedBy(jobShape, podShape, ({ spec }) => spec.selector)],
+  async reconcile({ namespace, name }, tools) {
+    const job = tools.get(jobShape, namespace, name);
+    if (job === undefined || (job.spec.managedBy ?? MANAGER) !== MANAGER) return;
+    const pods = await claim(tools, jobShape, job, { shape: podShape, selector: job.spec.selector });
+    if (isFinished(job) || job.metadata.deletionTimestamp) return stopTracking(tools, pods);
+    const nowMs = tools.clock.wallMs();
+    // When the end is decided, no Pod gets a successor any more.
+    const replaced = decidedEnd(job.status) === undefined ? awaitingSuccessor(job, pods) : new Map<number, Pod>();
+    const isReplaced = (pod: Pod): boolean => replaced.get(indexOf(pod)) === pod;
+    const isIgnored = (pod: Pod): boolean => verdictOn(job, pod).action === 'Ignore';
+    const status = countEnded(job, pods, (pod) => isIgnored(pod) || isReplaced(pod));
+    if (hasIndexLimits(job))
+      status.failedIndexes = addIndexes(status.failedIndexes ?? '', newlyFailedIndexes(job, pods));
+    pauseOrResume(tools, job, status);
+    const end = endOf(job, { status, pods, uncounted: replaced.size, nowMs });
+    if (end !== undefined) addCondition(status, end.target, nowMs);
+    const active = pods.filter((pod) => isActive(pod) && !hasFailed(job, pod));
+    const isStopped = end !== undefined || job.spec.suspend === true;
+    const surplus = isStopped ? active : surplusOf(job, status, active, nowMs);
+    await removePods(tools, job, { pods: surplus, isCounted: end !== undefined });
+    const left = active.filter((pod) => !surplus.includes(pod));
+    let created = 0;
+    const create = async (): Promise<void> => {
+      created = await createMissing(tools, job, { status, pods, active: left, replaced });
+    };
+    const failure = isStopped ? undefined : await failureOf(create());
+    setCount(status, left.length + created);
+    status.ready = left.filter(isReady).length;
+    status.terminating = pods.filter(isTerminating).length + surplus.length;
+    const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
+    // The last word comes when every Pod has ended and is counted.
+    const isOver =
+      succeeded.length + failed.length + replaced.size + status.terminating === 0 &&
+      pods.every((pod) => !isTracked(pod) || hasEnded(pod));
+    if (isOver && end !== undefined) finish(status, end, nowMs);
+    if (!same(status, job.status))
+      await unless(
+        tools.update<Job>(jobShape, job, (draft) => void (draft.status = status), { subresource: 'status' }),
+        isNotFound,
+      );
+    if (isOver && end !== undefined) tellEnd(tools, job, end);
+    const counted = new Set([...succeeded, ...failed]);
+    const isFree = (pod: Pod): boolean =>
+      counted.has(pod.metadata.uid ?? '') || (hasEnded(pod) && isIgnored(pod) && !isReplaced(pod));
+    await stopTracking(tools, pods.filter(isFree));
+    const { activeDeadlineSeconds } = job.spec;
+    if (activeDeadlineSeconds !== undefined && status.startTime)
+      tools.again(Math.max(0, Date.parse(status.startTime) + Number(activeDeadlineSeconds) * 1000 - nowMs) + 10);
+    if (failure !== undefined) throw failure;
+  },
+});
+
+const MANAGER = 'kubernetes.io/job-controller';
+
+function finish(status: JobStatus, { target, last }: End, nowMs: number): void {
+  addCondition(status, { ...target, type: last }, nowMs);
+  if (last === 'Complete') status.completionTime = timestamp(nowMs);
+}
+
+function tellEnd(tools: Tools, job: Job, { target: { reason, message }, last }: End): void {
+  if (last === 'Complete') tools.event(job, { type: 'Normal', reason: 'Completed', message: 'Job completed' });
+  else tools.event(job, { type: 'Warning', reason, message });
+}
+
+/** A Job starts when it is first seen or resumed; while it is suspended it has not started. */
+function pauseOrResume(tools: Tools, { spec, ...job }: Job, status: JobStatus): void {
+  const nowMs = tools.clock.wallMs();
+  const wasSuspended = isTrue(status, 'Suspended');
+  const say = (reason: string, message: string): void => tools.event({ ...job }, { type: 'Normal', reason, message });
+  if (spec.suspend === true) {
+    delete status.startTime;
+    if (wasSuspended) return;
+    addCondition(
+      status,
+      { type: 'Suspended', status: 'True', reason: 'JobSuspended', message: 'Job suspended' },
+      nowMs,
+    );
+    say('Suspended', 'Job suspended');
+    return;
+  }
+  status.startTime ??= timestamp(nowMs);
+  if (!wasSuspended) return;
+  addCondition(status, { type: 'Suspended', status: 'False', reason: 'JobResumed', message: 'Job resumed' }, nowMs);
+  say('Resumed', 'Job resumed');
+}
+
+function setCount(status: JobStatus, active: number): void {
+  if (active > 0) status.active = active;
+  else delete status.active;
+}

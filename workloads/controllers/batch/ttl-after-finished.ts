@@ -1,0 +1,26 @@
+import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
+import { defineController } from '../../../apiserver/client/record.ts';
+import { each } from '../../../apiserver/client/watches.ts';
+import { isFinished } from './job-end.ts';
+
+/** Deletes Jobs some time after they have ended, when they say so. Source: pkg/controller/ttlafterfinished. */
+export const ttlAfterFinishedController = defineController({
+  name: 'ttl-after-finished',
+  component: 'ttl-after-finished-controller',
+  watches: [each(jobShape)],
+  async reconcile({ namespace, name }, tools) {
+    const job = tools.get(jobShape, namespace, name);
+    const seconds = job?.spec.ttlSecondsAfterFinished;
+    if (job === undefined || seconds === undefined || !isFinished(job) || job.metadata.deletionTimestamp) return;
+    const leftMs = endOf(job) + seconds * 1000 - tools.clock.wallMs();
+    if (leftMs > 0) tools.again(leftMs);
+    else await tools.remove(jobShape, job, { propagationPolicy: 'Foreground' });
+  },
+});
+
+const endOf = ({ status }: Job): number =>
+  Math.max(
+    ...(status.conditions ?? [])
+      .filter((one) => one.status === 'True' && (one.type === 'Complete' || one.type === 'Failed'))
+      .map(({ lastTransitionTime }) => Date.parse(lastTransitionTime ?? '') || 0),
+  );

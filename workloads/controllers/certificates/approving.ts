@@ -1,0 +1,59 @@
+import {
+  type CertificateSigningRequest,
+  certificateSigningRequest as requestShape,
+} from '../../../apiserver/api/certificates/certificate-signing-request.ts';
+import type { ApiClient } from '../../../apiserver/client/api-client.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
+import { each } from '../../../apiserver/client/watches.ts';
+import { parseCertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
+import { condition, hasCondition, kubeletClientProblem, SIGNERS } from './requests.ts';
+
+/** Approves the client certificates of kubelets for those who may ask for them. Source: pkg/controller/certificates/approver. */
+export const approvingController = (authorizer: ApiClient['authorizer']): ControllerRecord =>
+  defineController({
+    name: 'certificatesigningrequest-approving',
+    component: 'certificate-controller',
+    watches: [each(requestShape)],
+    async reconcile({ namespace, name }, tools) {
+      const request = tools.get(requestShape, namespace, name);
+      if (request === undefined || request.spec.signerName !== SIGNERS.kubeletClient) return;
+      if (request.status.certificate || hasCondition(request, 'Approved') || hasCondition(request, 'Denied')) return;
+      const message = await approvalOf(request, authorizer);
+      if (message === undefined) return;
+      await tools.update<CertificateSigningRequest>(
+        requestShape,
+        request,
+        ({ status }) => {
+          status.conditions = [...(status.conditions ?? []), condition('Approved', 'AutoApproved', message)];
+        },
+        { subresource: 'approval' },
+      );
+    },
+  });
+
+/** Why the request is approved; undefined when a person has to look at it. */
+async function approvalOf(
+  { spec }: CertificateSigningRequest,
+  authorizer: ApiClient['authorizer'],
+): Promise<string | undefined> {
+  const request = parseCertificateRequest(Buffer.from(spec.request ?? '', 'base64'));
+  if ('problem' in request || kubeletClientProblem(request, spec.usages ?? []) !== undefined) return undefined;
+  const may = async (subresource: string): Promise<boolean> => {
+    const { decision } = await authorizer.authorize({
+      user: { name: spec.username ?? '', uid: spec.uid ?? '', groups: spec.groups ?? [], extra: spec.extra ?? {} },
+      verb: 'create',
+      resourceRequest: true,
+      namespace: '',
+      group: 'certificates.k8s.io',
+      version: '*',
+      resource: 'certificatesigningrequests',
+      subresource,
+      name: '',
+      path: '',
+    });
+    return decision === 'allow';
+  };
+  if (spec.username === request.commonName && (await may('selfnodeclient')))
+    return 'Auto approving self kubelet client certificate after SubjectAccessReview.';
+  return (await may('nodeclient')) ? 'Auto approving kubelet client certificate after SubjectAccessReview.' : undefined;
+}

@@ -1,0 +1,67 @@
+import type {
+  CertificateSigningRequest,
+  CertificateSigningRequestCondition,
+} from '../../../apiserver/api/certificates/certificate-signing-request.ts';
+import type { CertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
+
+/** Who signs, of the signers that Kubernetes brings. */
+export const SIGNERS = {
+  client: 'kubernetes.io/kube-apiserver-client',
+  kubeletClient: 'kubernetes.io/kube-apiserver-client-kubelet',
+  kubeletServing: 'kubernetes.io/kubelet-serving',
+} as const;
+
+export const hasCondition = ({ status }: CertificateSigningRequest, type: string): boolean =>
+  (status.conditions ?? []).some((condition) => condition.type === type && condition.status !== 'False');
+
+/** A condition that holds; the server adds when it came. */
+export const condition = (type: string, reason: string, message: string): CertificateSigningRequestCondition => ({
+  type,
+  status: 'True',
+  reason,
+  message,
+  lastUpdateTime: null,
+  lastTransitionTime: null,
+});
+
+/** What keeps a request from being that of a kubelet for its client certificate. Texts: Kubernetes pkg/apis/certificates/helpers.go. */
+export function kubeletClientProblem(request: CertificateRequest, usages: readonly string[]): string | undefined {
+  const { dns, email, ip, uri } = request.alternativeNames;
+  if (!isOfNodes(request)) return 'subject organization is not system:nodes';
+  if (dns > 0) return 'DNS subjectAltNames are not allowed';
+  if (email > 0) return 'Email subjectAltNames are not allowed';
+  if (ip > 0) return 'IP subjectAltNames are not allowed';
+  if (uri > 0) return 'URI subjectAltNames are not allowed';
+  return nameProblem(request) ?? usageProblem(usages, 'client auth');
+}
+
+/** The same for the certificate by which a kubelet serves. */
+export function kubeletServingProblem(request: CertificateRequest, usages: readonly string[]): string | undefined {
+  const { dns, email, ip, uri } = request.alternativeNames;
+  if (!isOfNodes(request)) return 'subject organization is not system:nodes';
+  if (dns + ip === 0) return 'DNS or IP subjectAltName is required';
+  if (email > 0) return 'Email subjectAltNames are not allowed';
+  if (uri > 0) return 'URI subjectAltNames are not allowed';
+  return usageProblem(usages, 'server auth') ?? nameProblem(request);
+}
+
+/** What keeps a request from being that of a client of the API. */
+export function clientProblem(_: CertificateRequest, usages: readonly string[]): string | undefined {
+  const other = usages.find((usage) => !['digital signature', 'key encipherment', 'client auth'].includes(usage));
+  if (other !== undefined) return `invalid usage for client certificate: ${other}`;
+  return usages.includes('client auth') ? undefined : 'missing required usage for client certificate: client auth';
+}
+
+const isOfNodes = ({ organizations }: CertificateRequest): boolean =>
+  organizations.length === 1 && organizations[0] === 'system:nodes';
+
+const nameProblem = ({ commonName }: CertificateRequest): string | undefined =>
+  commonName.startsWith('system:node:') ? undefined : 'subject common name does not begin with system:node:';
+
+/** Keys that are not RSA encipher no others, so that usage may be missing. */
+function usageProblem(usages: readonly string[], wanted: 'client auth' | 'server auth'): string | undefined {
+  const given = new Set(usages);
+  given.delete('key encipherment');
+  if (given.size === 2 && given.has('digital signature') && given.has(wanted)) return undefined;
+  return `usages did not match [${[wanted, 'digital signature', 'key encipherment'].sort().join(' ')}]`;
+}

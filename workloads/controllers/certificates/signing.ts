@@ -1,0 +1,83 @@
+import { createPublicKey, X509Certificate } from 'node:crypto';
+import {
+  type CertificateSigningRequest,
+  type CertificateSigningRequestCondition,
+  certificateSigningRequest as requestShape,
+} from '../../../apiserver/api/certificates/certificate-signing-request.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
+import { each } from '../../../apiserver/client/watches.ts';
+import { type KeyPair, LEAF_VALIDITY_MS, signRequested } from '../../../apiserver/pki/certificate.ts';
+import { type CertificateRequest, parseCertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
+import { usagesOf } from '../../../apiserver/pki/usages.ts';
+import {
+  clientProblem,
+  condition,
+  hasCondition,
+  kubeletClientProblem,
+  kubeletServingProblem,
+  SIGNERS,
+} from './requests.ts';
+
+/** Certificates begin in the past, so that a clock that lags accepts them; short ones keep their whole length. */
+const BACKDATE_MS = 5 * 60_000;
+const SHORT_MS = 8 * 3_600_000;
+const SHORTEST_MS = 10 * 60_000;
+
+type Rule = (request: CertificateRequest, usages: readonly string[]) => string | undefined;
+
+/** What each signer asks of a request. */
+const RULES: Readonly<Record<string, Rule>> = {
+  [SIGNERS.client]: clientProblem,
+  [SIGNERS.kubeletClient]: kubeletClientProblem,
+  [SIGNERS.kubeletServing]: kubeletServingProblem,
+};
+
+/** Signs approved requests with the CA that this server trusts. Source: pkg/controller/certificates/signer. */
+export const signingController = (ca: KeyPair): ControllerRecord =>
+  defineController({
+    name: 'certificatesigningrequest-signing',
+    component: 'certificate-controller',
+    watches: [each(requestShape)],
+    async reconcile({ namespace, name }, tools) {
+      const request = tools.get(requestShape, namespace, name);
+      if (request === undefined || request.status.certificate) return;
+      const rule = RULES[request.spec.signerName];
+      if (rule === undefined || !hasCondition(request, 'Approved') || hasCondition(request, 'Failed')) return;
+      const outcome = signedOf(request, rule, ca, tools.clock.wallMs());
+      await tools.update<CertificateSigningRequest>(
+        requestShape,
+        request,
+        ({ status }) => {
+          if ('certificate' in outcome) status.certificate = Buffer.from(outcome.certificate).toString('base64');
+          else status.conditions = [...(status.conditions ?? []), outcome];
+        },
+        { subresource: 'status' },
+      );
+    },
+  });
+
+/** The certificate, or the condition that says why there will be none. */
+function signedOf(
+  { spec }: CertificateSigningRequest,
+  rule: Rule,
+  ca: KeyPair,
+  nowMs: number,
+): { readonly certificate: string } | CertificateSigningRequestCondition {
+  const request = parseCertificateRequest(Buffer.from(spec.request ?? '', 'base64'));
+  const usages = spec.usages ?? [];
+  const problem = 'problem' in request ? request.problem : rule(request, usages);
+  if ('problem' in request || problem !== undefined)
+    return condition('Failed', 'SignerValidationFailure', problem ?? '');
+  const { subject, publicKey, alternativeNames } = request.der;
+  const ttlMs = Math.min(LEAF_VALIDITY_MS, Math.max(SHORTEST_MS, (spec.expirationSeconds ?? Infinity) * 1000));
+  const endMs = nowMs + ttlMs - (ttlMs < SHORT_MS ? 0 : BACKDATE_MS);
+  const certificate = signRequested(ca, {
+    subject,
+    publicKey: createPublicKey({ key: publicKey, format: 'der', type: 'spki' }),
+    alternativeNames,
+    ...usagesOf(usages),
+    notBeforeMs: nowMs - BACKDATE_MS,
+    notAfterMs: Math.min(endMs, Date.parse(new X509Certificate(ca.certificatePem).validTo)),
+  });
+  return { certificate };
+}

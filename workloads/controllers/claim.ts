@@ -1,0 +1,82 @@
+import { selects } from '../../apiserver/api/meta/label-selector.ts';
+import { isNotFound, unless } from '../../apiserver/client/calls.ts';
+import type { Stored } from '../../apiserver/client/informer.ts';
+import type { Tools } from '../../apiserver/client/record.ts';
+import type { LabelSelector, OwnerReference } from '../../apiserver/scheme/meta-v1.ts';
+import type { Shape } from '../../apiserver/scheme/shapes.ts';
+
+/** The reference by which `owner` controls an object. */
+export function controllerReference<O extends Stored>(shape: Shape<O>, { metadata }: O): OwnerReference {
+  const { group = '', version = '', kind = '' } = shape.groupVersionKinds?.[0] ?? {};
+  return {
+    apiVersion: group === '' ? version : `${group}/${version}`,
+    kind,
+    name: metadata.name ?? '',
+    uid: metadata.uid ?? '',
+    controller: true,
+    blockOwnerDeletion: true,
+  };
+}
+
+/** Whether `owner` controls the object. */
+export const isControlledBy = ({ metadata }: Stored, owner: Stored): boolean =>
+  metadata.ownerReferences?.some(({ controller, uid }) => controller === true && uid === owner.metadata.uid) === true;
+
+/**
+ * The dependents of `owner` that its selector selects. Those without a controller are adopted, those that are no longer selected are let go.
+ * Source: pkg/controller/controller_ref_manager.go.
+ */
+export async function claim<O extends Stored, D extends Stored>(
+  tools: Tools,
+  ownerShape: Shape<O>,
+  owner: O,
+  wanted: {
+    readonly shape: Shape<D>;
+    readonly selector: LabelSelector | undefined | null;
+    /** Orphans that may be adopted; default: all. */
+    readonly mayAdopt?: (object: D) => boolean;
+  },
+): Promise<D[]> {
+  const { shape, selector, mayAdopt = () => true } = wanted;
+  const { namespace = '', name = '', uid, deletionTimestamp } = owner.metadata;
+  const claimed: D[] = [];
+  for (const object of tools.controlledBy(shape, owner)) {
+    if (selects(selector, object.metadata.labels)) claimed.push(object);
+    else if (!deletionTimestamp)
+      await unless(
+        tools.update<D>(shape, object, (draft) => release(draft, owner)),
+        isNotFound,
+      );
+  }
+  if (deletionTimestamp) return claimed;
+  const orphans = tools
+    .orphans(shape, namespace)
+    .filter(
+      (object) => selects(selector, object.metadata.labels) && !object.metadata.deletionTimestamp && mayAdopt(object),
+    );
+  if (orphans.length === 0) return claimed;
+  // The cache may not know yet that the owner is being deleted: its dependents would then go with it.
+  const live = await tools.live(ownerShape, namespace, name);
+  if (live === undefined || live.metadata.uid !== uid || live.metadata.deletionTimestamp) return claimed;
+  for (const orphan of orphans) {
+    const adopted = await unless(
+      tools.update<D>(shape, orphan, (draft) => adopt(draft, controllerReference(ownerShape, owner))),
+      isNotFound,
+    );
+    if (adopted !== undefined && isControlledBy(adopted, owner)) claimed.push(adopted);
+  }
+  return claimed;
+}
+
+/** Only an object that still has no controller is taken. */
+function adopt({ metadata }: Stored, reference: OwnerReference): void {
+  const references = metadata.ownerReferences ?? [];
+  if (references.some(({ controller }) => controller === true)) return;
+  metadata.ownerReferences = [...references, reference];
+}
+
+function release({ metadata }: Stored, owner: Stored): void {
+  const left = (metadata.ownerReferences ?? []).filter(({ uid }) => uid !== owner.metadata.uid);
+  if (left.length > 0) metadata.ownerReferences = left;
+  else delete metadata.ownerReferences;
+}

@@ -1,0 +1,52 @@
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { isReady, podCondition } from './pod-state.ts';
+
+const COST = 'controller.kubernetes.io/pod-deletion-cost';
+const PHASES = ['Pending', 'Unknown', 'Running'];
+
+/**
+ * The Pods that go first when there are too many: those that serve least. `related`: all Pods that serve the same purpose (those of all ReplicaSets of a
+ * Deployment); of two Pods, the one on the node with more of them goes first. Source: pkg/controller ActivePodsWithRanks, getPodRankings.
+ */
+export function podsToDelete(
+  pods: readonly Pod[],
+  count: number,
+  { related, nowMs }: { readonly related: readonly Pod[]; readonly nowMs: number },
+): readonly Pod[] {
+  if (count >= pods.length) return pods;
+  const onNode = new Map<string, number>();
+  for (const pod of related) {
+    const node = pod.spec.nodeName ?? '';
+    if (isReady(pod)) onNode.set(node, (onNode.get(node) ?? 0) + 1);
+  }
+  const ranks = pods.map((pod) => ({ pod, rank: rankOf(pod, onNode.get(pod.spec.nodeName ?? '') ?? 0, nowMs) }));
+  ranks.sort((a, b) => compare(a.rank, b.rank) || ((a.pod.metadata.uid ?? '') < (b.pod.metadata.uid ?? '') ? -1 : 1));
+  return ranks.slice(0, count).map(({ pod }) => pod);
+}
+
+/** The rules in their order; the Pod with the smaller number goes first. */
+function rankOf(pod: Pod, neighbours: number, nowMs: number): readonly number[] {
+  const ready = isReady(pod);
+  const restarts = Math.max(0, ...(pod.status.containerStatuses ?? []).map(({ restartCount }) => restartCount ?? 0));
+  return [
+    pod.spec.nodeName ? 1 : 0,
+    PHASES.indexOf(pod.status.phase ?? ''),
+    ready ? 1 : 0,
+    Number(pod.metadata.annotations?.[COST] ?? 0) || 0,
+    -neighbours,
+    ready ? magnitude(podCondition(pod, 'Ready')?.lastTransitionTime, nowMs) : 0,
+    -restarts,
+    magnitude(pod.metadata.creationTimestamp, nowMs),
+  ];
+}
+
+/** Ages count by their order of magnitude only, so that the choice among Pods of about the same age is by chance. */
+function magnitude(since: string | null | undefined, nowMs: number): number {
+  const age = nowMs - Date.parse(since ?? '');
+  return Number.isNaN(age) ? -1 : age <= 0 ? 0 : Math.floor(Math.log2(age * 1e6));
+}
+
+function compare(a: readonly number[], b: readonly number[]): number {
+  for (const [i, value] of a.entries()) if (value !== b[i]) return value - (b[i] ?? 0);
+  return 0;
+}

@@ -1,0 +1,119 @@
+import { lease as leaseShape } from '../../../apiserver/api/coordination/lease.ts';
+import type { Watch } from '../../../apiserver/client/watches.ts';
+import type { Clock } from '../../../apiserver/clock.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+
+const LEASES = 'kube-node-lease';
+
+interface Heard {
+  atMs: number;
+  /** The heartbeat in the node's status. */
+  beat: string;
+  /** Its silence was noticed. */
+  isMissed: boolean;
+}
+
+/**
+ * When each node was last heard of, by its lease or its status. The time is ours: the clocks of nodes need not agree with
+ * it. A renewed lease costs an entry in a map, no work on the node: thousands are renewed every few seconds.
+ */
+export class NodeSilence {
+  readonly #clock: Clock;
+  readonly #heard = new Map<string, Heard>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** How many nodes are known. */
+  get size(): number {
+    return this.#heard.size;
+  }
+
+  knows(name: string): boolean {
+    return this.#heard.has(name);
+  }
+
+  /** Notes the heartbeat that a node's status tells. Answers whether the node has been silent for too long. */
+  isSilent(name: string, beat: string): boolean {
+    const last = this.#heard.get(name);
+    if (last === undefined) this.#heard.set(name, { atMs: this.#clock.nowMs(), beat, isMissed: false });
+    else if (last.beat !== beat) {
+      last.beat = beat;
+      hear(last, this.#clock.nowMs());
+    } else return this.#clock.nowMs() - last.atMs >= WORKLOAD_LIMITS.silentNodeMs;
+    return false;
+  }
+
+  forget(name: string): void {
+    this.#heard.delete(name);
+  }
+
+  forgetAll(): void {
+    this.#heard.clear();
+  }
+
+  /** Follows the leases of nodes, and wakes a node when it has been silent for too long. */
+  readonly watch: Watch = (caches) => {
+    const cache = caches.of(leaseShape)?.cache;
+    if (cache === undefined) return undefined;
+    return {
+      ready: () => cache.ready(),
+      start: (add) => {
+        const stop = cache.subscribe((events) => {
+          const nowMs = this.#clock.nowMs();
+          for (const { type, object, previous } of events) {
+            if (object.namespace !== LEASES || type === 'DELETED') continue;
+            const last = this.#heard.get(object.name);
+            if (last !== undefined && (previous === undefined || isRenewed(previous.bytes, object.bytes)))
+              hear(last, nowMs);
+          }
+        });
+        let cancel = (): void => undefined;
+        const look = (): void => {
+          const { silent, nextMs } = this.#look();
+          for (const name of silent) add({ namespace: '', name });
+          cancel = this.#clock.after(nextMs, look);
+        };
+        look();
+        return () => {
+          stop();
+          cancel();
+        };
+      },
+    };
+  };
+
+  /** The nodes that have become silent, and when the next one can be. */
+  #look(): { readonly silent: readonly string[]; readonly nextMs: number } {
+    const silent: string[] = [];
+    let nextMs: number = WORKLOAD_LIMITS.silentNodeMs;
+    const nowMs = this.#clock.nowMs();
+    for (const [name, heard] of this.#heard) {
+      if (heard.isMissed) continue;
+      const leftMs = heard.atMs + WORKLOAD_LIMITS.silentNodeMs - nowMs;
+      if (leftMs > 0) nextMs = Math.min(nextMs, leftMs);
+      else {
+        heard.isMissed = true;
+        silent.push(name);
+      }
+    }
+    return { silent, nextMs: Math.max(nextMs, WORKLOAD_LIMITS.silenceLookMs) };
+  }
+}
+
+function hear(last: Heard, atMs: number): void {
+  last.atMs = atMs;
+  last.isMissed = false;
+}
+
+const RENEWED = Buffer.from('"renewTime":"');
+
+/** Whether two states of a lease differ in the time of its last renewal. The bytes tell; most leases are never decoded. */
+function isRenewed(before: Buffer, now: Buffer): boolean {
+  const [a, b] = [before.lastIndexOf(RENEWED), now.lastIndexOf(RENEWED)];
+  if (a < 0 || b < 0) return b >= 0;
+  // The value ends with a quote: RFC 3339 with microseconds.
+  const [from, to] = [a + RENEWED.length, b + RENEWED.length];
+  return !before.subarray(from, before.indexOf(0x22, from)).equals(now.subarray(to, now.indexOf(0x22, to)));
+}

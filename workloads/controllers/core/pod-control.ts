@@ -1,0 +1,86 @@
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
+import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
+import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import type { Stored } from '../../../apiserver/client/informer.ts';
+import type { New, Tools } from '../../../apiserver/client/record.ts';
+import { ApiError } from '../../../apiserver/errors.ts';
+import { copyJson } from '../../../apiserver/scheme/defaults.ts';
+import type { Json } from '../../../apiserver/scheme/json.ts';
+import type { Shape } from '../../../apiserver/scheme/shapes.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { controllerReference } from '../claim.ts';
+
+/** A Pod of a template, controlled by `owner`. It gets a name of its own unless `change` gives one. */
+export function podOf<O extends Stored>(
+  shape: Shape<O>,
+  owner: O,
+  template: PodTemplateSpec,
+  change: (pod: New<Pod>) => void = () => undefined,
+): New<Pod> {
+  const { metadata, spec } = copyJson(template as Json) as PodTemplateSpec;
+  const pod: New<Pod> = {
+    metadata: {
+      namespace: owner.metadata.namespace ?? '',
+      generateName: `${owner.metadata.name}-`,
+      ...(metadata.labels === undefined ? {} : { labels: metadata.labels }),
+      ...(metadata.annotations === undefined ? {} : { annotations: metadata.annotations }),
+      ...(metadata.finalizers === undefined ? {} : { finalizers: metadata.finalizers }),
+      ownerReferences: [controllerReference(shape, owner)],
+    },
+    spec,
+  };
+  change(pod);
+  return pod;
+}
+
+/** Creates a Pod and says so in an event of its owner. Errors: ApiError, told in an event too unless the namespace is on its way out. */
+export async function createPod(tools: Tools, owner: Stored, pod: New<Pod>): Promise<Pod> {
+  try {
+    const created = await tools.create(podShape, pod);
+    const message = `Created pod: ${created.metadata.name}`;
+    tools.event(owner, { type: 'Normal', reason: 'SuccessfulCreate', message });
+    return created;
+  } catch (error) {
+    if (!isLeavingNamespace(error))
+      tools.event(owner, { type: 'Warning', reason: 'FailedCreate', message: `Error creating: ${messageOf(error)}` });
+    throw error;
+  }
+}
+
+/** Deletes a Pod and says so in an event of its owner. */
+export async function deletePod(tools: Tools, owner: Stored, pod: Pod): Promise<void> {
+  try {
+    await tools.remove(podShape, pod);
+    tools.event(owner, { type: 'Normal', reason: 'SuccessfulDelete', message: `Deleted pod: ${pod.metadata.name}` });
+  } catch (error) {
+    tools.event(owner, { type: 'Warning', reason: 'FailedDelete', message: `Error deleting: ${messageOf(error)}` });
+    throw error;
+  }
+}
+
+/** Says on a Pod why it must go, and deletes it. A Pod that is gone is fine. */
+export async function evictPod(
+  tools: Tools,
+  pod: Pod,
+  why: { readonly reason: string; readonly message: string },
+  gracePeriodSeconds?: number,
+): Promise<void> {
+  const now = timestamp(tools.clock.wallMs());
+  const condition = { type: 'DisruptionTarget', status: 'True', ...why };
+  const mark = ({ status }: Pod): void => setPodCondition(status, condition, now);
+  await unless(tools.update<Pod>(podShape, pod, mark, { subresource: 'status' }), isNotFound);
+  await tools.remove(podShape, pod, gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds });
+}
+
+/** Does `work` in batches that double as long as all goes well, so that what cannot succeed is not tried a thousand times. Errors: the first one. */
+export async function slowStart<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
+  for (let done = 0, size = 1; done < items.length; done += size, size *= 2)
+    await forEachBounded(items.slice(done, done + size), WORKLOAD_LIMITS.podConcurrency, work);
+}
+
+/** Whether a creation failed because its namespace is being deleted, which ends the owner soon. */
+export const isLeavingNamespace = (error: unknown): boolean =>
+  error instanceof ApiError && error.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true;
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -1,0 +1,26 @@
+import type { Pod, PodCondition } from '../../../apiserver/api/core/pod.ts';
+
+/** What controllers ask of a Pod. Source: Kubernetes pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go. */
+
+export const podCondition = ({ status }: Pod, type: string): PodCondition | undefined =>
+  status.conditions?.find((condition) => condition.type === type);
+
+export const isReady = (pod: Pod): boolean => podCondition(pod, 'Ready')?.status === 'True';
+
+export const hasEnded = ({ status }: Pod): boolean => status.phase === 'Succeeded' || status.phase === 'Failed';
+
+/** It runs or will run, and nobody deletes it. */
+export const isActive = (pod: Pod): boolean => !hasEnded(pod) && !pod.metadata.deletionTimestamp;
+
+/** It is being deleted and has not ended. */
+export const isTerminating = (pod: Pod): boolean => !hasEnded(pod) && Boolean(pod.metadata.deletionTimestamp);
+
+/** Milliseconds until the Pod will have been ready for `minReadySeconds`; 0: it has been; undefined: it is not ready. */
+export function untilAvailableMs(pod: Pod, minReadySeconds: number, nowMs: number): number | undefined {
+  if (!isReady(pod)) return undefined;
+  const since = Date.parse(podCondition(pod, 'Ready')?.lastTransitionTime ?? '');
+  return minReadySeconds === 0 ? 0 : Math.max(0, (since || nowMs) + minReadySeconds * 1000 - nowMs);
+}
+
+export const isAvailable = (pod: Pod, minReadySeconds: number, nowMs: number): boolean =>
+  untilAvailableMs(pod, minReadySeconds, nowMs) === 0;

@@ -1,0 +1,114 @@
+import { persistentVolumeClaim } from '../../../apiserver/api/core/persistent-volume-claim.ts';
+import { pod } from '../../../apiserver/api/core/pod.ts';
+import { parseAmounts, sumAmounts } from '../../../apiserver/api/core/pod-spec/resources.ts';
+import { countsIn, quotaRulesOf } from '../../../apiserver/api/core/quota-usage.ts';
+import { type ResourceQuota, resourceQuota } from '../../../apiserver/api/core/resource-quota.ts';
+import { service } from '../../../apiserver/api/core/service.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
+import type { ApiClient } from '../../../apiserver/client/api-client.ts';
+import type { EncodedObjects, Stored } from '../../../apiserver/client/informer.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
+import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { formatQuantity } from '../../../apiserver/scheme/quantity.ts';
+import { countedDeletions } from './counted-deletions.ts';
+
+/** Kinds with amounts of their own: all their changes are seen at once, of others only deletions. */
+const MEASURED = ['pods', 'persistentvolumeclaims', 'services'];
+const ALIASES = ['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets'];
+const RECOUNT_MS = 10_000;
+/** Admission counts a write before it is done: what it counted last may not be there for so long. */
+const SETTLE_MS = 1_000;
+
+/** Recounts the usage of ResourceQuotas; admission only adds to it. Source: pkg/controller/resourcequota. */
+export function resourceQuotaController(client: ApiClient): ControllerRecord {
+  const seen = new Map<string, { readonly version: string; readonly sinceMs: number }>();
+  const deletions = countedDeletions();
+  const quotasOf = ({ metadata }: Stored, list: (namespace: string) => readonly ResourceQuota[]) =>
+    list(metadata.namespace ?? '').map(keyOf);
+  return defineController({
+    name: 'resourcequota',
+    component: 'resourcequota-controller',
+    watches: [
+      each(resourceQuota),
+      ...[pod, persistentVolumeClaim, service].map((shape) =>
+        related<Stored>(shape, (object, caches) =>
+          quotasOf(object, (namespace) => caches.of(resourceQuota)?.list(namespace) ?? []),
+        ),
+      ),
+      deletions.watch,
+    ],
+    async reconcile({ namespace, name }, tools) {
+      const quota = tools.get(resourceQuota, namespace, name);
+      const key = `${namespace}/${name}`;
+      if (quota === undefined) {
+        seen.delete(key);
+        return;
+      }
+      const nowMs = tools.clock.wallMs();
+      const version = quota.metadata.resourceVersion ?? '';
+      const { sinceMs } =
+        seen.get(key)?.version === version ? (seen.get(key) ?? { sinceMs: nowMs }) : { sinceMs: nowMs };
+      seen.set(key, { version, sinceMs });
+      const status = await recount(client, quota, { nowMs, follow: deletions.follow });
+      if (resourcesOf(quota).some((resource) => !MEASURED.includes(resource))) tools.again(RECOUNT_MS);
+      if (same(status, quota.status)) return;
+      if (isLess(status, quota.status) && nowMs < sinceMs + SETTLE_MS) return tools.again(SETTLE_MS);
+      await tools.update<ResourceQuota>(
+        resourceQuota,
+        quota,
+        (draft) => {
+          // Something was counted since: the next look decides.
+          if (draft.metadata.resourceVersion === version) draft.status = status;
+        },
+        { subresource: 'status' },
+      );
+    },
+  });
+}
+
+/** The resources that the bounds are about: `pods`, `deployments.apps`. */
+function resourcesOf({ spec }: ResourceQuota): readonly string[] {
+  const bounds = Object.keys(spec.hard ?? {});
+  return [
+    ...MEASURED.filter((resource) => bounds.some(quotaRulesOf(resource).isBound)),
+    ...new Set(
+      bounds
+        .map((bound) => (bound.startsWith('count/') ? bound.slice('count/'.length) : bound))
+        .filter((name, i) => !MEASURED.includes(name) && (bounds[i] !== name || ALIASES.includes(name))),
+    ),
+  ];
+}
+
+async function recount(
+  client: ApiClient,
+  quota: ResourceQuota,
+  { nowMs, follow }: { readonly nowMs: number; readonly follow: (cache: EncodedObjects) => void },
+): Promise<ResourceQuota['status']> {
+  const hard = quota.spec.hard ?? {};
+  const wanted: ResourceQuota = { ...quota, status: { hard } };
+  const usages = [];
+  for (const resource of resourcesOf(quota)) {
+    const [plural = '', ...group] = resource.split('.');
+    const cache = client.namespacedObjects(group.join('.'), plural);
+    if (cache === undefined) continue;
+    await cache.ready();
+    if (!MEASURED.includes(resource)) follow(cache);
+    const rules = quotaRulesOf(resource);
+    for (const one of cache.list(quota.metadata.namespace)) {
+      const object = one.object();
+      if (countsIn(wanted, rules, object)) usages.push(rules.usage(object, nowMs));
+    }
+  }
+  const used = sumAmounts(usages);
+  const texts = Object.keys(hard).map((name) => {
+    const amount = used.get(name);
+    return [name, amount === undefined ? '0' : formatQuantity(amount)] as const;
+  });
+  return texts.length === 0 ? {} : { hard: { ...hard }, used: Object.fromEntries(texts) };
+}
+
+/** Whether something is used less than it says. */
+function isLess(next: ResourceQuota['status'], old: ResourceQuota['status']): boolean {
+  const amounts = parseAmounts(next.used);
+  return [...parseAmounts(old.used)].some(([name, amount]) => (amounts.get(name)?.nanos ?? 0n) < amount.nanos);
+}

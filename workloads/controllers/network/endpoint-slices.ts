@@ -1,0 +1,194 @@
+import { type Node, node as nodeShape } from '../../../apiserver/api/core/node.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { type Service, service as serviceShape } from '../../../apiserver/api/core/service.ts';
+import {
+  type Endpoint,
+  type EndpointPort,
+  type EndpointSlice,
+  endpointSlice as sliceShape,
+} from '../../../apiserver/api/discovery/endpoint-slice.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
+import { each, related } from '../../../apiserver/client/watches.ts';
+import { controllerReference } from '../claim.ts';
+import { isReady } from '../core/pod-state.ts';
+import {
+  HEADLESS,
+  hostnameOf,
+  isHeadless,
+  isManaged,
+  labelsOf,
+  podsOfServices,
+  portOn,
+  reachablePods,
+  referenceTo,
+  selectedPods,
+} from './service-pods.ts';
+import { TriggerTimes, withTriggerTime } from './trigger-times.ts';
+
+/** Labels of every EndpointSlice that a controller keeps: the Service, and the controller. */
+export const SERVICE = 'kubernetes.io/service-name';
+export const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
+const MANAGER = 'endpointslice-controller.k8s.io';
+/** Source: --max-endpoints-per-slice. */
+const MAX_ENDPOINTS = 100;
+
+/** What one family of addresses with the same ports needs. */
+interface Group {
+  readonly family: 'IPv4' | 'IPv6';
+  readonly ports: EndpointPort[];
+  /** By the uid of the Pod. */
+  readonly endpoints: Map<string, Endpoint>;
+}
+
+/** Lists the addresses behind each Service in EndpointSlices of up to a hundred. Source: staging/src/k8s.io/endpointslice. */
+export function endpointSliceController(): ControllerRecord {
+  const triggers = new TriggerTimes();
+  return defineController({
+    name: 'endpointslice',
+    component: 'endpoint-slice-controller',
+    watches: [
+      each(serviceShape),
+      podsOfServices,
+      related(sliceShape, ({ metadata }, _, { before }) => {
+        const name = metadata.labels?.[MANAGED_BY] === MANAGER ? metadata.labels[SERVICE] : undefined;
+        return name === undefined || before === undefined ? [] : [{ namespace: metadata.namespace ?? '', name }];
+      }),
+    ],
+    begin: () => triggers.forgetAll(),
+    async reconcile(key, tools) {
+      const service = tools.get(serviceShape, key.namespace, key.name);
+      if (service === undefined) triggers.forget(key);
+      // The slices of a Service that is gone go by garbage collection.
+      if (service === undefined || !isManaged(service) || service.metadata.deletionTimestamp) return;
+      const labels = {
+        ...labelsOf(service, [HEADLESS, SERVICE, MANAGED_BY]),
+        ...(isHeadless(service) ? { [HEADLESS]: '' } : {}),
+        [SERVICE]: key.name,
+        [MANAGED_BY]: MANAGER,
+      };
+      const own = tools
+        .controlledBy(sliceShape, service)
+        .filter(({ metadata }) => metadata.labels?.[MANAGED_BY] === MANAGER);
+      const left = new Set(own);
+      const pods = selectedPods(tools, service);
+      const triggerTime = triggers.next(service, pods);
+      for (const group of groupsOf(tools, service, reachablePods(pods, { terminating: true }))) {
+        const slices = own.filter(
+          (slice) => slice.addressType === group.family && same(slice.ports ?? [], group.ports),
+        );
+        for (const slice of slices) left.delete(slice);
+        await fill(tools, service, { group, slices, labels, triggerTime });
+      }
+      for (const slice of left) await tools.remove(sliceShape, slice);
+    },
+  });
+}
+
+/** Without any Pod there is one empty group for each family, so that there is a slice that says so. */
+function groupsOf(tools: Tools, service: Service, pods: readonly Pod[]): readonly Group[] {
+  const families = (service.spec.ipFamilies ?? ['IPv4']) as Group['family'][];
+  const groups = new Map<string, Group>();
+  for (const pod of pods) {
+    const ports = portsOf(service, pod);
+    const home = tools.get(nodeShape, '', pod.spec.nodeName ?? '');
+    for (const family of families) {
+      const addresses = (pod.status.podIPs ?? [])
+        .map(({ ip }) => ip)
+        .filter((ip) => ip.includes(':') === (family === 'IPv6'));
+      if (addresses.length === 0) continue;
+      const key = JSON.stringify([family, ports]);
+      const group = groups.get(key) ?? { family, ports, endpoints: new Map() };
+      groups.set(key, group);
+      group.endpoints.set(pod.metadata.uid ?? '', endpointOf(service, pod, { addresses, home }));
+    }
+  }
+  const empty = families.filter((family) => ![...groups.values()].some((group) => group.family === family));
+  return [...groups.values(), ...empty.map((family) => ({ family, ports: [], endpoints: new Map() }))];
+}
+
+/** Endpoints stay in the slice where they are; new ones go where there is room. */
+async function fill(
+  tools: Tools,
+  service: Service,
+  {
+    group,
+    slices,
+    labels,
+    triggerTime,
+  }: {
+    readonly group: Group;
+    readonly slices: readonly EndpointSlice[];
+    readonly labels: Record<string, string>;
+    readonly triggerTime: string | undefined;
+  },
+): Promise<void> {
+  const missing = new Map(group.endpoints);
+  const contents = slices.map((slice) => {
+    const kept: Endpoint[] = [];
+    for (const { targetRef } of slice.endpoints ?? []) {
+      const uid = targetRef?.uid ?? '';
+      const endpoint = missing.get(uid);
+      if (endpoint !== undefined) kept.push(endpoint);
+      missing.delete(uid);
+    }
+    return { slice, endpoints: kept };
+  });
+  const rest = [...missing.values()];
+  for (const { endpoints } of contents)
+    endpoints.push(...rest.splice(0, Math.max(0, MAX_ENDPOINTS - endpoints.length)));
+  const isNeeded = (endpoints: readonly Endpoint[], i: number): boolean =>
+    endpoints.length > 0 || (group.endpoints.size === 0 && i === 0);
+  for (const [i, { slice, endpoints }] of contents.entries()) {
+    if (!isNeeded(endpoints, i)) await tools.remove(sliceShape, slice);
+    else if (!same(slice.endpoints ?? [], endpoints) || !same(slice.metadata.labels, labels))
+      await tools.update<EndpointSlice>(sliceShape, slice, (draft) => {
+        draft.endpoints = endpoints;
+        draft.metadata.labels = labels;
+        draft.metadata.annotations = withTriggerTime(draft.metadata.annotations, triggerTime);
+      });
+  }
+  const isFirst = slices.length === 0 && group.endpoints.size === 0;
+  for (let at = 0; at < rest.length || (isFirst && at === 0); at += MAX_ENDPOINTS)
+    await tools.create<EndpointSlice>(sliceShape, {
+      metadata: {
+        namespace: service.metadata.namespace ?? '',
+        generateName: `${service.metadata.name}-`,
+        labels,
+        annotations: withTriggerTime(undefined, triggerTime),
+        ownerReferences: [controllerReference(serviceShape, service)],
+      },
+      addressType: group.family,
+      endpoints: rest.slice(at, at + MAX_ENDPOINTS),
+      ports: group.ports,
+    });
+}
+
+function portsOf({ spec }: Service, pod: Pod): EndpointPort[] {
+  return (spec.ports ?? []).flatMap((one) => {
+    const port = portOn(pod, one);
+    if (port === undefined) return [];
+    const { name = '', protocol = 'TCP', appProtocol } = one;
+    return [{ name, protocol, port, ...(appProtocol === undefined ? {} : { appProtocol }) }];
+  });
+}
+
+function endpointOf(
+  service: Service,
+  pod: Pod,
+  { addresses, home }: { readonly addresses: string[]; readonly home: Node | undefined },
+): Endpoint {
+  const serving = isReady(pod);
+  const terminating = Boolean(pod.metadata.deletionTimestamp);
+  const ready = service.spec.publishNotReadyAddresses === true || (serving && !terminating);
+  const hostname = hostnameOf(pod, service);
+  const zone = home?.metadata.labels?.['topology.kubernetes.io/zone'];
+  return {
+    addresses,
+    conditions: { ready, serving, terminating },
+    ...(hostname === undefined ? {} : { hostname }),
+    targetRef: referenceTo(pod),
+    ...(pod.spec.nodeName ? { nodeName: pod.spec.nodeName } : {}),
+    ...(zone ? { zone } : {}),
+  };
+}

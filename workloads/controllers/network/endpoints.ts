@@ -1,0 +1,126 @@
+import {
+  type EndpointAddress,
+  type EndpointPort,
+  type EndpointSubset,
+  type Endpoints,
+  endpoints as endpointsShape,
+} from '../../../apiserver/api/core/endpoints.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { type Service, service as serviceShape } from '../../../apiserver/api/core/service.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
+import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { isReady } from '../core/pod-state.ts';
+import {
+  HEADLESS,
+  hostnameOf,
+  isHeadless,
+  isManaged,
+  labelsOf,
+  podsOfServices,
+  portOn,
+  reachablePods,
+  referenceTo,
+  selectedPods,
+} from './service-pods.ts';
+import { TriggerTimes, withTriggerTime } from './trigger-times.ts';
+
+const MANAGED_BY = 'endpoints.kubernetes.io/managed-by';
+const OVER_CAPACITY = 'endpoints.kubernetes.io/over-capacity';
+/** An Endpoints object holds no more addresses. Source: pkg/controller/endpoint maxCapacity. */
+const MAX_ADDRESSES = 1_000;
+
+/** Lists the addresses behind each Service in an Endpoints object with its name. Source: pkg/controller/endpoint. */
+export function endpointsController(): ControllerRecord {
+  const triggers = new TriggerTimes();
+  return defineController({
+    name: 'endpoints',
+    component: 'endpoint-controller',
+    watches: [
+      each(serviceShape),
+      podsOfServices,
+      related(endpointsShape, (one, _, { before }) => (before === undefined ? [] : [keyOf(one)])),
+    ],
+    begin: () => triggers.forgetAll(),
+    async reconcile(key, tools) {
+      const { namespace, name } = key;
+      const service = tools.get(serviceShape, namespace, name);
+      const current = tools.get(endpointsShape, namespace, name);
+      if (service === undefined) {
+        triggers.forget(key);
+        if (current?.metadata.labels?.[MANAGED_BY] !== undefined) await tools.remove(endpointsShape, current);
+        return;
+      }
+      if (!isManaged(service)) return;
+      const selected = selectedPods(tools, service);
+      const triggerTime = triggers.next(service, selected);
+      const pods = reachablePods(selected, { terminating: service.spec.publishNotReadyAddresses === true });
+      const labels = {
+        ...labelsOf(service, [HEADLESS, MANAGED_BY]),
+        [MANAGED_BY]: 'endpoint-controller',
+        ...(isHeadless(service) ? { [HEADLESS]: '' } : {}),
+      };
+      const subsets = subsetsOf(service, pods.slice(0, MAX_ADDRESSES));
+      const capacity = pods.length > MAX_ADDRESSES ? { [OVER_CAPACITY]: 'truncated' } : {};
+      if (current === undefined) {
+        const annotations = withTriggerTime(capacity, triggerTime);
+        await tools.create<Endpoints>(endpointsShape, { metadata: { namespace, name, labels, annotations }, subsets });
+        return;
+      }
+      if (same(current.subsets ?? [], subsets) && same(current.metadata.labels, labels)) return;
+      await tools.update<Endpoints>(endpointsShape, current, (draft) => {
+        draft.subsets = subsets;
+        draft.metadata.labels = labels;
+        const { [OVER_CAPACITY]: _, ...others } = draft.metadata.annotations ?? {};
+        draft.metadata.annotations = withTriggerTime({ ...others, ...capacity }, triggerTime);
+      });
+    },
+  });
+}
+
+/** Addresses with the same ports are one subset. Source: pkg/api/v1/endpoints RepackSubsets. */
+export function subsetsOf(service: Service, pods: readonly Pod[]): EndpointSubset[] {
+  const groups = new Map<
+    string,
+    { readonly ports: EndpointPort[]; readonly ready: EndpointAddress[]; readonly notReady: EndpointAddress[] }
+  >();
+  for (const pod of pods) {
+    const ports = portsOf(service, pod);
+    if (ports.length === 0 && !(isHeadless(service) && (service.spec.ports ?? []).length === 0)) continue;
+    const key = JSON.stringify(ports);
+    const group = groups.get(key) ?? { ports, ready: [], notReady: [] };
+    groups.set(key, group);
+    const isIn = service.spec.publishNotReadyAddresses === true || isReady(pod);
+    (isIn ? group.ready : group.notReady).push(addressOf(service, pod));
+  }
+  const byIp = (a: EndpointAddress, b: EndpointAddress): number => (a.ip < b.ip ? -1 : 1);
+  return [...groups]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, { ports, ready, notReady }]) => ({
+      ...(ready.length === 0 ? {} : { addresses: ready.sort(byIp) }),
+      ...(notReady.length === 0 ? {} : { notReadyAddresses: notReady.sort(byIp) }),
+      ...(ports.length === 0 ? {} : { ports }),
+    }));
+}
+
+function portsOf({ spec }: Service, pod: Pod): EndpointPort[] {
+  return (spec.ports ?? []).flatMap((one) => {
+    const port = portOn(pod, one);
+    if (port === undefined) return [];
+    const { name = '', protocol = 'TCP', appProtocol } = one;
+    return [
+      { ...(name === '' ? {} : { name }), port, protocol, ...(appProtocol === undefined ? {} : { appProtocol }) },
+    ];
+  });
+}
+
+function addressOf(service: Service, pod: Pod): EndpointAddress {
+  const hostname = hostnameOf(pod, service);
+  const { nodeName } = pod.spec;
+  return {
+    ip: pod.status.podIP ?? '',
+    ...(hostname === undefined ? {} : { hostname }),
+    ...(nodeName ? { nodeName } : {}),
+    targetRef: referenceTo(pod),
+  };
+}

@@ -1,0 +1,68 @@
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { type Service, type ServicePort, service as serviceShape } from '../../../apiserver/api/core/service.ts';
+import type { Tools } from '../../../apiserver/client/record.ts';
+import { keyOf, related, type Watch } from '../../../apiserver/client/watches.ts';
+import { hasEnded, isReady } from '../core/pod-state.ts';
+
+/** What Endpoints and EndpointSlices have in common. Source: staging/src/k8s.io/endpointslice. */
+
+export const HEADLESS = 'service.kubernetes.io/headless';
+
+/** Services without a selector get their endpoints from elsewhere. */
+export const isManaged = ({ spec }: Service): boolean => spec.selector !== undefined && spec.type !== 'ExternalName';
+export const isHeadless = ({ spec }: Service): boolean => !spec.clusterIP || spec.clusterIP === 'None';
+
+export const selectsPod = ({ spec }: Service, { metadata }: Pod): boolean =>
+  spec.selector !== undefined &&
+  Object.entries(spec.selector).every(([key, value]) => metadata.labels?.[key] === value);
+
+/** Pods wake the Services that select them. Only what endpoints tell counts. */
+export const podsOfServices: Watch = related(podShape, (pod, caches, { now, before }) => {
+  if (now !== undefined && before !== undefined && factsOf(now) === factsOf(before)) return [];
+  const services = caches.of(serviceShape)?.list(pod.metadata.namespace ?? '') ?? [];
+  return services.filter((service) => selectsPod(service, pod)).map(keyOf);
+});
+
+const factsOf = (pod: Pod): string =>
+  JSON.stringify([pod.metadata.labels, pod.metadata.deletionTimestamp, isReady(pod), hasEnded(pod), pod.status.podIPs]);
+
+/** All Pods that the Service selects. */
+export const selectedPods = (tools: Tools, service: Service): readonly Pod[] =>
+  tools.list(podShape, service.metadata.namespace ?? '').filter((pod) => selectsPod(service, pod));
+
+/** The Pods that have an address and run. `terminating`: those that are being deleted, too. */
+export const reachablePods = (
+  pods: readonly Pod[],
+  { terminating }: { readonly terminating: boolean },
+): readonly Pod[] =>
+  pods.filter(
+    (pod) =>
+      !hasEnded(pod) &&
+      Boolean(pod.status.podIP || pod.status.podIPs?.length) &&
+      (terminating || !pod.metadata.deletionTimestamp),
+  );
+
+/** The number of a Service's port on a Pod; undefined: the Pod has none of that name. */
+export function portOn({ spec }: Pod, { targetPort, port, protocol = 'TCP' }: ServicePort): number | undefined {
+  if (targetPort === undefined || targetPort === 0 || targetPort === '') return port;
+  if (typeof targetPort === 'number') return targetPort;
+  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
+  return [...(spec.containers ?? []), ...sidecars]
+    .flatMap(({ ports = [] }) => ports)
+    .find((one) => one.name === targetPort && (one.protocol || 'TCP') === protocol)?.containerPort;
+}
+
+export const hostnameOf = ({ spec }: Pod, { metadata }: Service): string | undefined =>
+  spec.hostname && spec.subdomain === metadata.name ? spec.hostname : undefined;
+
+export const referenceTo = ({ metadata }: Pod) => ({
+  kind: 'Pod',
+  namespace: metadata.namespace ?? '',
+  name: metadata.name ?? '',
+  uid: metadata.uid ?? '',
+});
+
+/** Labels of the Service without those that are the controllers' own. */
+export function labelsOf({ metadata }: Service, own: readonly string[]): Record<string, string> {
+  return Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([key]) => !own.includes(key)));
+}

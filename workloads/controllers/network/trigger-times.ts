@@ -1,0 +1,60 @@
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import type { Service } from '../../../apiserver/api/core/service.ts';
+import { type Key, keyOf, keyText } from '../../../apiserver/client/watches.ts';
+import { podCondition } from '../core/pod-state.ts';
+
+export const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';
+
+interface Seen {
+  readonly service: string;
+  /** By the names of the Pods. */
+  readonly pods: ReadonlyMap<string, string>;
+}
+
+/**
+ * When the change happened that endpoints are written for: proxies measure with it how long it takes to reach them. It is a good guess, as what changes
+ * twice between two calls counts once. Times are RFC 3339 in UTC and whole seconds, so that they compare as texts.
+ * Source: staging/src/k8s.io/endpointslice/util/trigger_time_tracker.go.
+ */
+export class TriggerTimes {
+  readonly #seen = new Map<string, Seen>();
+
+  /**
+   * The earliest change since the last call for this Service, of it or of `pods`, which are all that it selects. For a new Service that is its creation.
+   * Undefined: none of them tells a change, as when a Pod is gone.
+   */
+  next(service: Service, pods: readonly Pod[]): string | undefined {
+    const key = keyText(keyOf(service));
+    const before = this.#seen.get(key);
+    const created = service.metadata.creationTimestamp ?? '';
+    const times = new Map<string, string>();
+    let earliest = before === undefined || created > before.service ? created : '';
+    for (const pod of pods) {
+      const { name = '' } = pod.metadata;
+      const time = podCondition(pod, 'Ready')?.lastTransitionTime ?? '';
+      if (time === '') continue;
+      times.set(name, time);
+      const isNews = before !== undefined && time > (before.pods.get(name) ?? '');
+      if (isNews && (earliest === '' || time < earliest)) earliest = time;
+    }
+    this.#seen.set(key, { service: created, pods: times });
+    return earliest === '' ? undefined : earliest;
+  }
+
+  forget(service: Key): void {
+    this.#seen.delete(keyText(service));
+  }
+
+  forgetAll(): void {
+    this.#seen.clear();
+  }
+}
+
+/** The annotations of endpoints that are written for a change at `time`. The time of an earlier change does not stay. */
+export function withTriggerTime(
+  annotations: Readonly<Record<string, string>> | undefined,
+  time: string | undefined,
+): Record<string, string> {
+  const { [TRIGGER_TIME]: _, ...others } = annotations ?? {};
+  return time === undefined ? others : { ...others, [TRIGGER_TIME]: time };
+}

@@ -1,0 +1,132 @@
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { selects } from '../../../apiserver/api/meta/label-selector.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
+import {
+  podDisruptionBudget as budgetShape,
+  type PodDisruptionBudget,
+  type PodDisruptionBudgetStatus,
+} from '../../../apiserver/api/policy/pod-disruption-budget.ts';
+import type { ApiClient } from '../../../apiserver/client/api-client.ts';
+import { timestamp } from '../../../apiserver/client/calls.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
+import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { ApiError } from '../../../apiserver/errors.ts';
+import { scaled } from '../apps/deployment-sizes.ts';
+import { isReady } from '../core/pod-state.ts';
+import { expectedPods } from './expected-pods.ts';
+
+/** An eviction that was allowed must be seen within this time; then it counts no more. Source: pkg/controller/disruption DeletionTimeout. */
+const EVICTION_MS = 120_000;
+
+/** Counts how many Pods of a PodDisruptionBudget may be evicted. Source: pkg/controller/disruption. */
+export const disruptionController = (client: Pick<ApiClient, 'discovery' | 'scales'>): ControllerRecord =>
+  defineController({
+    name: 'disruption',
+    component: 'controllermanager',
+    watches: [
+      each(budgetShape),
+      related(podShape, ({ metadata }, caches) =>
+        (caches.of(budgetShape)?.list(metadata.namespace ?? '') ?? [])
+          .filter(({ spec }) => selects(spec.selector, metadata.labels))
+          .map(keyOf),
+      ),
+    ],
+    async reconcile({ namespace, name }, tools) {
+      const budget = tools.get(budgetShape, namespace, name);
+      if (budget === undefined) return;
+      const pods = tools
+        .list(podShape, namespace)
+        .filter(({ metadata }) => selects(budget.spec.selector, metadata.labels));
+      if (pods.length === 0)
+        tools.event(budget, { type: 'Normal', reason: 'NoPods', message: 'No matching pods found' });
+      const nowMs = tools.clock.wallMs();
+      const evicted = Object.entries(budget.status.disruptedPods ?? {}).filter(([pod, since]) => {
+        const found = pods.find(({ metadata }) => metadata.name === pod);
+        return (
+          found !== undefined && !found.metadata.deletionTimestamp && Date.parse(since ?? '') + EVICTION_MS > nowMs
+        );
+      });
+      if (evicted.length > 0) tools.again(EVICTION_MS);
+      const isLeaving = ({ metadata }: Pod): boolean =>
+        Boolean(metadata.deletionTimestamp) || evicted.some(([pod]) => pod === metadata.name);
+      const healthy = pods.filter((pod) => isReady(pod) && !isLeaving(pod)).length;
+      const { minAvailable, maxUnavailable } = budget.spec;
+      const isCount = maxUnavailable === undefined && typeof minAvailable === 'number';
+      let status: PodDisruptionBudgetStatus;
+      try {
+        const expected = isCount ? pods.length : await expectedPods(client, tools, pods);
+        status = statusOf(budget, { expected, healthy, nowMs });
+        if (evicted.length > 0) status.disruptedPods = Object.fromEntries(evicted);
+      } catch (error) {
+        if (!(error instanceof ApiError) || error.code !== 404) throw error;
+        const message = `Failed to calculate the number of expected pods: ${error.message}`;
+        tools.event(budget, { type: 'Warning', reason: 'CalculateExpectedPodCountFailed', message });
+        status = unknownStatus(budget, error.message, nowMs);
+      }
+      const write = (draft: PodDisruptionBudget): void => {
+        // An eviction that was allowed since counts: the next call, which it causes, takes it into account.
+        if (draft.metadata.resourceVersion === budget.metadata.resourceVersion) draft.status = status;
+      };
+      if (!same(status, budget.status))
+        await tools.update<PodDisruptionBudget>(budgetShape, budget, write, { subresource: 'status' });
+    },
+  });
+
+/** As long as nobody knows how many Pods there are to be, none may be evicted. */
+const unknownStatus = ({ status }: PodDisruptionBudget, message: string, nowMs: number): PodDisruptionBudgetStatus => ({
+  ...status,
+  disruptionsAllowed: 0,
+  conditions: withCondition(
+    status,
+    { isAllowed: false, reason: 'SyncFailed', message, observed: status.observedGeneration },
+    nowMs,
+  ),
+});
+
+function statusOf(
+  { metadata, spec, status }: PodDisruptionBudget,
+  { expected, healthy, nowMs }: { readonly expected: number; readonly healthy: number; readonly nowMs: number },
+): PodDisruptionBudgetStatus {
+  const { minAvailable, maxUnavailable } = spec;
+  const desired =
+    maxUnavailable === undefined
+      ? scaled(minAvailable, expected, Math.ceil)
+      : Math.max(0, expected - scaled(maxUnavailable, expected, Math.ceil));
+  const allowed = expected === 0 ? 0 : Math.max(0, healthy - desired);
+  const reason = allowed > 0 ? 'SufficientPods' : 'InsufficientPods';
+  const { generation } = metadata;
+  return {
+    ...(generation === undefined ? {} : { observedGeneration: generation }),
+    disruptionsAllowed: allowed,
+    currentHealthy: healthy,
+    desiredHealthy: desired,
+    expectedPods: expected,
+    conditions: withCondition(status, { isAllowed: allowed > 0, reason, message: '', observed: generation }, nowMs),
+  };
+}
+
+type Condition = NonNullable<PodDisruptionBudgetStatus['conditions']>[number];
+
+function withCondition(
+  { conditions = [] }: PodDisruptionBudgetStatus,
+  {
+    isAllowed,
+    reason,
+    message,
+    observed,
+  }: {
+    readonly isAllowed: boolean;
+    readonly reason: string;
+    readonly message: string;
+    readonly observed: Condition['observedGeneration'];
+  },
+  nowMs: number,
+): Condition[] {
+  const type = 'DisruptionAllowed';
+  const status = isAllowed ? 'True' : 'False';
+  const before = conditions.find((one) => one.type === type);
+  const lastTransitionTime = before?.status === status ? before.lastTransitionTime : timestamp(nowMs);
+  const observedGeneration = observed === undefined ? {} : { observedGeneration: observed };
+  const condition = { type, status, ...observedGeneration, lastTransitionTime, reason, message };
+  return [...conditions.filter((one) => one.type !== type), condition];
+}

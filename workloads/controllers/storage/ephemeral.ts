@@ -1,0 +1,51 @@
+import {
+  persistentVolumeClaim as claimShape,
+  type PersistentVolumeClaim,
+} from '../../../apiserver/api/core/persistent-volume-claim.ts';
+import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { defineController } from '../../../apiserver/client/record.ts';
+import { each, related } from '../../../apiserver/client/watches.ts';
+
+/** Makes the claims of volumes that live as long as their Pod. Source: pkg/controller/volume/ephemeral. */
+export const ephemeralVolumeController = defineController({
+  name: 'ephemeral-volume',
+  component: 'ephemeral-volume-controller',
+  watches: [
+    each(podShape),
+    related(claimShape, ({ metadata }, _, { now }) => {
+      const owner = metadata.ownerReferences?.find(({ kind, controller }) => kind === 'Pod' && controller === true);
+      return now === undefined && owner !== undefined
+        ? [{ namespace: metadata.namespace ?? '', name: owner.name }]
+        : [];
+    }),
+  ],
+  async reconcile({ namespace, name }, tools) {
+    const pod = tools.get(podShape, namespace, name);
+    if (pod === undefined || pod.metadata.deletionTimestamp) return;
+    const { uid = '' } = pod.metadata;
+    for (const volume of pod.spec.volumes ?? []) {
+      const template = volume.ephemeral?.volumeClaimTemplate;
+      if (template === undefined) continue;
+      const claimName = `${name}-${volume.name}`;
+      const known = tools.get(claimShape, namespace, claimName);
+      if (known?.metadata.ownerReferences?.some((owner) => owner.uid === uid && owner.controller === true)) continue;
+      if (known !== undefined) {
+        const message = `ephemeral volume ${volume.name}: PVC ${namespace}/${claimName} was not created for pod ${namespace}/${name} (pod is not owner)`;
+        tools.event(pod, { type: 'Warning', reason: 'FailedBinding', message });
+        continue;
+      }
+      const { labels, annotations } = template.metadata ?? {};
+      const owner = { apiVersion: 'v1', kind: 'Pod', name, uid, controller: true, blockOwnerDeletion: true };
+      await tools.create<PersistentVolumeClaim>(claimShape, {
+        metadata: {
+          namespace,
+          name: claimName,
+          ownerReferences: [owner],
+          ...(labels === undefined ? {} : { labels }),
+          ...(annotations === undefined ? {} : { annotations }),
+        },
+        spec: template.spec,
+      });
+    }
+  },
+});

@@ -1,0 +1,16 @@
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+
+/** A claim that a Pod uses. */
+export interface PodClaim {
+  readonly name: string;
+  /** Made for this Pod from a template of its own. */
+  readonly isEphemeral: boolean;
+}
+
+export function claimsOf({ metadata, spec }: Pod): readonly PodClaim[] {
+  return (spec.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => {
+    const isEphemeral = ephemeral !== undefined;
+    const claimName = isEphemeral ? `${metadata.name}-${name}` : persistentVolumeClaim?.claimName;
+    return claimName === undefined ? [] : [{ name: claimName, isEphemeral }];
+  });
+}

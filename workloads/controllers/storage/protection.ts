@@ -1,0 +1,99 @@
+import { persistentVolume } from '../../../apiserver/api/core/persistent-volume.ts';
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaim,
+} from '../../../apiserver/api/core/persistent-volume-claim.ts';
+import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
+import { volumeAttributesClass } from '../../../apiserver/api/storage/volume-attributes-class.ts';
+import type { Stored } from '../../../apiserver/client/informer.ts';
+import { defineController, type Tools } from '../../../apiserver/client/record.ts';
+import { each, type Key, related } from '../../../apiserver/client/watches.ts';
+import type { Shape } from '../../../apiserver/scheme/shapes.ts';
+import { claimsOf } from './pod-claims.ts';
+
+const hasEnded = ({ status }: Pod): boolean => status.phase === 'Succeeded' || status.phase === 'Failed';
+
+/** Lets a deleted claim go when no Pod on a node has it any more. Source: pkg/controller/volume/pvcprotection. */
+export const claimProtectionController = defineController({
+  name: 'pvc-protection',
+  component: 'pvc-protection-controller',
+  watches: [
+    each(persistentVolumeClaim),
+    related(pod, (object) =>
+      claimsOf(object).map(({ name }): Key => ({ namespace: object.metadata.namespace ?? '', name })),
+    ),
+  ],
+  async reconcile({ namespace, name }, tools) {
+    await release(tools, persistentVolumeClaim, { namespace, name }, 'kubernetes.io/pvc-protection', () =>
+      tools
+        .list(pod, namespace)
+        .some(
+          (one) => Boolean(one.spec.nodeName) && !hasEnded(one) && claimsOf(one).some((claim) => claim.name === name),
+        ),
+    );
+  },
+});
+
+/** Lets a deleted volume go when no claim has it any more. Source: pkg/controller/volume/pvprotection. */
+export const volumeProtectionController = defineController({
+  name: 'pv-protection',
+  component: 'pv-protection-controller',
+  watches: [each(persistentVolume)],
+  async reconcile(key, tools) {
+    await release(
+      tools,
+      persistentVolume,
+      key,
+      'kubernetes.io/pv-protection',
+      ({ status }) => status.phase === 'Bound',
+    );
+  },
+});
+
+/** Lets a deleted class of properties go when no volume and no claim has it any more. Source: pkg/controller/volume/vacprotection. */
+export const attributesClassProtectionController = defineController({
+  name: 'vac-protection',
+  component: 'volumeattributesclass-protection-controller',
+  watches: [
+    each(volumeAttributesClass),
+    related(persistentVolumeClaim, (claim) => classesOf(claim).map(clusterKey)),
+    related(persistentVolume, ({ spec }) => [spec.volumeAttributesClassName ?? ''].filter(Boolean).map(clusterKey)),
+  ],
+  async reconcile(key, tools) {
+    await release(
+      tools,
+      volumeAttributesClass,
+      key,
+      'kubernetes.io/vac-protection',
+      () =>
+        tools.list(persistentVolumeClaim).some((claim) => classesOf(claim).includes(key.name)) ||
+        tools.list(persistentVolume).some(({ spec }) => spec.volumeAttributesClassName === key.name),
+    );
+  },
+});
+
+const clusterKey = (name: string): Key => ({ namespace: '', name });
+
+/** What a claim wants, has, and is on its way to. */
+const classesOf = ({ spec, status }: PersistentVolumeClaim): readonly string[] =>
+  [
+    spec.volumeAttributesClassName,
+    status.currentVolumeAttributesClassName,
+    status.modifyVolumeStatus?.targetVolumeAttributesClassName,
+  ].flatMap((name) => name || []);
+
+/** Takes the finalizer from a deleted object that nothing uses. */
+async function release<T extends Stored>(
+  tools: Tools,
+  shape: Shape<T>,
+  { namespace, name }: Key,
+  finalizer: string,
+  isUsed: (object: T) => boolean,
+): Promise<void> {
+  const object = tools.get(shape, namespace, name);
+  const isHeld = Boolean(object?.metadata.deletionTimestamp) && object?.metadata.finalizers?.includes(finalizer);
+  if (object === undefined || !isHeld || isUsed(object)) return;
+  await tools.update<T>(shape, object, ({ metadata }) => {
+    metadata.finalizers = (metadata.finalizers ?? []).filter((one) => one !== finalizer);
+  });
+}

@@ -1,0 +1,35 @@
+/** The workload controllers. `keelson up` runs all; other commands run those that `--controllers` names. */
+export const WORKLOAD_CONTROLLERS = [
+  'certificatesigningrequest-approving',
+  'certificatesigningrequest-cleaner',
+  'certificatesigningrequest-signing',
+  'cronjob',
+  'daemonset',
+  'deployment',
+  'disruption',
+  'endpoints',
+  'endpointslice',
+  'endpointslicemirroring',
+  'ephemeral-volume',
+  'horizontalpodautoscaling',
+  'job',
+  'node-lifecycle',
+  'persistentvolume-binder',
+  'persistentvolume-state',
+  'pv-protection',
+  'pvc-protection',
+  'replicaset',
+  'replicationcontroller',
+  'resourcequota',
+  'scheduler',
+  'serviceaccount-token',
+  'statefulset',
+  'taint-eviction',
+  'ttl-after-finished',
+  'validatingadmissionpolicy-status',
+  'vac-protection',
+] as const;
+export type WorkloadController = (typeof WORKLOAD_CONTROLLERS)[number];
+
+/** Stands for all of WORKLOAD_CONTROLLERS. */
+export const WORKLOADS = 'workloads';

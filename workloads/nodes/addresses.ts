@@ -1,0 +1,61 @@
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { NODE_LIMITS } from './limits.ts';
+
+/**
+ * Nodes, counted from 1, come in groups of 250. Group g has the node addresses 198.19.g.1 to 198.19.g.250; the Pods of
+ * its node n have the range 254.g.n.0/24, and in group 0 the range 198.18.n.0/24. `../api/core/simulated-node.ts`
+ * recognizes all of them.
+ */
+const GROUP = 250;
+
+export function hostIpOf(index: number): string {
+  const [group, number] = placeOf(index);
+  return `198.19.${group}.${number}`;
+}
+
+/** `host`: 1 to 254. */
+export const podIpOf = (index: number, host: number): string => `${networkOf(index)}.${host}`;
+export const podRangeOf = (index: number): string => `${networkOf(index)}.0/24`;
+
+function networkOf(index: number): string {
+  const [group, number] = placeOf(index);
+  return `${group === 0 ? '198.18' : `254.${group}`}.${number}`;
+}
+
+function placeOf(index: number): readonly [group: number, number: number] {
+  const group = Math.floor((index - 1) / GROUP);
+  return [group, index - group * GROUP];
+}
+
+/** The last numbers of the addresses that the Pods of one node have. */
+export class Addresses {
+  readonly #byPod = new Map<string, number>();
+  readonly #taken = new Set<number>();
+  #last = 0;
+
+  /** The Pod's number: the one that it has, or the next free one. 0 when there is none left. */
+  of({ metadata: { uid = '' }, status }: Pod): number {
+    const known = this.#byPod.get(uid);
+    if (known !== undefined) return known;
+    const written = Number(status.podIP?.split('.').at(-1) ?? 0);
+    const number = written > 0 && !this.#taken.has(written) ? written : this.#next();
+    if (number === 0) return 0;
+    this.#byPod.set(uid, number);
+    this.#taken.add(number);
+    return number;
+  }
+
+  release(uid: string): void {
+    this.#taken.delete(this.#byPod.get(uid) ?? 0);
+    this.#byPod.delete(uid);
+  }
+
+  /** Numbers go round, so that an address is not used again at once. */
+  #next(): number {
+    for (let i = 0; i < NODE_LIMITS.addresses; i++) {
+      this.#last = (this.#last % NODE_LIMITS.addresses) + 1;
+      if (!this.#taken.has(this.#last)) return this.#last;
+    }
+    return 0;
+  }
+}

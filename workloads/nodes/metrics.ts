@@ -1,0 +1,131 @@
+import { ageColumn, column, nameColumn } from '../../apiserver/api/columns.ts';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { SIMULATED } from '../../apiserver/api/core/simulated-node.ts';
+import { defineKind } from '../../apiserver/api/define-kind.ts';
+import type { ComputedKind } from '../../apiserver/client/api-client.ts';
+import { timestamp } from '../../apiserver/client/calls.ts';
+import type { KubeObject } from '../../apiserver/scheme/json.ts';
+import { type ObjectMeta, objectMeta } from '../../apiserver/scheme/meta-v1.ts';
+import { formatQuantity } from '../../apiserver/scheme/quantity.ts';
+import { kind, list, map, message, shape, text, time } from '../../apiserver/scheme/shapes.ts';
+import { simulatedUsage } from './usage.ts';
+
+/**
+ * The usage of simulated Pods and nodes, in the form of metrics-server: for `kubectl top`. Source: k8s.io/metrics
+ * v1beta1.
+ */
+
+const GROUP = { group: 'metrics.k8s.io', version: 'v1beta1' };
+const PACKAGE = 'io.k8s.metrics.pkg.apis.metrics.v1beta1';
+const WINDOW = '10s';
+
+const common = {
+  metadata: message(1, objectMeta, 'Name and labels of what was measured.'),
+  timestamp: time(2, 'When the measurement ended.'),
+  window: text(3, 'How long it took.'),
+};
+const containerMetrics = shape(`${PACKAGE}.ContainerMetrics`, 'What a container uses.', {
+  name: text(1, 'Name of the container.', { required: true }),
+  usage: map(2, 'quantity', 'Amounts by the name of the resource.'),
+});
+const podMetrics = kind(`${PACKAGE}.PodMetrics`, { ...GROUP, kind: 'PodMetrics' }, 'What a Pod uses.', {
+  ...common,
+  containers: list(4, containerMetrics, 'What each container uses.', { listType: 'atomic' }),
+});
+const nodeMetrics = kind(`${PACKAGE}.NodeMetrics`, { ...GROUP, kind: 'NodeMetrics' }, 'What a node uses.', {
+  ...common,
+  usage: map(4, 'quantity', 'Amounts by the name of the resource.'),
+});
+
+/** A measurement and its time. */
+export interface Measured {
+  readonly pods: () => Promise<readonly Pod[]>;
+  readonly nodes: () => Promise<readonly Pick<ObjectMeta, 'name' | 'labels'>[]>;
+  readonly now: () => number;
+}
+
+/** The kinds of metrics.k8s.io, whose objects are made when they are asked for. */
+export function simulatedMetrics(measured: Measured): readonly ComputedKind[] {
+  const facts = { verbs: ['get', 'list'] as const, stored: false };
+  const kinds = [
+    defineKind(nodeMetrics, {
+      plural: 'nodes',
+      singular: '',
+      scope: 'Cluster',
+      columns: [nameColumn, ageColumn, column('Window', 'How long was measured.', ({ window }) => window ?? '')],
+      definition: { ...facts, compute: () => metricsOfNodes(measured) },
+    }),
+    defineKind(podMetrics, {
+      plural: 'pods',
+      singular: '',
+      scope: 'Namespaced',
+      columns: [nameColumn, ageColumn, column('Window', 'How long was measured.', ({ window }) => window ?? '')],
+      definition: { ...facts, compute: () => metricsOfPods(measured) },
+    }),
+  ];
+  // Like those of an aggregated server, they speak JSON only.
+  return kinds.map((definition) => ({ ...definition, builtIn: false }));
+}
+
+interface Amounts {
+  readonly cpu: number;
+  readonly memory: number;
+}
+const NOTHING: Amounts = { cpu: 0, memory: 0 };
+
+async function metricsOfPods({ pods, now }: Measured): Promise<readonly KubeObject[]> {
+  return usages(await pods()).map(({ pod, containers }) => ({
+    ...headOf('PodMetrics', pod.metadata, now()),
+    containers: containers.map(([name, amounts]) => ({ name, usage: usageText(amounts) })),
+  }));
+}
+
+async function metricsOfNodes({ pods, nodes, now }: Measured): Promise<readonly KubeObject[]> {
+  const sums = new Map<string | undefined, Amounts>();
+  for (const { pod, containers } of usages(await pods()))
+    for (const [, { cpu, memory }] of containers) {
+      const sum = sums.get(pod.spec.nodeName) ?? NOTHING;
+      sums.set(pod.spec.nodeName, { cpu: sum.cpu + cpu, memory: sum.memory + memory });
+    }
+  return (await nodes())
+    .filter(({ labels }) => labels?.[SIMULATED] !== undefined)
+    .map((metadata) => ({
+      ...headOf('NodeMetrics', metadata, now()),
+      usage: usageText(sums.get(metadata.name) ?? NOTHING),
+    }));
+}
+
+function usages(pods: readonly Pod[]): readonly { pod: Pod; containers: readonly (readonly [string, Amounts])[] }[] {
+  const byNamespace = new Map<string | undefined, Pod[]>();
+  for (const pod of pods) {
+    const own = byNamespace.get(pod.metadata.namespace);
+    if (own === undefined) byNamespace.set(pod.metadata.namespace, [pod]);
+    else own.push(pod);
+  }
+  return pods.flatMap((pod) => {
+    const usage = simulatedUsage(pod, byNamespace.get(pod.metadata.namespace) ?? []);
+    return usage === undefined ? [] : [{ pod, containers: [...usage] }];
+  });
+}
+
+const headOf = (
+  what: string,
+  { name, namespace, labels }: Pick<ObjectMeta, 'name' | 'namespace' | 'labels'>,
+  nowMs: number,
+) => ({
+  kind: what,
+  apiVersion: `${GROUP.group}/${GROUP.version}`,
+  metadata: {
+    ...(name === undefined ? {} : { name }),
+    ...(namespace === undefined ? {} : { namespace }),
+    ...(labels === undefined ? {} : { labels: { ...labels } }),
+    creationTimestamp: timestamp(nowMs),
+  },
+  timestamp: timestamp(nowMs),
+  window: WINDOW,
+});
+
+const usageText = ({ cpu, memory }: Amounts) => ({
+  cpu: formatQuantity({ nanos: BigInt(cpu) * 1_000_000n, format: 'decimal' }),
+  memory: `${Math.ceil(memory / 1000 / 1024)}Ki`,
+});

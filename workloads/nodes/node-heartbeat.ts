@@ -1,0 +1,132 @@
+import { type Lease, lease as leaseShape } from '../../apiserver/api/coordination/lease.ts';
+import { namespace as namespaceShape } from '../../apiserver/api/core/namespace.ts';
+import { type Node, node as nodeShape } from '../../apiserver/api/core/node.ts';
+import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../../apiserver/client/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
+import { related, type Watch } from '../../apiserver/client/watches.ts';
+import { NODE_LIMITS } from './limits.ts';
+import { needsHeartbeat, nodeObject, nodeStatus, type SimulatedNode } from './node-objects.ts';
+import { POWER } from './simulation.ts';
+
+const LEASES = 'kube-node-lease';
+
+/** Nodes that are kept alive together: their writes share the way to the disk. */
+interface Crew {
+  readonly name: string;
+  readonly nodes: readonly SimulatedNode[];
+  /** When in each period its leases are renewed, so that the crews of a large cluster follow each other. */
+  readonly phaseMs: number;
+}
+
+/**
+ * Makes the Node objects of simulated nodes and keeps them alive, as kubelets do: a lease that is renewed, and a status
+ * from time to time. Its writes are the server's own, which admission does not judge: nodes are ready when they appear.
+ */
+export function nodeHeartbeat(nodes: readonly SimulatedNode[]): ControllerRecord {
+  const crews = crewsOf(nodes);
+  const byName = new Map(crews.map((crew) => [crew.name, crew]));
+  const crewOf = new Map(crews.flatMap((crew) => crew.nodes.map(({ name }) => [name, crew.name])));
+  return defineController({
+    name: 'simulated-nodes',
+    fieldManager: 'kubelet',
+    concurrency: NODE_LIMITS.crewsAtOnce,
+    watches: [
+      always(crews),
+      related(nodeShape, ({ metadata: { name = '' } }, _, { now, before }) => {
+        const crew = crewOf.get(name);
+        // Its own heartbeats must not wake it.
+        const isNews = now === undefined || now.metadata.annotations?.[POWER] !== before?.metadata.annotations?.[POWER];
+        return crew !== undefined && isNews ? [{ namespace: '', name: crew }] : [];
+      }),
+    ],
+    async reconcile({ name }, tools) {
+      const crew = byName.get(name);
+      if (crew === undefined) return;
+      tools.again(untilNextMs(crew, tools.clock.wallMs()));
+      await forEachBounded(crew.nodes, NODE_LIMITS.crew, (node) => keepAlive(tools, node, nodes.length));
+    },
+  });
+}
+
+function crewsOf(nodes: readonly SimulatedNode[]): readonly Crew[] {
+  const count = Math.ceil(nodes.length / NODE_LIMITS.crew);
+  return Array.from({ length: count }, (_, i) => {
+    const own = nodes.slice(i * NODE_LIMITS.crew, (i + 1) * NODE_LIMITS.crew);
+    return { name: own[0]?.name ?? '', nodes: own, phaseMs: (i / count) * NODE_LIMITS.renewMs };
+  });
+}
+
+/** Until the next moment of the crew that is not too soon: between a quarter of the period and five. */
+function untilNextMs({ phaseMs }: Crew, nowMs: number): number {
+  const { renewMs, freshMs } = NODE_LIMITS;
+  const leftMs = renewMs - ((nowMs - phaseMs) % renewMs);
+  return leftMs < freshMs ? leftMs + renewMs : leftMs;
+}
+
+/** Waits for the caches that tell what there is, and wakes the crews whose nodes do not exist yet, too. */
+const always =
+  (crews: readonly Crew[]): Watch =>
+  (caches) => {
+    const used = [caches.of(nodeShape), caches.of(leaseShape), caches.of(namespaceShape)];
+    if (used.includes(undefined)) return undefined;
+    return {
+      ready: async () => {
+        await Promise.all(used.map((cache) => cache?.cache.ready()));
+      },
+      start: (add) => {
+        for (const { name } of crews) add({ namespace: '', name });
+        return () => undefined;
+      },
+    };
+  };
+
+async function keepAlive(tools: Tools, simulated: SimulatedNode, count: number): Promise<void> {
+  const nowMs = tools.clock.wallMs();
+  const node =
+    tools.get(nodeShape, '', simulated.name) ??
+    (await unless(tools.create(nodeShape, nodeObject(simulated, nowMs)), isAlreadyThere));
+  // A node without power says nothing; its annotation wakes this controller when the power is back.
+  if (node === undefined || node.metadata.annotations?.[POWER] === 'off') return;
+  await unless(renew(tools, node, nowMs), isNotFound);
+  const { statusMs: everyMs } = NODE_LIMITS;
+  const phaseMs = Math.floor(((simulated.index / count) * everyMs) / 1000) * 1000;
+  if (needsHeartbeat(node, { nowMs, everyMs, phaseMs }))
+    await unless(
+      tools.update<Node>(
+        nodeShape,
+        node,
+        (draft) => {
+          draft.status = { ...draft.status, ...nodeStatus(simulated, draft, nowMs) };
+        },
+        { subresource: 'status' },
+      ),
+      isNotFound,
+    );
+}
+
+async function renew(tools: Tools, { metadata: { name = '', uid = '' } }: Node, nowMs: number): Promise<void> {
+  const renewTime = `${new Date(nowMs).toISOString().slice(0, -1)}000Z`;
+  const known = tools.get(leaseShape, LEASES, name);
+  if (known !== undefined) {
+    if (nowMs - (Date.parse(known.spec.renewTime ?? '') || 0) < NODE_LIMITS.freshMs) return;
+    await tools.update<Lease>(leaseShape, known, ({ spec }) => {
+      spec.holderIdentity = name;
+      spec.leaseDurationSeconds = NODE_LIMITS.leaseSeconds;
+      spec.renewTime = renewTime;
+    });
+    return;
+  }
+  const home = tools.get(namespaceShape, '', LEASES);
+  // A new cluster has its namespaces in a moment.
+  if (home === undefined) return tools.again(NODE_LIMITS.namespaceMs);
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid }];
+  const spec = { holderIdentity: name, leaseDurationSeconds: NODE_LIMITS.leaseSeconds, renewTime };
+  await unless(
+    tools.create<Lease>(
+      leaseShape,
+      { metadata: { name, namespace: LEASES, ownerReferences }, spec },
+      { inActiveNamespace: home },
+    ),
+    isAlreadyThere,
+  );
+}

@@ -1,0 +1,92 @@
+import type { Node, NodeCondition } from '../../apiserver/api/core/node.ts';
+import { SIMULATED } from '../../apiserver/api/core/simulated-node.ts';
+import { timestamp } from '../../apiserver/client/calls.ts';
+import type { New } from '../../apiserver/client/record.ts';
+import { versionDocument } from '../../apiserver/version.ts';
+import { hostIpOf, podRangeOf } from './addresses.ts';
+
+/** A simulated node of a cluster; `index` counts from 1. */
+export interface SimulatedNode {
+  readonly name: string;
+  readonly index: number;
+}
+
+export const simulatedNodes = (count: number): readonly SimulatedNode[] =>
+  Array.from({ length: count }, (_, i) => ({ name: `node-${i + 1}`, index: i + 1 }));
+
+export function nodeObject(simulated: SimulatedNode, nowMs: number): New<Node> {
+  const { name, index } = simulated;
+  const zone = `zone-${((index - 1) % 3) + 1}`;
+  const cidr = podRangeOf(index);
+  return {
+    metadata: {
+      name,
+      labels: {
+        [SIMULATED]: 'simulated',
+        'kubernetes.io/hostname': name,
+        'kubernetes.io/os': 'linux',
+        'kubernetes.io/arch': 'amd64',
+        'topology.kubernetes.io/region': 'local',
+        'topology.kubernetes.io/zone': zone,
+      },
+    },
+    spec: { podCIDR: cidr, podCIDRs: [cidr] },
+    status: nodeStatus(simulated, undefined, nowMs),
+  };
+}
+
+const ROOM = { cpu: '16', memory: '64Gi', 'ephemeral-storage': '100Gi', pods: '110' };
+
+export function nodeStatus(simulated: SimulatedNode, before: Node | undefined, nowMs: number): Node['status'] {
+  const { name, index } = simulated;
+  const version = String(versionDocument()['gitVersion']);
+  return {
+    capacity: { ...ROOM },
+    allocatable: { ...ROOM },
+    conditions: conditions(before?.status.conditions ?? [], timestamp(nowMs)),
+    addresses: [
+      { type: 'InternalIP', address: hostIpOf(index) },
+      { type: 'Hostname', address: name },
+    ],
+    daemonEndpoints: { kubeletEndpoint: { Port: 0 } },
+    nodeInfo: {
+      machineID: name,
+      systemUUID: name,
+      bootID: name,
+      kernelVersion: 'simulated',
+      osImage: 'Keelson simulated node',
+      containerRuntimeVersion: 'simulated://1',
+      kubeletVersion: version,
+      kubeProxyVersion: '',
+      operatingSystem: 'linux',
+      architecture: 'amd64',
+    },
+  };
+}
+
+const CONDITIONS = [
+  ['MemoryPressure', 'False', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'],
+  ['DiskPressure', 'False', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'],
+  ['PIDPressure', 'False', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'],
+  ['Ready', 'True', 'KubeletReady', 'kubelet is posting ready status'],
+] as const;
+
+const conditions = (before: readonly NodeCondition[], now: string): NodeCondition[] =>
+  CONDITIONS.map(([type, status, reason, message]) => {
+    const old = before.find((condition) => condition.type === type);
+    const lastTransitionTime = old?.status === status ? (old.lastTransitionTime ?? now) : now;
+    return { type, status, lastHeartbeatTime: now, lastTransitionTime, reason, message };
+  });
+
+/**
+ * Whether the node is to tell its state anew: it is not ready, or a period has ended since it did. Periods end at
+ * `phaseMs`, a whole number of seconds as the times of conditions are, so that not all nodes tell at once.
+ */
+export function needsHeartbeat(
+  { status }: Node,
+  { nowMs, everyMs, phaseMs }: { readonly nowMs: number; readonly everyMs: number; readonly phaseMs: number },
+): boolean {
+  const ready = status.conditions?.find(({ type }) => type === 'Ready');
+  const periodOf = (ms: number): number => Math.floor((ms - phaseMs) / everyMs);
+  return ready?.status !== 'True' || periodOf(nowMs) > periodOf(Date.parse(ready.lastHeartbeatTime ?? '') || 0);
+}

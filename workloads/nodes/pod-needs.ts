@@ -1,0 +1,92 @@
+import { configMap as configMapShape } from '../../apiserver/api/core/config-map.ts';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
+import type { Volume } from '../../apiserver/api/core/pod-spec/volumes.ts';
+import { secret as secretShape } from '../../apiserver/api/core/secret.ts';
+import type { Tools } from '../../apiserver/client/record.ts';
+
+/** The ConfigMaps and Secrets without which a Pod cannot start. Source: pkg/volume/{configmap,secret}, pkg/kubelet/kubelet_pods.go. */
+
+interface Need {
+  readonly kind: 'ConfigMap' | 'Secret';
+  readonly name: string;
+  readonly keys: readonly string[];
+}
+
+/** Every namespace gets it in a moment, and every Pod names it. */
+const ROOT_CA = 'kube-root-ca.crt';
+
+/** Why a volume cannot be mounted, in a kubelet's words; undefined: all can. */
+export function mountFailure(tools: Pick<Tools, 'get'>, { metadata, spec }: Pod): string | undefined {
+  for (const volume of spec.volumes ?? [])
+    for (const need of needsOf(volume)) {
+      const keys = keysOf(tools, metadata.namespace ?? '', need);
+      const missing = need.keys.find((key) => keys?.has(key) === false);
+      const noun = need.kind === 'Secret' ? 'secret' : 'config';
+      const why = keys === undefined ? notFound(need) : `references non-existent ${noun} key: ${missing}`;
+      if (keys === undefined || missing !== undefined)
+        return `MountVolume.SetUp failed for volume "${volume.name}" : ${why}`;
+    }
+  return undefined;
+}
+
+/** Why containers cannot get their environment, by their names. */
+export function environmentFailures(
+  tools: Pick<Tools, 'get'>,
+  { metadata: { namespace = '' }, spec }: Pod,
+): ReadonlyMap<string, string> {
+  const failures = new Map<string, string>();
+  for (const container of [...(spec.initContainers ?? []), ...(spec.containers ?? [])])
+    for (const need of variablesOf(container)) {
+      const keys = keysOf(tools, namespace, need);
+      const missing = need.keys.find((key) => keys?.has(key) === false);
+      if (keys !== undefined && missing === undefined) continue;
+      const why = `couldn't find key ${missing} in ${need.kind} ${namespace}/${need.name}`;
+      failures.set(container.name, keys === undefined ? notFound(need) : why);
+      break;
+    }
+  return failures;
+}
+
+const notFound = ({ kind, name }: Need): string => `${kind.toLowerCase()} "${name}" not found`;
+
+function keysOf(tools: Pick<Tools, 'get'>, namespace: string, { kind, name }: Need): ReadonlySet<string> | undefined {
+  if (kind === 'Secret') {
+    const found = tools.get(secretShape, namespace, name);
+    return found && new Set(Object.keys(found.data ?? {}));
+  }
+  const found = tools.get(configMapShape, namespace, name);
+  return found && new Set([...Object.keys(found.data ?? {}), ...Object.keys(found.binaryData ?? {})]);
+}
+
+interface Source {
+  readonly name?: string | undefined;
+  readonly optional?: boolean | undefined;
+  readonly items?: readonly { readonly key: string }[] | undefined;
+}
+
+/** Nothing, when the source is optional or not of this kind. */
+const need = (kind: Need['kind'], source: Source | undefined): readonly Need[] =>
+  source === undefined || source.optional === true || source.name === ROOT_CA
+    ? []
+    : [{ kind, name: source.name ?? '', keys: (source.items ?? []).map(({ key }) => key) }];
+
+const needsOf = ({ configMap, secret, projected }: Volume): readonly Need[] => [
+  ...need('ConfigMap', configMap),
+  ...need('Secret', secret && { ...secret, name: secret.secretName }),
+  ...(projected?.sources ?? []).flatMap((source) => [
+    ...need('ConfigMap', source.configMap),
+    ...need('Secret', source.secret),
+  ]),
+];
+
+const variablesOf = ({ env = [], envFrom = [] }: Container): readonly Need[] => [
+  ...envFrom.flatMap(({ configMapRef, secretRef }) => [
+    ...need('ConfigMap', configMapRef),
+    ...need('Secret', secretRef),
+  ]),
+  ...env.flatMap(({ valueFrom: { configMapKeyRef, secretKeyRef } = {} }) => [
+    ...need('ConfigMap', configMapKeyRef && { ...configMapKeyRef, items: [configMapKeyRef] }),
+    ...need('Secret', secretKeyRef && { ...secretKeyRef, items: [secretKeyRef] }),
+  ]),
+];

@@ -1,0 +1,170 @@
+import { configMap as configMapShape } from '../../apiserver/api/core/config-map.ts';
+import { node as nodeShape } from '../../apiserver/api/core/node.ts';
+import { type Pod, type PodStatus, pod as podShape } from '../../apiserver/api/core/pod.ts';
+import { secret as secretShape } from '../../apiserver/api/core/secret.ts';
+import { same } from '../../apiserver/api/meta/rules.ts';
+import { isNotFound, unless } from '../../apiserver/client/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
+import { type Key, keyOf, keyText, related, relatedByName, textKey } from '../../apiserver/client/watches.ts';
+import { hasEnded } from '../controllers/core/pod-state.ts';
+import { Addresses, hostIpOf, podIpOf } from './addresses.ts';
+import { NODE_LIMITS } from './limits.ts';
+import type { SimulatedNode } from './node-objects.ts';
+import { lifeAt, type Moment, type Place, pullPause, stopped, unconfigured, untilDeadlineMs } from './pod-life.ts';
+import { environmentFailures, mountFailure } from './pod-needs.ts';
+import { behaviourOf, POWER } from './simulation.ts';
+import { annotationsFor, type SimulationRule } from './simulation-rules.ts';
+
+/** Plays the kubelet for the Pods of simulated nodes: they start, get ready, end and go, and nothing really runs. */
+export function podRunner(nodes: readonly SimulatedNode[], rules: readonly SimulationRule[] = []): ControllerRecord {
+  const byName = new Map(nodes.map((node) => [node.name, { node, addresses: new Addresses() }]));
+  /** Pods that wait for a ConfigMap or a Secret. */
+  const lacking = new Set<string>();
+  const lackingIn = ({ namespace }: Key): readonly Key[] =>
+    [...lacking].map(textKey).filter((key) => key.namespace === namespace);
+  return defineController({
+    name: 'simulated-pods',
+    component: 'kubelet',
+    concurrency: NODE_LIMITS.podsAtOnce,
+    watches: [
+      related(podShape, (pod, _, { now }) => {
+        const home = byName.get(pod.spec.nodeName ?? '');
+        if (now === undefined) {
+          home?.addresses.release(pod.metadata.uid ?? '');
+          lacking.delete(keyText(keyOf(pod)));
+        }
+        return home === undefined || now === undefined ? [] : [keyOf(pod)];
+      }),
+      // Pods of a node that comes back go on.
+      related(nodeShape, ({ metadata: { name = '' } }, caches, { now, before }) =>
+        byName.has(name) && now?.metadata.annotations?.[POWER] !== before?.metadata.annotations?.[POWER]
+          ? (caches.of(podShape)?.list() ?? []).filter(({ spec }) => spec.nodeName === name).map(keyOf)
+          : [],
+      ),
+      relatedByName(configMapShape, lackingIn),
+      relatedByName(secretShape, lackingIn),
+    ],
+    async reconcile(key, tools) {
+      const pod = tools.get(podShape, key.namespace, key.name);
+      lacking.delete(keyText(key));
+      const home = byName.get(pod?.spec.nodeName ?? '');
+      if (pod === undefined || home === undefined) return;
+      if (tools.get(nodeShape, '', home.node.name)?.metadata.annotations?.[POWER] === 'off') return;
+      const told = pod.status.startTime ? {} : annotationsFor(pod, rules);
+      if (Object.keys(told).length > 0) {
+        // The Pod itself says from now on how it is simulated; this change wakes the controller again.
+        const tell = ({ metadata }: Pod): void => void (metadata.annotations = { ...metadata.annotations, ...told });
+        await unless(tools.update<Pod>(podShape, pod, tell), isNotFound);
+        return;
+      }
+      const { index } = home.node;
+      const place = { hostIP: hostIpOf(index), podIP: podIpOf(index, home.addresses.of(pod)) };
+      if (pod.metadata.deletionTimestamp) return void (await unless(end(tools, pod, place), isNotFound));
+      const awaitNeeds = (): void => void lacking.add(keyText(key));
+      await unless(live(tools, pod, { place, awaitNeeds }), isNotFound);
+    },
+  });
+}
+
+async function live(
+  tools: Tools,
+  pod: Pod,
+  { place, awaitNeeds }: { readonly place: Place; readonly awaitNeeds: () => void },
+): Promise<void> {
+  if (hasEnded(pod)) return;
+  const when = { place, nowMs: tools.clock.wallMs() };
+  const momentOf = (one: Pod): Moment => lifeAt(one, behaviourOf(one), when);
+  const planned = momentOf(pod);
+  const lack = isStarting(pod, planned) ? lackOf(tools, pod, planned) : undefined;
+  if (lack !== undefined) awaitNeeds();
+  if (lack?.mount !== undefined) {
+    tools.event(pod, { type: 'Warning', reason: 'FailedMount', message: lack.mount });
+  } else {
+    const statusOf = (one: Pod): PodStatus =>
+      lack === undefined ? momentOf(one).status : unconfigured(one, lack.environment, when);
+    const status = statusOf(pod);
+    if (!same(status, pod.status)) {
+      await changeStatus(tools, pod, statusOf);
+      tell(tools, pod, status);
+      for (const message of new Set(lack?.environment.values()))
+        tools.event(pod, { type: 'Warning', reason: 'Failed', message: `Error: ${message}` });
+    }
+  }
+  const nextMs = lack === undefined ? planned.nextMs : untilDeadlineMs(pod, when.nowMs);
+  if (nextMs !== undefined) tools.again(nextMs);
+}
+
+/** Whether the node has prepared the Pod and is about to start its containers. */
+const isStarting = ({ status }: Pod, planned: Moment): boolean =>
+  Boolean(status.startTime) &&
+  status.phase === 'Pending' &&
+  planned.status !== status &&
+  planned.status.phase !== 'Failed';
+
+/** What keeps the containers from starting; undefined: nothing. Volumes come first, then images, then variables. */
+function lackOf(
+  tools: Tools,
+  pod: Pod,
+  { status }: Moment,
+): { readonly mount: string | undefined; readonly environment: ReadonlyMap<string, string> } | undefined {
+  const mount = mountFailure(tools, pod);
+  const environment = status.phase === 'Pending' ? new Map<string, string>() : environmentFailures(tools, pod);
+  return mount === undefined && environment.size === 0 ? undefined : { mount, environment };
+}
+
+/**
+ * `next` is worked out from the stored Pod: others write conditions, too, such as those of readiness gates, and an end
+ * that somebody else wrote stays.
+ */
+async function changeStatus(tools: Tools, pod: Pod, next: (stored: Pod) => PodStatus): Promise<void> {
+  const change = (draft: Pod): void => {
+    if (!hasEnded(draft)) draft.status = next(draft);
+  };
+  await tools.update<Pod>(podShape, pod, change, { subresource: 'status' });
+}
+
+/** A deleted Pod ends within its grace period, and then the object goes. */
+async function end(tools: Tools, pod: Pod, place: Place): Promise<void> {
+  const nowMs = tools.clock.wallMs();
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0, finalizers = [] } = pod.metadata;
+  const dueMs = Date.parse(deletionTimestamp ?? '') || nowMs;
+  const beganMs = dueMs - Number(deletionGracePeriodSeconds) * 1000;
+  const leftMs = Math.min(dueMs, beganMs + behaviourOf(pod).stopMs) - nowMs;
+  if (leftMs > 0 && !hasEnded(pod)) {
+    tools.again(leftMs);
+    return;
+  }
+  if (finalizers.length > 0 && !hasEnded(pod)) {
+    await changeStatus(tools, pod, (one) => stopped(one, { place, nowMs }));
+  }
+  if (Number(deletionGracePeriodSeconds) > 0 || finalizers.length === 0)
+    await tools.remove(podShape, pod, { gracePeriodSeconds: 0 });
+}
+
+/** The events of a kubelet about containers that have another state than before, in its words. */
+function tell(tools: Tools, pod: Pod, { containerStatuses = [] }: Pod['status']): void {
+  const before = pod.status.containerStatuses ?? [];
+  for (const [i, { name, image, state }] of containerStatuses.entries()) {
+    const old = before[i]?.state;
+    const say = (reason: string, message: string, type: 'Normal' | 'Warning' = 'Normal'): void =>
+      tools.event(pod, { type, reason, message });
+    if (state.running !== undefined && old?.running === undefined) {
+      say('Pulled', `Container image "${image}" already present on machine`);
+      say('Created', `Container created`);
+      say('Started', `Container started`);
+    }
+    const { reason = '', message = '' } = state.waiting ?? {};
+    if (reason === '' || reason === old?.waiting?.reason) continue;
+    if (reason === 'CrashLoopBackOff') {
+      const { name: podName, namespace, uid } = pod.metadata;
+      say('BackOff', `Back-off restarting failed container ${name} in pod ${podName}_${namespace}(${uid})`, 'Warning');
+    } else if (reason === 'ErrImagePull') {
+      say('Pulling', `Pulling image "${image}"`);
+      say('Failed', `F${message.slice(1)}`, 'Warning');
+      say('Failed', 'Error: ErrImagePull', 'Warning');
+    } else if (reason === 'ImagePullBackOff') {
+      say('BackOff', pullPause(image));
+      say('Failed', 'Error: ImagePullBackOff', 'Warning');
+    }
+  }
+}

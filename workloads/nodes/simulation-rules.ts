@@ -1,0 +1,77 @@
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { isObject, type Json, type JsonObject } from '../../apiserver/scheme/json.ts';
+import { PREFIX, SETTINGS } from './simulation.ts';
+
+/** What the simulation of some Pods is like; annotations of a Pod itself count more. */
+export interface SimulationRule {
+  /** An image of the Pod; `*` stands for any text. Undefined: any. */
+  readonly image: string | undefined;
+  readonly namespace: string | undefined;
+  readonly labels: Readonly<Record<string, string>>;
+  /** By the names of the annotations, without their prefix. */
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+/**
+ * Reads a list of rules: `image`, `namespace` and `labels` say for which Pods, everything else is a setting. Returns
+ * the rules, or as text what is wrong with the list.
+ */
+export function readRules(list: Json | undefined): readonly SimulationRule[] | string {
+  if (!Array.isArray(list)) return 'is no list of rules';
+  const rules: SimulationRule[] = [];
+  for (const [i, item] of list.entries()) {
+    if (!isObject(item)) return `rule ${i + 1} is no map`;
+    const { image, namespace, labels = {}, ...rest } = item;
+    for (const [name, value] of Object.entries({ image, namespace }))
+      if (value !== undefined && typeof value !== 'string') return `rule ${i + 1}: ${name} is no text`;
+    if (!isObject(labels)) return `rule ${i + 1}: labels is no map`;
+    const unknown = Object.keys(rest).find((name) => !SETTINGS.includes(name));
+    if (unknown !== undefined)
+      return `rule ${i + 1}: there is no setting ${JSON.stringify(unknown)}; there are ${SETTINGS.join(', ')}`;
+    const odd = Object.entries({ ...labels, ...rest }).find(([, value]) => typeof value === 'object');
+    if (odd !== undefined) return `rule ${i + 1}: ${odd[0]} is neither a text nor a number`;
+    rules.push({
+      image: image as string | undefined,
+      namespace: namespace as string | undefined,
+      labels: texts(labels),
+      settings: texts(rest),
+    });
+  }
+  return rules;
+}
+
+const texts = (values: JsonObject): Readonly<Record<string, string>> =>
+  Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]));
+
+/** The annotations that the rules give a Pod, which has none of them yet. The first rule that has a setting counts. */
+export function annotationsFor({ metadata, spec }: Pod, rules: readonly SimulationRule[]): Record<string, string> {
+  const found: Record<string, string> = {};
+  const images = [...(spec.initContainers ?? []), ...(spec.containers ?? [])].map(({ image = '' }) => image);
+  for (const { image, namespace, labels, settings } of rules) {
+    const isMeant =
+      (image === undefined || images.some((one) => fits(one, image))) &&
+      (namespace === undefined || metadata.namespace === namespace) &&
+      Object.entries(labels).every(([name, value]) => metadata.labels?.[name] === value);
+    if (!isMeant) continue;
+    for (const [name, value] of Object.entries(settings)) {
+      const annotation = `${PREFIX}/${name}`;
+      if (metadata.annotations?.[annotation] === undefined) found[annotation] ??= value;
+    }
+  }
+  return found;
+}
+
+/** Goes through the pieces between the stars one after the other, so that no pattern takes long. */
+function fits(text: string, pattern: string): boolean {
+  const [first = '', ...rest] = pattern.split('*');
+  const last = rest.pop();
+  if (last === undefined) return text === first;
+  if (!text.startsWith(first)) return false;
+  let at = first.length;
+  for (const piece of rest) {
+    const next = text.indexOf(piece, at);
+    if (next < 0) return false;
+    at = next + piece.length;
+  }
+  return text.length - last.length >= at && text.endsWith(last);
+}

@@ -1,0 +1,56 @@
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { isSimulatedAddress } from '../../apiserver/api/core/simulated-node.ts';
+import { milliOf } from '../controllers/autoscaling/replicas.ts';
+import { podCondition } from '../controllers/core/pod-state.ts';
+import { loadOf } from './simulation.ts';
+
+/** The usage of a container without requests: thousandths of a core, and of a byte. */
+const IDLE = { cpu: 1, memory: 16 * 1024 * 1024 * 1000 };
+
+/** Every container has both. */
+export type SimulatedUsage = ReadonlyMap<string, { readonly cpu: number; readonly memory: number }>;
+
+/**
+ * The simulated usage of a Pod's containers: from its annotations, otherwise half of their requests. A shared load is
+ * spread evenly over the ready Pods of the same owner, so that more of them have less to do each.
+ */
+export function simulatedUsage(pod: Pod, pods: readonly Pod[]): SimulatedUsage | undefined {
+  if (pod.status.phase !== 'Running' || !isSimulatedAddress(pod.status.hostIP ?? '')) return undefined;
+  const load = loadOf(pod);
+  const containers = pod.spec.containers ?? [];
+  const shareOf = (whole: number): number => (isBusy(pod) ? whole / (sharersIn(pods).get(ownerOf(pod)) ?? 1) : 0);
+  const total = {
+    cpu: load.cpu ?? (load.sharedCpu === undefined ? undefined : shareOf(load.sharedCpu)),
+    memory: load.memory,
+  };
+  return new Map(
+    containers.map(({ name, resources }) => {
+      const of = (resource: 'cpu' | 'memory'): number => {
+        const whole = total[resource];
+        if (whole !== undefined) return Math.ceil(whole / containers.length);
+        const request = resources.requests?.[resource];
+        return request === undefined ? IDLE[resource] : Math.ceil(milliOf(request) / 2);
+      };
+      return [name, { cpu: of('cpu'), memory: of('memory') }];
+    }),
+  );
+}
+
+type Sharers = ReadonlyMap<string | undefined, number>;
+const counted = new WeakMap<readonly Pod[], Sharers>();
+
+/** How many busy Pods each owner has; counted once for a list, which is asked about for each of its Pods. */
+function sharersIn(pods: readonly Pod[]): Sharers {
+  const known = counted.get(pods);
+  if (known !== undefined) return known;
+  const sharers = new Map<string | undefined, number>();
+  for (const pod of pods) if (isBusy(pod)) sharers.set(ownerOf(pod), (sharers.get(ownerOf(pod)) ?? 0) + 1);
+  counted.set(pods, sharers);
+  return sharers;
+}
+
+const isBusy = (pod: Pod): boolean => pod.status.phase === 'Running' && podCondition(pod, 'Ready')?.status === 'True';
+
+/** A Pod without an owner shares with no other Pod. */
+const ownerOf = ({ metadata }: Pod): string | undefined =>
+  metadata.ownerReferences?.find(({ controller }) => controller)?.uid ?? metadata.uid;

@@ -1,0 +1,73 @@
+import { type PersistentVolume, persistentVolume as volumeShape } from '../../apiserver/api/core/persistent-volume.ts';
+import { persistentVolumeClaim as claimShape } from '../../apiserver/api/core/persistent-volume-claim.ts';
+import { storageClass as classShape, type StorageClass } from '../../apiserver/api/storage/storage-class.ts';
+import { isAlreadyThere, unless } from '../../apiserver/client/calls.ts';
+import { defineController } from '../../apiserver/client/record.ts';
+import { each, related, type Watch } from '../../apiserver/client/watches.ts';
+import { PROVISIONER } from '../controllers/storage/binding.ts';
+
+const NAME = 'volumes.simulation.keelson';
+const MADE_BY = 'pv.kubernetes.io/provisioned-by';
+const CLASS = 'standard';
+
+/**
+ * Makes the default storage class of a cluster of simulated nodes, and volumes of it: they have a size, and hold
+ * nothing.
+ */
+export const volumeProvisioner = defineController({
+  name: 'simulated-volumes',
+  component: 'simulated-volumes',
+  watches: [once(), each(claimShape), related(volumeShape, ({ metadata: { name = '' } }) => [{ namespace: '', name }])],
+  async reconcile({ namespace, name }, tools) {
+    if (namespace === '') {
+      const volume = tools.get(volumeShape, '', name);
+      if (name === CLASS && volume === undefined) {
+        if (tools.list(classShape).length > 0) return;
+        const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+        await unless(
+          tools.create<StorageClass>(classShape, { metadata: { name, annotations }, ...{ provisioner: NAME } }),
+          isAlreadyThere,
+        );
+        return;
+      }
+      const isIdle = volume?.status.phase === 'Released' && volume.spec.persistentVolumeReclaimPolicy === 'Delete';
+      if (isIdle && volume.metadata.annotations?.[MADE_BY] === NAME) await tools.remove(volumeShape, volume);
+      return;
+    }
+    const claim = tools.get(claimShape, namespace, name);
+    if (claim === undefined || claim.metadata.deletionTimestamp || claim.spec.volumeName) return;
+    if (claim.metadata.annotations?.[PROVISIONER] !== NAME) return;
+    const { uid = '' } = claim.metadata;
+    const kind = tools.get(classShape, '', claim.spec.storageClassName ?? '');
+    const made = await unless(
+      tools.create<PersistentVolume>(volumeShape, {
+        metadata: { name: `pvc-${uid}`, annotations: { [MADE_BY]: NAME } },
+        spec: {
+          capacity: { storage: claim.spec.resources.requests?.['storage'] ?? '1Gi' },
+          accessModes: [...(claim.spec.accessModes ?? ['ReadWriteOnce'])],
+          claimRef: { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name, uid },
+          persistentVolumeReclaimPolicy: kind?.reclaimPolicy ?? 'Delete',
+          storageClassName: claim.spec.storageClassName ?? '',
+          volumeMode: claim.spec.volumeMode ?? 'Filesystem',
+          csi: { driver: NAME, volumeHandle: uid },
+        },
+      }),
+      isAlreadyThere,
+    );
+    if (made === undefined) return;
+    const message = `Successfully provisioned volume ${made.metadata.name}`;
+    tools.event(claim, { type: 'Normal', reason: 'ProvisioningSucceeded', message });
+  },
+});
+
+/** Wakes the controller for the storage class when it starts. */
+function once(): Watch {
+  return (caches) =>
+    caches.of(classShape) && {
+      ready: async () => caches.of(classShape)?.cache.ready(),
+      start: (add) => {
+        add({ namespace: '', name: CLASS });
+        return () => undefined;
+      },
+    };
+}

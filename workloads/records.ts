@@ -1,0 +1,76 @@
+import type { ApiClient, ExtensionController } from '../apiserver/client/api-client.ts';
+import type { ControllerRecord } from '../apiserver/client/record.ts';
+import { policyStatusController } from './controllers/admissionregistration/policy-status.ts';
+import { daemonSetController } from './controllers/apps/daemon-set.ts';
+import { deploymentController } from './controllers/apps/deployment.ts';
+import { replicaSetController } from './controllers/apps/replica-set.ts';
+import { statefulSetController } from './controllers/apps/stateful-set.ts';
+import { autoscalingController } from './controllers/autoscaling/horizontal.ts';
+import { cronJobController } from './controllers/batch/cron-job.ts';
+import { jobController } from './controllers/batch/job.ts';
+import { jobOrphansController } from './controllers/batch/job-orphans.ts';
+import { ttlAfterFinishedController } from './controllers/batch/ttl-after-finished.ts';
+import { approvingController } from './controllers/certificates/approving.ts';
+import { cleaningController } from './controllers/certificates/cleaning.ts';
+import { signingController } from './controllers/certificates/signing.ts';
+import { accountTokensController } from './controllers/core/account-tokens.ts';
+import { nodeLifecycleController } from './controllers/core/node-lifecycle.ts';
+import { replicationControllerController } from './controllers/core/replication-controller.ts';
+import { resourceQuotaController } from './controllers/core/resource-quota.ts';
+import { taintEvictionController } from './controllers/core/taint-eviction.ts';
+import { endpointSliceMirroringController } from './controllers/network/endpoint-slice-mirroring.ts';
+import { endpointSliceController } from './controllers/network/endpoint-slices.ts';
+import { endpointsController } from './controllers/network/endpoints.ts';
+import { disruptionController } from './controllers/policy/disruption.ts';
+import { claimBindingController, volumeStateController } from './controllers/storage/binding.ts';
+import { ephemeralVolumeController } from './controllers/storage/ephemeral.ts';
+import {
+  attributesClassProtectionController,
+  claimProtectionController,
+  volumeProtectionController,
+} from './controllers/storage/protection.ts';
+import { WORKLOAD_CONTROLLERS, type WorkloadController } from './names.ts';
+import { simulatedUsage } from './nodes/usage.ts';
+import { schedulerController } from './scheduler/scheduler.ts';
+
+type CreateRecords = (client: ApiClient) => ControllerRecord | readonly ControllerRecord[] | undefined;
+
+/** The records of every workload controller, by its name in `--controllers`. */
+const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
+  'certificatesigningrequest-approving': ({ authorizer }) => approvingController(authorizer),
+  'certificatesigningrequest-cleaner': () => cleaningController,
+  'certificatesigningrequest-signing': ({ credentials: { signingCa } }) =>
+    signingCa === undefined ? undefined : signingController(signingCa),
+  cronjob: () => cronJobController,
+  daemonset: () => daemonSetController,
+  deployment: () => deploymentController,
+  disruption: disruptionController,
+  endpoints: () => endpointsController(),
+  endpointslice: () => endpointSliceController(),
+  endpointslicemirroring: () => endpointSliceMirroringController,
+  'ephemeral-volume': () => ephemeralVolumeController,
+  horizontalpodautoscaling: ({ scales }) => autoscalingController(scales, simulatedUsage),
+  job: () => [jobController, jobOrphansController],
+  'node-lifecycle': ({ clock }) => nodeLifecycleController(clock),
+  'persistentvolume-binder': () => claimBindingController,
+  'persistentvolume-state': () => volumeStateController,
+  'pv-protection': () => volumeProtectionController,
+  'pvc-protection': () => claimProtectionController,
+  replicaset: () => replicaSetController,
+  replicationcontroller: () => replicationControllerController,
+  resourcequota: resourceQuotaController,
+  scheduler: ({ clock }) => schedulerController(clock),
+  'serviceaccount-token': ({ credentials }) => accountTokensController(credentials),
+  statefulset: () => statefulSetController,
+  'taint-eviction': () => taintEvictionController,
+  'ttl-after-finished': () => ttlAfterFinishedController,
+  'validatingadmissionpolicy-status': ({ discovery }) => policyStatusController(discovery),
+  'vac-protection': () => attributesClassProtectionController,
+};
+
+/** Returns the named controllers. Each pauses while the program that it replaces holds its lease. */
+export const workloadControllers = (client: ApiClient, names: readonly string[]): readonly ExtensionController[] =>
+  WORKLOAD_CONTROLLERS.filter((name) => names.includes(name)).flatMap((name) => {
+    const yieldsTo = name === 'scheduler' ? 'kube-scheduler' : 'kube-controller-manager';
+    return [RECORDS[name](client) ?? []].flat().map((record) => ({ record, yieldsTo }));
+  });

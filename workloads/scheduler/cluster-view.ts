@@ -1,0 +1,239 @@
+import { type Node, node as nodeShape } from '../../apiserver/api/core/node.ts';
+import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
+import { same } from '../../apiserver/api/meta/rules.ts';
+import type { Informers } from '../../apiserver/client/informer.ts';
+import { hasEnded } from '../controllers/core/pod-state.ts';
+import { type Amounts, amountsOf, requestsOf } from './requests.ts';
+
+/** A Pod that has a node. */
+export interface PlacedPod {
+  readonly pod: Pod;
+  readonly requests: Amounts;
+  readonly modestRequests: Amounts;
+  readonly ports: readonly string[];
+}
+
+/** A node with what is left of it. */
+export class NodeRoom {
+  readonly name: string;
+  /** Undefined: Pods name a node that does not exist. */
+  node: Node | undefined;
+  allocatable: Amounts = new Map();
+  readonly pods = new Map<string, PlacedPod>();
+  readonly used = new Map<string, number>();
+  /** The same with what is counted for Pods that ask for nothing. */
+  readonly modestlyUsed = new Map<string, number>();
+  /** How many Pods of each workload stay here, by the uid of their controlling owner. */
+  readonly siblings = new Map<string, number>();
+  /** Pods that wait until lower ones have left this node, by uid: their room is not for less important Pods. */
+  readonly nominated = new Map<string, PlacedPod>();
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  add(placed: PlacedPod): void {
+    this.pods.set(placed.pod.metadata.uid ?? '', placed);
+    change(this.used, placed.requests, 1);
+    change(this.modestlyUsed, placed.modestRequests, 1);
+    this.#countSibling(placed.pod, 1);
+  }
+
+  remove(uid: string): void {
+    const placed = this.pods.get(uid);
+    if (placed === undefined) return;
+    this.pods.delete(uid);
+    change(this.used, placed.requests, -1);
+    change(this.modestlyUsed, placed.modestRequests, -1);
+    this.#countSibling(placed.pod, -1);
+  }
+
+  #countSibling({ metadata }: Pod, sign: 1 | -1): void {
+    const owner = ownerOf(metadata);
+    if (owner === undefined || metadata.deletionTimestamp) return;
+    const count = (this.siblings.get(owner) ?? 0) + sign;
+    if (count > 0) this.siblings.set(owner, count);
+    else this.siblings.delete(owner);
+  }
+}
+
+/** The uid of the controlling owner. */
+export const ownerOf = ({ ownerReferences }: Pod['metadata']): string | undefined =>
+  ownerReferences?.find(({ controller }) => controller === true)?.uid;
+
+function change(used: Map<string, number>, amounts: Amounts, sign: 1 | -1): void {
+  for (const [name, amount] of amounts) used.set(name, (used.get(name) ?? 0) + sign * amount);
+}
+
+/**
+ * The nodes and the Pods on them, kept as the caches change.
+ * Invariant: a Pod is on the node that its spec names, or on the one that was chosen for it while that is being written.
+ */
+export class ClusterView {
+  readonly rooms = new Map<string, NodeRoom>();
+  /** Pods that keep others away: they matter for every new Pod. */
+  readonly repellent = new Map<string, { readonly room: NodeRoom; readonly placed: PlacedPod }>();
+  readonly #places = new Map<string, NodeRoom>();
+  /** The nodes on which Pods wait for room, by the uid of the Pod. */
+  readonly #nominations = new Map<string, NodeRoom>();
+  /** The rooms in a row; undefined after one came or went. */
+  #row: readonly NodeRoom[] | undefined;
+  #turn = 0;
+
+  /** `onRoom` is told when a Pod that found no node may find one. Returns what ends it. */
+  follow(caches: Informers, onRoom: () => void): () => void {
+    const [nodes, pods] = [caches.of(nodeShape), caches.of(podShape)];
+    if (nodes === undefined || pods === undefined) return () => undefined;
+    for (const node of nodes.list()) this.#setNode(node.metadata.name ?? '', node);
+    for (const pod of pods.list()) this.#setPod(pod);
+    const stops = [
+      nodes.listen(({ now, before }) => {
+        const name = (now ?? before)?.metadata.name ?? '';
+        this.#setNode(name, now);
+        // Pods that are to be spread evenly may have waited for a node that is gone.
+        if (now === undefined || before === undefined || hasChanged(before, now)) onRoom();
+      }),
+      pods.listen(({ now, before }) => {
+        if (now !== undefined) this.#setPod(now);
+        else if (before !== undefined) {
+          this.release(before);
+          this.nominate(before, undefined);
+        }
+        if (hasLeft(before, now) || isNewlyPlaced(before, now) || isOtherNeighbour(before, now)) onRoom();
+      }),
+    ];
+    return () => {
+      for (const stop of stops) stop();
+    };
+  }
+
+  /** All rooms, beginning after the one where the last search ended. */
+  *inTurn(): Iterable<NodeRoom> {
+    const row = (this.#row ??= [...this.rooms.values()]);
+    for (let seen = 0; seen < row.length; seen++) {
+      this.#turn = (this.#turn + 1) % row.length;
+      const room = row[this.#turn];
+      if (room !== undefined) yield room;
+    }
+  }
+
+  /** Keeps the room of a node that is being emptied for this Pod; undefined: it waits for none. */
+  nominate(pod: Pod, nodeName: string | undefined): void {
+    const { uid = '' } = pod.metadata;
+    const before = this.#nominations.get(uid);
+    if (before?.name === nodeName) return;
+    before?.nominated.delete(uid);
+    this.#nominations.delete(uid);
+    const room = nodeName === undefined ? undefined : this.rooms.get(nodeName);
+    if (room === undefined) return;
+    room.nominated.set(uid, placedOf(pod));
+    this.#nominations.set(uid, room);
+  }
+
+  /** Puts a Pod on a node. */
+  place(pod: Pod, nodeName: string): void {
+    this.release(pod);
+    const room = this.#room(nodeName);
+    const placed = placedOf(pod);
+    const uid = pod.metadata.uid ?? '';
+    room.add(placed);
+    this.#places.set(uid, room);
+    if (pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length)
+      this.repellent.set(uid, { room, placed });
+  }
+
+  /** Takes a Pod off its node. */
+  release({ metadata: { uid = '' } }: Pod): void {
+    const room = this.#places.get(uid);
+    if (room === undefined) return;
+    room.remove(uid);
+    this.#places.delete(uid);
+    this.repellent.delete(uid);
+    if (room.node === undefined && room.pods.size === 0) this.#forget(room.name);
+  }
+
+  #setPod(pod: Pod): void {
+    if (hasEnded(pod)) this.release(pod);
+    this.nominate(pod, pod.spec.nodeName || hasEnded(pod) ? undefined : pod.status.nominatedNodeName);
+    if (pod.spec.nodeName && !hasEnded(pod)) {
+      const room = this.#places.get(pod.metadata.uid ?? '');
+      const placed = room?.pods.get(pod.metadata.uid ?? '')?.pod;
+      // Most changes are of the status, which takes no room.
+      if (room?.name !== pod.spec.nodeName || placed === undefined || !isAlike(placed, pod))
+        this.place(pod, pod.spec.nodeName);
+    }
+  }
+
+  #setNode(name: string, node: Node | undefined): void {
+    const room = this.#room(name);
+    room.node = node;
+    room.allocatable = amountsOf(node?.status.allocatable);
+    if (node === undefined && room.pods.size === 0) this.#forget(name);
+  }
+
+  #forget(name: string): void {
+    this.rooms.delete(name);
+    this.#row = undefined;
+  }
+
+  #room(name: string): NodeRoom {
+    let room = this.rooms.get(name);
+    if (room === undefined) {
+      room = new NodeRoom(name);
+      this.rooms.set(name, room);
+      this.#row = undefined;
+    }
+    return room;
+  }
+}
+
+const placedOf = (pod: Pod): PlacedPod => ({
+  pod,
+  requests: requestsOf(pod.spec),
+  modestRequests: requestsOf(pod.spec, { modest: true }),
+  ports: portsOf(pod),
+});
+
+/** Whether two states of a Pod are the same to the scheduler. */
+const isAlike = ({ metadata: a }: Pod, { metadata: b }: Pod): boolean =>
+  a.generation === b.generation && a.deletionTimestamp === b.deletionTimestamp && same(a.labels, b.labels);
+
+/** Heartbeats change nothing for Pods. */
+function hasChanged(before: Node, now: Node): boolean {
+  const facts = ({ metadata, spec, status }: Node): string =>
+    JSON.stringify([metadata.labels, spec.taints, spec.unschedulable, status.allocatable]);
+  return facts(before) !== facts(now);
+}
+
+/** Where a Pod takes room: on its node, or on the one that is being emptied for it. */
+const placeOf = ({ spec, status }: Pod): string | undefined => spec.nodeName || status.nominatedNodeName;
+
+/** It takes no room any more where it did. */
+const hasLeft = (before: Pod | undefined, now: Pod | undefined): boolean =>
+  before !== undefined &&
+  !hasEnded(before) &&
+  Boolean(placeOf(before)) &&
+  (now === undefined || hasEnded(now) || placeOf(now) !== placeOf(before));
+
+/** It has other labels, which affinities and constraints ask for, or other requests. Source: pkg/scheduler/framework PodSchedulingPropertiesChange. */
+const isOtherNeighbour = (before: Pod | undefined, now: Pod | undefined): boolean =>
+  before !== undefined &&
+  now !== undefined &&
+  Boolean(now.spec.nodeName) &&
+  now.metadata.deletionTimestamp === before.metadata.deletionTimestamp &&
+  !isAlike(before, now);
+
+/** Other Pods may want to be near it. */
+const isNewlyPlaced = (before: Pod | undefined, now: Pod | undefined): boolean =>
+  Boolean(now?.spec.nodeName) && !before?.spec.nodeName;
+
+/** Host ports as `protocol/address/port`. */
+export const portsOf = ({ spec }: Pod): readonly string[] =>
+  (spec.containers ?? []).flatMap(({ ports = [] }) =>
+    ports
+      .filter(({ hostPort }) => hostPort)
+      .map(
+        ({ protocol = 'TCP', hostIP = '', hostPort }) =>
+          `${protocol}/${hostIP === '0.0.0.0' ? '' : hostIP}/${hostPort}`,
+      ),
+  );

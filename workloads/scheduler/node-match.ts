@@ -1,0 +1,54 @@
+import type { Node, Taint } from '../../apiserver/api/core/node.ts';
+import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
+import type { Toleration } from '../../apiserver/api/core/pod-spec/scheduling.ts';
+import type { NodeSelectorRequirement, NodeSelectorTerm } from '../../apiserver/api/core/selectors.ts';
+
+/** Which nodes a Pod wants and stands. Source: component-helpers scheduling/corev1. */
+
+/** Node selector and required node affinity. */
+export function wantsNode({ nodeSelector = {}, affinity }: PodSpec, node: Node): boolean {
+  const labels = node.metadata.labels ?? {};
+  if (!Object.entries(nodeSelector).every(([key, value]) => labels[key] === value)) return false;
+  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  return required === undefined || (required.nodeSelectorTerms ?? []).some((term) => fitsTerm(term, node));
+}
+
+/** A term without conditions fits no node. */
+export function fitsTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, { metadata }: Node): boolean {
+  if (matchExpressions.length + matchFields.length === 0) return false;
+  return (
+    matchExpressions.every((condition) => holds(condition, metadata.labels?.[condition.key])) &&
+    matchFields.every((condition) => holds(condition, condition.key === 'metadata.name' ? metadata.name : undefined))
+  );
+}
+
+function holds({ operator, values = [] }: NodeSelectorRequirement, value: string | undefined): boolean {
+  switch (operator) {
+    case 'In':
+      return value !== undefined && values.includes(value);
+    case 'NotIn':
+      return value === undefined || !values.includes(value);
+    case 'Exists':
+      return value !== undefined;
+    case 'DoesNotExist':
+      return value === undefined;
+    case 'Gt':
+      return value !== undefined && Number(value) > Number(values[0]);
+    case 'Lt':
+      return value !== undefined && Number(value) < Number(values[0]);
+    default:
+      return false;
+  }
+}
+
+export const tolerates = (tolerations: readonly Toleration[] | undefined, taint: Taint): boolean =>
+  (tolerations ?? []).some((toleration) => {
+    const { key = '', operator = 'Equal', value = '', effect = '' } = toleration;
+    if (effect !== '' && effect !== taint.effect) return false;
+    if (key !== '' && key !== taint.key) return false;
+    return operator === 'Exists' || (key !== '' && value === (taint.value ?? ''));
+  });
+
+/** The first taint with one of the effects that the Pod does not stand. */
+export const untolerated = ({ tolerations }: PodSpec, { spec }: Node, effects: readonly string[]): Taint | undefined =>
+  spec.taints?.find((taint) => effects.includes(taint.effect) && !tolerates(tolerations, taint));

@@ -1,0 +1,116 @@
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { selects } from '../../apiserver/api/meta/label-selector.ts';
+import type { PodDisruptionBudget } from '../../apiserver/api/policy/pod-disruption-budget.ts';
+import { podCondition } from '../controllers/core/pod-state.ts';
+import type { ClusterView, NodeRoom } from './cluster-view.ts';
+import { type Refusal, refusalOf, type Wishes } from './filters.ts';
+
+/** Why a Pod is deleted that makes room. */
+export const PREEMPTED = 'PreemptionByScheduler';
+
+/** A node with the Pods that must go so that another one has room. */
+export interface Eviction {
+  readonly room: NodeRoom;
+  /** The most important ones first. */
+  readonly victims: readonly Pod[];
+  /** How many of them a PodDisruptionBudget would keep. */
+  readonly violations: number;
+}
+
+const priorityOf = ({ spec }: Pod): number => spec.priority ?? 0;
+const startMsOf = ({ status }: Pod): number => Date.parse(status.startTime ?? '') || Number.POSITIVE_INFINITY;
+
+/** Whether Pods that make room for this one have yet to leave the node that it waits for. */
+export const awaitsVictims = ({ rooms }: ClusterView, pod: Pod): boolean =>
+  [...(rooms.get(pod.status.nominatedNodeName ?? '')?.pods.values() ?? [])].some(
+    ({ pod: other }) =>
+      Boolean(other.metadata.deletionTimestamp) &&
+      priorityOf(other) < priorityOf(pod) &&
+      podCondition(other, 'DisruptionTarget')?.reason === PREEMPTED,
+  );
+
+/**
+ * The node on which the least is lost when Pods of lower priority make room for this one; undefined: it would help nowhere. `refusals`: why each node was
+ * refused. Source: pkg/scheduler/framework/preemption.
+ */
+export function leastEviction(
+  view: ClusterView,
+  wishes: Wishes,
+  { refusals, budgets }: { readonly refusals: ReadonlyMap<NodeRoom, Refusal>; readonly budgets: Budgets },
+): Eviction | undefined {
+  if (wishes.pod.spec.preemptionPolicy === 'Never') return undefined;
+  let best: Eviction | undefined;
+  for (const [room, refusal] of refusals) {
+    if (refusal.final) continue;
+    const eviction = evictionOn(view, wishes, { room, budgets });
+    if (eviction !== undefined && (best === undefined || isLess(eviction, best))) best = eviction;
+  }
+  return best;
+}
+
+type Budgets = readonly PodDisruptionBudget[];
+
+/** The fewest and least important Pods whose end lets this one in. The view is as before when it returns. */
+function evictionOn(
+  view: ClusterView,
+  wishes: Wishes,
+  { room, budgets }: { readonly room: NodeRoom; readonly budgets: Budgets },
+): Eviction | undefined {
+  const lower = [...room.pods.values()]
+    .map(({ pod }) => pod)
+    .filter((pod) => priorityOf(pod) < priorityOf(wishes.pod))
+    .sort((a, b) => priorityOf(b) - priorityOf(a) || startMsOf(a) - startMsOf(b));
+  if (lower.length === 0) return undefined;
+  const kept = keptByBudgets(lower, budgets);
+  const gone = new Set<Pod>();
+  try {
+    for (const pod of lower) {
+      view.release(pod);
+      gone.add(pod);
+    }
+    if (refusalOf(wishes, room) !== undefined) return undefined;
+    // Those that budgets keep come back first and then the important ones, as long as there is room.
+    for (const pod of [...lower.filter((one) => kept.has(one)), ...lower.filter((one) => !kept.has(one))]) {
+      view.place(pod, room.name);
+      if (refusalOf(wishes, room) === undefined) gone.delete(pod);
+      else view.release(pod);
+    }
+    const victims = lower.filter((pod) => gone.has(pod));
+    return victims.length === 0
+      ? undefined
+      : { room, victims, violations: victims.filter((pod) => kept.has(pod)).length };
+  } finally {
+    for (const pod of gone) view.place(pod, room.name);
+  }
+}
+
+/** The Pods whose eviction would break a budget, when those before them have gone. */
+function keptByBudgets(pods: readonly Pod[], budgets: Budgets): ReadonlySet<Pod> {
+  const left = new Map(budgets.map((budget) => [budget, budget.status.disruptionsAllowed ?? 0]));
+  const kept = new Set<Pod>();
+  for (const pod of pods) {
+    const { namespace, name = '', labels } = pod.metadata;
+    for (const [budget, allowed] of left) {
+      const { metadata, spec, status } = budget;
+      if (metadata.namespace !== namespace || !selects(spec.selector, labels)) continue;
+      if (status.disruptedPods?.[name] !== undefined) continue;
+      left.set(budget, allowed - 1);
+      if (allowed <= 0) kept.add(pod);
+    }
+  }
+  return kept;
+}
+
+function isLess(a: Eviction, b: Eviction): boolean {
+  const cost = ({ victims, violations }: Eviction): readonly number[] => [
+    violations,
+    Math.max(...victims.map(priorityOf)),
+    // Priorities may be negative, and more victims must not cost less.
+    victims.reduce((sum, pod) => sum + priorityOf(pod) + 2 ** 31, 0),
+    victims.length,
+    -Math.min(...victims.map(startMsOf)),
+  ];
+  const [left, right] = [cost(a), cost(b)];
+  const at = left.findIndex((value, i) => value !== right[i]);
+  return at >= 0 && (left[at] ?? 0) < (right[at] ?? 0);
+}

@@ -1,0 +1,58 @@
+import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
+import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
+import { parseQuantity } from '../../apiserver/scheme/quantity.ts';
+
+/** Amounts of resources in thousandths of their unit, as plain numbers: the scheduler adds and compares many of them. */
+export type Amounts = ReadonlyMap<string, number>;
+
+/** Containers that ask for nothing count as much when nodes are compared. Source: pkg/scheduler/util/pod_resources.go. */
+const MODEST: Amounts = new Map([
+  ['cpu', 100],
+  ['memory', 200 * 1024 * 1024 * 1000],
+]);
+
+/** Few different texts are in use, and they are looked up again and again. */
+const parsed = new Map<string, number>();
+const MAX_PARSED = 10_000;
+
+export function amountOf(text: string): number {
+  const known = parsed.get(text);
+  if (known !== undefined) return known;
+  const amount = Number((parseQuantity(text)?.nanos ?? 0n) / 1_000_000n);
+  if (parsed.size >= MAX_PARSED) parsed.clear();
+  parsed.set(text, amount);
+  return amount;
+}
+
+export const amountsOf = (texts: { readonly [name: string]: string } | undefined): Amounts =>
+  new Map(Object.entries(texts ?? {}).map(([name, text]) => [name, amountOf(text)]));
+
+/**
+ * What a Pod asks of its node. Init containers run one after the other beside the sidecars that were started before them; the greatest moment counts.
+ * `modest`: containers that ask for no processor or memory count with a little. Source: component-helpers resource PodRequests.
+ */
+export function requestsOf(spec: PodSpec, { modest = false }: { readonly modest?: boolean } = {}): Amounts {
+  const of = ({ resources }: Container): Amounts => {
+    const asked = amountsOf(resources.requests);
+    return modest ? new Map([...MODEST, ...asked]) : asked;
+  };
+  const sidecars: Amounts[] = [];
+  const moments: Amounts[] = [];
+  for (const container of spec.initContainers ?? []) {
+    moments.push(sum([of(container), ...sidecars]));
+    if (container.restartPolicy === 'Always') sidecars.push(of(container));
+  }
+  const total = new Map(sum([...(spec.containers ?? []).map(of), ...sidecars]));
+  for (const moment of moments)
+    for (const [name, amount] of moment) total.set(name, Math.max(amount, total.get(name) ?? 0));
+  for (const [name, amount] of amountsOf(spec.resources?.requests)) total.set(name, amount);
+  return sum([total, amountsOf(spec.overhead)]);
+}
+
+function sum(all: readonly Amounts[]): Amounts {
+  const [first] = all;
+  if (all.length === 1 && first !== undefined) return first;
+  const total = new Map<string, number>();
+  for (const amounts of all) for (const [name, amount] of amounts) total.set(name, (total.get(name) ?? 0) + amount);
+  return total;
+}

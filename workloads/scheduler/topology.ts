@@ -1,0 +1,107 @@
+import type { Node } from '../../apiserver/api/core/node.ts';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import type { PodAffinityTerm, TopologySpreadConstraint } from '../../apiserver/api/core/pod-spec/scheduling.ts';
+import { selects } from '../../apiserver/api/meta/label-selector.ts';
+import type { LabelSelector } from '../../apiserver/scheme/meta-v1.ts';
+import type { ClusterView, NodeRoom, PlacedPod } from './cluster-view.ts';
+import { untolerated, wantsNode } from './node-match.ts';
+
+/** Rules about the neighbours of a Pod. A domain is a value of a node label: a host, a zone. Source: pkg/scheduler/framework/plugins. */
+
+export const domainOf = (node: Node | undefined, key: string): string | undefined => node?.metadata.labels?.[key];
+
+/** Labels of namespaces, for terms that select them. */
+export type NamespaceLabels = (name: string) => Readonly<Record<string, string>> | undefined;
+
+/** Whether a term of `owner` is about `other`. */
+export function concerns(
+  term: PodAffinityTerm,
+  owner: Pod,
+  { other, labelsOf }: { readonly other: Pod; readonly labelsOf: NamespaceLabels },
+): boolean {
+  const { namespaces = [], namespaceSelector } = term;
+  const home = other.metadata.namespace ?? '';
+  const isOwn = namespaces.length === 0 && namespaceSelector === undefined && home === owner.metadata.namespace;
+  const isNamed = namespaces.includes(home);
+  const isSelected = namespaceSelector !== undefined && selects(namespaceSelector, labelsOf(home) ?? {});
+  return (isOwn || isNamed || isSelected) && selects(withKeys(term, owner), other.metadata.labels);
+}
+
+/** The selector of a term with the owner's own values of `matchLabelKeys` and without those of `mismatchLabelKeys`. */
+function withKeys(
+  {
+    labelSelector,
+    matchLabelKeys = [],
+    mismatchLabelKeys = [],
+  }: Pick<PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>,
+  { metadata }: Pod,
+): LabelSelector | undefined {
+  if (matchLabelKeys.length + mismatchLabelKeys.length === 0 || labelSelector === undefined) return labelSelector;
+  const own = (keys: readonly string[], operator: string) =>
+    keys.flatMap((key) => {
+      const value = metadata.labels?.[key];
+      return value === undefined ? [] : [{ key, operator, values: [value] }];
+    });
+  const more = [...own(matchLabelKeys, 'In'), ...own(mismatchLabelKeys, 'NotIn')];
+  return { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...more] };
+}
+
+/** How many Pods that a term is about are in each of its domains. */
+export function countByDomain(
+  view: ClusterView,
+  key: string,
+  isMeant: (placed: PlacedPod) => boolean,
+): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const room of view.rooms.values()) {
+    const domain = domainOf(room.node, key);
+    if (domain === undefined) continue;
+    let count = counts.get(domain) ?? 0;
+    for (const placed of room.pods.values()) if (isMeant(placed)) count++;
+    counts.set(domain, count);
+  }
+  return counts;
+}
+
+/** A constraint with the Pods that there are in each domain. */
+export interface Spread {
+  readonly constraint: TopologySpreadConstraint;
+  readonly counts: ReadonlyMap<string, number>;
+  /** The least of them. */
+  readonly least: number;
+  /** 1 when the Pod counts itself. */
+  readonly self: 0 | 1;
+}
+
+export function spreadOf(view: ClusterView, pod: Pod, constraint: TopologySpreadConstraint): Spread {
+  const selector = withKeys(constraint, pod);
+  const { namespace } = pod.metadata;
+  const counts = new Map<string, number>();
+  for (const { node, pods } of view.rooms.values()) {
+    const domain = domainOf(node, constraint.topologyKey);
+    if (node === undefined || domain === undefined || !isDomain(constraint, pod, node)) continue;
+    let count = counts.get(domain) ?? 0;
+    for (const { pod: other } of pods.values())
+      if (
+        other.metadata.namespace === namespace &&
+        !other.metadata.deletionTimestamp &&
+        selects(selector, other.metadata.labels)
+      )
+        count++;
+    counts.set(domain, count);
+  }
+  const least = counts.size === 0 || counts.size < (constraint.minDomains ?? 1) ? 0 : Math.min(...counts.values());
+  return { constraint, counts, least, self: selects(selector, pod.metadata.labels) ? 1 : 0 };
+}
+
+/** Nodes that the Pod cannot use are no domains, unless the constraint says so. */
+function isDomain(constraint: TopologySpreadConstraint, { spec }: Pod, node: Node): boolean {
+  if (constraint.nodeAffinityPolicy !== 'Ignore' && !wantsNode(spec, node)) return false;
+  return constraint.nodeTaintsPolicy !== 'Honor' || untolerated(spec, node, ['NoSchedule', 'NoExecute']) === undefined;
+}
+
+/** How uneven the Pods would lie with this one on the node; undefined: the node has no domain. */
+export function skewOn({ constraint, counts, least, self }: Spread, { node }: NodeRoom): number | undefined {
+  const domain = domainOf(node, constraint.topologyKey);
+  return domain === undefined ? undefined : (counts.get(domain) ?? 0) + self - least;
+}

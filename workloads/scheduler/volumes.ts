@@ -1,0 +1,105 @@
+import type { Node } from '../../apiserver/api/core/node.ts';
+import { type PersistentVolume, persistentVolume as volumeShape } from '../../apiserver/api/core/persistent-volume.ts';
+import {
+  persistentVolumeClaim as claimShape,
+  type PersistentVolumeClaim,
+} from '../../apiserver/api/core/persistent-volume-claim.ts';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { storageClass as classShape } from '../../apiserver/api/storage/storage-class.ts';
+import type { Tools } from '../../apiserver/client/record.ts';
+import { isDelayed, reserve, reservedFor, SELECTED_NODE, volumesFor } from '../controllers/storage/binding.ts';
+import { claimsOf } from '../controllers/storage/pod-claims.ts';
+import { fitsTerm } from './node-match.ts';
+
+/** The claims of a Pod, sorted by what the scheduler has to do about them. */
+export interface ClaimedVolumes {
+  /** Volumes that are there: the node must reach them. */
+  readonly bound: readonly PersistentVolume[];
+  /** Claims that are bound when a node is chosen, with the volumes that would do; none: the class makes one. */
+  readonly delayed: readonly DelayedClaim[];
+}
+
+interface DelayedClaim {
+  readonly claim: PersistentVolumeClaim;
+  readonly volumes: readonly PersistentVolume[];
+  readonly isProvisioned: boolean;
+}
+
+const NONE: ClaimedVolumes = { bound: [], delayed: [] };
+
+/**
+ * What the claims of a Pod ask of its node, or as text why it cannot go to any; '' while claims are being bound for the
+ * node that was chosen. Source: pkg/scheduler volumebinding, podHasPVCs and PreFilter.
+ */
+export function claimedVolumes(pod: Pod, tools: Tools): ClaimedVolumes | string {
+  const names = claimsOf(pod);
+  if (names.length === 0) return NONE;
+  const [bound, delayed]: [PersistentVolume[], DelayedClaim[]] = [[], []];
+  let [isUnbound, isBinding] = [false, false];
+  for (const { name, isEphemeral } of names) {
+    const claim = tools.get(claimShape, pod.metadata.namespace ?? '', name);
+    if (claim === undefined)
+      return isEphemeral
+        ? `waiting for ephemeral volume controller to create the persistentvolumeclaim "${name}"`
+        : `persistentvolumeclaim "${name}" not found`;
+    const { volumeName } = claim.spec;
+    if (claim.status.phase === 'Lost')
+      return `persistentvolumeclaim "${name}" bound to non-existent persistentvolume "${volumeName}"`;
+    if (claim.metadata.deletionTimestamp) return `persistentvolumeclaim "${name}" is being deleted`;
+    const volume = volumeName ? tools.get(volumeShape, '', volumeName) : undefined;
+    if (claim.status.phase === 'Bound' && volume !== undefined) bound.push(volume);
+    else if (isDelayed(tools, claim)) delayed.push(delayedClaim(tools, claim));
+    else if (claim.metadata.annotations?.[SELECTED_NODE] !== undefined) isBinding = true;
+    else isUnbound = true;
+  }
+  if (isUnbound) return 'pod has unbound immediate PersistentVolumeClaims';
+  return isBinding ? '' : { bound, delayed };
+}
+
+function delayedClaim(tools: Tools, claim: PersistentVolumeClaim): DelayedClaim {
+  // It was chosen a moment ago, and is being bound.
+  const reserved = reservedFor(tools, claim);
+  if (reserved !== undefined) return { claim, volumes: [reserved], isProvisioned: false };
+  const { provisioner } = tools.get(classShape, '', claim.spec.storageClassName ?? '') ?? {};
+  return {
+    claim,
+    volumes: volumesFor(tools, claim),
+    isProvisioned: provisioner !== undefined && provisioner !== 'kubernetes.io/no-provisioner',
+  };
+}
+
+/** Why a node cannot have the volumes. Source: pkg/scheduler volumebinding, FindPodVolumes. */
+export function volumeRefusals({ bound, delayed }: ClaimedVolumes, node: Node): readonly string[] {
+  return [
+    ...(bound.every((volume) => reaches(node, volume))
+      ? []
+      : ["node(s) didn't match PersistentVolume's node affinity"]),
+    ...(delayed.every((one) => suits(one, node)) ? [] : ["node(s) didn't find available persistent volumes to bind"]),
+  ];
+}
+
+function suits({ claim, volumes, isProvisioned }: DelayedClaim, node: Node): boolean {
+  const selected = claim.metadata.annotations?.[SELECTED_NODE];
+  if (selected !== undefined) return selected === node.metadata.name;
+  return isProvisioned || volumes.some((volume) => reaches(node, volume));
+}
+
+const reaches = (node: Node, { spec }: PersistentVolume): boolean =>
+  spec.nodeAffinity?.required?.nodeSelectorTerms?.some((term) => fitsTerm(term, node)) ?? true;
+
+/**
+ * Has the claims bound for `node`: to a volume that is there, or to one that the provisioner of their class makes. The
+ * Pod follows when they are.
+ */
+export async function bindOn(tools: Tools, delayed: ClaimedVolumes['delayed'], node: Node): Promise<void> {
+  for (const { claim, volumes } of delayed) {
+    if (claim.metadata.annotations?.[SELECTED_NODE] !== undefined) continue;
+    const volume = volumes.find((one) => reaches(node, one));
+    if (volume?.spec.claimRef?.uid === claim.metadata.uid) continue;
+    if (volume !== undefined) await reserve(tools, volume, claim);
+    else
+      await tools.update<PersistentVolumeClaim>(claimShape, claim, ({ metadata }) => {
+        metadata.annotations = { ...metadata.annotations, [SELECTED_NODE]: node.metadata.name ?? '' };
+      });
+  }
+}

@@ -1,0 +1,53 @@
+import { node } from '../apiserver/api/core/node.ts';
+import { pod } from '../apiserver/api/core/pod.ts';
+import type { ApiClient, Extension, ExtensionController } from '../apiserver/client/api-client.ts';
+import { type Measured, simulatedMetrics } from './nodes/metrics.ts';
+import { nodeHeartbeat } from './nodes/node-heartbeat.ts';
+import { simulatedNodes } from './nodes/node-objects.ts';
+import { podRunner } from './nodes/pod-runner.ts';
+import type { SimulationRule } from './nodes/simulation-rules.ts';
+import { volumeProvisioner } from './nodes/volumes.ts';
+import { workloadControllers } from './records.ts';
+
+export interface WorkloadSettings {
+  /** The controllers to run. Names that are not in `WORKLOAD_CONTROLLERS` are ignored. */
+  readonly controllers: readonly string[];
+  /** The number of simulated nodes. */
+  readonly simulatedNodes: number;
+  /** Simulation annotations for Pods that lack them. */
+  readonly simulationRules?: readonly SimulationRule[];
+}
+
+/** Returns the workload controllers, the scheduler and the simulated nodes as an extension of an API server. */
+export function workloads(settings: WorkloadSettings): Extension {
+  const simulates = settings.simulatedNodes > 0;
+  return {
+    controllers: (client) => [
+      ...workloadControllers(client, settings.controllers),
+      ...(simulates ? simulation(settings) : []),
+    ],
+    kinds: (client) => (simulates ? simulatedMetrics(measured(client)) : []),
+  };
+}
+
+function simulation({ simulatedNodes: count, simulationRules }: WorkloadSettings): readonly ExtensionController[] {
+  const nodes = simulatedNodes(count);
+  return [nodeHeartbeat(nodes), podRunner(nodes, simulationRules), volumeProvisioner].map((record) => ({ record }));
+}
+
+/** Returns the Pods and nodes whose usage is reported. */
+function measured({ informers, clock }: ApiClient): Measured {
+  return {
+    pods: async () => {
+      const pods = informers.of(pod);
+      await pods?.cache.ready();
+      return pods?.list() ?? [];
+    },
+    nodes: async () => {
+      const nodes = informers.of(node)?.cache;
+      await nodes?.ready();
+      return nodes?.list() ?? [];
+    },
+    now: () => clock.wallMs(),
+  };
+}
