@@ -146,8 +146,23 @@ export interface FieldError {
   readonly message: string;
 }
 
-const quote = (value: unknown): string =>
-  typeof value === 'string' ? goQuoted(value) : value === undefined ? 'null' : goJson(value);
+/**
+ * Texts of the large values that were quoted since the last Status was built. Validation may show one list in an error
+ * for each of its items, and must not encode it each time.
+ */
+const largeQuotes = new Map<unknown, string>();
+const LARGE_QUOTES = { minCharacters: 1024, maxEntries: 8 } as const;
+
+function quote(value: unknown): string {
+  const known = largeQuotes.get(value);
+  if (known !== undefined) return known;
+  const text = typeof value === 'string' ? goQuoted(value) : value === undefined ? 'null' : goJson(value);
+  if (text.length >= LARGE_QUOTES.minCharacters) {
+    if (largeQuotes.size >= LARGE_QUOTES.maxEntries) largeQuotes.clear();
+    largeQuotes.set(value, text);
+  }
+  return text;
+}
 
 /** JSON as Go's encoder writes it, which escapes what HTML would read. */
 const goJson = (value: unknown): string =>
@@ -221,10 +236,13 @@ export const fieldTypeInvalid = (field: string, value: unknown, detail: string):
 export function invalid(
   kind: { readonly group: string; readonly kind: string },
   name: string,
-  errors: readonly FieldError[],
+  found: readonly FieldError[],
 ): ApiError {
-  // Each text is told once, however many causes have it (field.ErrorList.ToAggregate).
+  largeQuotes.clear();
+  const errors = firstErrors(found);
+  // Each text appears once, however many causes have it (field.ErrorList.ToAggregate).
   const texts = [...new Set(errors.map((e) => `${e.field}: ${e.message}`))];
+  if (errors.length < found.length) texts.push(`and ${found.length - errors.length} more errors`);
   const list = texts.length === 1 ? texts[0] : `[${texts.join(', ')}]`;
   const qualifiedKind = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`;
   return new ApiError(422, 'Invalid', `${qualifiedKind} "${name}" is invalid: ${list}`, {
@@ -233,6 +251,20 @@ export function invalid(
     kind: kind.kind,
     causes: errors.map((e) => ({ reason: e.type, message: e.message, field: e.field })),
   });
+}
+
+/** Bounds of one Status. Without them a body of 3 MB could cause a response of gigabytes. */
+export const STATUS_LIMITS = { maxCauses: 1000, maxCharacters: 1024 * 1024 } as const;
+
+/** The errors that fit into one Status; at least the first. */
+function firstErrors(errors: readonly FieldError[]): readonly FieldError[] {
+  let characters = 0;
+  const end = errors.findIndex(({ field, message }, i) => {
+    const isFull = i >= STATUS_LIMITS.maxCauses || characters > STATUS_LIMITS.maxCharacters;
+    characters += field.length + message.length;
+    return isFull;
+  });
+  return end < 0 ? errors : errors.slice(0, end);
 }
 
 /**

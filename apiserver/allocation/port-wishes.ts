@@ -1,6 +1,7 @@
 import type { Service, ServicePort } from '../api/core/service.ts';
 import { getsNodePorts, needsHealthCheck, nodePortsOf, usesNodePorts } from '../api/core/service-traits.ts';
 import { type ApiError, fieldInvalid, internalError, invalid } from '../errors.ts';
+import { groupBy, isAmong } from '../scheme/lists.ts';
 import type { NoPort } from './node-ports.ts';
 
 /** A node port that a Service needs. `port` 0: any. */
@@ -18,6 +19,10 @@ export function wishesOfNew(service: Service): readonly PortWish[] {
   const wishes: PortWish[] = [];
   // A port that is open for two protocols has one node port.
   const shared = new Map<number, { readonly port: number; readonly members: ServicePort[] }>();
+  const chosen = groupBy(
+    ports.filter(({ nodePort = 0 }) => nodePort !== 0),
+    ({ port }) => port,
+  );
   for (const [i, port] of usesNodePorts(service) ? ports.entries() : []) {
     const own = port.nodePort ?? 0;
     if (own === 0 && !getsNodePorts(service)) continue;
@@ -27,7 +32,7 @@ export function wishesOfNew(service: Service): readonly PortWish[] {
       group.members.push(port);
       continue;
     }
-    const requested = ports.find((other) => other.port === number && (other.nodePort ?? 0) !== 0)?.nodePort ?? 0;
+    const requested = chosen.get(number)?.[0]?.nodePort ?? 0;
     const added = { port: group === undefined ? requested : own, members: [port] };
     if (group === undefined) shared.set(number, added);
     wishes.push(wishFor(service, i, added));
@@ -53,7 +58,7 @@ export function portsToRelease(next: Service, old: Service): readonly number[] {
   const kept = usesNodePorts(next) ? nodePortsOf(next) : [];
   const before = usesNodePorts(old) ? nodePortsOf(old) : [];
   const check = needsHealthCheck(old) && !needsHealthCheck(next) ? [old.spec.healthCheckNodePort ?? 0] : [];
-  return [...before.filter((port) => !kept.includes(port)), ...check.filter((port) => port !== 0)];
+  return [...before.filter((port) => !isAmong(kept, port)), ...check.filter((port) => port !== 0)];
 }
 
 /** Every node port of a Service. */

@@ -138,12 +138,15 @@ async function takePorts(ports: NodePorts, wishes: readonly PortWish[], dryRun: 
 }
 
 async function pretendPorts(ports: NodePorts, wishes: readonly PortWish[]): Promise<readonly number[]> {
-  const used = await ports.used();
+  const used = new Set(await ports.used());
   const given: number[] = [];
+  let highest: number | undefined;
   for (const { port, refuse } of wishes) {
-    if (port !== 0 && (used.has(port) || given.includes(port)))
-      throw refuse(new NoPort('provided port is already allocated'));
-    given.push(port === 0 ? (given.length === 0 ? FIRST_DUMMY_PORT : Math.max(...given) + 1) : port);
+    if (port !== 0 && used.has(port)) throw refuse(new NoPort('provided port is already allocated'));
+    const chosen = port !== 0 ? port : highest === undefined ? FIRST_DUMMY_PORT : highest + 1;
+    highest = Math.max(highest ?? chosen, chosen);
+    used.add(chosen);
+    given.push(chosen);
   }
   return given;
 }

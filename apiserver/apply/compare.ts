@@ -1,6 +1,5 @@
 import { sameJson } from '../patch/json-patch.ts';
-import { ownOf } from '../patch/merge-patch.ts';
-import { isObject, type Json, type JsonObject } from '../scheme/json.ts';
+import { isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { type FieldSet, fieldSet, insert, isEmpty, NO_FIELDS } from './field-set.ts';
 import {

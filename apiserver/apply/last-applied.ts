@@ -1,5 +1,5 @@
-import { readJson, writeJson } from '../scheme/exact-json.ts';
-import { isObject, type Json, type KubeObject } from '../scheme/json.ts';
+import { readJson, sortedJson } from '../scheme/exact-json.ts';
+import { isObject, type KubeObject } from '../scheme/json.ts';
 import { patchFaults } from './check-patch.ts';
 import { compare } from './compare.ts';
 import { difference, type FieldSet, NO_FIELDS } from './field-set.ts';
@@ -45,18 +45,10 @@ export function refreshLastApplied(object: KubeObject, patch: KubeObject): void 
   const { [LAST_APPLIED]: _, ...kept } = annotations;
   const hasKept = Object.keys(kept).length > 0;
   const stated: KubeObject = { ...patch, metadata: { ...metadata, ...(hasKept ? { annotations: kept } : {}) } };
-  const all: Record<string, string> = { ...before, [LAST_APPLIED]: `${writeJson(inOrder(stated))}\n` };
+  const all: Record<string, string> = { ...before, [LAST_APPLIED]: `${sortedJson(stated)}\n` };
   const sizeBytes = Object.entries(all).reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0);
   if (sizeBytes > MAX_ANNOTATION_BYTES) delete all[LAST_APPLIED];
   object.metadata = { ...object.metadata, annotations: all };
 }
 
 const byteLength = (text: string): number => Buffer.byteLength(text);
-
-/** With sorted fields, as Go writes maps. */
-function inOrder(value: Json): Json {
-  if (Array.isArray(value)) return value.map(inOrder);
-  if (!isObject(value)) return value;
-  const names = Object.keys(value).sort();
-  return Object.fromEntries(names.map((name) => [name, inOrder(value[name] ?? null)]));
-}

@@ -1,5 +1,4 @@
-import { ownOf, setOwn } from '../patch/merge-patch.ts';
-import { isObject, type Json, type JsonObject } from '../scheme/json.ts';
+import { isObject, type Json, type JsonObject, ownOf, setOwn } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { fieldSchema, formBySchema, formOf, isAtomic, isBare, itemSchema, itemsOf, listKeys } from './parts.ts';
 import type { PathElement } from './path-element.ts';

@@ -1,9 +1,8 @@
 import { badRequest, patchDoesNotFit, tooLarge } from '../errors.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import { writeJson } from '../scheme/exact-json.ts';
-import { isArray, isObject, type Json } from '../scheme/json.ts';
+import { isArray, isObject, type Json, ownOf, setOwn } from '../scheme/json.ts';
 import { PATCH_LIMITS } from './limits.ts';
-import { ownOf, setOwn } from './merge-patch.ts';
 
 interface Operation {
   readonly op: string;

@@ -1,11 +1,10 @@
 import { type ApiError, badRequest, patchDoesNotFit } from '../errors.ts';
 import { writeJson } from '../scheme/exact-json.ts';
-import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
+import { isArray, isObject, type Json, type JsonObject, ownOf, setOwn } from '../scheme/json.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
 import { orderElements } from './element-order.ts';
 import { sameJson } from './json-patch.ts';
 import { PATCH_LIMITS } from './limits.ts';
-import { ownOf, setOwn } from './merge-patch.ts';
 
 const DIRECTIVE = '$patch';
 const RETAIN_KEYS = '$retainKeys';

@@ -2,6 +2,7 @@ import { conflict, type FieldError, fieldInvalid, fieldNotSupported, invalid } f
 import { copyJson } from '../scheme/defaults.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import { isAmong } from '../scheme/lists.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { finalizersOf, groupResource, metaOf, timestamp } from './object-meta.ts';
@@ -127,7 +128,7 @@ function setPropagationFinalizers(definition: ResourceDefinition, object: KubeOb
   if (orphan) after.push(ORPHAN);
   if (foreground) after.push(FOREGROUND);
   if (after.length === 0) delete metaOf(object).finalizers;
-  else if (after.length !== before.length || before.some((f) => !after.includes(f))) metaOf(object).finalizers = after;
+  else if (after.length !== before.length || before.some((f) => !isAmong(after, f))) metaOf(object).finalizers = after;
 }
 
 /** The options decide, then the finalizers that are there, then the resource. */

@@ -2,8 +2,10 @@ import { ApiError, badRequest, conflict, fieldInvalid, type GroupResource, inval
 import { sameJson } from '../patch/json-patch.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import { copyNotes } from '../scheme/empty-lists.ts';
+import { sortedJson } from '../scheme/exact-json.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import type { ObjectMeta, OwnerReference } from '../scheme/meta-v1.ts';
+import { repeats } from '../scheme/lists.ts';
+import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { ResourceDefinition } from './definition.ts';
 
 /**
@@ -153,8 +155,8 @@ export function dropRepeatedOwners(object: KubeObject): boolean {
   const metadata = metaOf(object);
   const { ownerReferences: owners = [] } = metadata;
   if (owners.length < 2) return false;
-  const kept: OwnerReference[] = [];
-  for (const owner of owners) if (!kept.some((other) => sameJson(other, owner))) kept.push(owner);
+  const isRepeated = repeats(owners.map(sortedJson));
+  const kept = owners.filter((_, i) => !isRepeated[i]);
   if (kept.length === owners.length) return false;
   metadata.ownerReferences = kept;
   return true;

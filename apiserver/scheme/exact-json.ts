@@ -36,6 +36,16 @@ export function writeJson(value: unknown, indent?: number): string {
   return marked.replace(new RegExp(`"${MARK}(-?\\d+)"`, 'g'), '$1');
 }
 
+/** JSON with the names of each object in order, as Go writes maps. Equal values have equal texts. */
+export function sortedJson(value: Json): string {
+  if (isArray(value)) return `[${value.map(sortedJson).join(',')}]`;
+  if (!isObject(value)) return typeof value === 'bigint' ? String(value) : JSON.stringify(value);
+  const members = Object.keys(value)
+    .sort()
+    .flatMap((name) => (value[name] === undefined ? [] : [`${JSON.stringify(name)}:${sortedJson(value[name])}`]));
+  return `{${members.join(',')}}`;
+}
+
 /** A whole number, given exactly or as its digits: a bigint when it has 64 bits and a `number` would round it. */
 export function wholeNumber(digits: string | bigint): number | bigint {
   const rounded = Number(digits);

@@ -15,12 +15,26 @@ export const isObject = (value: Json | undefined): value is JsonObject =>
 export const isArray = (value: Json | undefined): value is Json[] => Array.isArray(value);
 export const isString = (value: Json | undefined): value is string => typeof value === 'string';
 
+/**
+ * Returns an object's own property. Use it for every name that a client chooses: `constructor` and `__proto__` of an
+ * empty object are undefined.
+ */
+export const ownOf = <T>(object: { readonly [name: string]: T }, name: string): T | undefined =>
+  Object.hasOwn(object, name) ? object[name] : undefined;
+
+/** Sets an object's own property. Plain assignment to `__proto__` would replace the prototype instead. */
+export function setOwn<T>(object: { [name: string]: T }, name: string, value: T): void {
+  if (name === '__proto__') {
+    Object.defineProperty(object, name, { value, enumerable: true, configurable: true, writable: true });
+  } else object[name] = value;
+}
+
 /** The value at a path of property names, undefined as soon as one is missing. */
 export function at(value: Json | undefined, ...path: readonly string[]): Json | undefined {
   let current = value;
   for (const name of path) {
     if (!isObject(current)) return undefined;
-    current = current[name];
+    current = ownOf(current, name);
   }
   return current;
 }

@@ -1,6 +1,7 @@
 import { utf8Bytes } from '../../base/bytes.ts';
 import { type FieldError, fieldForbidden, fieldInvalid, fieldRequired, fieldTooLong } from '../errors.ts';
 import { SCHEME_LIMITS } from './limits.ts';
+import { isAmong } from './lists.ts';
 import type { ObjectMeta, OwnerReference } from './meta-v1.ts';
 import { dns1123Label, labelValue, qualifiedName, subdomainName } from './names.ts';
 
@@ -47,7 +48,7 @@ export function validateObjectMetaUpdate(next: ObjectMeta, old: ObjectMeta): rea
   }
   if (old.deletionTimestamp !== undefined) {
     const { finalizers: known = [] } = old;
-    const added = (next.finalizers ?? []).filter((finalizer) => !known.includes(finalizer)).sort();
+    const added = (next.finalizers ?? []).filter((finalizer) => !isAmong(known, finalizer)).sort();
     if (added.length > 0) {
       const list = added.map((finalizer) => JSON.stringify(finalizer)).join(', ');
       errors.push(

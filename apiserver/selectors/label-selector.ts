@@ -1,4 +1,5 @@
 import { badRequest } from '../errors.ts';
+import { isAmong } from '../scheme/lists.ts';
 import { labelValue, qualifiedName } from '../scheme/names.ts';
 
 type Operator = 'in' | 'notin' | 'exists' | '!' | 'gt' | 'lt';
@@ -41,9 +42,9 @@ function satisfies({ key, operator, values }: LabelRequirement, labels: Labels):
   const value = Object.hasOwn(labels, key) ? labels[key] : undefined;
   switch (operator) {
     case 'in':
-      return value !== undefined && values.includes(value);
+      return value !== undefined && isAmong(values, value);
     case 'notin':
-      return value === undefined || !values.includes(value);
+      return value === undefined || !isAmong(values, value);
     case 'exists':
       return value !== undefined;
     case '!':

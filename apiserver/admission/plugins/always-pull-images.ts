@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/core/pod.ts';
 import { fieldNotSupported } from '../../errors.ts';
+import { isAmong } from '../../scheme/lists.ts';
 import { changeOf, containersOf, joined } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { refused } from '../refusal.ts';
@@ -41,5 +42,5 @@ function podWithNewImages(request: AdmissionRequest): Pod | undefined {
   const change = changeOf<Pod>(request, 'pods');
   if (change?.old === undefined) return change?.object;
   const known = containersOf(change.old.spec).map(([{ image }]) => image);
-  return containersOf(change.object.spec).some(([{ image }]) => !known.includes(image)) ? change.object : undefined;
+  return containersOf(change.object.spec).some(([{ image }]) => !isAmong(known, image)) ? change.object : undefined;
 }

@@ -1,4 +1,5 @@
 import type { Service } from '../../api/core/service.ts';
+import { isAmong } from '../../scheme/lists.ts';
 import { changeOf } from '../object-of.ts';
 import type { AdmissionPlugin } from '../plugin.ts';
 import { refused } from '../refusal.ts';
@@ -12,7 +13,7 @@ export const denyServiceExternalIps: AdmissionPlugin = {
   async validate(request) {
     const change = changeOf<Service>(request, 'services');
     const known = change?.old?.spec.externalIPs ?? [];
-    if ((change?.object.spec.externalIPs ?? []).every((address) => known.includes(address))) return;
+    if ((change?.object.spec.externalIPs ?? []).every((address) => isAmong(known, address))) return;
     throw refused(request, 'Use of external IPs is denied by admission control');
   },
 };

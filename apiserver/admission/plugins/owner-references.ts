@@ -1,6 +1,7 @@
 import { same } from '../../api/meta/rules.ts';
 import type { AccessAttributes } from '../../authz/authorizer.ts';
 import type { KubeObject } from '../../scheme/json.ts';
+import { isAmong } from '../../scheme/lists.ts';
 import type { OwnerReference } from '../../scheme/meta-v1.ts';
 import { concerns } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
@@ -63,7 +64,7 @@ export function ownerReferences({
 /** The owners whose deletion this write begins to block. */
 function newlyBlocking(object: KubeObject, old: KubeObject | undefined): readonly OwnerReference[] {
   const before = blockingOwners(old).map(({ uid }) => uid);
-  return blockingOwners(object).filter(({ uid }) => !before.includes(uid));
+  return blockingOwners(object).filter(({ uid }) => !isAmong(before, uid));
 }
 
 const blockingOwners = (object: KubeObject | undefined): readonly OwnerReference[] =>

@@ -5,6 +5,7 @@ import type { Volume } from '../../api/core/pod-spec/volumes.ts';
 import { sleep } from '../../clock.ts';
 import type { Random } from '../../random.ts';
 import { generateName } from '../../registry/generate-name.ts';
+import { isAmong } from '../../scheme/lists.ts';
 import { changeOf, createdPod } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { refused } from '../refusal.ts';
@@ -152,7 +153,7 @@ function secretError(spec: PodSpec, account: ServiceAccount, isNew: boolean): st
   const allowed = (account.secrets ?? []).map((secret) => secret.name);
   const why = `is not allowed because service account ${name} does not reference that`;
   if (isNew) {
-    const volume = spec.volumes?.find(({ secret }) => secret && !allowed.includes(secret.secretName));
+    const volume = spec.volumes?.find(({ secret }) => secret && !isAmong(allowed, secret.secretName));
     if (volume !== undefined) return `volume with secret.secretName="${volume.secret?.secretName ?? ''}" ${why} secret`;
   }
   const kinds = isNew
@@ -163,13 +164,13 @@ function secretError(spec: PodSpec, account: ServiceAccount, isNew: boolean): st
     : ([['ephemeral container', spec.ephemeralContainers]] as const);
   for (const [kind, containers] of kinds) {
     for (const container of containers ?? []) {
-      const wrong = secretsOf(container).find(([, secret]) => !allowed.includes(secret));
+      const wrong = secretsOf(container).find(([, secret]) => !isAmong(allowed, secret));
       if (wrong !== undefined)
         return `${kind} ${container.name} with ${wrong[0]} referencing secret.secretName="${wrong[1]}" ${why} secret`;
     }
   }
   const pulls = (account.imagePullSecrets ?? []).map((secret) => secret.name);
-  const wrong = isNew ? (spec.imagePullSecrets ?? []).findIndex((secret) => !pulls.includes(secret.name)) : -1;
+  const wrong = isNew ? (spec.imagePullSecrets ?? []).findIndex((secret) => !isAmong(pulls, secret.name)) : -1;
   if (wrong < 0) return undefined;
   return `imagePullSecrets[${wrong}].name="${spec.imagePullSecrets?.[wrong]?.name ?? ''}" ${why} imagePullSecret`;
 }

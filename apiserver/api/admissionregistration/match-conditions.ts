@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldInvalid, fieldRequired, fieldTooMany } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { qualifiedName } from '../../scheme/names.ts';
 import { validateExpression } from './expression-rules.ts';
 import { expressionTypes } from './expression-types.ts';
@@ -17,6 +18,7 @@ export function validateMatchConditions(
 ): readonly FieldError[] {
   const all = conditions ?? [];
   const errors = all.length > MOST_CONDITIONS ? [fieldTooMany(field, all.length, MOST_CONDITIONS)] : [];
+  const isRepeated = repeats(all.map(({ name }) => name));
   for (const [i, { name, expression }] of all.entries()) {
     const at = `${field}[${i}]`;
     if (expression.trim() === '') errors.push(fieldRequired(`${at}.expression`, ''));
@@ -26,7 +28,7 @@ export function validateMatchConditions(
     if (name === '') errors.push(fieldRequired(`${at}.name`, ''));
     else {
       errors.push(...qualifiedName(name).map((text) => fieldInvalid(`${at}.name`, name, text)));
-      if (all.findIndex((other) => other.name === name) < i) errors.push(fieldDuplicate(`${at}.name`, name));
+      if (isRepeated[i]) errors.push(fieldDuplicate(`${at}.name`, name));
     }
   }
   return errors;

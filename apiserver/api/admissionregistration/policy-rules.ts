@@ -7,6 +7,7 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { dns1035Label, dns1123Subdomain, pathSegment, qualifiedName, subdomainName } from '../../scheme/names.ts';
 import { selectorText, validateLabelSelector } from '../meta/label-selector.ts';
 import { validateExpression, variableTypes } from './expression-rules.ts';
@@ -152,6 +153,7 @@ export function validateAuditAnnotations(
   const errors: FieldError[] = [];
   if (annotations.length > MOST_ANNOTATIONS)
     errors.push(fieldInvalid(field, annotations, `must not have more than ${MOST_ANNOTATIONS} auditAnnotations`));
+  const isRepeated = repeats(annotations.map(({ key }) => key));
   for (const [i, { key, valueExpression }] of annotations.entries()) {
     const at = `${field}[${i}]`;
     if (policy === '') errors.push(fieldInvalid(`${at}.key`, key, 'requires metadata.name be non-empty'));
@@ -169,7 +171,7 @@ export function validateAuditAnnotations(
       const place = { field: `${at}.valueExpression`, shown: valueExpression };
       errors.push(...validateExpression(valueExpression.trim(), environment, ['string', 'null_type'], place));
     }
-    if (annotations.findIndex((other) => other.key === key) < i) errors.push(fieldDuplicate(`${at}.key`, key));
+    if (isRepeated[i]) errors.push(fieldDuplicate(`${at}.key`, key));
   }
   return errors;
 }

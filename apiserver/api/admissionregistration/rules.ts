@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { pathSegment } from '../../scheme/names.ts';
 import { validateLabelSelector } from '../meta/label-selector.ts';
 import type { MatchResources, NamedRuleWithOperations, RuleWithOperations } from './match-resources.ts';
@@ -52,10 +53,11 @@ export function validateMatchResources(match: MatchResources | undefined, field:
 function validateNamedRule(rule: NamedRuleWithOperations, field: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   const names = rule.resourceNames ?? [];
+  const isRepeated = repeats(names);
   for (const [i, name] of names.entries()) {
     const at = `${field}.resourceNames[${i}]`;
     for (const text of pathSegment(name, false)) errors.push(fieldInvalid(at, name, text));
-    if (names.indexOf(name) < i) errors.push(fieldDuplicate(at, name));
+    if (isRepeated[i]) errors.push(fieldDuplicate(at, name));
   }
   return [...errors, ...validateRule(rule, field)];
 }

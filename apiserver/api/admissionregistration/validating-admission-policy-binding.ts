@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldInvalid, fieldRequired } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
 import { type Infer, kind, list, message, shape, text } from '../../scheme/shapes.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
@@ -59,9 +60,10 @@ const ACTIONS = ['Audit', 'Deny', 'Warn'];
 
 function validateActions(actions: readonly string[]): readonly FieldError[] {
   const field = 'spec.validationActions';
+  const isRepeated = repeats(actions);
   const errors = actions.flatMap((action, i) => [
     ...oneOf(action, ACTIONS, `${field}[${i}]`),
-    ...(actions.indexOf(action) < i ? [fieldDuplicate(`${field}[${i}]`, action)] : []),
+    ...(isRepeated[i] ? [fieldDuplicate(`${field}[${i}]`, action)] : []),
   ]);
   if (actions.includes('Deny') && actions.includes('Warn')) {
     const why =

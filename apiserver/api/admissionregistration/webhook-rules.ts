@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { dns1035Label, dns1123Subdomain } from '../../scheme/names.ts';
 import { validateLabelSelector } from '../meta/label-selector.ts';
 import { same } from '../meta/rules.ts';
@@ -52,14 +53,15 @@ export function validateWebhooks({ webhooks = [] }: Configuration, old?: Configu
       [namespaceSelector, objectSelector].some((selector) => validateLabelSelector(selector, '').length > 0),
     ),
   };
+  const isRepeated = repeats(webhooks.map(({ name }) => name));
   return webhooks.flatMap((webhook, i) => {
     const field = `webhooks[${i}]`;
     const errors = [
       ...validateWebhook(webhook, field, strict),
       ...validateReviewVersions(webhook.admissionReviewVersions ?? [], `${field}.admissionReviewVersions`, strict),
     ];
-    const first = webhooks.findIndex(({ name }) => name === webhook.name);
-    if (strict.names && webhook.name !== '' && first < i) errors.push(fieldDuplicate(`${field}.name`, webhook.name));
+    if (strict.names && webhook.name !== '' && isRepeated[i])
+      errors.push(fieldDuplicate(`${field}.name`, webhook.name));
     return errors;
   });
 }
@@ -113,8 +115,9 @@ function validateReviewVersions(
 ): readonly FieldError[] {
   const known = REVIEW_VERSIONS.join(', ');
   if (versions.length === 0) return [fieldRequired(field, `must specify one of ${known}`)];
+  const isRepeated = repeats(versions);
   const errors = versions.flatMap((version, i) => {
-    if (versions.indexOf(version) < i) return [fieldInvalid(`${field}[${i}]`, version, 'duplicate version')];
+    if (isRepeated[i]) return [fieldInvalid(`${field}[${i}]`, version, 'duplicate version')];
     return dns1035Label(version).map((text) => fieldInvalid(`${field}[${i}]`, version, text));
   });
   if (strict && !versions.some((version) => REVIEW_VERSIONS.includes(version)))

@@ -1,4 +1,5 @@
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
+import { isAmong } from '../../scheme/lists.ts';
 import { labelSelector, objectMeta } from '../../scheme/meta-v1.ts';
 import { dns1123Label, labelName } from '../../scheme/names.ts';
 import { type Infer, int32, int64, intOrString, kind, list, message, shape, text, time } from '../../scheme/shapes.ts';
@@ -256,7 +257,7 @@ function withClaims({ template, volumeClaimTemplates }: StatefulSetSpec): PodTem
   const names = (volumeClaimTemplates ?? []).map(({ metadata }) => metadata.name ?? '');
   if (names.length === 0) return { ...template, spec };
   const claims = names.map((name) => ({ name, persistentVolumeClaim: { claimName: `${name}-0` } }));
-  const others = (spec.volumes ?? []).filter(({ name }) => !names.includes(name));
+  const others = (spec.volumes ?? []).filter(({ name }) => !isAmong(names, name));
   return { ...template, spec: { ...spec, volumes: [...claims, ...others] } };
 }
 

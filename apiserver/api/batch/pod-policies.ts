@@ -8,6 +8,7 @@ import {
   fieldTooLong,
   fieldTooMany,
 } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { qualifiedName } from '../../scheme/names.ts';
 import { nonNegative } from '../meta/rules.ts';
 import { countIndexes } from './indexes.ts';
@@ -90,10 +91,11 @@ function validateExitCodes(
   const codes = values ?? [];
   if (codes.length === 0) errors.push(fieldInvalid(`${field}.values`, codes, 'at least one value is required'));
   errors.push(...atMost(codes, MOST.exitCodes, `${field}.values`));
+  const isRepeated = repeats(codes);
   for (const [i, code] of codes.entries()) {
     const place = `${field}.values[${i}]`;
     if (operator === 'In' && code === 0) errors.push(fieldInvalid(place, code, 'must not be 0 for the In operator'));
-    if (codes.indexOf(code) < i) errors.push(fieldDuplicate(place, code));
+    if (isRepeated[i]) errors.push(fieldDuplicate(place, code));
   }
   if (codes.some((code, i) => code < (codes[i - 1] ?? code)))
     errors.push(fieldInvalid(`${field}.values`, values, 'must be ordered'));

@@ -8,6 +8,7 @@ import {
 } from '../../errors.ts';
 import { certificatesProblem, parseCertificateRequest } from '../../pki/certificate-request.ts';
 import { humanDuration } from '../../printers/duration.ts';
+import { groupBy, repeats } from '../../scheme/lists.ts';
 import { pathSegment } from '../../scheme/names.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
@@ -95,8 +96,8 @@ function validateSpec(spec: CertificateSigningRequestSpec): readonly FieldError[
   if (usages.length === 0) errors.push(fieldRequired('spec.usages', ''));
   for (const [i, usage] of usages.entries())
     if (!USAGES.includes(usage)) errors.push(fieldNotSupported(`spec.usages[${i}]`, usage, USAGES));
-  for (const [i, usage] of usages.entries())
-    if (usages.indexOf(usage) < i) errors.push(fieldDuplicate(`spec.usages[${i}]`, usage));
+  for (const [i, isRepeated] of repeats(usages).entries())
+    if (isRepeated) errors.push(fieldDuplicate(`spec.usages[${i}]`, usages[i]));
   if (signerName === LEGACY_SIGNER) {
     const why = 'the legacy signerName is not allowed via this API version';
     errors.push(fieldInvalid('spec.signerName', signerName, why));
@@ -119,9 +120,9 @@ const conditionsOf = ({ status }: CertificateSigningRequest, wanted?: string): C
  */
 function keepApproval(next: CertificateSigningRequest, old: CertificateSigningRequest): void {
   for (const type of ['Approved', 'Denied']) {
-    const before = [...conditionsOf(old, type)];
+    const before = [...conditionsOf(old, type)].reverse();
     if (before.length === 0 || before.length !== conditionsOf(next, type).length) continue;
-    next.status.conditions = conditionsOf(next).map((one) => (one.type === type ? (before.shift() ?? one) : one));
+    next.status.conditions = conditionsOf(next).map((one) => (one.type === type ? (before.pop() ?? one) : one));
   }
 }
 
@@ -132,10 +133,13 @@ function withMoments(
   nowMs: number,
 ): Pick<CertificateSigningRequest['status'], 'conditions'> {
   const now = `${new Date(nowMs).toISOString().slice(0, 19)}Z`;
+  const keyOf = ({ type, status }: CertificateSigningRequestCondition): string => JSON.stringify([type, status]);
+  const timed = groupBy(
+    conditionsOf(old).filter(({ lastTransitionTime }) => lastTransitionTime),
+    keyOf,
+  );
   const conditions = conditionsOf(next).map((condition) => {
-    const same = conditionsOf(old, condition.type).find(
-      ({ status, lastTransitionTime }) => status === condition.status && lastTransitionTime,
-    );
+    const same = timed.get(keyOf(condition))?.[0];
     return {
       ...condition,
       lastUpdateTime: condition.lastUpdateTime ?? now,
@@ -153,16 +157,17 @@ function validateConditions(next: CertificateSigningRequest, old: CertificateSig
   const errors: FieldError[] = [];
   const all = conditionsOf(next);
   const wasBoth = conditionsOf(old, 'Approved').length > 0 && conditionsOf(old, 'Denied').length > 0;
+  const before = new Set<string>();
   for (const [i, { type, status }] of all.entries()) {
-    const before = all.slice(0, i);
     if (type === '') errors.push(fieldRequired(`${field}[${i}].type`, ''));
     const known = TRUE_ONLY.includes(type) ? ['True'] : ['False', 'True', 'Unknown'];
     if (status === '') errors.push(fieldRequired(`${field}[${i}].status`, ''));
     else if (!known.includes(status)) errors.push(fieldNotSupported(`${field}[${i}].status`, status, known));
-    const opposite = { Approved: 'Denied', Denied: 'Approved' }[type];
-    if (!wasBoth && before.some((one) => one.type === opposite))
+    const opposite = type === 'Approved' ? 'Denied' : type === 'Denied' ? 'Approved' : undefined;
+    if (!wasBoth && opposite !== undefined && before.has(opposite))
       errors.push(fieldInvalid(field, type, 'Approved and Denied conditions are mutually exclusive'));
-    if (before.some((one) => one.type === type)) errors.push(fieldDuplicate(`${field}[${i}].type`, type));
+    if (before.has(type)) errors.push(fieldDuplicate(`${field}[${i}].type`, type));
+    before.add(type);
   }
   for (const type of TRUE_ONLY) {
     if (conditionsOf(next, type).length < conditionsOf(old, type).length)

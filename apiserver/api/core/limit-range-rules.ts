@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid, fieldRequired } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { qualifiedName } from '../../scheme/names.ts';
 import { compareQuantities } from '../../scheme/quantity.ts';
 import type { LimitRangeItem } from './limit-range.ts';
@@ -8,14 +9,14 @@ import { mayOvercommit, quantityOf, validateContainerResourceName, validateResou
 
 type Errors = readonly FieldError[];
 
-export const validateLimits = (items: readonly LimitRangeItem[], field: string): Errors =>
-  items.flatMap((item, i) => [
+export function validateLimits(items: readonly LimitRangeItem[], field: string): Errors {
+  const isRepeated = repeats(items.map(({ type }) => type));
+  return items.flatMap((item, i) => [
     ...validateType(item.type, `${field}[${i}].type`),
-    ...(items.findIndex(({ type }) => type === item.type) < i
-      ? [fieldDuplicate(`${field}[${i}].type`, item.type)]
-      : []),
+    ...(isRepeated[i] ? [fieldDuplicate(`${field}[${i}].type`, item.type)] : []),
     ...validateItem(item, `${field}[${i}]`),
   ]);
+}
 
 function validateType(type: string, field: string): Errors {
   const errors = qualifiedName(type).map((why) => fieldInvalid(field, type, why));

@@ -1,3 +1,4 @@
+import { groupBy } from '../../scheme/lists.ts';
 import { dns1123Label } from '../../scheme/names.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
@@ -98,10 +99,9 @@ function keepStatusFacts({ status }: Pod, { status: old }: Pod): void {
   if (!status.qosClass && old.qosClass !== undefined) status.qosClass = old.qosClass;
   if (!status.observedGeneration && old.observedGeneration !== undefined)
     status.observedGeneration = old.observedGeneration;
-  const before = [...(old.conditions ?? [])];
+  const before = groupBy([...(old.conditions ?? [])].reverse(), ({ type }) => type);
   for (const condition of status.conditions ?? []) {
-    const at = before.findIndex(({ type }) => type === condition.type);
-    const [known] = at < 0 ? [] : before.splice(at, 1);
+    const known = before.get(condition.type)?.pop();
     if (!condition.observedGeneration && known?.observedGeneration !== undefined)
       condition.observedGeneration = known.observedGeneration;
   }

@@ -2,6 +2,7 @@ import { type FieldError, fieldForbidden } from '../../errors.ts';
 import type { Subresource } from '../../registry/definition.ts';
 import { copyJson } from '../../scheme/defaults.ts';
 import type { Json } from '../../scheme/json.ts';
+import { byName } from '../../scheme/lists.ts';
 import { goForm } from '../meta/go-form.ts';
 import { same } from '../meta/rules.ts';
 import { unifiedDiff } from '../meta/unified-diff.ts';
@@ -38,8 +39,9 @@ function validateEphemeral(next: Pod, old: Pod): readonly FieldError[] {
     return [fieldForbidden('', 'static pods do not support ephemeral containers')];
   const errors = [...validateWholePod(next), ...validateAnnotationChange(next, old)];
   const field = 'spec.ephemeralContainers';
+  const containers = byName(next.spec.ephemeralContainers);
   for (const before of old.spec.ephemeralContainers ?? []) {
-    const after = next.spec.ephemeralContainers?.find(({ name }) => name === before.name);
+    const after = containers.get(before.name);
     const which = `existing ephemeral containers ${JSON.stringify(before.name)}`;
     if (after === undefined) errors.push(fieldForbidden(field, `${which} may not be removed\n`));
     else if (!same(after, before)) {

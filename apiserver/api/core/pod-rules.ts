@@ -1,6 +1,8 @@
 import { type FieldError, fieldForbidden, fieldInvalid } from '../../errors.ts';
 import { copyJson } from '../../scheme/defaults.ts';
+import { sortedJson } from '../../scheme/exact-json.ts';
 import type { Json } from '../../scheme/json.ts';
+import { byName } from '../../scheme/lists.ts';
 import { goForm } from '../meta/go-form.ts';
 import { same } from '../meta/rules.ts';
 import { unifiedDiff } from '../meta/unified-diff.ts';
@@ -127,16 +129,17 @@ function validateDeadline(next: number | undefined, old: number | undefined): Er
 }
 
 function onlyAddedTolerations(next: readonly Toleration[], old: readonly Toleration[]): Errors {
-  const isKept = ({ tolerationSeconds: _old, ...before }: Toleration): boolean =>
-    next.some(({ tolerationSeconds: _new, ...after }) => same(after, before));
-  return old.every(isKept)
+  const meaningOf = ({ tolerationSeconds: _, ...rest }: Toleration): string => sortedJson(rest);
+  const kept = new Set(next.map(meaningOf));
+  return old.every((one) => kept.has(meaningOf(one)))
     ? []
     : [fieldForbidden('spec.tolerations', 'existing toleration can not be modified except its tolerationSeconds')];
 }
 
-const onlyRemovedGates = (next: readonly PodSchedulingGate[], old: readonly PodSchedulingGate[]): Errors =>
-  next.flatMap(({ name }, i) =>
-    old.some((gate) => gate.name === name)
+function onlyRemovedGates(next: readonly PodSchedulingGate[], old: readonly PodSchedulingGate[]): Errors {
+  const known = byName(old);
+  return next.flatMap(({ name }, i) =>
+    known.has(name)
       ? []
       : [
           fieldForbidden(
@@ -145,6 +148,7 @@ const onlyRemovedGates = (next: readonly PodSchedulingGate[], old: readonly PodS
           ),
         ],
   );
+}
 
 /** The new spec with the old values of all that may change. */
 function withoutUpdatable(next: PodSpec, old: PodSpec): PodSpec {

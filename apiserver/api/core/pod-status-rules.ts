@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid } from '../../errors.ts';
+import { byName, repeats } from '../../scheme/lists.ts';
 import { subdomainName } from '../../scheme/names.ts';
 import { familyOf, legacyIp } from '../meta/ip-rules.ts';
 import { immutable } from '../meta/rules.ts';
@@ -79,10 +80,11 @@ function validateTransitions(
     restartPolicyRules.some(({ action }) => action === 'RestartAllContainers'),
   );
   if (containers !== undefined && isAllRestarted) return [];
+  const [statuses, named] = [byName(next), byName(containers)];
   return old.flatMap(({ name, state: { terminated } }, i) => {
-    const now = next.find((status) => status.name === name);
+    const now = statuses.get(name);
     if (terminated === undefined || now === undefined || now.state.terminated !== undefined) return [];
-    const container = containers?.find((one) => one.name === name);
+    const container = named.get(name);
     if (container !== undefined && isRestarted(container, spec, terminated.exitCode)) return [];
     return [fieldForbidden(`${field}[${i}].state`, 'may not be transitioned to non-terminated state')];
   });
@@ -100,15 +102,15 @@ function isRestarted({ restartPolicy, restartPolicyRules = [] }: Container, spec
 }
 
 function validateClaimStatuses({ resourceClaimStatuses = [] }: PodStatus, { resourceClaims = [] }: PodSpec): Errors {
+  const claims = byName(resourceClaims);
+  const isRepeated = repeats(resourceClaimStatuses.map(({ name }) => name));
   return resourceClaimStatuses.flatMap(({ name, resourceClaimName }, i) => {
     const field = `status.resourceClaimStatuses[${i}]`;
-    const isKnown = resourceClaims.some((claim) => claim.name === name);
+    const isKnown = claims.has(name);
     const why = 'must match the name of an entry in `spec.resourceClaims`';
     return [
       ...(isKnown ? [] : [fieldInvalid(`${field}.name`, name, why)]),
-      ...(resourceClaimStatuses.findIndex((one) => one.name === name) < i
-        ? [fieldDuplicate(`${field}.name`, name)]
-        : []),
+      ...(isRepeated[i] ? [fieldDuplicate(`${field}.name`, name)] : []),
       ...(resourceClaimName === undefined
         ? []
         : subdomainName(resourceClaimName, false).map((text) =>

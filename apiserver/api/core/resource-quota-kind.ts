@@ -1,4 +1,5 @@
 import { type FieldError, fieldInvalid } from '../../errors.ts';
+import { isAmong } from '../../scheme/lists.ts';
 import { compareQuantities } from '../../scheme/quantity.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
@@ -56,7 +57,7 @@ const validateAmounts = (amounts: Readonly<Record<string, string>> | undefined, 
   ]);
 
 const sameSet = (a: readonly string[] = [], b: readonly string[] = []): boolean =>
-  a.every((one) => b.includes(one)) && b.every((one) => a.includes(one));
+  a.every((one) => isAmong(b, one)) && b.every((one) => isAmong(a, one));
 
 /** Requests that may be more than the limits. */
 const oddBounds = (hard: Readonly<Record<string, string>>): readonly string[] =>

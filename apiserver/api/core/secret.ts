@@ -1,5 +1,5 @@
 import { type FieldError, fieldForbidden, fieldInvalid, fieldRequired, fieldTooLong } from '../../errors.ts';
-import { isObject } from '../../scheme/json.ts';
+import { isObject, ownOf } from '../../scheme/json.ts';
 import { parseJson, TextError } from '../../scheme/json-text.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
 import { configMapKey } from '../../scheme/names.ts';
@@ -61,7 +61,7 @@ function validate(object: Secret): readonly FieldError[] {
     sizeBytes += base64Bytes(value);
   }
   if (sizeBytes > MAX_DATA_BYTES) errors.push(fieldTooLong('data', MAX_DATA_BYTES));
-  errors.push(...(RULES[object.type ?? '']?.(object.data ?? {}, object) ?? []));
+  errors.push(...(ownOf(RULES, object.type ?? '')?.(object.data ?? {}, object) ?? []));
   return errors;
 }
 

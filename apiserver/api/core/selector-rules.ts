@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid, fieldRequired } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { labelValue, qualifiedName, subdomainName } from '../../scheme/names.ts';
 import type {
   NodeSelector,
@@ -82,30 +83,32 @@ export const labelName = (key: string, field: string): Errors =>
 /** Terms that say the same are refused. */
 export function validateTopologies(terms: readonly TopologySelectorTerm[], field: string): Errors {
   // The real server begins with as many empty terms as there are terms, so that an empty one counts as repeated.
-  const seen: string[] = terms.map(() => '[]');
+  const seen = new Map([['[]', terms.length]]);
   return terms.flatMap((term, i) => {
     const requirements = term.matchLabelExpressions ?? [];
     const place = `${field}[${i}]`;
+    const isRepeated = repeats(requirements.map(({ key }) => key));
     const errors = requirements.flatMap((one, j) => [
       ...validateTopology(one, `${place}.matchLabelExpressions[${j}]`),
-      ...(requirements.findIndex(({ key }) => key === one.key) < j
-        ? [fieldDuplicate(`${place}.matchLabelExpressions[${j}].key`, one.key)]
-        : []),
+      ...(isRepeated[j] ? [fieldDuplicate(`${place}.matchLabelExpressions[${j}].key`, one.key)] : []),
     ]);
     const meaning = JSON.stringify(
       [...new Map(requirements.map(({ key, values }) => [key, [...new Set(values ?? [])].sort()]))].sort(),
     );
-    const repeated = seen.filter((other) => other === meaning);
-    seen.push(meaning);
-    return [...errors, ...repeated.map(() => fieldDuplicate(`${place}.matchLabelExpressions`, ''))];
+    const count = seen.get(meaning) ?? 0;
+    seen.set(meaning, count + 1);
+    // One error for each earlier equal term would be a quadratic number of errors.
+    const duplicate = fieldDuplicate(`${place}.matchLabelExpressions`, '');
+    return [...errors, ...Array<FieldError>(Math.min(count, MAX_EQUAL_TERMS)).fill(duplicate)];
   });
 }
 
+const MAX_EQUAL_TERMS = 16;
+
 function validateTopology({ key, values }: TopologySelectorLabelRequirement, field: string): Errors {
   const all = values ?? [];
-  const repeated = all.flatMap((value, i) =>
-    all.indexOf(value) < i ? [fieldDuplicate(`${field}.values[${i}]`, value)] : [],
-  );
+  const isRepeated = repeats(all);
+  const repeated = all.flatMap((value, i) => (isRepeated[i] ? [fieldDuplicate(`${field}.values[${i}]`, value)] : []));
   return [
     ...(all.length === 0 ? [fieldRequired(`${field}.values`, '')] : []),
     ...repeated,

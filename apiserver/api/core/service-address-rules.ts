@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { familyOf, legacyIp } from '../meta/ip-rules.ts';
 import type { Service } from './service.ts';
 import { isHeadless, NO_CLUSTER_IP } from './service-traits.ts';
@@ -17,10 +18,11 @@ export function validateAddresses(service: Service, old: Service | undefined): r
   if (spec.type === 'ExternalName') return [];
   const { clusterIPs = [], ipFamilies = [], ipFamilyPolicy } = spec;
   const errors = [...validateFirst(service)];
+  const isRepeated = repeats(ipFamilies);
   for (const [i, family] of ipFamilies.entries()) {
     const field = `spec.ipFamilies[${i}]`;
     if (!FAMILIES.some((known) => known === family)) errors.push(fieldNotSupported(field, family, FAMILIES));
-    if (ipFamilies.indexOf(family) < i) errors.push(fieldDuplicate(field, family));
+    if (isRepeated[i]) errors.push(fieldDuplicate(field, family));
   }
   if (ipFamilyPolicy !== undefined && !POLICIES.some((known) => known === ipFamilyPolicy))
     errors.push(fieldNotSupported('spec.ipFamilyPolicy', ipFamilyPolicy, POLICIES));

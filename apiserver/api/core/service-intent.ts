@@ -27,8 +27,8 @@ export function dropFieldsOfOldType(next: Service, old: Service): void {
     if (sameList(spec.ipFamilies, before.ipFamilies)) delete spec.ipFamilies;
     if (spec.ipFamilyPolicy === before.ipFamilyPolicy) delete spec.ipFamilyPolicy;
   }
-  const known = nodePortsOf(old);
-  const hasNewNodePort = nodePortsOf(next).some((port) => !known.includes(port));
+  const known = new Set(nodePortsOf(old));
+  const hasNewNodePort = nodePortsOf(next).some((port) => !known.has(port));
   if (usesNodePorts(old) && !usesNodePorts(next) && !hasNewNodePort)
     for (const port of spec.ports ?? []) delete port.nodePort;
   if (needsHealthCheck(old) && !needsHealthCheck(next) && spec.healthCheckNodePort === before.healthCheckNodePort)
@@ -65,11 +65,11 @@ export function keepGivenValues(next: Service, old: Service): void {
 
 /** Ports are known by their names. */
 function keepNodePorts(next: Service, old: Service): void {
-  const sent = nodePortsOf(next);
+  const sent = new Set(nodePortsOf(next));
   const byName = new Map((old.spec.ports ?? []).map(({ name = '', nodePort }) => [name, nodePort]));
   for (const port of next.spec.ports ?? []) {
     const before = byName.get(port.name ?? '');
-    if ((port.nodePort ?? 0) === 0 && before !== undefined && !sent.includes(before)) port.nodePort = before;
+    if ((port.nodePort ?? 0) === 0 && before !== undefined && !sent.has(before)) port.nodePort = before;
   }
 }
 

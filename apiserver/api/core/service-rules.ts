@@ -6,6 +6,7 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { validateLabels } from '../../scheme/metadata.ts';
 import { dns1123Label, dns1123Subdomain, qualifiedName } from '../../scheme/names.ts';
 import { endpointIp, legacyCidr, legacyIp } from '../meta/ip-rules.ts';
@@ -140,15 +141,13 @@ function validateRepeatedPorts({ spec }: Service): readonly FieldError[] {
       ? [fieldForbidden(`${at(i)}.nodePort`, "may not be used when `type` is 'ClusterIP'")]
       : [],
   );
-  const isRepeated = (of: (port: ServicePort) => string, i: number): boolean =>
-    ports.findIndex((port) => of(port) === of(ports[i] as ServicePort)) < i;
+  const isNodePortRepeated = repeats(ports.map(({ protocol, nodePort = 0 }) => `${protocol}/${nodePort}`));
+  const isPortRepeated = repeats(ports.map(({ protocol, port = 0 }) => `${protocol}/${port}`));
   const nodePorts = ports.flatMap(({ nodePort = 0 }, i) =>
-    nodePort !== 0 && isRepeated((port) => `${port.protocol}/${port.nodePort ?? 0}`, i)
-      ? [fieldDuplicate(`${at(i)}.nodePort`, nodePort)]
-      : [],
+    nodePort !== 0 && isNodePortRepeated[i] ? [fieldDuplicate(`${at(i)}.nodePort`, nodePort)] : [],
   );
   const own = ports.flatMap(({ protocol: of = '', port = 0 }, i) => {
-    if (!isRepeated((other) => `${other.protocol}/${other.port ?? 0}`, i)) return [];
+    if (!isPortRepeated[i]) return [];
     const found = { Name: '', Protocol: of, AppProtocol: null, Port: port, TargetPort: 0, NodePort: 0 };
     return [fieldDuplicate(at(i), found)];
   });

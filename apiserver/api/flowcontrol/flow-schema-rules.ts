@@ -6,6 +6,7 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { labelName, subdomainName } from '../../scheme/names.ts';
 import { same } from '../meta/rules.ts';
 import type {
@@ -163,8 +164,9 @@ export function validateFlowStatus(status: {
   readonly conditions?: readonly { readonly type?: string | undefined }[] | undefined;
 }): readonly FieldError[] {
   const types = (status.conditions ?? []).map(({ type = '' }) => type);
+  const isRepeated = repeats(types);
   return types.flatMap((type, i) => [
-    ...(types.indexOf(type) < i ? [fieldDuplicate(`status.conditions[${i}].type`, type)] : []),
+    ...(isRepeated[i] ? [fieldDuplicate(`status.conditions[${i}].type`, type)] : []),
     ...(type === '' ? [fieldRequired(`status.conditions[${i}].type`, '')] : []),
   ]);
 }

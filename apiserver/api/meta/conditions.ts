@@ -6,6 +6,7 @@ import {
   fieldRequired,
   fieldTooLong,
 } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import type { Condition } from '../../scheme/meta-v1.ts';
 import { qualifiedName } from '../../scheme/names.ts';
 
@@ -22,10 +23,9 @@ export function validateConditions(
   field: string,
 ): readonly FieldError[] {
   const all = conditions ?? [];
+  const isRepeated = repeats(all.map(({ type }) => type));
   return all.flatMap((condition, i) => [
-    ...(all.findIndex(({ type }) => type === condition.type) < i
-      ? [fieldDuplicate(`${field}[${i}].type`, condition.type)]
-      : []),
+    ...(isRepeated[i] ? [fieldDuplicate(`${field}[${i}].type`, condition.type)] : []),
     ...validateCondition(condition, `${field}[${i}]`),
   ]);
 }

@@ -1,4 +1,5 @@
 import { type FieldError, fieldInvalid } from '../../errors.ts';
+import { isAmong } from '../../scheme/lists.ts';
 import { contains, formatCidr, formatIp, type IpAddress, type IpFamily, parseCidr, parseIp } from './ip.ts';
 
 /**
@@ -11,7 +12,7 @@ import { contains, formatCidr, formatIp, type IpAddress, type IpFamily, parseCid
  * earlier and still are.
  */
 export function legacyIp(field: string, value: string, existing: readonly string[] = []): readonly FieldError[] {
-  const fault = existing.includes(value) ? undefined : ipFault(value);
+  const fault = isAmong(existing, value) ? undefined : ipFault(value);
   return fault === undefined ? [] : [fieldInvalid(field, value, fault)];
 }
 
@@ -36,7 +37,7 @@ function ipFault(value: string): string | undefined {
 
 /** As `legacyIp`, for CIDRs. */
 export function legacyCidr(field: string, value: string, existing: readonly string[] = []): readonly FieldError[] {
-  if (existing.includes(value)) return [];
+  if (isAmong(existing, value)) return [];
   const range = parseCidr(value);
   if (range === undefined)
     return [fieldInvalid(field, value, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')];

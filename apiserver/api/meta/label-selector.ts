@@ -1,4 +1,5 @@
 import { type FieldError, fieldForbidden, fieldInvalid, fieldRequired } from '../../errors.ts';
+import { isAmong } from '../../scheme/lists.ts';
 import type { LabelSelector, LabelSelectorRequirement } from '../../scheme/meta-v1.ts';
 import { validateLabels } from '../../scheme/metadata.ts';
 import { labelValue, qualifiedName } from '../../scheme/names.ts';
@@ -61,9 +62,9 @@ export function selects(selector: LabelSelector | undefined | null, labels: Labe
 function satisfies({ operator, values = [] }: LabelSelectorRequirement, value: string | undefined): boolean {
   switch (operator) {
     case 'In':
-      return value !== undefined && values.includes(value);
+      return value !== undefined && isAmong(values, value);
     case 'NotIn':
-      return value === undefined || !values.includes(value);
+      return value === undefined || !isAmong(values, value);
     case 'Exists':
       return value !== undefined;
     case 'DoesNotExist':

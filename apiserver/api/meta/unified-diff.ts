@@ -16,7 +16,8 @@ const CONTEXT = 3;
  */
 export function unifiedDiff(old: Json, next: Json): string {
   const [a, b] = [linesOf(old), linesOf(next)];
-  const matches = [...matchingRuns(a, b, [0, a.length], [0, b.length]), { a: a.length, b: b.length, size: 0 }];
+  const runs = matchingRuns({ a, b, comparisonsLeft: MAX_COMPARISONS }, [0, a.length], [0, b.length]);
+  const matches = [...runs, { a: a.length, b: b.length, size: 0 }];
   return hunksOf(matches)
     .map((hunk) => hunkText(hunk, a, b))
     .join('');
@@ -26,14 +27,39 @@ const linesOf = (value: Json): readonly string[] => writeJson(value, 1).split('\
 
 type Range = readonly [from: number, to: number];
 
-function matchingRuns(a: readonly string[], b: readonly string[], inA: Range, inB: Range): readonly Match[] {
-  const longest = longestMatch(a, b, inA, inB);
+/** The search for the longest run is cubic at worst. Beyond this many comparisons of lines the diff is less exact. */
+const MAX_COMPARISONS = 2_000_000;
+
+interface Search {
+  readonly a: readonly string[];
+  readonly b: readonly string[];
+  comparisonsLeft: number;
+}
+
+function matchingRuns(search: Search, inA: Range, inB: Range): readonly Match[] {
+  const comparisons = (inA[1] - inA[0]) * (inB[1] - inB[0]);
+  if (comparisons > search.comparisonsLeft) return commonEnds(search, inA, inB);
+  search.comparisonsLeft -= comparisons;
+  const longest = longestMatch(search.a, search.b, inA, inB);
   if (longest.size === 0) return [];
   return [
-    ...matchingRuns(a, b, [inA[0], longest.a], [inB[0], longest.b]),
+    ...matchingRuns(search, [inA[0], longest.a], [inB[0], longest.b]),
     longest,
-    ...matchingRuns(a, b, [longest.a + longest.size, inA[1]], [longest.b + longest.size, inB[1]]),
+    ...matchingRuns(search, [longest.a + longest.size, inA[1]], [longest.b + longest.size, inB[1]]),
   ];
+}
+
+/** The equal lines at the start and at the end of two ranges. */
+function commonEnds({ a, b }: Search, [fromA, toA]: Range, [fromB, toB]: Range): readonly Match[] {
+  const most = Math.min(toA - fromA, toB - fromB);
+  let [head, tail] = [0, 0];
+  while (head < most && a[fromA + head] === b[fromB + head]) head++;
+  while (head + tail < most && a[toA - 1 - tail] === b[toB - 1 - tail]) tail++;
+  const ends = [
+    { a: fromA, b: fromB, size: head },
+    { a: toA - tail, b: toB - tail, size: tail },
+  ];
+  return ends.filter(({ size }) => size > 0);
 }
 
 /** Of equally long ones, the first in `a`, and of those the first in `b`. */

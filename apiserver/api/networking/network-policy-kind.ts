@@ -1,4 +1,5 @@
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
+import { groupBy } from '../../scheme/lists.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
 import { contains, parseCidr } from '../meta/ip.ts';
@@ -74,13 +75,12 @@ interface Existing {
 function validatePolicy(policy: NetworkPolicy, existing: Existing): readonly FieldError[] {
   const { podSelector, ingress = [], egress = [], policyTypes = [] } = policy.spec;
   const errors = [...validateLabelSelector(podSelector, 'spec.podSelector', { lenient: existing.lenient })];
-  const places = placesOf(policy);
+  const placesByRule = groupBy(placesOf(policy), ({ field }) => field.slice(0, field.indexOf(']') + 1));
   for (const [side, rules] of [['ingress', ingress] as const, ['egress', egress] as const]) {
     for (const [i, { ports = [] }] of rules.entries()) {
       const field = `spec.${side}[${i}]`;
       for (const [at, port] of ports.entries()) errors.push(...validatePort(port, `${field}.ports[${at}]`));
-      for (const place of places)
-        if (place.field.startsWith(`${field}.`)) errors.push(...validatePeer(place, existing));
+      for (const place of placesByRule.get(field) ?? []) errors.push(...validatePeer(place, existing));
     }
   }
   if (policyTypes.length > 2)

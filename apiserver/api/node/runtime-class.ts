@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid, fieldRequired } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
 import { validateLabels } from '../../scheme/metadata.ts';
 import { dns1123Label } from '../../scheme/names.ts';
@@ -80,11 +81,11 @@ function validateSchedulingTolerations(tolerations: NonNullable<Scheduling['tole
   const field = 'scheduling.tolerations';
   const meaningOf = ({ key = '', operator = '', value = '', effect = '' }: (typeof tolerations)[number]): string =>
     JSON.stringify([key, operator, value, effect]);
-  const meanings = tolerations.map(meaningOf);
+  const isRepeated = repeats(tolerations.map(meaningOf));
   return [
     ...validateTolerations(tolerations, field),
     ...tolerations.flatMap((one, i) =>
-      meanings.indexOf(meaningOf(one)) < i ? [fieldDuplicate(`${field}[${i}]`, goForm(one, toleration))] : [],
+      isRepeated[i] ? [fieldDuplicate(`${field}[${i}]`, goForm(one, toleration))] : [],
     ),
   ];
 }

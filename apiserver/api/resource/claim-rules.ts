@@ -1,4 +1,5 @@
 import { type FieldError, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
+import { byName } from '../../scheme/lists.ts';
 import { dns1123Subdomain } from '../../scheme/names.ts';
 import type {
   DeviceClaim,
@@ -34,12 +35,12 @@ export function defaultClaim({ devices }: ResourceClaimSpec): void {
 export type RequestNames = (name: string) => boolean;
 
 export function requestNamesOf({ requests }: DeviceClaim): RequestNames {
-  const names = new Map((requests ?? []).map(({ name, firstAvailable = [] }) => [name, firstAvailable]));
+  const names = new Map((requests ?? []).map(({ name, firstAvailable }) => [name, byName(firstAvailable)]));
   return (text) => {
     const [request = '', alternative, ...more] = text.split('/');
     const alternatives = names.get(request);
     if (more.length > 0 || alternatives === undefined) return false;
-    return alternative === undefined || alternatives.some(({ name }) => name === alternative);
+    return alternative === undefined || alternatives.has(alternative);
   };
 }
 

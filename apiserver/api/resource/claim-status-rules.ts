@@ -7,10 +7,11 @@ import {
   fieldTooLong,
   fieldTooMany,
 } from '../../errors.ts';
+import { sortedJson } from '../../scheme/exact-json.ts';
 import { validateNodeSelector } from '../core/selector-rules.ts';
 import { validateConditions } from '../meta/conditions.ts';
 import { interfaceAddress } from '../meta/ip-rules.ts';
-import { immutable, same } from '../meta/rules.ts';
+import { immutable } from '../meta/rules.ts';
 import { type RequestNames, requestNamesOf, validateRequestName, validateRequestNames } from './claim-rules.ts';
 import type {
   AllocatedDeviceStatus,
@@ -73,8 +74,8 @@ function validateReservation(next: ResourceClaim, old: ResourceClaim): readonly 
   if (reservedFor.length === 0) return [];
   const field = 'status.reservedFor';
   if (allocation === undefined) return [fieldForbidden(field, 'may not be specified when `allocated` is not set')];
-  const before = old.status.reservedFor ?? [];
-  const added = reservedFor.some((consumer) => !before.some((other) => same(consumer, other)));
+  const before = new Set((old.status.reservedFor ?? []).map(sortedJson));
+  const added = reservedFor.some((consumer) => !before.has(sortedJson(consumer)));
   if (next.metadata.deletionTimestamp === undefined || !added) return [];
   const why = 'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set';
   return [fieldForbidden(field, why)];

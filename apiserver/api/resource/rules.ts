@@ -9,6 +9,7 @@ import {
 } from '../../errors.ts';
 import { writeJson } from '../../scheme/exact-json.ts';
 import { isObject } from '../../scheme/json.ts';
+import { isAmong, repeats } from '../../scheme/lists.ts';
 import { dns1123Label, dns1123Subdomain, labelValue, qualifiedName } from '../../scheme/names.ts';
 import { validateDeviceExpression } from './device-expressions.ts';
 import type { DeviceSelector, DeviceToleration, OpaqueDeviceConfiguration } from './device-selectors.ts';
@@ -171,11 +172,12 @@ export function validateBindingConditions(
     ...validateList(conditions, MOST_BINDING_CONDITIONS, good, validateQualified),
     ...validateList(failures, MOST_BINDING_CONDITIONS, bad, validateQualified),
   ];
+  const [isConditionRepeated, isFailureRepeated] = [repeats(conditions), repeats(failures)];
   for (const [i, name] of conditions.entries())
-    if (conditions.indexOf(name) < i) errors.push(fieldDuplicate(`${good}[${i}]`, name));
+    if (isConditionRepeated[i]) errors.push(fieldDuplicate(`${good}[${i}]`, name));
   for (const [i, name] of failures.entries()) {
-    if (failures.indexOf(name) < i) errors.push(fieldDuplicate(`${bad}[${i}]`, name));
-    if (conditions.includes(name))
+    if (isFailureRepeated[i]) errors.push(fieldDuplicate(`${bad}[${i}]`, name));
+    if (isAmong(conditions, name))
       errors.push(
         fieldInvalid(`${bad}[${i}]`, name, 'bindingFailureConditions must not overlap with bindingConditions'),
       );

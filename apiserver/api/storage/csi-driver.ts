@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldInvalid, fieldNotSupported } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
 import { bool, type Infer, int64, kind, list, message, shape, text } from '../../scheme/shapes.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
@@ -166,9 +167,9 @@ function validateDriver(spec: CSIDriverSpec): readonly FieldError[] {
 }
 
 function validateTokenRequests(requests: readonly TokenRequest[], field: string): readonly FieldError[] {
+  const isRepeated = repeats(requests.map(({ audience }) => audience));
   return requests.flatMap(({ audience, expirationSeconds: seconds }, i) => {
-    if (requests.findIndex((other) => other.audience === audience) < i)
-      return [fieldDuplicate(`${field}[${i}].audience`, audience)];
+    if (isRepeated[i]) return [fieldDuplicate(`${field}[${i}].audience`, audience)];
     const place = `${field}[${i}].expirationSeconds`;
     if (seconds !== undefined && seconds < 600)
       return [fieldInvalid(place, seconds, 'may not specify a duration less than 10 minutes')];

@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldInvalid, fieldRequired } from '../../errors.ts';
+import { repeats } from '../../scheme/lists.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
 import { type Infer, int32, kind, list, message, shape, text } from '../../scheme/shapes.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
@@ -74,25 +75,27 @@ function unchanged(now: CSINodeDriver, before: CSINodeDriver): readonly FieldErr
   return same(a, b) ? [] : [fieldInvalid('spec.drivers', goForm(a, csiNodeDriver), 'field is immutable')];
 }
 
-const validateDrivers = (drivers: readonly CSINodeDriver[]): readonly FieldError[] =>
-  drivers.flatMap((driver, i) => [
+function validateDrivers(drivers: readonly CSINodeDriver[]): readonly FieldError[] {
+  const isRepeated = repeats(drivers.map(({ name }) => name));
+  return drivers.flatMap((driver, i) => [
     ...validateDriverName(driver.name, `spec.drivers[${i}].name`),
     ...validateNodeId(driver.nodeID, `spec.drivers[${i}].nodeID`),
     ...nonNegative(driver.allocatable?.count, `spec.drivers[${i}].allocatable.count`),
-    ...(drivers.findIndex(({ name }) => name === driver.name) < i
-      ? [fieldDuplicate(`spec.drivers[${i}].name`, driver.name)]
-      : []),
+    ...(isRepeated[i] ? [fieldDuplicate(`spec.drivers[${i}].name`, driver.name)] : []),
     ...validateTopologyKeys(driver.topologyKeys ?? [], `spec.drivers[${i}]`),
   ]);
+}
 
 function validateNodeId(id: string, field: string): readonly FieldError[] {
   if (id === '') return [fieldRequired(field, '')];
   return Buffer.byteLength(id) > 256 ? [fieldInvalid(field, id, 'must be 256 characters or less')] : [];
 }
 
-const validateTopologyKeys = (keys: readonly string[], field: string): readonly FieldError[] =>
-  keys.flatMap((key, i) => [
+function validateTopologyKeys(keys: readonly string[], field: string): readonly FieldError[] {
+  const isRepeated = repeats(keys);
+  return keys.flatMap((key, i) => [
     ...(key === '' ? [fieldRequired(field, '')] : []),
-    ...(keys.indexOf(key) < i ? [fieldDuplicate(field, key)] : []),
+    ...(isRepeated[i] ? [fieldDuplicate(field, key)] : []),
     ...labelName(key, field),
   ]);
+}

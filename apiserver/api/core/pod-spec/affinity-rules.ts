@@ -6,6 +6,7 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../../errors.ts';
+import { isAmong } from '../../../scheme/lists.ts';
 import type { LabelSelector } from '../../../scheme/meta-v1.ts';
 import { validateLabelSelector } from '../../meta/label-selector.ts';
 import { labelName, validateNodeSelector, validateNodeSelectorTerm } from '../selector-rules.ts';
@@ -74,7 +75,7 @@ function validateLabelKeys(
     ...keys(mismatchLabelKeys, 'mismatchLabelKeys'),
     ...repeatedKeys(matchLabelKeys, labelSelector, field),
     ...matchLabelKeys.flatMap((key, i) =>
-      mismatchLabelKeys.includes(key)
+      isAmong(mismatchLabelKeys, key)
         ? [fieldInvalid(`${field}.matchLabelKeys[${i}]`, key, 'exists in both matchLabelKeys and mismatchLabelKeys')]
         : [],
     ),
@@ -84,8 +85,9 @@ function validateLabelKeys(
 /** The server adds each key to the selector once: a second time it was the client's. */
 function repeatedKeys(matchLabelKeys: readonly string[], selector: LabelSelector | undefined, field: string): Errors {
   const seen = new Set(Object.keys(selector?.matchLabels ?? {}));
+  const places = new Map(matchLabelKeys.map((key, i) => [key, i]));
   return (selector?.matchExpressions ?? []).flatMap(({ key }) => {
-    const at = matchLabelKeys.lastIndexOf(key);
+    const at = places.get(key) ?? -1;
     const isRepeated = at >= 0 && seen.has(key);
     seen.add(key);
     return isRepeated ? [fieldInvalid(`${field}[${at}]`, key, 'exists in both matchLabelKeys and labelSelector')] : [];
@@ -95,8 +97,10 @@ function repeatedKeys(matchLabelKeys: readonly string[], selector: LabelSelector
 const ACTIONS = ['DoNotSchedule', 'ScheduleAnyway'];
 const INCLUSIONS = ['Honor', 'Ignore'];
 
-export const validateSpread = (constraints: readonly TopologySpreadConstraint[], field: string): Errors =>
-  constraints.flatMap((constraint, i) => {
+export function validateSpread(constraints: readonly TopologySpreadConstraint[], field: string): Errors {
+  const keyOf = (one: TopologySpreadConstraint): string => JSON.stringify([one.topologyKey, one.whenUnsatisfiable]);
+  const lastPlaces = new Map(constraints.map((one, i) => [keyOf(one), i]));
+  return constraints.flatMap((constraint, i) => {
     const place = `${field}[${i}]`;
     const { maxSkew, topologyKey, whenUnsatisfiable: action, minDomains } = constraint;
     const errors: FieldError[] = [];
@@ -106,10 +110,7 @@ export const validateSpread = (constraints: readonly TopologySpreadConstraint[],
     positive(maxSkew, 'maxSkew');
     if (topologyKey === '') errors.push(fieldRequired(`${place}.topologyKey`, 'can not be empty'));
     if (!ACTIONS.includes(action)) errors.push(fieldNotSupported(`${place}.whenUnsatisfiable`, action, ACTIONS));
-    const isRepeated = constraints
-      .slice(i + 1)
-      .some((other) => other.topologyKey === topologyKey && other.whenUnsatisfiable === action);
-    if (isRepeated)
+    if (lastPlaces.get(keyOf(constraint)) !== i)
       errors.push(fieldDuplicate(`${place}.{topologyKey, whenUnsatisfiable}`, `{${topologyKey}, ${action}}`));
     if (minDomains !== undefined) {
       positive(minDomains, 'minDomains');
@@ -127,3 +128,4 @@ export const validateSpread = (constraints: readonly TopologySpreadConstraint[],
       ...validateLabelSelector(constraint.labelSelector, `${place}.labelSelector`),
     ];
   });
+}

@@ -38,16 +38,47 @@ function pathsOf({ configMap, secret, downwardAPI, serviceAccountToken }: Volume
   return serviceAccountToken === undefined ? [] : from([serviceAccountToken], 'ServiceAccountToken');
 }
 
-function overlapsIn(paths: readonly Path[]): readonly string[] {
-  const trimmed = paths.map(({ path, source }) => ({ path: path.replace(/\/+$/, ''), source }));
-  return trimmed.flatMap((one, i) =>
-    trimmed
-      .slice(0, i)
-      .filter((other) => one.path !== '' && other.path !== '' && isWithin(one.path, other.path))
-      .map((other) => `${textOf(one)} with ${textOf(other)}`),
-  );
+/** More warnings than these would not fit into the response's headers. */
+const MAX_OVERLAPS = 200;
+
+/** A directory or file of a volume. */
+interface Entry {
+  readonly children: Map<string, Entry>;
+  /** Indices of the paths that end here, and of those that lead further down. */
+  readonly ending: number[];
+  readonly passing: number[];
 }
 
-const isWithin = (a: string, b: string): boolean => `${a}/`.startsWith(`${b}/`) || `${b}/`.startsWith(`${a}/`);
+const newEntry = (): Entry => ({ children: new Map(), ending: [], passing: [] });
+
+function overlapsIn(paths: readonly Path[]): readonly string[] {
+  if (paths.length < 2) return [];
+  const trimmed = paths.map(({ path, source }) => ({ path: path.replace(/(?<!\/)\/+$/, ''), source }));
+  const root = newEntry();
+  const found: string[] = [];
+  for (const [i, one] of trimmed.entries()) {
+    if (one.path === '') continue;
+    for (const other of addPath(root, one.path, i)) found.push(`${textOf(one)} with ${textOf(trimmed[other] as Path)}`);
+    if (found.length >= MAX_OVERLAPS) break;
+  }
+  return found;
+}
+
+/** Adds a path to the tree and returns the indices of the earlier paths that equal it, contain it or are within it. */
+function addPath(root: Entry, path: string, index: number): readonly number[] {
+  const overlapping: (readonly number[])[] = [];
+  let entry = root;
+  for (const name of path.split('/')) {
+    if (entry.ending.length > 0) overlapping.push(entry.ending);
+    entry.passing.push(index);
+    const child = entry.children.get(name) ?? newEntry();
+    entry.children.set(name, child);
+    entry = child;
+  }
+  const others = [...overlapping, entry.ending, entry.passing].flat().sort((a, b) => a - b);
+  entry.ending.push(index);
+  return others.slice(0, MAX_OVERLAPS);
+}
+
 const textOf = ({ path, source }: Path): string =>
   source === '' ? JSON.stringify(path) : `${JSON.stringify(path)} (${source})`;

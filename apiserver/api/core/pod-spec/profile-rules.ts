@@ -6,6 +6,7 @@ import {
   fieldRequired,
   fieldTooLong,
 } from '../../../errors.ts';
+import { isAmong } from '../../../scheme/lists.ts';
 import type { ObjectMeta } from '../../../scheme/meta-v1.ts';
 import { goForm } from '../../meta/go-form.ts';
 import type { PodSpec } from './pod-spec.ts';
@@ -75,7 +76,7 @@ export function validateProfileAnnotations({ annotations = {} }: ObjectMeta, spe
       const container = key.slice(APP_ARMOR.length);
       const isProfile = ['', 'runtime/default', 'unconfined'].includes(value) || value.startsWith('localhost/');
       return [
-        ...(names.includes(container) ? [] : [fieldInvalid(`${field}[${key}]`, container, 'container not found')]),
+        ...(isAmong(names, container) ? [] : [fieldInvalid(`${field}[${key}]`, container, 'container not found')]),
         ...(isProfile
           ? []
           : [fieldInvalid(`${field}[${key}]`, value, `invalid AppArmor profile name: ${JSON.stringify(value)}`)]),

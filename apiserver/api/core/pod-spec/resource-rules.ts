@@ -7,6 +7,7 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../../errors.ts';
+import { isAmong } from '../../../scheme/lists.ts';
 import { compareQuantities, formatQuantity, parseQuantity } from '../../../scheme/quantity.ts';
 import {
   mayOvercommit,
@@ -73,9 +74,13 @@ function isWholePages(name: string, amount: string): boolean {
   return size > 0n && quantityOf(amount).nanos % size === 0n;
 }
 
+/** Each error lists the Pod's claims, so the list needs a bound. */
+const MAX_LISTED_CLAIMS = 32;
+
 /** The claims of a container are the Pod's; one may be used once, or once for each of its requests. */
 function validateClaimNames(claims: readonly ResourceClaim[], names: readonly string[], field: string): Errors {
   const seen = new Set<string>();
+  const requestCounts = new Map<string, number>();
   return claims.flatMap(({ name, request = '' }, i) => {
     const place = `${field}[${i}]`;
     if (name === '') return [fieldRequired(place, '')];
@@ -86,11 +91,12 @@ function validateClaimNames(claims: readonly ResourceClaim[], names: readonly st
       const key = request === '' ? name : `${name}/${request}`;
       if (seen.has(key)) errors.push(fieldDuplicate(place, key));
       else if (request === '')
-        for (const other of seen) if (other.startsWith(`${name}/`)) errors.push(fieldDuplicate(place, name));
+        for (let left = requestCounts.get(name) ?? 0; left > 0; left--) errors.push(fieldDuplicate(place, name));
+      else requestCounts.set(name, (requestCounts.get(name) ?? 0) + 1);
       seen.add(key);
     }
-    if (!names.includes(name)) {
-      const known = names.length === 0 ? ' which is empty' : `: ${[...names].sort().join(', ')}`;
+    if (!isAmong(names, name)) {
+      const known = names.length === 0 ? ' which is empty' : `: ${names.slice(0, MAX_LISTED_CLAIMS).sort().join(', ')}`;
       errors.push(fieldNotFound(place, name, `must be one of the names in pod.spec.resourceClaims${known}`));
     }
     return errors;

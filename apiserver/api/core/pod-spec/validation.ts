@@ -6,6 +6,7 @@ import {
   fieldNotFound,
   fieldRequired,
 } from '../../../errors.ts';
+import { byName, repeats } from '../../../scheme/lists.ts';
 import type { ObjectMeta } from '../../../scheme/meta-v1.ts';
 import { validateAnnotations, validateLabels } from '../../../scheme/metadata.ts';
 import { subdomainName } from '../../../scheme/names.ts';
@@ -124,21 +125,23 @@ function validateNames(spec: PodSpec, field: string): Errors {
 }
 
 function validateGates(gates: readonly PodSchedulingGate[], field: string): Errors {
+  const isRepeated = repeats(gates.map(({ name }) => name));
   return gates.flatMap(({ name }, i) => [
     ...qualified(name, `${field}[${i}]`),
-    ...(gates.findIndex((gate) => gate.name === name) < i ? [fieldDuplicate(`${field}[${i}]`, name)] : []),
+    ...(isRepeated[i] ? [fieldDuplicate(`${field}[${i}]`, name)] : []),
   ]);
 }
 
 function validateResourceClaims(claims: readonly PodResourceClaim[], field: string, pod?: ObjectMeta): Errors {
   const isStatic = Object.hasOwn(pod?.annotations ?? {}, 'kubernetes.io/config.mirror');
   if (isStatic) return claims.map(() => fieldForbidden('', 'static pods do not support resource claims'));
+  const isRepeated = repeats(claims.map(({ name }) => name));
   return claims.flatMap((claim, i) => {
     const place = `${field}[${i}]`;
     const { name, resourceClaimName, resourceClaimTemplateName } = claim;
     const errors: FieldError[] = [];
     if (name === '') errors.push(fieldRequired(`${place}.name`, ''));
-    else if (claims.findIndex((one) => one.name === name) < i) errors.push(fieldDuplicate(`${place}.name`, name));
+    else if (isRepeated[i]) errors.push(fieldDuplicate(`${place}.name`, name));
     else errors.push(...label(name, `${place}.name`));
     const refuse = (why: string): void => {
       errors.push(fieldInvalid(place, goForm(claim, podResourceClaim), why));
@@ -157,16 +160,18 @@ function validateResourceClaims(claims: readonly PodResourceClaim[], field: stri
 }
 
 /** Variables out of files: these lie in a volume that containers share. */
-const validateFileKeys = (spec: PodSpec, field: string): Errors =>
-  everyContainer(spec, field).flatMap(({ container, field: place }) =>
+function validateFileKeys(spec: PodSpec, field: string): Errors {
+  const volumes = byName(spec.volumes);
+  return everyContainer(spec, field).flatMap(({ container, field: place }) =>
     (container.env ?? []).flatMap(({ valueFrom }, i) => {
       const name = valueFrom?.fileKeyRef?.volumeName;
       if (name === undefined) return [];
       const at = `${place}.env[${i}].valueFrom.fileKeyRef.volumeName`;
-      const volume = spec.volumes?.find((one) => one.name === name);
+      const volume = volumes.get(name);
       if (volume === undefined) return [fieldNotFound(at, name)];
       return volume.emptyDir === undefined
         ? [fieldInvalid(at, name, 'referenced volume must be of type emptyDir')]
         : [];
     }),
   );
+}

@@ -1,4 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid, fieldRequired } from '../../../errors.ts';
+import { isAmong } from '../../../scheme/lists.ts';
 import type { ObjectMeta } from '../../../scheme/meta-v1.ts';
 import { validateAnnotations, validateLabels } from '../../../scheme/metadata.ts';
 import { subdomainName } from '../../../scheme/names.ts';
@@ -59,7 +60,7 @@ export function validateVolumes(
     errors.push(...found);
     const claim = persistentVolumeClaim?.claimName ?? '';
     const why = 'must not reference a PVC that gets created for an ephemeral volume';
-    if (persistentVolumeClaim !== undefined && claims.includes(claim))
+    if (persistentVolumeClaim !== undefined && isAmong(claims, claim))
       errors.push(fieldInvalid(`${at}.persistentVolumeClaim.claimName`, claim, why));
   }
   return { errors, valid };

@@ -1,3 +1,4 @@
+import { repeats } from '../../../scheme/lists.ts';
 import type { ObjectMeta } from '../../../scheme/meta-v1.ts';
 import { ipWarnings } from '../../meta/ip-rules.ts';
 import { deprecatedNodeLabel } from '../node-labels.ts';
@@ -152,10 +153,9 @@ function repeated<K extends string>(
   key: K,
   field: string,
 ): readonly string[] {
+  const isRepeated = repeats(items.map((item) => item[key]));
   return items.flatMap((item, i) =>
-    items.findIndex((other) => other[key] === item[key]) < i
-      ? [`${field}[${i}].${key}: duplicate ${key} ${JSON.stringify(item[key] ?? '')}`]
-      : [],
+    isRepeated[i] ? [`${field}[${i}].${key}: duplicate ${key} ${JSON.stringify(item[key] ?? '')}`] : [],
   );
 }
 
@@ -169,12 +169,13 @@ const fractionWarnings = (amounts: { readonly [name: string]: string } | undefin
   });
 
 /** A variable may be built upon its former value; one that only hides it gets lost in an apply. */
-const hiddenVariables = ({ env = [] }: Container, field: string): readonly string[] =>
-  env.flatMap(({ name, value = '', valueFrom }, i) => {
-    const isRepeated = env.findIndex((other) => other.name === name) < i;
+function hiddenVariables({ env = [] }: Container, field: string): readonly string[] {
+  const isRepeated = repeats(env.map(({ name }) => name));
+  return env.flatMap(({ name, value = '', valueFrom }, i) => {
     const reference = `$(${name})`;
     const buildsUpon = valueFrom === undefined && value !== reference && value.includes(reference);
-    return isRepeated && !buildsUpon
+    return isRepeated[i] && !buildsUpon
       ? [`${field}.env[${i}]: hides previous definition of "${name}", which may be dropped when using apply`]
       : [];
   });
+}
