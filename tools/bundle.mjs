@@ -106,7 +106,7 @@ function packages() {
   return {
     name: 'packages',
     setup({ onLoad, onResolve }) {
-      onResolve({ filter: /^fastify$/ }, ({ path }) => ({ path, external: true }));
+      onResolve({ filter: /^(fastify|bufferutil|utf-8-validate)$/ }, ({ path }) => ({ path, external: true }));
       onResolve({ filter: /^@grpc\/grpc-js$/ }, ({ path, importer }) =>
         importer.endsWith('grpc-js-transport.js') ? { path, external: true } : undefined,
       );

@@ -4,7 +4,20 @@ import { join } from 'node:path';
 import type { Edit, Mutation } from './mutation.ts';
 
 /** The folders of the compiled tree that the simulator needs. */
-const ROOMS = ['base', 'io', 'proto', 'http2', 'raft', 'storage', 'watch', 'client', 'member', 'apiserver', 'chaos'];
+const ROOMS = [
+  'base',
+  'io',
+  'proto',
+  'http2',
+  'websocket',
+  'raft',
+  'storage',
+  'watch',
+  'client',
+  'member',
+  'apiserver',
+  'chaos',
+];
 
 /** The compiled tree again, elsewhere, where files can be changed. */
 export class MutableTree {

@@ -1,32 +1,28 @@
-import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-
-/** What every server adds to a client's key. Source: RFC 6455 §1.3. */
-const GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 
 /** Whether a request asks to become a WebSocket. */
 export function asksForWebSocket({ headers }: IncomingMessage): boolean {
   return hasToken(headers.connection, 'upgrade') && hasToken(headers.upgrade, 'websocket');
 }
 
-/**
- * The head of the answer that makes it one, or of the refusal. A `Bearer` among the protocols is agreed to: it brings a
- * token.
- */
-export function handshake({ method, headers }: IncomingMessage): { readonly accepted: boolean; readonly head: string } {
+/** Returns the key of a valid handshake; undefined for a malformed one. */
+export function handshakeKey({ method, headers }: IncomingMessage): string | undefined {
   const key = headers['sec-websocket-key'] ?? '';
-  if (method !== 'GET' || headers['sec-websocket-version'] !== '13' || Buffer.from(key, 'base64').length !== 16) {
-    const text = 'Bad Request\n';
-    const head = `HTTP/1.1 400 Bad Request\r\nSec-WebSocket-Version: 13\r\nContent-Type: text/plain; charset=utf-8\r\n`;
-    return { accepted: false, head: `${head}Content-Length: ${text.length}\r\nConnection: close\r\n\r\n${text}` };
-  }
-  const accept = createHash('sha1')
-    .update(key + GUID)
-    .digest('base64');
-  const protocol = headers['sec-websocket-protocol']?.startsWith('Bearer') ? 'Sec-WebSocket-Protocol: Bearer\r\n' : '';
-  const head = `HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n`;
-  return { accepted: true, head: `${head}Sec-WebSocket-Accept: ${accept}\r\n${protocol}\r\n` };
+  const isValid =
+    method === 'GET' && headers['sec-websocket-version'] === '13' && Buffer.from(key, 'base64').length === 16;
+  return isValid ? key : undefined;
 }
+
+/** The response to a malformed handshake. */
+export const BAD_HANDSHAKE = [
+  'HTTP/1.1 400 Bad Request',
+  'Sec-WebSocket-Version: 13',
+  'Content-Type: text/plain; charset=utf-8',
+  'Content-Length: 12',
+  'Connection: close',
+  '',
+  'Bad Request\n',
+].join('\r\n');
 
 /**
  * The client's credentials, as the `Authorization` of the call: `Sec-WebSocket-Protocol: Bearer, TOKEN`, since a

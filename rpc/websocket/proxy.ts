@@ -1,7 +1,8 @@
-import { request as httpRequest, type IncomingMessage, type Server } from 'node:http';
+import { type ClientRequest, request as httpRequest, type IncomingMessage, type Server } from 'node:http';
 import { type Duplex, duplexPair } from 'node:stream';
-import { CloseCode, closePayload, FrameReader, frame, Opcode, type Received, WebSocketError } from './frames.ts';
-import { authorizationOf, handshake } from './handshake.ts';
+import { acceptWebSocket, type WebSocketConnection } from '../../websocket/connection.ts';
+import { GATEWAY_LIMITS } from '../gateway/limits.ts';
+import { authorizationOf, BAD_HANDSHAKE, handshakeKey } from './handshake.ts';
 
 const NEWLINE = Buffer.from('\n');
 
@@ -13,17 +14,41 @@ const NEWLINE = Buffer.from('\n');
  */
 export function serveWebSocket(server: Server, request: IncomingMessage, socket: Duplex, head: Buffer): void {
   socket.on('error', () => socket.destroy());
-  const { accepted, head: answer } = handshake(request);
-  if (!accepted) {
-    socket.end(answer);
+  const key = handshakeKey(request);
+  if (key === undefined) {
+    socket.end(BAD_HANDSHAKE);
     return;
   }
-  socket.write(answer);
-  new Proxied(socket, postTo(server, request)).begin(head);
+  const call = postTo(server, request);
+  const carriesToken = request.headers['sec-websocket-protocol']?.startsWith('Bearer') === true;
+  const webSocket = acceptWebSocket(socket, {
+    key,
+    head,
+    headers: carriesToken ? { 'sec-websocket-protocol': 'Bearer' } : {},
+    maxMessageBytes: GATEWAY_LIMITS.maxValueBytes,
+    highWaterBytes: socket.writableHighWaterMark,
+    onMessage(payload) {
+      if (!call.write(Buffer.concat([payload, NEWLINE]))) webSocket?.pause();
+    },
+  });
+  call.on('error', () => socket.end());
+  if (webSocket === undefined) {
+    call.destroy();
+    return;
+  }
+  webSocket.closed.addEventListener('abort', () => call.destroy());
+  call.on('drain', () => webSocket.resume());
+  call.on('response', (response) => {
+    sendLines(response, webSocket).then(
+      () => webSocket.close(),
+      () => socket.end(),
+    );
+  });
+  call.flushHeaders();
 }
 
 /** A POST whose connection never leaves the process. */
-function postTo(server: Server, { url, headers, socket }: IncomingMessage): ReturnType<typeof httpRequest> {
+function postTo(server: Server, { url, headers, socket }: IncomingMessage): ClientRequest {
   const [near, far] = duplexPair();
   // Unlike those of a socket, the ends of a pair do not notice that the other one has gone.
   near.once('close', () => far.destroy());
@@ -45,86 +70,23 @@ function postTo(server: Server, { url, headers, socket }: IncomingMessage): Retu
   });
 }
 
-/** One WebSocket and its call. */
-class Proxied {
-  readonly #socket: Duplex;
-  readonly #call: ReturnType<typeof httpRequest>;
-  readonly #reader = new FrameReader();
-  #line: Buffer[] = [];
-
-  constructor(socket: Duplex, call: ReturnType<typeof httpRequest>) {
-    this.#socket = socket;
-    this.#call = call;
-  }
-
-  begin(head: Buffer): void {
-    const socket = this.#socket;
-    socket.on('data', (bytes: Buffer) => this.#onBytes(bytes));
-    socket.once('close', () => this.#call.destroy());
-    this.#call.on('error', () => this.#end());
-    this.#call.on('drain', () => socket.resume());
-    this.#call.on('response', (response) => this.#onResponse(response));
-    this.#call.flushHeaders();
-    if (head.length > 0) this.#onBytes(head);
-    socket.resume();
-  }
-
-  #onBytes(bytes: Buffer): void {
-    try {
-      for (const received of this.#reader.push(bytes)) this.#onReceived(received);
-    } catch (error) {
-      if (!(error instanceof WebSocketError)) throw error;
-      this.#end(error.closeCode, error.message);
-    }
-  }
-
-  #onReceived({ opcode, payload }: Received): void {
-    switch (opcode) {
-      case Opcode.PING:
-        this.#socket.write(frame(Opcode.PONG, payload));
-        return;
-      case Opcode.PONG:
-        return;
-      case Opcode.CLOSE:
-        this.#end(CloseCode.NORMAL);
-        return;
-      default:
-        if (!this.#call.write(Buffer.concat([payload, NEWLINE]))) this.#socket.pause();
-    }
-  }
-
-  #onResponse(response: IncomingMessage): void {
-    this.#socket.on('drain', () => response.resume());
-    response.on('data', (chunk: Buffer) => {
-      const isTaken = this.#onAnswer(chunk);
-      if (!isTaken) response.pause();
-    });
-    response.on('end', () => {
-      if (this.#line.length > 0) this.#onAnswer(NEWLINE);
-      this.#end(CloseCode.NORMAL);
-    });
-    response.on('error', () => this.#end());
-  }
-
-  /** Sends the lines that are whole by now; false when the client has not taken what is before them. */
-  #onAnswer(chunk: Buffer): boolean {
-    let isTaken = true;
+/** Sends each non-empty line of the response as a message, no faster than the client reads. */
+async function sendLines(response: AsyncIterable<Buffer>, webSocket: WebSocketConnection): Promise<void> {
+  let parts: Buffer[] = [];
+  const sendLine = (): void => {
+    const line = Buffer.concat(parts);
+    parts = [];
+    if (line.length > 0) webSocket.send(line, { isText: true });
+  };
+  for await (const chunk of response) {
     let from = 0;
-    for (let end = chunk.indexOf(0x0a); end >= 0; end = chunk.indexOf(0x0a, from)) {
-      this.#line.push(chunk.subarray(from, end));
-      const line = Buffer.concat(this.#line);
-      this.#line = [];
+    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, from)) {
+      parts.push(chunk.subarray(from, end));
+      sendLine();
       from = end + 1;
-      if (line.length > 0) isTaken = this.#socket.write(frame(Opcode.TEXT, line));
     }
-    if (from < chunk.length) this.#line.push(chunk.subarray(from));
-    return isTaken;
+    parts.push(chunk.subarray(from));
+    await webSocket.drained();
   }
-
-  #end(code?: number, text?: string): void {
-    if (this.#socket.writableEnded) return;
-    if (code === undefined) this.#socket.end();
-    else this.#socket.end(frame(Opcode.CLOSE, closePayload(code, text)));
-    this.#call.destroy();
-  }
+  sendLine();
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-import { FrameReader, frame } from '../../rpc/websocket/frames.ts';
 import { authorizationOf } from '../../rpc/websocket/handshake.ts';
 import { RealCluster } from '../member/kit.ts';
 import { type FakeServer, serveFake } from './fake-kv.ts';
@@ -95,7 +94,7 @@ suite('the gateway over WebSockets', () => {
     ['a control frame in fragments', clientFrame('x', { opcode: 9, isLast: false }), 1002],
     ['a control frame that is too long', clientFrame('x'.repeat(126), { opcode: 9 }), 1002],
     ['a frame of 2^62 bytes', Buffer.from([0x81, 0xff, 0x40, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4]), 1009],
-    ['a goodbye', clientFrame('', { opcode: 8 }), 1000],
+    ['a goodbye', Buffer.from([0x88, 0x82, 0, 0, 0, 0, 0x03, 0xe8]), 1000],
   ] as const) {
     test(`${name}: closed with ${code}`, TIMEOUT, async () => {
       const { frames, isClosed } = await talk('/v3/watch', { send: [{ bytes }], count: 1, untilClosed: true });
@@ -134,31 +133,6 @@ suite('the gateway over WebSockets', () => {
   });
 
   test('nothing of this was a defect', () => assert.deepEqual(server.defects, []));
-});
-
-test('frames come byte by byte, and many at once', () => {
-  const bytes = Buffer.concat([
-    clientFrame('one'),
-    clientFrame('t', { isLast: false }),
-    clientFrame('wo', { opcode: 0 }),
-  ]);
-  const single = new FrameReader();
-  const slowly = [...bytes].flatMap((byte) => single.push(Buffer.from([byte])));
-  const atOnce = new FrameReader().push(bytes);
-  assert.deepEqual(
-    [slowly, atOnce].map((received) => received.map(({ payload }) => payload.toString())),
-    [
-      ['one', 'two'],
-      ['one', 'two'],
-    ],
-  );
-});
-
-test('lengths of each form', () => {
-  for (const length of [0, 125, 126, 65_535, 65_536]) {
-    const bytes = frame(1, Buffer.alloc(length));
-    assert.equal(bytes.length, length + (length < 126 ? 2 : length < 65_536 ? 4 : 10));
-  }
 });
 
 test('who the client is', () => {

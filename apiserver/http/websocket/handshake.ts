@@ -1,7 +1,5 @@
-import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 
-const GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 /**
  * A sub-protocol that carries a bearer token: browsers cannot set headers. Source: apiserver
  * authentication/request/websocket.
@@ -38,22 +36,8 @@ export function protocolsOf(headers: IncomingHttpHeaders): Protocols | undefined
   return isWellFormed ? { token: Buffer.from(encoded, 'base64url').toString('utf8'), names } : undefined;
 }
 
-/**
- * The headers of the answer that opens the WebSocket; undefined: the request is malformed. Source:
- * golang.org/x/net/websocket.
- */
-export function acceptance(
-  headers: IncomingHttpHeaders,
-  { names }: Protocols,
-): Readonly<Record<string, string>> | undefined {
+/** Returns the key of a valid handshake; undefined for a malformed one. Source: golang.org/x/net/websocket. */
+export function handshakeKey(headers: IncomingHttpHeaders, { names }: Protocols): string | undefined {
   const key = headers['sec-websocket-key'];
-  const [protocol] = names;
-  if (key === undefined || key === '' || headers['sec-websocket-version'] !== '13' || names.length > 1)
-    return undefined;
-  return {
-    upgrade: 'websocket',
-    connection: 'Upgrade',
-    'sec-websocket-accept': createHash('sha1').update(`${key}${GUID}`).digest('base64'),
-    ...(protocol === undefined ? {} : { 'sec-websocket-protocol': protocol }),
-  };
+  return key === '' || headers['sec-websocket-version'] !== '13' || names.length > 1 ? undefined : key;
 }

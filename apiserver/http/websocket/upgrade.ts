@@ -1,18 +1,19 @@
-import { type Server as HttpServer, type IncomingMessage, ServerResponse, STATUS_CODES } from 'node:http';
+import { type Server as HttpServer, type IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { Cancellation, type CancelSignal } from '../../../base/cancel.ts';
 import { takeUpgrades } from '../../../http2/upgrade-offers.ts';
+import { acceptWebSocket } from '../../../websocket/connection.ts';
 import { badRequest, unauthorized } from '../../errors.ts';
 import type { ApiRequest } from '../../handlers/api-request.ts';
 import { errorReply } from '../../handlers/error-reply.ts';
 import type { Reply } from '../../handlers/reply.ts';
 import type { Logger } from '../../logger.ts';
 import { Http1Response } from '../http1-response.ts';
+import { HTTP_LIMITS } from '../limits.ts';
 import { writeReply } from '../write-reply.ts';
-import { CloseCode } from './frames.ts';
-import { acceptance, isWebSocketRequest, type Protocols, protocolsOf } from './handshake.ts';
+import { handshakeKey, isWebSocketRequest, type Protocols, protocolsOf } from './handshake.ts';
+import { WEBSOCKET_LIMITS } from './limits.ts';
 import { eventSink } from './watch-sink.ts';
-import { WebSocket } from './web-socket.ts';
 
 export interface UpgradeOptions {
   readonly handler: (request: ApiRequest) => Promise<Reply>;
@@ -66,8 +67,8 @@ async function exchange(
   if (gone.aborted) return;
   if (reply.type !== 'stream' || isConnection(request) || protocols === undefined)
     return answer(request, socket, reply, gone);
-  const accepted = acceptance(request.headers, protocols);
-  if (accepted === undefined) {
+  const key = handshakeKey(request.headers, protocols);
+  if (key === undefined) {
     const refusal = errorReply(badRequest('the request for a WebSocket is malformed'), request.headers.accept);
     return answer(
       request,
@@ -77,11 +78,19 @@ async function exchange(
     );
   }
   const { 'content-type': contentType, ...others } = reply.headers;
-  socket.write(headOf(101, { ...others, ...accepted }));
-  // Clients have nothing to say in a watch. Source: wsstream.IgnoreReceives.
-  const webSocket = new WebSocket(socket, { head, onMessage: () => undefined });
+  const webSocket = acceptWebSocket(socket, {
+    key,
+    head,
+    headers: { ...others, 'sec-websocket-protocol': protocols.names },
+    maxMessageBytes: WEBSOCKET_LIMITS.maxMessageBytes,
+    highWaterBytes: HTTP_LIMITS.writeHighWaterBytes,
+    keepAlive: { intervalMs: WEBSOCKET_LIMITS.pingIntervalMs, timeoutMs: WEBSOCKET_LIMITS.pongTimeoutMs },
+    // A watch ignores messages from the client. Source: wsstream.IgnoreReceives.
+    onMessage: () => undefined,
+  });
+  if (webSocket === undefined) return;
   await reply.run(eventSink(webSocket, String(contentType)));
-  webSocket.close(CloseCode.NORMAL);
+  webSocket.close();
 }
 
 function asked(
@@ -110,11 +119,4 @@ async function answer(request: IncomingMessage, socket: Socket, reply: Reply, go
   response.on('finish', () => socket.end());
   const acceptEncoding = request.headers['accept-encoding'] as string | undefined;
   await writeReply(new Http1Response(response, gone), reply, { method: request.method ?? 'GET', acceptEncoding });
-}
-
-function headOf(status: number, headers: Reply['headers']): Buffer {
-  const fields = Object.entries(headers).flatMap(([name, value]) =>
-    (typeof value === 'string' ? [value] : value).map((one) => `${name}: ${one}`),
-  );
-  return Buffer.from(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${fields.join('\r\n')}\r\n\r\n`, 'latin1');
 }

@@ -1,11 +1,11 @@
+import type { WebSocketConnection } from '../../../websocket/connection.ts';
 import type { Sink } from '../../handlers/reply.ts';
-import type { WebSocket } from './web-socket.ts';
 
 /**
  * Sends a stream of events as messages, one for each event: JSON as text, protobuf as bytes. Every chunk that is
  * written must hold whole events, as watches write them.
  */
-export function eventSink(socket: WebSocket, contentType: string): Sink {
+export function eventSink(socket: WebSocketConnection, contentType: string): Sink {
   const isText = contentType.startsWith('application/json');
   const split = isText ? lines : lengthDelimited;
   const write = (chunk: Buffer): boolean => {

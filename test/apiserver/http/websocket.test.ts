@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { BINARY, CLOSE, MessageReader, PING, PONG, TEXT } from '../../../apiserver/http/websocket/frames.ts';
 import { WEBSOCKET_LIMITS } from '../../../apiserver/http/websocket/limits.ts';
 import { startApi, type TestApi } from '../kit/api.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 
+const [TEXT, BINARY, CLOSE, PING, PONG] = [0x1, 0x2, 0x8, 0x9, 0xa] as const;
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const WATCH = `${MAPS}?watch=1`;
 const KEY = 'dGhlIHNhbXBsZSBub25jZQ==';
@@ -235,17 +235,9 @@ describe('what a client sends', () => {
     });
   }
 
-  it('messages in parts are put together, with control frames in between', () => {
-    const reader = new MessageReader();
-    const parts = [
-      masked(TEXT, Buffer.from('ab')),
-      masked(0x80 | PING, Buffer.from('p')),
-      masked(0x80, Buffer.from('cd')),
-    ];
-    const messages = reader.push(Buffer.concat(parts)).map(({ opcode, payload }) => [opcode, String(payload)]);
-    assert.deepEqual(messages, [
-      [PING, 'p'],
-      [TEXT, 'abcd'],
-    ]);
+  it('a key of any length is accepted, as by kube-apiserver', async () => {
+    const head = await (await open(WATCH, { 'sec-websocket-key': 'short' })).head();
+    const accept = createHash('sha1').update('short258EAFA5-E914-47DA-95CA-C5AB0DC85B11').digest('base64');
+    assert.deepEqual(head.match(/^sec-websocket-accept: .*$/gim), [`sec-websocket-accept: ${accept}`]);
   });
 });

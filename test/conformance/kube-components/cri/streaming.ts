@@ -1,8 +1,7 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { BINARY, frameHead } from '../../../../apiserver/http/websocket/frames.ts';
-import { acceptance } from '../../../../apiserver/http/websocket/handshake.ts';
+import { WebSocketServer } from 'ws';
 import { outcomeOf } from './commands.ts';
 import type { StreamingUrl } from './runtime.ts';
 import { type SpdyStream, serveSpdy } from './spdy.ts';
@@ -56,26 +55,20 @@ function statusOf(exitCode: number): string {
   });
 }
 
-function overWebSocket({ headers }: IncomingMessage, socket: Duplex, { cmd = [] }: Command): void {
-  const offered = (headers['sec-websocket-protocol'] ?? '').split(/,\s*/);
-  const answer = offered.includes(COMMANDS) ? acceptance(headers, { token: undefined, names: [COMMANDS] }) : undefined;
-  if (answer === undefined) {
+function overWebSocket(request: IncomingMessage, socket: Duplex, { cmd = [] }: Command): void {
+  if (!(request.headers['sec-websocket-protocol'] ?? '').split(/,\s*/).includes(COMMANDS)) {
     socket.end('HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\n\r\n');
     return;
   }
-  const lines = Object.entries(answer).map(([name, value]) => `${name}: ${value}\r\n`);
-  socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`);
-  const { stdout, stderr, exitCode } = outcomeOf(cmd);
-  for (const [channel, text] of [
-    [1, stdout],
-    [2, stderr],
-    [3, statusOf(exitCode)],
-  ] as const) {
-    const payload = Buffer.concat([Buffer.from([channel]), Buffer.from(text)]);
-    socket.write(Buffer.concat([frameHead(BINARY, payload.length), payload]));
-  }
-  const close = Buffer.from([0x03, 0xe8]); // 1000: normal
-  socket.end(Buffer.concat([frameHead(0x8, close.length), close]));
+  const server = new WebSocketServer({ noServer: true, handleProtocols: () => COMMANDS });
+  server.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
+    const { stdout, stderr, exitCode } = outcomeOf(cmd);
+    webSocket.on('error', () => socket.destroy());
+    // Channels 1 to 3.
+    for (const [i, text] of [stdout, stderr, statusOf(exitCode)].entries())
+      webSocket.send(Buffer.concat([Buffer.from([i + 1]), Buffer.from(text)]));
+    webSocket.close(1000);
+  });
 }
 
 async function overSpdy(
