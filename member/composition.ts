@@ -16,10 +16,10 @@ import { WatchService } from './clients/watch-service.ts';
 import { DEFAULT_AUTH, peerAddressOf } from './config.ts';
 import type { MemberContext } from './context.ts';
 import { Driver } from './driver.ts';
+import type { LocalMember } from './local-member.ts';
 import { SlowDisk } from './log/disk-watch.ts';
 import { LogCompactor } from './log/log-compactor.ts';
 import { SnapshotTransfer } from './log/snapshot-transfer.ts';
-import type { Member } from './member.ts';
 import { answerPeer, answerPropose, positionsOf, proposeCall } from './peer-calls.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import { Peers } from './peers/peers.ts';
@@ -37,7 +37,7 @@ export function makeRaft({ member, opened }: MemberContext): RaftNode {
   return createRaft(raftOptions(member), opened.raftState);
 }
 
-function raftOptions(member: Member): Parameters<typeof createRaft>[0] {
+function raftOptions(member: LocalMember): Parameters<typeof createRaft>[0] {
   const { electionTicks, heartbeatTicks, preVote } = member.config;
   return {
     ...RAFT_DEFAULTS,
@@ -343,7 +343,7 @@ export function makeReclaimer(context: MemberContext): SpaceReclaimer {
 }
 
 /** Where a row of ids starts that no other member, and no other life of this one, uses: 2^32 of them. */
-function freshId(member: Member): bigint {
+function freshId(member: LocalMember): bigint {
   const salt = (member.id ^ (BigInt(member.io.random.uint32()) << 32n)) & 0xffff_ffff_0000_0000n;
   return salt | 1n;
 }

@@ -1,11 +1,11 @@
 import { type MemberId, NO_MEMBER } from '../base/brand.ts';
 import { StoreError } from '../base/store-error.ts';
 import { type Deadline, pause } from './clients/deadline.ts';
-import type { MemberContext } from './context.ts';
 import { MEMBER_LIMITS } from './limits.ts';
+import type { MemberParts } from './parts.ts';
 
 /** Hands leadership to another member. Errors: NOT_LEADER, BAD_LEADER_TRANSFEREE, UNKNOWN when it did not take over. */
-export async function moveLeader(context: MemberContext, to: MemberId, deadline: Deadline): Promise<void> {
+export async function moveLeader(context: MemberParts, to: MemberId, deadline: Deadline): Promise<void> {
   const { member } = context;
   const { clock } = member.io;
   if (!member.isLeader) throw new StoreError('NOT_LEADER');
@@ -22,7 +22,7 @@ export async function moveLeader(context: MemberContext, to: MemberId, deadline:
  * Clients need not wait for an election when the leader goes on purpose. Whoever is to take over may be stopping as
  * well: then the next one is asked, and nobody when this member is the last.
  */
-export async function handOver(context: MemberContext): Promise<void> {
+export async function handOver(context: MemberParts): Promise<void> {
   const { member } = context;
   const { clock } = member.io;
   const untilMs = clock.nowMs() + MEMBER_LIMITS.transferElectionTimeouts * member.times.electionMs;
@@ -34,13 +34,13 @@ export async function handOver(context: MemberContext): Promise<void> {
   }
 }
 
-function transfer({ raft, driver }: MemberContext, to: MemberId): void {
+function transfer({ raft, driver }: MemberParts, to: MemberId): void {
   raft.transferLeader(to);
   driver.schedule();
 }
 
 /** Who takes over from this member, if it leads: the voter that is farthest along. */
-function heirOf(context: MemberContext): MemberId | undefined {
+function heirOf(context: MemberParts): MemberId | undefined {
   if (!context.member.isLeader) return undefined;
   return context.raft
     .status()
@@ -49,6 +49,6 @@ function heirOf(context: MemberContext): MemberId | undefined {
 }
 
 /** False for this member itself. */
-function isConnected({ peers }: MemberContext, other: MemberId): boolean {
+function isConnected({ peers }: MemberParts, other: MemberId): boolean {
   return peers.connectedSinceMs(other) !== undefined;
 }

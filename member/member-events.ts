@@ -4,9 +4,9 @@ import type { Entry, Message, SoftState } from '../raft/types.ts';
 import type { ActiveAlarm, Applied, Divergence } from '../storage/machine/machine.ts';
 import { pause } from './clients/deadline.ts';
 import { peerAddressOf } from './config.ts';
-import type { MemberContext } from './context.ts';
 import { failureOf } from './failure.ts';
 import type { MemberFact, StepDownReason } from './observer.ts';
+import type { MemberParts } from './parts.ts';
 import { markRemoved } from './start/removed.ts';
 import { alarmFacts } from './upkeep/upkeep.ts';
 
@@ -17,14 +17,14 @@ import { alarmFacts } from './upkeep/upkeep.ts';
 export class MemberEvents {
   /** Settles with the reason when the member stopped by itself. */
   readonly ended: Promise<MemberFact>;
-  readonly #context: MemberContext;
+  readonly #context: MemberParts;
   #end: (fact: MemberFact) => void = () => undefined;
   #alarms: readonly ActiveAlarm[] = [];
   #isLearner = false;
   #isRemoved = false;
   #fenced: string | undefined;
 
-  constructor(context: MemberContext) {
+  constructor(context: MemberParts) {
     this.#context = context;
     this.ended = new Promise((resolve) => {
       this.#end = resolve;

@@ -9,6 +9,7 @@ import type { BackendView } from '../storage/backend/backend.ts';
 import type { Applied, Machine } from '../storage/machine/machine.ts';
 import { costOf } from '../storage/machine/quota.ts';
 import type { Replica } from './apply/replica.ts';
+import { MemberAssembly } from './assembly.ts';
 import type { PasswordCheck } from './auth/password-check.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
 import { atLeader, type LeaderWork } from './clients/at-leader.ts';
@@ -18,14 +19,16 @@ import { publishAttributes } from './clients/publish.ts';
 import type { WatchService } from './clients/watch-service.ts';
 import { yieldingView } from './clients/yielding-view.ts';
 import { type MemberConfig, type MemberLimits, type MemberTimes, timesOf } from './config.ts';
-import { MemberContext, type MemberFoundation } from './context.ts';
+import type { MemberContext } from './context.ts';
 import { handOver, moveLeader } from './hand-over.ts';
 import { MEMBER_LIMITS } from './limits.ts';
+import type { LocalMember } from './local-member.ts';
 import { DiskWatch } from './log/disk-watch.ts';
 import type { SnapshotPart, SnapshotRead } from './log/snapshot-transfer.ts';
 import type { MemberIo } from './member-io.ts';
 import { MemberMetrics } from './metrics.ts';
 import type { MemberFact, MetricSample } from './observer.ts';
+import type { MemberFoundation } from './parts.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import type { ClusterView } from './reconfiguration.ts';
 import { takeDirectories } from './start/data-directory.ts';
@@ -62,7 +65,7 @@ export async function startMember(config: MemberConfig, io: MemberIo): Promise<M
 }
 
 /** One running member. What clients do with it is in local-client.ts. */
-export class Member {
+export class Member implements LocalMember {
   readonly id: MemberId;
   readonly clusterId: bigint;
   readonly name: string;
@@ -95,7 +98,7 @@ export class Member {
     this.clusterId = identity.clusterId;
     this.name = config.name;
     this.#lock = from.lock;
-    this.#context = new MemberContext(this, from);
+    this.#context = new MemberAssembly(this, from);
     this.ended = this.#context.events.ended;
   }
 

@@ -4,7 +4,7 @@ import { promoteHere } from './clients/local-cluster.ts';
 import type { ProposalData } from './clients/pending.ts';
 import type { Position } from './clients/proposals.ts';
 import { MEMBER_LIMITS } from './limits.ts';
-import type { Member } from './member.ts';
+import type { LocalMember } from './local-member.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import { keptData, typeFromWire, typeToWire } from './peers/message-codec.ts';
 import { resultOf } from './peers/peers.ts';
@@ -59,7 +59,7 @@ export function positionsOf(result: PeerResult, count: number): readonly (Positi
 }
 
 /** Answers what another member asks. Errors: StoreError, which travel back. */
-export async function answerPeer(member: Member, call: Other): Promise<PeerResult> {
+export async function answerPeer(member: LocalMember, call: Other): Promise<PeerResult> {
   switch (call.case) {
     case 'leaseKeepAlive':
       return {
@@ -104,7 +104,7 @@ export async function answerPeer(member: Member, call: Other): Promise<PeerResul
   }
 }
 
-function statusOf(member: Member): Extract<PeerResult, { case: 'memberStatus' }>['memberStatus'] {
+function statusOf(member: LocalMember): Extract<PeerResult, { case: 'memberStatus' }>['memberStatus'] {
   const { leader, term, commit } = member.raftStatus();
   const { applied, revision, compactRevision } = member.machine;
   return {

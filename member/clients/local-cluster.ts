@@ -27,7 +27,7 @@ import {
   type ResponseHeader,
 } from '../../proto/gen/etcd.ts';
 import type { ConfChange } from '../../raft/types.ts';
-import type { Member } from '../member.ts';
+import type { LocalMember } from '../local-member.ts';
 import { resultOf } from '../peers/peers.ts';
 import { checkAdd, checkLearnerReady, checkPromote, checkRemove, peerUrlsOf } from '../reconfiguration.ts';
 import { addedMemberId } from '../start/identity.ts';
@@ -35,9 +35,9 @@ import type { Deadline } from './deadline.ts';
 
 /** Membership, leadership and alarms, as a client in the member's own process asks for them. */
 export class LocalCluster implements ClusterClient {
-  readonly #member: Member;
+  readonly #member: LocalMember;
 
-  constructor(member: Member) {
+  constructor(member: LocalMember) {
     this.#member = member;
   }
 
@@ -165,7 +165,11 @@ export class LocalCluster implements ClusterClient {
 }
 
 /** As the leader. Errors: NOT_LEADER, MEMBER_NOT_FOUND, NOT_LEARNER, LEARNER_NOT_READY, NOT_ENOUGH_STARTED_MEMBERS. */
-export async function promoteHere(member: Member, id: bigint, deadline: Deadline): Promise<readonly MemberRecord[]> {
+export async function promoteHere(
+  member: LocalMember,
+  id: bigint,
+  deadline: Deadline,
+): Promise<readonly MemberRecord[]> {
   checkLearnerReady(member.raftStatus(), id);
   if (member.config.strictReconfigCheck ?? true) checkPromote(member.clusterView());
   const body = { case: 'memberPromote', memberPromote: { ID: id } } as const;
@@ -174,7 +178,7 @@ export async function promoteHere(member: Member, id: bigint, deadline: Deadline
   return membersOf(outcome);
 }
 
-function membersOf(outcome: Awaited<ReturnType<Member['propose']>>['outcome']): readonly MemberRecord[] {
+function membersOf(outcome: Awaited<ReturnType<LocalMember['propose']>>['outcome']): readonly MemberRecord[] {
   if (outcome.type === 'error') throw outcome.error;
   if (outcome.type !== 'member') throw new StoreError('INTERNAL', `a ${outcome.type} outcome of a change of members`);
   return outcome.members;

@@ -1,13 +1,13 @@
 import { NO_MEMBER } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Member } from '../member.ts';
+import type { LocalMember } from '../local-member.ts';
 import { pause } from './deadline.ts';
 
 /**
  * Tells the cluster a member's name and client URLs, again and again until it has heard them (true) or the member
  * stops.
  */
-export async function publishAttributes(member: Member): Promise<boolean> {
+export async function publishAttributes(member: LocalMember): Promise<boolean> {
   const { name, advertiseClientUrls: clientURLs } = member.config;
   while (member.isRunning) {
     const own = member.machine.members().find((record) => record.ID === member.id);

@@ -4,7 +4,7 @@ import type { Member as MemberRecord } from '../../proto/gen/etcd.ts';
 import { EMPTY_PEER_FOUNDING, type PeerFounding } from '../../proto/gen/peer.ts';
 import type { MemberContext } from '../context.ts';
 import { MEMBER_LIMITS, PEER_LIMITS } from '../limits.ts';
-import type { Member } from '../member.ts';
+import type { LocalMember } from '../local-member.ts';
 import { isOlderVersion } from '../peers/hello.ts';
 import { type Peers, resultOf } from '../peers/peers.ts';
 import { forgottenText, hasTakenPart, missingText } from './forgotten.ts';
@@ -44,7 +44,7 @@ export function makeFounding(context: MemberContext): Founding {
 
 /** What this member answers to another one that asks about the founding. Errors: UNIMPLEMENTED as an older version. */
 export async function answerFounding(
-  { machine, format }: Pick<Member, 'machine' | 'format'>,
+  { machine, format }: Pick<LocalMember, 'machine' | 'format'>,
   founding: Founding,
   question: { readonly from: MemberId; readonly its: PeerFounding },
 ): Promise<PeerFounding> {

@@ -1,6 +1,6 @@
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
-import type { Member } from '../member.ts';
+import type { LocalMember } from '../local-member.ts';
 import { writeCheckpoint } from './checkpoint.ts';
 import type { MemberMetadata } from './metadata.ts';
 
@@ -8,7 +8,7 @@ import type { MemberMetadata } from './metadata.ts';
  * Lets the backend of a member that stops come to where its machine is, if a checkpoint is worth it: false when not.
  * `isDriven`: nothing more is applied.
  */
-export async function settleForCheckpoint(member: Member, isDriven: Promise<void>): Promise<boolean> {
+export async function settleForCheckpoint(member: LocalMember, isDriven: Promise<void>): Promise<boolean> {
   const { keys, liveBytes } = member.machine.size();
   const isWorth = keys >= member.limits.checkpointKeys && liveBytes <= MEMBER_LIMITS.maxCheckpointBytes;
   if (!isWorth || member.fenced !== undefined) return false;
@@ -24,7 +24,7 @@ export async function settleForCheckpoint(member: Member, isDriven: Promise<void
  * Writes the checkpoint of a member in which nothing changes any more. The next start is as fast as this file is read;
  * without it, it reads all rows. Errors: DiskError.
  */
-export async function keepCheckpoint(member: Member, identity: MemberMetadata): Promise<void> {
+export async function keepCheckpoint(member: LocalMember, identity: MemberMetadata): Promise<void> {
   const { machine, replica, io, config } = member;
   const { writtenIndex, isDeleting } = replica.writer;
   const checkpoint = writtenIndex === machine.applied && !isDeleting ? machine.checkpoint() : undefined;

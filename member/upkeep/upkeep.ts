@@ -4,9 +4,8 @@ import { AlarmType } from '../../proto/gen/etcd.ts';
 import { NOBODY_KNOWN } from '../../storage/machine/commands/state-hash.ts';
 import type { ActiveAlarm } from '../../storage/machine/machine.ts';
 import type { MemberConfig } from '../config.ts';
-import type { MemberContext } from '../context.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
-import type { Member } from '../member.ts';
+import type { LocalMember } from '../local-member.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { MemberMetrics } from '../metrics.ts';
 import type { MemberFact } from '../observer.ts';
@@ -18,12 +17,18 @@ import { CorruptCheck } from './corrupt-check.ts';
 import { SpaceGuard } from './space-guard.ts';
 import { StateCheck } from './state-check.ts';
 
+export interface UpkeepOptions {
+  readonly member: LocalMember;
+  readonly metrics: MemberMetrics;
+  readonly events: { fact(fact: MemberFact): void; fence(reason: string): void };
+}
+
 /**
  * What a member does by itself, looked at on every tick: compacts history, watches its space, compares its state and
  * measures the way to the others.
  */
 export class Upkeep {
-  readonly #member: Member;
+  readonly #member: LocalMember;
   readonly #space: SpaceGuard;
   readonly #autoCompactor: AutoCompactor | undefined;
   readonly #format: ClusterFormat;
@@ -32,7 +37,7 @@ export class Upkeep {
   readonly #metrics: MemberMetrics;
   #nextProbeMs = 0;
 
-  constructor(context: MemberContext) {
+  constructor(context: UpkeepOptions) {
     const { member, metrics } = context;
     const { config, io, limits, id } = member;
     const { freeDiskBytes } = io;
@@ -119,7 +124,7 @@ async function leastFreeBytes(
   return data === undefined || log === undefined ? (data ?? log) : Math.min(data, log);
 }
 
-function corruptCheckOf({ member, events }: MemberContext): CorruptCheck | undefined {
+function corruptCheckOf({ member, events }: UpkeepOptions): CorruptCheck | undefined {
   const { config, io, id } = member;
   if (config.corruptChecks === undefined) return undefined;
   return new CorruptCheck({

@@ -1,0 +1,100 @@
+import type { RaftNode } from '../raft/types.ts';
+import type { Replica } from './apply/replica.ts';
+import { PasswordCheck } from './auth/password-check.ts';
+import type { TokenProvider } from './auth/token-provider.ts';
+import type { ClientActivity } from './clients/client-activity.ts';
+import type { LinearizableReads } from './clients/linearizable-reads.ts';
+import type { Proposals } from './clients/proposals.ts';
+import type { WatchService } from './clients/watch-service.ts';
+import {
+  makeClientActivity,
+  makeCompactor,
+  makeDriver,
+  makeLeases,
+  makePeers,
+  makeProposals,
+  makeRaft,
+  makeReads,
+  makeReclaimer,
+  makeReplica,
+  makeSlowDisk,
+  makeSnapshots,
+  makeStartElection,
+  makeTokens,
+  makeWatches,
+} from './composition.ts';
+import { DEFAULT_AUTH } from './config.ts';
+import type { MemberContext } from './context.ts';
+import type { Driver } from './driver.ts';
+import type { LocalMember } from './local-member.ts';
+import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
+import type { LogCompactor } from './log/log-compactor.ts';
+import type { SnapshotTransfer } from './log/snapshot-transfer.ts';
+import { MemberEvents } from './member-events.ts';
+import type { MemberMetrics } from './metrics.ts';
+import type { MemberFoundation } from './parts.ts';
+import type { Peers } from './peers/peers.ts';
+import type { Founding } from './start/founding.ts';
+import { makeFounding } from './start/founding-calls.ts';
+import type { StartElection } from './start/start-election.ts';
+import type { OpenedMember } from './start/startup.ts';
+import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
+import type { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
+import { Upkeep } from './upkeep/upkeep.ts';
+
+/** Creates and holds the parts of one member. `composition.ts` connects each of them to the others. */
+export class MemberAssembly implements MemberContext {
+  readonly member: LocalMember;
+  readonly opened: OpenedMember;
+  readonly metrics: MemberMetrics;
+  readonly disk: DiskWatch;
+  readonly events: MemberEvents;
+  readonly raft: RaftNode;
+  readonly driver: Driver;
+  readonly replica: Replica;
+  readonly proposals: Proposals;
+  readonly reads: LinearizableReads;
+  readonly watches: WatchService;
+  readonly clientActivity: ClientActivity;
+  readonly tokens: TokenProvider;
+  readonly passwords: PasswordCheck;
+  readonly peers: Peers;
+  readonly founding: Founding;
+  readonly startElection: StartElection | undefined;
+  readonly snapshots: SnapshotTransfer;
+  readonly compactor: LogCompactor;
+  readonly slowDisk: SlowDisk;
+  readonly leases: LeaseKeeper;
+  readonly reclaimer: SpaceReclaimer;
+  readonly upkeep: Upkeep;
+
+  /**
+   * Creates the parts in the order of their dependencies; nothing runs yet. Until this returns, a part may read only
+   * the identity, configuration, limits and I/O interfaces of `member`.
+   */
+  constructor(member: LocalMember, { opened, metrics, disk }: MemberFoundation) {
+    this.member = member;
+    this.opened = opened;
+    this.metrics = metrics;
+    this.disk = disk;
+    this.events = new MemberEvents(this);
+    this.raft = makeRaft(this);
+    this.replica = makeReplica(this);
+    this.watches = makeWatches(this);
+    this.clientActivity = makeClientActivity(this);
+    this.reads = makeReads(this);
+    this.founding = makeFounding(this);
+    this.peers = makePeers(this);
+    this.proposals = makeProposals(this);
+    this.leases = makeLeases(this);
+    this.tokens = makeTokens(this);
+    this.passwords = new PasswordCheck(member.io.passwords, (member.config.auth ?? DEFAULT_AUTH).bcryptCost);
+    this.snapshots = makeSnapshots(this);
+    this.compactor = makeCompactor(this);
+    this.reclaimer = makeReclaimer(this);
+    this.driver = makeDriver(this);
+    this.slowDisk = makeSlowDisk(this);
+    this.startElection = makeStartElection(this);
+    this.upkeep = new Upkeep(this);
+  }
+}

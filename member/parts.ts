@@ -1,0 +1,61 @@
+import type { RaftNode } from '../raft/types.ts';
+import type { Replica } from './apply/replica.ts';
+import type { PasswordCheck } from './auth/password-check.ts';
+import type { TokenProvider } from './auth/token-provider.ts';
+import type { ClientActivity } from './clients/client-activity.ts';
+import type { LinearizableReads } from './clients/linearizable-reads.ts';
+import type { Proposals } from './clients/proposals.ts';
+import type { WatchService } from './clients/watch-service.ts';
+import type { Driver } from './driver.ts';
+import type { LocalMember } from './local-member.ts';
+import type { DiskWatch, SlowDisk } from './log/disk-watch.ts';
+import type { LogCompactor } from './log/log-compactor.ts';
+import type { SnapshotTransfer } from './log/snapshot-transfer.ts';
+import type { MemberMetrics } from './metrics.ts';
+import type { Peers } from './peers/peers.ts';
+import type { Founding } from './start/founding.ts';
+import type { StartElection } from './start/start-election.ts';
+import type { OpenedMember } from './start/startup.ts';
+import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
+import type { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
+import type { Upkeep } from './upkeep/upkeep.ts';
+
+/** The state that exists before a member's parts are created. */
+export interface MemberFoundation {
+  /** The identity, log, backend and state that were read at startup. */
+  readonly opened: OpenedMember;
+  readonly metrics: MemberMetrics;
+  /** Measures how long writes to the log take. */
+  readonly disk: DiskWatch;
+}
+
+/** The parts of one member. `assembly.ts` creates them. */
+export interface MemberParts extends MemberFoundation {
+  readonly member: LocalMember;
+
+  /** Consensus, and the loop that executes its Ready batches. */
+  readonly raft: RaftNode;
+  readonly driver: Driver;
+  /** The state machine with its backend: committed entries become state there. */
+  readonly replica: Replica;
+
+  readonly proposals: Proposals;
+  readonly reads: LinearizableReads;
+  readonly watches: WatchService;
+  readonly clientActivity: ClientActivity;
+  readonly tokens: TokenProvider;
+  readonly passwords: PasswordCheck;
+
+  readonly peers: Peers;
+  readonly founding: Founding;
+  /** Undefined for a member that waits for the election timeout. */
+  readonly startElection: StartElection | undefined;
+
+  readonly snapshots: SnapshotTransfer;
+  readonly compactor: LogCompactor;
+  readonly slowDisk: SlowDisk;
+
+  readonly leases: LeaseKeeper;
+  readonly reclaimer: SpaceReclaimer;
+  readonly upkeep: Upkeep;
+}
