@@ -1,4 +1,4 @@
-// One command checks all: types, pure rooms, format and lint, layers, generated files. Read-only; `--fix` mends what
+// One command checks all: types, pure modules, format and lint, layers, generated files. Read-only; `--fix` repairs what
 // can be mended.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -37,7 +37,7 @@ const results = [
   ),
   step('types', () => typesOf('tsconfig.json')),
   step('types of the page', () => typesOf('tsconfig.page.json')),
-  step('pure rooms', () => typesOf('tsconfig.pure.json')),
+  step('pure modules', () => typesOf('tsconfig.pure.json')),
   step('layers', () => tell(checkLayers(root))),
   step('typed reads', () => tell(checkTypedReads(root))),
 ];

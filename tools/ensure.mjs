@@ -10,7 +10,7 @@ const root = join(import.meta.dirname, '..');
 const lockStamp = join(root, 'node_modules', '.keelson-lock');
 const buildStamp = join(root, 'dist', '.keelson-build');
 /** Every folder that holds TypeScript; tsconfig.json includes the same. */
-const rooms = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')).include;
+const modules = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')).include;
 
 function fail(line) {
   process.stderr.write(`keelson: ${line}\n`);
@@ -69,7 +69,7 @@ function sourceState() {
       }
     }
   };
-  for (const room of rooms) if (existsSync(join(root, room))) visit(join(root, room));
+  for (const module of modules) if (existsSync(join(root, module))) visit(join(root, module));
   const tools = ['tools/bundle.mjs', 'tools/bundle-constants.mjs', 'tools/transpile.mjs'];
   for (const file of ['tsconfig.json', 'package-lock.json', ...tools]) hash.update(readFileSync(join(root, file)));
   return hash.digest('hex');
@@ -84,7 +84,7 @@ async function build() {
   // Installed by now.
   const { transpile } = await import('./transpile.mjs');
   const { bundle } = await import('./bundle.mjs');
-  await transpile(root, rooms);
+  await transpile(root, modules);
   chmodSync(join(root, 'dist', 'cli', 'main.js'), 0o755);
   await bundle(root);
   writeFileSync(buildStamp, state);

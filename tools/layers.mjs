@@ -1,9 +1,9 @@
-// Imports run down only. Every room names the rooms that it may import; files may not import in a circle, types
-// included; pure rooms import nothing but pure rooms. The tables here are the ones that ARCHITECTURE.md draws.
+// Imports run down only. Every module names the modules that it may import; files may not import in a cycle, types
+// included; pure modules import nothing but pure modules. The tables here are the ones that ARCHITECTURE.md draws.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
-/** Room -> rooms it may import (itself always). A longer name wins: `storage/wal` before `storage`. */
+/** Module -> modules it may import (itself always). A longer name wins: `storage/wal` before `storage`. */
 const MAY_IMPORT = {
   base: [],
   io: ['base'],
@@ -80,19 +80,8 @@ const MAY_IMPORT = {
 
 const PURE = ['base', 'proto', 'raft', 'storage/lease', 'storage/auth', 'storage/mvcc', 'storage/machine', 'watch'];
 
-/**
- * Files whose types may name each other in a circle, and why. Elsewhere a type that two files need has a file of its
- * own, and values are never imported in a circle.
- */
-const TYPE_CIRCLES = [
-  // The parts of a member are made from one composition, and each is typed by what it finds there.
-  ['member/'],
-  // A world has a plan, which names a profile, which acts on the world.
-  ['chaos/sim/', 'chaos/profiles/', 'chaos/faults/', 'chaos/workloads/'],
-];
-
-/** The floors of the API server, from the ground up: a room imports only its own floor's number or lower. */
-const APISERVER_FLOORS = [
+/** The layers of the API server, from the ground up: a module imports only its own layer's number or lower. */
+const APISERVER_LAYERS = [
   ['errors.ts', 'request.ts', 'logger.ts', 'clock.ts', 'random.ts', 'version.ts', 'scheme'],
   ['selectors', 'patch', 'pki', 'printers', 'cel', 'webhooks'],
   ['apply'],
@@ -150,21 +139,21 @@ const USES_MACHINE = [
   'apiserver/scheme/shared-field-sets.ts', // another one
 ];
 
-const roomOf = (path) =>
+const moduleOf = (path) =>
   Object.keys(MAY_IMPORT)
-    .filter((room) => path === room || path.startsWith(`${room}/`))
+    .filter((module) => path === module || path.startsWith(`${module}/`))
     .sort((a, b) => b.length - a.length)[0];
 
-const floorOf = (path) => {
+const layerOf = (path) => {
   const inside = path.slice('apiserver/'.length);
-  let best = { length: -1, floor: -1 };
-  APISERVER_FLOORS.forEach((names, floor) => {
+  let best = { length: -1, layer: -1 };
+  APISERVER_LAYERS.forEach((names, layer) => {
     for (const name of names) {
       if ((inside === name || inside.startsWith(`${name}/`)) && name.length > best.length)
-        best = { length: name.length, floor };
+        best = { length: name.length, layer };
     }
   });
-  return best.floor;
+  return best.layer;
 };
 
 function sources(root) {
@@ -176,8 +165,8 @@ function sources(root) {
       else if (entry.name.endsWith('.ts')) found.push(path);
     }
   };
-  for (const room of new Set(Object.keys(MAY_IMPORT).map((name) => name.split('/')[0])))
-    if (existsSync(join(root, room))) visit(room);
+  for (const module of new Set(Object.keys(MAY_IMPORT).map((name) => name.split('/')[0])))
+    if (existsSync(join(root, module))) visit(module);
   return found;
 }
 
@@ -198,7 +187,7 @@ function cycles(graph) {
   const visit = (file, path) => {
     if (state.get(file) === 'done') return;
     if (state.get(file) === 'open') {
-      found.push(`circle: ${[...path.slice(path.indexOf(file)), file].join(' -> ')}`);
+      found.push(`cycle: ${[...path.slice(path.indexOf(file)), file].join(' -> ')}`);
       return;
     }
     state.set(file, 'open');
@@ -209,7 +198,7 @@ function cycles(graph) {
   return found;
 }
 
-/** Circles that only types close, as groups of files that reach each other. */
+/** Cycles that only types close, as groups of files that reach each other. */
 function typeCycles(graph) {
   const groups = [];
   const order = new Map();
@@ -229,18 +218,16 @@ function typeCycles(graph) {
     if (group.length > 1) groups.push(group);
   };
   for (const file of graph.keys()) if (!order.has(file)) visit(file);
-  const isKnown = (group) =>
-    TYPE_CIRCLES.some((places) => group.every((file) => places.some((place) => file.startsWith(place))));
-  return groups.filter((group) => !isKnown(group)).map((group) => `circle of types: ${group.sort().join(', ')}`);
+  return groups.map((group) => `cycle of types: ${group.sort().join(', ')}`);
 }
 
-/** Every import that runs up, every circle, every impurity: one line each. */
+/** Every import that runs up, every cycle, every impurity: one line each. */
 export function checkLayers(root) {
   const problems = [];
   const graph = new Map();
   const typeGraph = new Map();
   for (const file of sources(root)) {
-    const room = roomOf(file);
+    const module = moduleOf(file);
     const imports = importsOf(root, file);
     graph.set(
       file,
@@ -250,29 +237,29 @@ export function checkLayers(root) {
       file,
       imports.filter((i) => i.local).map((i) => i.target),
     );
-    if ((room === 'apiserver' || room === 'workloads') && !USES_MACHINE.some((path) => file.startsWith(path))) {
+    if ((module === 'apiserver' || module === 'workloads') && !USES_MACHINE.some((path) => file.startsWith(path))) {
       const found = MACHINE.exec(readFileSync(join(root, file), 'utf8'))?.[0];
       if (found !== undefined)
         problems.push(`${file}: ${found} is the machine's; take the Clock or Random that are given`);
     }
     for (const { target, local } of imports) {
       if (!local) {
-        if (PURE.includes(room)) problems.push(`${file}: a pure room imports ${target}`);
+        if (PURE.includes(module)) problems.push(`${file}: a pure module imports ${target}`);
         continue;
       }
       if (!existsSync(join(root, target))) problems.push(`${file}: imports ${target}, which is not there`);
-      const to = roomOf(target);
-      if (room === undefined) {
-        problems.push(`${file}: no room of tools/layers.mjs holds it`);
+      const to = moduleOf(target);
+      if (module === undefined) {
+        problems.push(`${file}: no module of tools/layers.mjs holds it`);
         break;
       }
-      const allowed = to === room || MAY_IMPORT[room].some((name) => to === name || to?.startsWith(`${name}/`));
-      if (!allowed) problems.push(`${file}: ${room} may not import ${to ?? target}`);
-      if (room === 'workloads' && to === 'apiserver' && !OPEN_TO_WORKLOADS.some((path) => target.startsWith(path)))
+      const allowed = to === module || MAY_IMPORT[module].some((name) => to === name || to?.startsWith(`${name}/`));
+      if (!allowed) problems.push(`${file}: ${module} may not import ${to ?? target}`);
+      if (module === 'workloads' && to === 'apiserver' && !OPEN_TO_WORKLOADS.some((path) => target.startsWith(path)))
         problems.push(`${file}: imports ${target}; workloads reach the API server through apiserver/client`);
-      if (room === 'apiserver' && to === 'apiserver') {
-        const [from, dest] = [floorOf(file), floorOf(target)];
-        if (from < 0) problems.push(`${file}: no floor of the API server names it (tools/layers.mjs)`);
+      if (module === 'apiserver' && to === 'apiserver') {
+        const [from, dest] = [layerOf(file), layerOf(target)];
+        if (from < 0) problems.push(`${file}: no layer of the API server names it (tools/layers.mjs)`);
         else if (dest > from) problems.push(`${file}: imports upwards ${target}`);
       }
     }

@@ -16,12 +16,12 @@ const OPTIONS = {
   tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
 };
 
-/** Brings dist/ up to date with the sources of these rooms; what has no source any more is removed. */
-export async function transpile(root, rooms) {
+/** Brings dist/ up to date with the sources of these modules; what has no source any more is removed. */
+export async function transpile(root, modules) {
   const dist = join(root, 'dist');
-  const sources = (await Promise.all(rooms.map((room) => filesBelow(join(root, room), '.ts')))).flat();
+  const sources = (await Promise.all(modules.map((module) => filesBelow(join(root, module), '.ts')))).flat();
   const targets = new Map(sources.map((path) => [targetOf(root, path), path]));
-  const outputs = (await Promise.all(rooms.map((room) => filesBelow(join(dist, room), '.js')))).flat();
+  const outputs = (await Promise.all(modules.map((module) => filesBelow(join(dist, module), '.js')))).flat();
   await Promise.all(outputs.filter((path) => !targets.has(path)).map((path) => removeOutput(path)));
   await Promise.all([...targets].map(([target, source]) => transpileFile(source, target)));
   await stop();

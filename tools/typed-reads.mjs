@@ -1,6 +1,6 @@
 // Files of the API server read objects on the types of their kinds (`deployment.spec.replicas`), so that a misspelt
 // field does not compile. Reading a field by its name (`textAt(value, 'spec', 'replicas')`) is for JSON that no type
-// describes: only the rooms and files here may do it.
+// describes: only the modules and files here may do it.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

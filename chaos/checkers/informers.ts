@@ -71,7 +71,7 @@ export function checkInformers(
   return violations;
 }
 
-/** One informer's life again, step by step, with what is wrong by itself or does not fit what others were told. */
+/** One informer's history again, step by step, with what is wrong by itself or does not fit what others were told. */
 class Replay {
   readonly violations: string[] = [];
   readonly stretches: Stretch[] = [];

@@ -7,7 +7,7 @@ export interface LeaseRecord {
   readonly client: number;
   readonly ttlSeconds: number;
   /**
-   * When each grant or renewal that was acknowledged had been asked for: the lease lives at least `ttlSeconds` from the
+   * When each grant or renewal that was acknowledged had been asked for: the lease lasts at least `ttlSeconds` from the
    * last on.
    */
   readonly renewedMs: readonly number[];

@@ -4,7 +4,7 @@ import type { Violations } from './operation.ts';
 export interface RaftSample {
   readonly member: string;
   /** Counts the starts of the process. */
-  readonly life: number;
+  readonly run: number;
   readonly isLeader: boolean;
   readonly term: number;
   readonly commit: number;
@@ -36,7 +36,7 @@ interface Committed {
  * The five properties of Raft (paper, figure 3), fed with samples as a run goes on. Election safety: one leader in a
  * term. Leader append-only: a leader keeps its log. Log matching: an entry has the same one before it in every log.
  * Leader completeness: what was committed is in the log of every later leader. State machine safety: one entry at an
- * index, committed and applied, on all members. And what they rest on: commit and term never fall within a life, a term
+ * index, committed and applied, on all members. And what they rest on: commit and term never fall within a run, a term
  * that was led in is never forgotten, applied <= commit <= the log's end.
  */
 export class RaftInvariants {
@@ -55,9 +55,9 @@ export class RaftInvariants {
 
   add(sample: RaftSample): void {
     const before = this.#members.get(sample.member);
-    const alive = before?.life === sample.life ? before : undefined;
+    const alive = before?.run === sample.run ? before : undefined;
     if (sample.isLeader) this.#checkLeader(sample, before);
-    if (alive !== undefined) this.#checkLife(sample, alive);
+    if (alive !== undefined) this.#checkRun(sample, alive);
     this.#checkLog(sample, alive);
     this.#checkCommitted(sample, alive?.commit ?? 0);
     this.#checkApplied(sample);
@@ -80,7 +80,7 @@ export class RaftInvariants {
     const other = this.#leaders.get(term);
     if (other === undefined) this.#leaders.set(term, member);
     else if (other !== member) this.#violations.push(`term ${term} has two leaders: ${other} and ${member}`);
-    if (before?.isLeader === true && before.term === term && before.life === sample.life)
+    if (before?.isLeader === true && before.term === term && before.run === sample.run)
       this.#checkAppendOnly(sample, before);
     else this.#checkComplete(sample);
   }
@@ -103,7 +103,7 @@ export class RaftInvariants {
     }
   }
 
-  #checkLife({ member, term, commit, applied }: RaftSample, before: Seen): void {
+  #checkRun({ member, term, commit, applied }: RaftSample, before: Seen): void {
     if (term < before.term) this.#violations.push(`${member}: the term fell from ${before.term} to ${term}`);
     if (commit < before.commit) this.#violations.push(`${member}: commit fell from ${before.commit} to ${commit}`);
     if (applied < before.applied) this.#violations.push(`${member}: applied fell from ${before.applied} to ${applied}`);

@@ -1,4 +1,4 @@
-/** One event in the life of the cluster. `atMs`: of this process's monotonic clock. */
+/** One event in the history of the cluster. `atMs`: of this process's monotonic clock. */
 export interface JournalLine {
   readonly atMs: number;
   readonly kind: 'fault' | 'healed' | 'leader' | 'note' | 'finding';

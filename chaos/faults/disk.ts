@@ -69,7 +69,7 @@ function fail(member: SimMember, operation: 'write' | 'sync'): string {
 
 /** The member is not responsible for later failures of its disk. */
 function excuse(member: SimMember): void {
-  if (member.life !== undefined) member.life.isExcused = true;
+  if (member.run !== undefined) member.run.isExcused = true;
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { ProfileName } from '../profiles/catalogue.ts';
+import type { ProfileName } from '../profiles/names.ts';
 
 /** One change of one compiled file. */
 export interface Edit {

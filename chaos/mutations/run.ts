@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import type { ProfileName } from '../profiles/catalogue.ts';
+import type { ProfileName } from '../profiles/names.ts';
 import type { Mutation } from './mutation.ts';
 import type { MutableTree } from './tree.ts';
 

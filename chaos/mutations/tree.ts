@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Edit, Mutation } from './mutation.ts';
 
 /** The folders of the compiled tree that the simulator needs. */
-const ROOMS = [
+const MODULES = [
   'base',
   'io',
   'proto',
@@ -24,7 +24,7 @@ export class MutableTree {
   readonly #root = mkdtempSync(join(tmpdir(), 'keelson-mutations-'));
 
   constructor(compiled: string) {
-    for (const room of ROOMS) cpSync(join(compiled, room), join(this.#root, room), { recursive: true });
+    for (const module of MODULES) cpSync(join(compiled, module), join(this.#root, module), { recursive: true });
     writeFileSync(join(this.#root, 'package.json'), '{"type":"module"}\n');
     symlinkSync(join(process.cwd(), 'node_modules'), join(this.#root, 'node_modules'));
   }

@@ -8,6 +8,7 @@ import { figureEight } from './figure-eight.ts';
 import { leases } from './leases.ts';
 import { members } from './members.ts';
 import { minority } from './minority.ts';
+import type { ProfileName } from './names.ts';
 import type { Profile } from './profile.ts';
 import { reconfigured } from './reconfigured.ts';
 import { rot } from './rot.ts';
@@ -35,13 +36,4 @@ export const PROFILES = {
   'slow-watchers': slowWatchers,
   snapshots,
   unattended,
-} as const satisfies Record<string, Profile>;
-
-export type ProfileName = keyof typeof PROFILES;
-
-export const PROFILE_NAMES = Object.keys(PROFILES) as readonly ProfileName[];
-
-/** The profile of that name, undefined when there is none. */
-export function profileNamed(name: string): ProfileName | undefined {
-  return PROFILE_NAMES.find((known) => known === name);
-}
+} as const satisfies Record<ProfileName, Profile>;

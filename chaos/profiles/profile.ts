@@ -3,7 +3,7 @@ import type { Guest } from '../sim/guest.ts';
 import type { Plan } from '../sim/plan.ts';
 import type { World } from '../sim/world.ts';
 
-/** A kind of life that a seed may give its cluster: aimed at what chance alone seldom brings about. */
+/** A kind of run that a seed may give its cluster: aimed at what chance alone seldom brings about. */
 export interface Profile {
   /** The situation that the profile causes. */
   readonly story: string;

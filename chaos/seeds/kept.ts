@@ -9,7 +9,7 @@ export interface KeptSeed {
 
 /**
  * Run by `npm test`. A change of the simulator's own draws makes a seed another run: the entry stays, as one more seed;
- * the bug itself has a test in its room.
+ * the bug itself has a test in its module.
  */
 export const KEPT_SEEDS: readonly KeptSeed[] = [
   {

@@ -1,4 +1,4 @@
-import { PROFILE_NAMES, type ProfileName, profileNamed } from '../profiles/catalogue.ts';
+import { PROFILE_NAMES, type ProfileName, profileNamed } from '../profiles/names.ts';
 
 /** The options of `npm run sim`. */
 export interface Request {
@@ -17,7 +17,7 @@ export interface Request {
 
 /** How `npm run sim` is called. */
 export const USAGE = `usage: npm run sim -- --seed N | --seeds A..B | --minutes M [--from N]
-  --hours H          long and quiet lives of H simulated hours instead of short and wild ones
+  --hours H          long and quiet runs of H simulated hours instead of short ones with many faults
   --profile NAME     of this kind only (chaos/profiles): ${PROFILE_NAMES.join(', ')}
   --jobs N           that many processes; the findings are the same and come in the same order
   --until-failure    stops at the first seed that fails

@@ -43,7 +43,7 @@ interface Label {
   readonly moment: Moment;
   readonly x: number;
   readonly row: number;
-  /** There is room for its words. */
+  /** Its label fits. */
   readonly isWritten: boolean;
 }
 
@@ -97,8 +97,8 @@ function spanOf(
   { kind, text, fromMs, toMs, line }: Span,
   box: { readonly x: number; readonly width: number; readonly y: number; readonly height: number },
 ): string {
-  const hasRoom = kind === 'leader' && box.width > text.length * CHARACTER;
-  const words = hasRoom ? `<text x="${px(box.x + 4)}" y="${box.y + box.height / 2 + 4}">${escaped(text)}</text>` : '';
+  const labelFits = kind === 'leader' && box.width > text.length * CHARACTER;
+  const words = labelFits ? `<text x="${px(box.x + 4)}" y="${box.y + box.height / 2 + 4}">${escaped(text)}</text>` : '';
   return `<a href="#l${line}" class="${kind}"><title>${titleOf(fromMs, text)} (${((toMs - fromMs) / 1000).toFixed(3)} s)</title><rect x="${px(box.x)}" width="${px(box.width)}" y="${box.y}" height="${box.height}"/>${words}</a>`;
 }
 

@@ -90,16 +90,16 @@ export class SimNetwork {
   }
 
   /**
-   * The network as one life of the host of this name sees it. Addresses are `host:port`; port 0 is any free one. Once
-   * the host has crashed, nothing that this life still asks for ever comes about.
+   * The network as one run of the host of this name sees it. Addresses are `host:port`; port 0 is any free one. Once
+   * the host has crashed, nothing that this run still asks for ever comes about.
    */
   hostNamed(host: string): Network {
     const crashes = this.#crashes.get(host);
-    const lives = <T>(work: () => Promise<T>): Promise<T> =>
+    const unlessCrashed = <T>(work: () => Promise<T>): Promise<T> =>
       this.#crashes.get(host) === crashes ? work() : new Promise<T>(() => undefined);
     return {
-      listen: (address, accept) => lives(() => this.#listen(host, address, accept)),
-      connect: (address, { timeoutMs }) => lives(() => this.#connect(host, address, timeoutMs)),
+      listen: (address, accept) => unlessCrashed(() => this.#listen(host, address, accept)),
+      connect: (address, { timeoutMs }) => unlessCrashed(() => this.#connect(host, address, timeoutMs)),
     };
   }
 

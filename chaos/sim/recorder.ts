@@ -1,24 +1,37 @@
 import { EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
-import type { Change } from '../checkers/revision-log.ts';
-import { changeOf, revisionOf } from './records.ts';
-import type { RunningLife, SimMember } from './sim-member.ts';
-import type { World } from './world.ts';
+import type { Machine } from '../../storage/machine/machine.ts';
+import type { Change, RevisionLog } from '../checkers/revision-log.ts';
+import type { SimClock } from './clock.ts';
+import { changeOf, type Records, revisionOf } from './records.ts';
+import type { ActiveRun, SimMember } from './sim-member.ts';
+import type { Violations } from './violations.ts';
+
+/** The parts of the world that the recorder uses. */
+interface Recording {
+  readonly clock: SimClock;
+  readonly log: RevisionLog;
+  readonly records: Records;
+  readonly violations: Violations;
+  readonly revisionMs: Map<number, number>;
+  compareKeys(name: string, machine: Machine): void;
+  checkMember(member: SimMember): void;
+}
 
 /** After so many batches of events a member checks its own invariants, which costs as much as reading all keys. */
 const BATCHES_PER_CHECK = 8;
 
-/** Follows everything that one life of a member publishes, for the log against which all else is checked. */
-export async function recordLife(world: World, at: SimMember, life: RunningLife): Promise<void> {
+/** Follows everything that one run of a member publishes, for the log against which all else is checked. */
+export async function recordRun(world: Recording, at: SimMember, run: ActiveRun): Promise<void> {
   const { name } = at;
-  const stream = life.client.watch();
-  const startRevision = Math.max(1, life.member.machine.compactRevision);
+  const stream = run.client.watch();
+  const startRevision = Math.max(1, run.member.machine.compactRevision);
   stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: '\0', rangeEnd: '\0', startRevision, prevKv: true });
   let compacted = 0;
   let batches = 0;
   for (;;) {
-    const batch = await Promise.race([stream.next().catch(() => undefined), life.died]);
+    const batch = await Promise.race([stream.next().catch(() => undefined), run.died]);
     if (batch === undefined) return;
-    world.compareKeys(name, life.member.machine);
+    world.compareKeys(name, run.member.machine);
     if (++batches % BATCHES_PER_CHECK === 0) world.checkMember(at);
     for (const { canceled, compactRevision, events } of batch) {
       if (canceled) {
@@ -48,7 +61,7 @@ export async function recordLife(world: World, at: SimMember, life: RunningLife)
   }
 }
 
-function record(world: World, name: string, revision: number, changes: readonly Change[]): void {
+function record(world: Recording, name: string, revision: number, changes: readonly Change[]): void {
   const isNew = world.log.changesAt(revision) === undefined;
   const known = world.log.record(revision, changes, { mayLack: world.records.compactions.has(revision) });
   if (known !== undefined)

@@ -14,11 +14,12 @@ import { runOperator } from '../workloads/operator.ts';
 import { runRegisterClient } from '../workloads/registers.ts';
 import { runTransactionClient } from '../workloads/transactions.ts';
 import { runWatcher, WATCH_KINDS } from '../workloads/watchers.ts';
+import { planOf } from './draw-plan.ts';
 import type { Guest } from './guest.ts';
 import { type Finding, findings } from './judge.ts';
-import { type Plan, type PlanOptions, planOf } from './plan.ts';
+import type { Plan, PlanOptions } from './plan.ts';
 import type { OpenWatch } from './records.ts';
-import type { RunningLife } from './sim-member.ts';
+import type { ActiveRun } from './sim-member.ts';
 import { Trace, type TraceLine } from './trace.ts';
 import { contentOf, World } from './world.ts';
 
@@ -87,14 +88,14 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
 /** Each kind of clients has names of its own: values begin with them, and none is put twice. */
 const FIRST_CLIENT = { leases: 100, locks: 200, transactions: 300, auth: 400, hashes: 500, watches: 600 } as const;
 
-/** Virtual time between two signs of life of a run. */
-const SIGN_OF_LIFE_MS = 600_000;
+/** Virtual time between two progress reports of a run. */
+const PROGRESS_REPORT_MS = 600_000;
 
 async function live(world: World, onPassed: RunOptions['onPassed']): Promise<void> {
-  for (let leftMs = world.plan.durationMs; leftMs > 0; leftMs -= SIGN_OF_LIFE_MS) {
-    const partMs = Math.min(leftMs, SIGN_OF_LIFE_MS);
+  for (let leftMs = world.plan.durationMs; leftMs > 0; leftMs -= PROGRESS_REPORT_MS) {
+    const partMs = Math.min(leftMs, PROGRESS_REPORT_MS);
     await world.run(partMs);
-    if (leftMs > SIGN_OF_LIFE_MS) onPassed?.(partMs);
+    if (leftMs > PROGRESS_REPORT_MS) onPassed?.(partMs);
   }
 }
 
@@ -229,9 +230,9 @@ async function checkProgress(world: World, name: string, limitMs: number): Promi
   // through.
   const attempt = (): void => {
     // Asked anew each time: it may still have been stopping when all was mended.
-    const life = present()?.running;
+    const run = present()?.running;
     // A process that dies does not answer any more.
-    const done = life === undefined ? Promise.resolve(undefined) : Promise.race([life.client.put(put), life.died]);
+    const done = run === undefined ? Promise.resolve(undefined) : Promise.race([run.client.put(put), run.died]);
     done.then(
       (answer) => {
         if (answer !== undefined) isDone = true;
@@ -269,7 +270,7 @@ async function collectStates(world: World): Promise<void> {
   for (const { name, running } of world.present) if (running !== undefined) await collectHashes(world, name, running);
 }
 
-async function collectHashes(world: World, member: string, running: RunningLife): Promise<void> {
+async function collectHashes(world: World, member: string, running: ActiveRun): Promise<void> {
   const { last } = world.log;
   const { compactRevision } = running.member.machine;
   const step = Math.max(1, Math.floor((last - compactRevision) / 20));

@@ -19,8 +19,8 @@ const SETTLED = Promise.resolve();
 /** The client interfaces in the member's process. */
 export type MemberClient = ReturnType<typeof localClient>;
 
-/** One life of a member's process: from its start to its crash. */
-export interface Life {
+/** One run of a member's process: from its start to its crash. */
+export interface MemberRun {
   readonly number: number;
   isOver: boolean;
   /** Its disk failed it, on purpose: it may stop by itself. */
@@ -33,8 +33,8 @@ export interface Life {
   clock: Clock | undefined;
 }
 
-/** A life whose member is running. */
-export type RunningLife = Life & {
+/** A run whose member is running. */
+export type ActiveRun = MemberRun & {
   readonly member: Member;
   readonly client: MemberClient;
   readonly clock: Clock;
@@ -45,13 +45,13 @@ export interface SimMemberOptions {
   readonly clock: SimClock;
   readonly network: SimNetwork;
   readonly prng: Prng;
-  readonly onFact: (member: SimMember, life: Life, fact: MemberFact) => void;
+  readonly onFact: (member: SimMember, run: MemberRun, fact: MemberFact) => void;
   /** Its process was started, has ended, was stopped or goes on. */
   readonly onChange: (member: SimMember, type: 'up' | 'down' | 'pause' | 'resume') => void;
   /** It takes part now. */
-  readonly onStarted: (member: SimMember, life: RunningLife) => void;
+  readonly onStarted: (member: SimMember, run: ActiveRun) => void;
   /** Called when the member could not start, although the simulator did not kill it. */
-  readonly onStartFailed: (member: SimMember, life: Life, error: unknown) => void;
+  readonly onStartFailed: (member: SimMember, run: MemberRun, error: unknown) => void;
 }
 
 /** The state that survives the end of a process. */
@@ -76,7 +76,7 @@ export class SimMember {
   wallOffsetMs = 0;
   /** How many times longer than usual its disk takes. */
   diskSlowness = 1;
-  /** The version of its code: the newest format of commands that its next life understands. */
+  /** The version of its code: the newest format of commands that its next run understands. */
   format = COMMAND_FORMAT;
   /** Its disk no longer holds the data that it wrote: it may refuse to start, and must be rebuilt. */
   isTainted = false;
@@ -91,12 +91,12 @@ export class SimMember {
   isRetired = false;
   /** It had another disk for a while: the cluster may have been founded with either. */
   hasChangedDisks = false;
-  /** Some life of it took part in the cluster. */
+  /** Some run of it took part in the cluster. */
   hasTakenPart = false;
   #isBackendFailing = false;
-  #lives = 0;
-  #life: Life | undefined;
-  #endLife: () => void = () => undefined;
+  #runs = 0;
+  #run: MemberRun | undefined;
+  #endRun: () => void = () => undefined;
   /** Calls that wait until a paused process continues; undefined while it runs. */
   #held: (() => void)[] | undefined;
 
@@ -111,7 +111,7 @@ export class SimMember {
       disk: new SimDisk({
         prng: diskRandom,
         pause: (operation) => {
-          if (operation !== 'sync' && latency.chance(0.7)) return undefined; // the page cache has room
+          if (operation !== 'sync' && latency.chance(0.7)) return undefined; // the page cache has space
           const usual = operation === 'sync' ? 0.2 + 3 * latency.unit() ** 4 : 0.05 * latency.unit();
           return this.#sleep(usual * this.diskSlowness);
         },
@@ -195,23 +195,23 @@ export class SimMember {
     this.diskSlowness = 1;
   }
 
-  /** The present life, once its member takes part. */
-  get running(): RunningLife | undefined {
-    const life = this.#life;
-    return life?.member !== undefined && life.client !== undefined && !life.isOver ? (life as RunningLife) : undefined;
+  /** The current run, once its member takes part. */
+  get running(): ActiveRun | undefined {
+    const run = this.#run;
+    return run?.member !== undefined && run.client !== undefined && !run.isOver ? (run as ActiveRun) : undefined;
   }
 
   get isDown(): boolean {
-    return this.#life === undefined || this.#life.isOver;
+    return this.#run === undefined || this.#run.isOver;
   }
 
   get isPaused(): boolean {
     return this.#held !== undefined;
   }
 
-  /** The present life, from the moment its process was started. */
-  get life(): Life | undefined {
-    return this.#life;
+  /** The current run, from the moment its process was started. */
+  get run(): MemberRun | undefined {
+    return this.#run;
   }
 
   /** Gives a member that has not joined yet the current list of members. */
@@ -228,10 +228,10 @@ export class SimMember {
     this.#held = undefined;
     this.#options.network.setPaused(this.name, false);
     const died = new Promise<undefined>((resolve) => {
-      this.#endLife = () => resolve(undefined);
+      this.#endRun = () => resolve(undefined);
     });
-    const life: Life = {
-      number: ++this.#lives,
+    const run: MemberRun = {
+      number: ++this.#runs,
       isOver: false,
       isExcused: !this.disk.isSound || this.#isBackendFailing,
       died,
@@ -239,19 +239,19 @@ export class SimMember {
       client: undefined,
       clock: undefined,
     };
-    this.#life = life;
+    this.#run = run;
     this.#options.onChange(this, 'up');
-    void this.#begin(life);
+    void this.#begin(run);
   }
 
   /** The process is gone at once, and what its backend did not sync. With `power` that is so for all of its files. */
   crash(how: 'process' | 'power'): void {
-    const life = this.#life;
-    if (life === undefined || life.isOver) return;
-    life.isOver = true;
+    const run = this.#run;
+    if (run === undefined || run.isOver) return;
+    run.isOver = true;
     this.#held = undefined;
     this.#options.onChange(this, 'down');
-    this.#endLife();
+    this.#endRun();
     this.#options.network.crash(this.name);
     if (how === 'power') this.disk.crash();
     else this.disk.kill();
@@ -283,9 +283,9 @@ export class SimMember {
 
   /** Stops it as an operator would. */
   async stop(): Promise<void> {
-    const life = this.#life;
+    const run = this.#run;
     await this.running?.member.stop();
-    if (life === this.#life) this.crash('process');
+    if (run === this.#run) this.crash('process');
   }
 
   #whenAwake(run: () => void): void {
@@ -297,24 +297,24 @@ export class SimMember {
     return new Promise((resolve) => this.#options.clock.after(durationMs, () => this.#whenAwake(resolve)));
   }
 
-  async #begin(life: Life): Promise<void> {
+  async #begin(run: MemberRun): Promise<void> {
     const { onStarted, onStartFailed } = this.#options;
     try {
       const { format } = this;
       const older = format < COMMAND_FORMAT && { format, directoryFormat: format }; // the first version had both alike
-      const member = await startMember({ ...this.#config, ...older }, this.#io(life));
-      if (life.isOver) return;
-      life.member = member;
-      life.client = localClient(member);
+      const member = await startMember({ ...this.#config, ...older }, this.#io(run));
+      if (run.isOver) return;
+      run.member = member;
+      run.client = localClient(member);
       this.hasTakenPart = true;
-      onStarted(this, life as RunningLife);
+      onStarted(this, run as ActiveRun);
     } catch (error) {
-      if (!life.isOver) onStartFailed(this, life, error);
+      if (!run.isOver) onStartFailed(this, run, error);
     }
   }
 
   /** Its own clock: as fast as `clockRate`, and starting anywhere, as the time since boot does. */
-  #clock(life: Life): Clock {
+  #clock(run: MemberRun): Clock {
     const { clock } = this.#options;
     const startMs = clock.nowMs();
     const rate = this.clockRate;
@@ -324,18 +324,18 @@ export class SimMember {
       wallMs: () => clock.wallMs() + this.wallOffsetMs,
       after: (delayMs, fire) =>
         clock.after(delayMs / rate, () => {
-          if (!life.isOver)
+          if (!run.isOver)
             this.#whenAwake(() => {
-              if (!life.isOver) fire();
+              if (!run.isOver) fire();
             });
         }),
     };
   }
 
-  #io(life: Life): MemberIo {
+  #io(run: MemberRun): MemberIo {
     const { network, onFact } = this.#options;
-    const clock = this.#clock(life);
-    life.clock = clock;
+    const clock = this.#clock(run);
+    run.clock = clock;
     return {
       clock,
       random: simRandom(new Prng(this.#prng.uint32())),
@@ -345,7 +345,7 @@ export class SimMember {
       soon: (run) => void SETTLED.then(run),
       observer: {
         fact: (fact) => {
-          if (!life.isOver) onFact(this, life, fact);
+          if (!run.isOver) onFact(this, run, fact);
         },
       },
     };

@@ -16,9 +16,9 @@ import { RevisionLog } from '../checkers/revision-log.ts';
 import { SimClock } from './clock.ts';
 import { SimNetwork } from './network.ts';
 import type { Plan } from './plan.ts';
-import { recordLife } from './recorder.ts';
+import { recordRun } from './recorder.ts';
 import { Records } from './records.ts';
-import { type Life, type RunningLife, SimMember } from './sim-member.ts';
+import { type ActiveRun, type MemberRun, SimMember } from './sim-member.ts';
 import { Trace, type TraceMark } from './trace.ts';
 import { Violations } from './violations.ts';
 
@@ -114,13 +114,13 @@ export class World {
   }
 
   /** A random running member; one whose process is paused does not answer until it continues. */
-  someMember(prng: Prng): { readonly name: string; readonly life: RunningLife; readonly at: SimMember } | undefined {
+  someMember(prng: Prng): { readonly name: string; readonly run: ActiveRun; readonly at: SimMember } | undefined {
     const running = this.present.filter(({ running }) => running !== undefined && !running.member.isLearner);
     if (running.length === 0) return undefined;
     const visited = running.filter(({ name }) => !this.unvisited.has(name));
     const at = prng.pick(visited.length > 0 ? visited : running);
-    const life = at.running;
-    return life === undefined ? undefined : { name: at.name, life, at };
+    const run = at.running;
+    return run === undefined ? undefined : { name: at.name, run, at };
   }
 
   /**
@@ -273,13 +273,13 @@ export class World {
     this.look();
   }
 
-  #sampleOne(name: string, { number, member }: RunningLife): void {
+  #sampleOne(name: string, { number, member }: ActiveRun): void {
     if (!member.isRunning) return;
     const { role, term, commit, firstIndex, lastIndex } = member.raftStatus();
     const { applied, appliedTerm } = member.machine;
     this.raft.add({
       member: name,
-      life: number,
+      run: number,
       isLeader: role === 'leader',
       term,
       commit,
@@ -324,10 +324,10 @@ export class World {
       clock,
       network,
       prng,
-      onFact: (of, life, fact) => this.#onFact(of, life, fact),
+      onFact: (of, run, fact) => this.#onFact(of, run, fact),
       onChange: (of, type) => this.note(() => `${of.name} ${WORDS[type]}`, { type, member: of.name }),
-      onStarted: (of, life) => void recordLife(this, of, life),
-      onStartFailed: (of, life, error) => this.#onStartFailed(of, life, error),
+      onStarted: (of, run) => void recordRun(this, of, run),
+      onStartFailed: (of, run, error) => this.#onStartFailed(of, run, error),
     });
     if (this.plan.faults.includes('upgrade') && !this.isOver) member.format = FIRST_COMMAND_FORMAT;
     if (this.plan.drift > 0) member.clockRate = 1 + (2 * prng.unit() - 1) * this.plan.drift;
@@ -335,7 +335,7 @@ export class World {
     return member;
   }
 
-  #onStartFailed(member: SimMember, life: Life, error: unknown): void {
+  #onStartFailed(member: SimMember, run: MemberRun, error: unknown): void {
     const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
     if (member.hasChangedDisks && reason.includes('already been bootstrapped')) member.isTainted = true;
     this.note(() => `${member.name} could not start: ${error instanceof Error ? error.message : reason}`);
@@ -344,46 +344,46 @@ export class World {
     // must succeed in the end). The cluster also refuses an older version once it has moved on to a newer one.
     const isOutdated =
       !member.hasTakenPart && (reason.includes('cannot join the cluster') || member.format < COMMAND_FORMAT);
-    const isExcused = this.#isExcused(member, life, reason) || member.isRetired || isOutdated;
+    const isExcused = this.#isExcused(member, run, reason) || member.isRetired || isOutdated;
     if (!isExcused) this.violations.push(`${member.name} could not start: ${reason}`);
     member.crash('process');
   }
 
-  #onFact(member: SimMember, life: Life, fact: MemberFact): void {
-    this.note(() => `${member.name}#${life.number} ${JSON.stringify(fact, hexIds)}`, markOf(member.name, fact));
-    if (fact.type === 'leaderChanged' && life.member !== undefined && !life.isOver)
-      this.#sampleOne(member.name, life as RunningLife);
+  #onFact(member: SimMember, run: MemberRun, fact: MemberFact): void {
+    this.note(() => `${member.name}#${run.number} ${JSON.stringify(fact, hexIds)}`, markOf(member.name, fact));
+    if (fact.type === 'leaderChanged' && run.member !== undefined && !run.isOver)
+      this.#sampleOne(member.name, run as ActiveRun);
     if (fact.type === 'rebuilt' || fact.type === 'snapshotInstalled') member.isRotten = false;
     if (fact.type === 'forgotten' && member.hasChangedDisks) member.isTainted = true;
     if (!ENDS.has(fact.type) || !('reason' in fact || fact.type === 'removed')) return;
     if (fact.type === 'removed') {
       if (member.isLeaving) member.isRetired = true;
       else this.violations.push(`${member.name} was removed, which no client had asked for`);
-    } else if (!this.#isExcused(member, life, fact.reason))
+    } else if (!this.#isExcused(member, run, fact.reason))
       this.violations.push(`${member.name} ${fact.type}: ${fact.reason}`);
     if (fact.type === 'fenced') {
       // The member continues, but serves no clients. It cannot repair its disk while it runs, so an operator does what
       // the message asks for.
-      if (member.isRotten) this.clock.after(OPERATOR_LOOKS_MS, () => this.#restart(member, life));
+      if (member.isRotten) this.clock.after(OPERATOR_LOOKS_MS, () => this.#restart(member, run));
       return;
     }
     this.clock.after(0, () => {
-      if (member.life === life) member.crash('process');
+      if (member.run === run) member.crash('process');
     });
   }
 
-  #restart(member: SimMember, life: Life): void {
-    if (member.life !== life) return;
+  #restart(member: SimMember, run: MemberRun): void {
+    if (member.run !== run) return;
     member.crash('process');
     member.start();
   }
 
-  #isExcused(member: SimMember, life: Life, reason: string): boolean {
+  #isExcused(member: SimMember, run: MemberRun, reason: string): boolean {
     // Put back in the moment in which the cluster went on.
     if (member.format < COMMAND_FORMAT && reason.includes('upgrade this member')) return true;
-    // The life that was to notice may have been killed before it could.
+    // The run that was to notice may have been killed before it could.
     if (member.isRotten && reason.includes('is damaged')) return true;
-    return life.isExcused || member.isTainted;
+    return run.isExcused || member.isTainted;
   }
 }
 

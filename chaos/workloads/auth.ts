@@ -19,7 +19,7 @@ export async function runAuthClient(world: World, client: number, prng: Prng): P
     const change = prng.pick(CHANGES);
     const [name, other] = [prng.pick(NAMES), prng.pick(NAMES)];
     // A change that does not fit is refused, which is as good.
-    await attempt(world, client, target, () => change(localAuth(target.life.member), name, other));
+    await attempt(world, client, target, () => change(localAuth(target.run.member), name, other));
   }
 }
 

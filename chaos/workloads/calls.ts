@@ -1,7 +1,7 @@
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
 import type { KvInput, KvOutput } from '../models/kv.ts';
 import type { Call } from '../sim/records.ts';
-import type { MemberClient, RunningLife, SimMember } from '../sim/sim-member.ts';
+import type { ActiveRun, MemberClient, SimMember } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 
 /** What no client should ever be told. */
@@ -17,7 +17,7 @@ export interface Answer {
 /** Where a client goes. */
 export interface Target {
   readonly name: string;
-  readonly life: RunningLife;
+  readonly run: ActiveRun;
   readonly at: SimMember;
 }
 
@@ -64,15 +64,15 @@ export async function attempt<T>(
   target: Target,
   act: (kv: MemberClient) => Promise<T>,
 ): Promise<T | undefined> {
-  const { life, at } = target;
-  await Promise.race([at.awake(), life.died]);
-  if (life.isOver) return undefined;
-  const work = act(life.client).catch((error: unknown) => {
+  const { run, at } = target;
+  await Promise.race([at.awake(), run.died]);
+  if (run.isOver) return undefined;
+  const work = act(run.client).catch((error: unknown) => {
     // No client receives a response of a dead process.
-    if (life.isOver || life.isExcused || at.isTainted) return undefined;
+    if (run.isOver || run.isExcused || at.isTainted) return undefined;
     if (!(error instanceof StoreError) || NEVER.has(error.code))
       world.violations.push(`client ${client}: ${error instanceof Error ? error.stack : String(error)}`);
     return undefined;
   });
-  return Promise.race([work, life.died]);
+  return Promise.race([work, run.died]);
 }

@@ -11,7 +11,7 @@ export async function runHashClient(world: World, client: number, prng: Prng): P
     await world.clock.sleep(prng.unit() * 30 * world.plan.thinkMs);
     const revision = Math.max(1, world.log.last - prng.between(0, PAST_REVISIONS));
     const targets = world.present.flatMap((at) =>
-      at.running === undefined ? [] : [{ name: at.name, life: at.running, at }],
+      at.running === undefined ? [] : [{ name: at.name, run: at.running, at }],
     );
     await Promise.all(
       targets.map(async (target) => {

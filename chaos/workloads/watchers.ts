@@ -9,7 +9,7 @@ import {
 } from '../../proto/gen/etcd.ts';
 import { throughOf } from '../checkers/watches.ts';
 import { type OpenWatch, watchEventOf } from '../sim/records.ts';
-import type { RunningLife } from '../sim/sim-member.ts';
+import type { ActiveRun } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 
 /** What a client watches, and how. */
@@ -54,16 +54,16 @@ export async function runWatcher(
     await world.clock.sleep(prng.unit() * 300);
     const target = world.someMember(prng);
     if (target === undefined) continue;
-    const { life, at } = target;
-    await Promise.race([at.awake(), life.died]);
-    if (life.isOver) continue;
+    const { run, at } = target;
+    await Promise.race([at.awake(), run.died]);
+    if (run.isOver) continue;
     const isFresh = (kind.fromTheFuture === true || kind.fromTheCompacted === true) && !world.isOver;
     if (watch === undefined || watch.compactedTo !== undefined || isFresh)
-      watch = begin(world, client, { kind, prng, compacted: watch?.compactedTo ?? compactedAt(kind, life) });
-    const stream = life.client.watch();
+      watch = begin(world, client, { kind, prng, compacted: watch?.compactedTo ?? compactedAt(kind, run) });
+    const stream = run.client.watch();
     stream.create(requestOf(kind, throughOf(watch) + 1));
     const untilMs = world.clock.nowMs() + 2000 + prng.unit() * world.plan.watchMs;
-    await follow(world, watch, { stream, life, prng, untilMs });
+    await follow(world, watch, { stream, run, prng, untilMs });
     stream.close();
   }
 }
@@ -82,7 +82,7 @@ function begin(
 }
 
 /** Where a watch that needs no more than what is there may begin. */
-function compactedAt({ fromTheCompacted }: WatchKind, { member }: RunningLife): number {
+function compactedAt({ fromTheCompacted }: WatchKind, { member }: ActiveRun): number {
   return fromTheCompacted === true ? member.machine.compactRevision : 0;
 }
 
@@ -104,7 +104,7 @@ function requestOf(kind: WatchKind, startRevision: number): WatchCreateRequest {
 async function follow(
   world: World,
   watch: OpenWatch,
-  on: { readonly stream: WatchStream; readonly life: RunningLife; readonly prng: Prng; readonly untilMs: number },
+  on: { readonly stream: WatchStream; readonly run: ActiveRun; readonly prng: Prng; readonly untilMs: number },
 ): Promise<void> {
   const enough = world.clock.sleep(on.untilMs - world.clock.nowMs()).then(() => undefined);
   const isSlow = on.prng.chance(0.3);
@@ -114,7 +114,7 @@ async function follow(
     // A slow consumer: responses pile up behind it.
     if (isSlow && !world.isOver) await world.clock.sleep(on.prng.unit() * 2000);
     const next = on.stream.next().catch(() => undefined);
-    const batch = await Promise.race([next, on.life.died, world.isOver ? world.stopped : enough]);
+    const batch = await Promise.race([next, on.run.died, world.isOver ? world.stopped : enough]);
     if (batch === undefined) return;
     for (const response of batch) if (!take(watch, response, fragments)) return;
   }

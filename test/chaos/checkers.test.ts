@@ -310,7 +310,7 @@ const TERMS = [1, 1, 2, 2, 3];
 
 const sample = ({ terms = TERMS, first = 1, ...changes }: LogSample): RaftSample => ({
   member: 'm1',
-  life: 1,
+  run: 1,
   isLeader: false,
   term: 3,
   commit: 4,
@@ -334,7 +334,7 @@ expectAll('raft', [
       {},
       { commit: 5, terms: [1, 1, 2, 2, 3, 3] },
       { member: 'm2', isLeader: true },
-      { life: 2, term: 3, commit: 3, terms: [2, 2, 3], first: 3 },
+      { run: 2, term: 3, commit: 3, terms: [2, 2, 3], first: 3 },
     ),
   ],
   ['a tail that was replaced', raft({ terms: [1, 1, 2, 2, 2] }, { terms: [1, 1, 2, 2, 3] })],
@@ -364,7 +364,7 @@ expectAll('raft', [
   ['a commit index that falls', raft({}, { commit: 3 }), 'commit fell'],
   ['an applied index that falls', raft({}, { applied: 2, appliedTerm: 1 }), 'applied fell'],
   ['a term that falls', raft({}, { term: 2 }), 'the term fell'],
-  ['a term that is forgotten over a restart', raft({ isLeader: true }, { life: 2, term: 2 }), 'had led term 3'],
+  ['a term that is forgotten over a restart', raft({ isLeader: true }, { run: 2, term: 2 }), 'had led term 3'],
   ['applied beyond commit', raft({ applied: 5, appliedTerm: 3 }), 'applied 5'],
 ]);
 

@@ -45,7 +45,7 @@ function verdict(...lines: readonly Line[]): readonly string[] {
 }
 
 expectAll('objects', [
-  ['a life', verdict([create('a'), DONE], [update('a', 'b'), DONE], [remove('b'), DONE], [get, NOT_FOUND])],
+  ['a whole lifecycle', verdict([create('a'), DONE], [update('a', 'b'), DONE], [remove('b'), DONE], [get, NOT_FOUND])],
   [
     'an unknown update that took effect',
     verdict([create('a'), DONE], [update('a', 'b'), undefined], [get, found('b')]),

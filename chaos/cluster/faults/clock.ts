@@ -1,4 +1,4 @@
-import { type DoorOrders, GOOD_CLOCK } from '../test-build/orders.ts';
+import { GOOD_CLOCK, type IoOrders } from '../test-build/orders.ts';
 import { type ClusterFault, described, victim } from './fault.ts';
 
 /** How much faster or slower than true time a member's monotonic clock runs at most. */
@@ -19,7 +19,7 @@ export const clock: ClusterFault = {
     const wallOffsetMs = prng.pick(WALL_JUMPS_MS);
     const rate = 1 + MAX_DRIFT * (2 * prng.unit() - 1);
     const lastsMs = prng.between(2_000, 10_000);
-    const order = (orders: DoorOrders): void => member.process.send({ ...orders });
+    const order = (orders: IoOrders): void => member.process.send({ ...orders });
     order({ clock: { wallOffsetMs, rate } });
     const text = `the calendar of ${described(member, scene.leader)} is off by ${wallOffsetMs / 1000} s and its clock runs ${rate.toFixed(2)} times as fast, for ${(lastsMs / 1000).toFixed(1)} s`;
     return { text, member: member.name, lastsMs, heal: () => order({ clock: GOOD_CLOCK }) };

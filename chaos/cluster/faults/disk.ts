@@ -1,5 +1,5 @@
 import type { ChaosMember } from '../harness/cluster.ts';
-import { type DiskFaults, type DoorOrders, GOOD_DISK } from '../test-build/orders.ts';
+import { type DiskFaults, GOOD_DISK, type IoOrders } from '../test-build/orders.ts';
 import { type ClusterFault, described, type FaultScene, type Injury, victim } from './fault.ts';
 
 /**
@@ -62,6 +62,6 @@ function failing(scene: FaultScene, operation: DiskFaults['failing'][number]): I
 }
 
 function order(member: ChaosMember, disk: DiskFaults): void {
-  const orders: DoorOrders = { disk };
+  const orders: IoOrders = { disk };
   member.process.send({ ...orders });
 }

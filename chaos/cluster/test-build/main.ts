@@ -3,7 +3,7 @@ import { nodeClock } from '../../../io/node/clock.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { rocksStore } from '../../../storage/backend/rocks.ts';
 import { FaultyDisk } from './faulty-disk.ts';
-import type { DoorOrders } from './orders.ts';
+import type { IoOrders } from './orders.ts';
 import { SkewedClock } from './skewed-clock.ts';
 
 /**
@@ -12,7 +12,7 @@ import { SkewedClock } from './skewed-clock.ts';
  */
 const disk = new FaultyDisk(nodeDisk);
 const clock = new SkewedClock(nodeClock);
-process.on('message', (orders: DoorOrders) => {
+process.on('message', (orders: IoOrders) => {
   if (orders.disk !== undefined) disk.faults = orders.disk;
   if (orders.clock !== undefined) clock.faults = orders.clock;
 });

@@ -2,7 +2,7 @@
  * The harness's orders to a member of the test build, over the channel between a process and its parent. Properties
  * that are absent keep their value.
  */
-export interface DoorOrders {
+export interface IoOrders {
   readonly disk?: DiskFaults;
   readonly clock?: ClockFaults;
 }

@@ -76,7 +76,7 @@ class Leases implements ClientWork {
     return [...this.#behind, ...late, ...checkLeases(all, bounds)];
   }
 
-  /** The life of one lease. */
+  /** The history of one lease. */
   async #live(client: ChaosClient, key: string, until: AbortSignal): Promise<void> {
     const { prng } = client;
     await pause(prng.unit() * 500);

@@ -70,7 +70,7 @@ export class ApiServers implements Guest {
       this.#world.note(() => `${workload.name}: ${operations} calls, ${acknowledged} answered, ${unknown} unknown`);
     }
     this.#isClosed = true;
-    await Promise.all([...this.#servers.values()].filter(({ life }) => !life.isOver).map(stop));
+    await Promise.all([...this.#servers.values()].filter(({ run }) => !run.isOver).map(stop));
     return violations;
   }
 
@@ -78,10 +78,10 @@ export class ApiServers implements Guest {
   #keepServers(): void {
     if (this.#isClosed || this.#world.isStopped) return;
     for (const member of this.#homes) {
-      const life = member.running;
-      if (life === undefined || this.#servers.get(member.name)?.life === life) continue;
+      const run = member.running;
+      if (run === undefined || this.#servers.get(member.name)?.run === run) continue;
       const prng = new Prng(this.#prng.uint32());
-      const server = startApiServer(member, life, prng, (name, message, fields) =>
+      const server = startApiServer(member, run, prng, (name, message, fields) =>
         this.#world.note(() => `${name}: API server: ${message} ${errorIn(fields)}`),
       );
       this.#servers.set(member.name, server);

@@ -7,11 +7,11 @@ import { API_CONTROLLERS } from '../../../apiserver/controllers/names.ts';
 import { Random } from '../../../apiserver/random.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
-import type { RunningLife, SimMember } from '../sim-member.ts';
+import type { ActiveRun, SimMember } from '../sim-member.ts';
 
-/** An API server in the process of a member: it lives and dies with that, and stands still when that does. */
+/** An API server in the process of a member: it starts, pauses and crashes with that process. */
 export interface SimApiServer {
-  readonly life: RunningLife;
+  readonly run: ActiveRun;
   readonly core: ServerCore;
 }
 
@@ -24,25 +24,25 @@ type Tell = (member: string, message: string, fields: object) => void;
  */
 const COMPACTION_MS = 15_000;
 
-/** Starts one on the present life of a member. */
-export function startApiServer(member: SimMember, life: RunningLife, prng: Prng, tell: Tell): SimApiServer {
+/** Starts one on the current run of a member. */
+export function startApiServer(member: SimMember, run: ActiveRun, prng: Prng, tell: Tell): SimApiServer {
   const log = (fields: object, message: string): void => tell(member.name, message, fields);
   const core = buildServerCore({
     ...SETTINGS,
-    clock: clockOf(life),
+    clock: clockOf(run),
     random: new Random(() => prng.uint32()),
     identity: member.name,
-    kv: life.client,
+    kv: run.client,
     serviceAccounts: serviceAccounts(),
     logger: { info: () => undefined, warn: log, error: log },
   });
   // The server retries until the store is there; requests before that get an error that says so.
   core.start(6443).catch((error: unknown) => tell(member.name, 'cannot become ready', { err: error }));
-  return { life, core };
+  return { run, core };
 }
 
 /** The clock of the process, and turns that are given by it, too. */
-const clockOf = ({ clock }: RunningLife): Clock => ({
+const clockOf = ({ clock }: ActiveRun): Clock => ({
   ...clock,
   turn: () => new Promise((resolve) => clock.after(0, resolve)),
 });

@@ -55,7 +55,7 @@ export class SimTransport implements Transport {
       if (found === undefined || reply === undefined) return { type: 'failed', why: LOST };
       if (reply.type !== 'stream') return { type: 'refused', status: reply.status, body: textOf(reply) };
       const ended = reply.run(this.#sink(gone, onLine)).then((): StreamEnd => ({ type: 'ended' }));
-      const died = found.server.life.died.then((): StreamEnd => ({ type: 'failed', why: LOST }));
+      const died = found.server.run.died.then((): StreamEnd => ({ type: 'failed', why: LOST }));
       return Promise.race([ended, died]);
     });
   }
@@ -91,10 +91,10 @@ export class SimTransport implements Transport {
     const { host, pathname, search } = new URL(call.url);
     const station = this.#at(host);
     const server = station?.server;
-    if (station === undefined || server === undefined || server.life.isOver) return undefined;
+    if (station === undefined || server === undefined || server.run.isOver) return undefined;
     await this.#travel(station);
     if (gone.aborted) return { reply: undefined, station, server };
-    const reply = await Promise.race([server.core.handle(requestOf(call, pathname + search, gone)), server.life.died]);
+    const reply = await Promise.race([server.core.handle(requestOf(call, pathname + search, gone)), server.run.died]);
     return { reply, station, server };
   }
 
