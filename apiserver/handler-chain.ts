@@ -21,6 +21,7 @@ import { chain, type Endpoint, Exchange, type Filter, type Handler } from './fil
 import { impersonation } from './filters/impersonation.ts';
 import { requestCounts } from './filters/request-counts.ts';
 import { responseHeaders } from './filters/response-headers.ts';
+import type { Routes } from './filters/route.ts';
 import type { ApiRequest } from './handlers/api-request.ts';
 import { create } from './handlers/create.ts';
 import { deleteCollection, deleteOne } from './handlers/delete.ts';
@@ -101,6 +102,7 @@ const VERBS: VerbHandlers = {
 
 /** The parts that filters and endpoints use. */
 export type ChainParts = AuthenticationParts &
+  Routes &
   Parameters<typeof auditedAnswers>[0] &
   Parameters<typeof resources>[0] & {
     /** Bounds how many requests are under way. */

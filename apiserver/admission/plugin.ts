@@ -2,6 +2,7 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import type { NamespacePrecondition } from '../registry/namespace-precondition.ts';
 import type { DeleteOptions } from '../registry/registry.ts';
 import type { RequestContext } from '../request.ts';
+import type { WantedKind } from '../scheme/decode.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { Reinvocation } from './reinvocation.ts';
 
@@ -10,6 +11,8 @@ export interface AdmissionRequest {
   readonly operation: 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
   readonly definition: ResourceDefinition;
   readonly subresource: string;
+  /** The kind of `object` and `oldObject` if it is not the definition's: Scale, Eviction, PodExecOptions. */
+  readonly kind?: WantedKind | undefined;
   readonly namespace: string;
   readonly name: string;
   /** Mutable for mutate(); undefined with DELETE. */

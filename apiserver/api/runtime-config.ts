@@ -15,7 +15,7 @@ const MATCHERS: readonly (readonly [key: string, form: RegExp])[] = [
   ['api/alpha', /^v\d+alpha\d+$/],
 ];
 
-/** The server works with these itself: they are always served. */
+/** The server needs these groups itself. When the flag turns them off, they only disappear from the API. */
 const NEEDED = [
   '',
   'apiextensions.k8s.io',
@@ -33,8 +33,9 @@ export function parseRuntimeConfig(flag: string): RuntimeConfig | string {
     const [key = '', value = ''] = part.trim().split('=');
     // A version without a value is meant to be served.
     if (!['', 'true', 'false'].includes(value)) return `invalid value ${key}=${value}`;
-    if (!/^[a-z0-9.-]+(\/[a-z0-9]+){0,2}$/.test(key)) return `invalid key ${JSON.stringify(key)}`;
-    config.set(key, value !== 'false');
+    const full = key.replace(/^(?:api\/)?v1(?=$|\/)/, '/v1');
+    if (!/^(?:[a-z0-9.-]+|(?=\/))(?:\/[a-z0-9]+){0,2}$/.test(full)) return `invalid key ${JSON.stringify(key)}`;
+    config.set(full, value !== 'false');
   }
   if (config.size === 1 && config.get('api/all') === false) return 'invalid runtime-config with only api/all=false';
   return config;
@@ -53,9 +54,15 @@ export function servedVersions(
   ];
 }
 
+/** Reports whether clients may use a kind that the server has. */
+export const isExposed = (definition: ResourceDefinition, config: RuntimeConfig): boolean =>
+  !definition.builtIn || isServed(definition, config, true);
+
 function isServed({ group, version, plural }: ResourceDefinition, config: RuntimeConfig, byDefault: boolean): boolean {
   let served = byDefault;
   for (const [key, form] of MATCHERS) if (form.test(version)) served = config.get(key) ?? served;
+  // A group alone only turns versions off.
+  if (config.get(group) === false) served = false;
   served = config.get(`${group}/${version}`) ?? served;
   return config.get(`${group}/${version}/${plural}`) ?? served;
 }

@@ -13,7 +13,7 @@ import { x509Authenticator } from './x509.ts';
 export interface AuthenticationOptions {
   readonly clock: Clock;
   /** Requests without credentials are system:anonymous: everywhere, or on these paths. */
-  readonly anonymous: boolean | readonly string[];
+  readonly anonymous: () => boolean | readonly string[];
   readonly tokenFile?: { readonly path: string; readonly csv: string };
   readonly serviceAccount?: {
     readonly keys: readonly VerifyingKey[];

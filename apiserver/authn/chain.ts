@@ -8,7 +8,7 @@ import { ANONYMOUS, withAuthenticatedGroup } from './users.ts';
  */
 export function authenticatorChain(
   authenticators: readonly Authenticator[],
-  options: { readonly anonymous: boolean | readonly string[] },
+  options: { readonly anonymous: () => boolean | readonly string[] },
 ): Authenticator {
   return {
     name: 'chain',
@@ -23,7 +23,7 @@ export function authenticatorChain(
       if (credentials.bearerToken !== undefined) refusals.unshift('invalid bearer token');
       if (refusals.length > 0)
         return { type: 'rejected', why: refusals.length === 1 ? (refusals[0] ?? '') : `[${refusals.join(', ')}]` };
-      const { anonymous } = options;
+      const anonymous = options.anonymous();
       if (typeof anonymous === 'boolean' ? anonymous : anonymous.includes(credentials.path ?? ''))
         return { type: 'user', user: ANONYMOUS, audiences: [] };
       return { type: 'none' };
@@ -33,5 +33,5 @@ export function authenticatorChain(
 
 /** Only what takes bearer tokens: what a TokenReview asks. */
 export function tokenAuthenticators(authenticators: readonly Authenticator[]): Authenticator {
-  return authenticatorChain(authenticators, { anonymous: false });
+  return authenticatorChain(authenticators, { anonymous: () => false });
 }

@@ -7,18 +7,20 @@ import type { KubeObject } from '../scheme/json.ts';
 import type { AccessAttributes, Authorizer, PolicyRule } from './authorizer.ts';
 import { type PolicyIndex, rulesIn } from './policy-index.ts';
 import { heldRules } from './rbac.ts';
-import { compact, describeRule, quotedList, uncovered } from './rules.ts';
+import { compact, countPermissions, coversWhole, describeRule, quotedList, uncovered } from './rules.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';
+/** A rule grants the product of its lists, so a small role can stand for billions of permissions. */
+const MAX_COMPARED_PERMISSIONS = 100_000;
 const FULL_AUTHORITY: readonly PolicyRule[] = [
   { apiGroups: ['*'], resources: ['*'], verbs: ['*'] },
   { nonResourceURLs: ['*'], verbs: ['*'] },
 ];
 
 /**
- * Users grant only permissions that they have: a user who writes a role needs its rules or `escalate`, one who writes a
- * binding needs the rules of its role or have `bind`. Always on while RBAC is a mode; system:masters is exempt. Source:
- * kubernetes rbac registry, policybased storage.
+ * Users grant only permissions that they hold. Writing a role requires its rules or the verb `escalate`; writing a
+ * binding requires the rules of its role or the verb `bind`. Only system:masters is exempt. Source: Kubernetes
+ * registry/rbac, policybased storage.
  */
 export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): AdmissionPlugin {
   return {
@@ -34,13 +36,16 @@ export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): Adm
   };
 
   async function checkRole(request: AdmissionRequest, role: ClusterRole): Promise<void> {
-    const old = request.oldObject as ClusterRole | undefined;
-    const sameAggregation = same(old?.aggregationRule, role.aggregationRule);
-    if (old !== undefined && same(old.rules, role.rules) && sameAggregation) return;
     const { name = '' } = role.metadata;
-    if (await allowed(request, 'escalate', request.definition.plural, name)) return;
+    // The name in the URL counts, so `escalate` with resourceNames does not cover a POST.
+    if (await allowed(request, 'escalate', request.definition.plural, request.context.info.name)) return;
+    await index.waitFresh();
+    // Unchanged rules count too: a new label can add them to an aggregated role.
     refuseUncovered(request, name, rulesIn(role));
-    if (role.aggregationRule !== undefined && !sameAggregation && !holds(request, FULL_AUTHORITY)) {
+    if (
+      (aggregates(role) || aggregates(request.oldObject as ClusterRole | undefined)) &&
+      !holds(request, FULL_AUTHORITY)
+    ) {
       throw forbidden(resource(request), name, 'must have cluster-admin privileges to use the aggregationRule');
     }
   }
@@ -50,6 +55,7 @@ export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): Adm
     const { kind: roleKind, name: roleName } = roleRef;
     const roleResource = roleKind === 'ClusterRole' ? 'clusterroles' : 'roles';
     if (await allowed(request, 'bind', roleResource, roleName)) return;
+    await index.waitFresh();
     const rules = index.rulesOf({ roleKind, roleName, namespace: request.namespace });
     if (typeof rules === 'string') throw notFound({ group: GROUP, resource: roleResource }, roleName);
     refuseUncovered(request, name, rules);
@@ -78,7 +84,12 @@ export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): Adm
   function refuseUncovered(request: AdmissionRequest, name: string, wanted: readonly PolicyRule[]): void {
     const { user } = request.context;
     const { rules, errors } = heldRules(index, user, request.namespace);
-    const missing = uncovered(rules, wanted);
+    const doubtful = wanted.filter((rule) => !rules.some((held) => coversWhole(held, rule)));
+    if (doubtful.reduce((sum, rule) => sum + countPermissions(rule), 0) > MAX_COMPARED_PERMISSIONS) {
+      const why = `the rules grant more than ${MAX_COMPARED_PERMISSIONS} permissions, too many to compare with those of user ${JSON.stringify(user.name)}`;
+      throw forbidden(resource(request), name, why);
+    }
+    const missing = uncovered(rules, doubtful);
     if (missing.length === 0) return;
     const lines = [...new Set(compact(missing).map(describeRule))].sort();
     const unresolved = errors.length === 0 ? '' : `; resolution errors: [${errors.join(' ')}]`;
@@ -89,6 +100,9 @@ export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): Adm
     );
   }
 }
+
+const aggregates = (role: ClusterRole | undefined): boolean =>
+  (role?.aggregationRule?.clusterRoleSelectors ?? []).length > 0;
 
 const resource = (request: AdmissionRequest) => ({ group: GROUP, resource: request.definition.plural });
 

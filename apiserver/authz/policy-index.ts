@@ -53,6 +53,12 @@ export class PolicyIndex {
     }
   }
 
+  /** Resolves when the index has every write that was acknowledged before the call. Errors: ApiError. */
+  async waitFresh(): Promise<void> {
+    const { clusterRoles, clusterRoleBindings, roles, roleBindings } = this.#caches;
+    await Promise.all([clusterRoles, clusterRoleBindings, roles, roleBindings].map((cache) => cache.waitFresh()));
+  }
+
   close(): void {
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
   }
@@ -150,7 +156,8 @@ function bindingOf(cached: CachedObject): Binding {
 function subjectIn({ kind, name, namespace }: ApiSubject, bindingNamespace: string): readonly Subject[] {
   if (kind === 'User' || kind === 'Group') return [{ kind, name, namespace: '' }];
   if (kind !== 'ServiceAccount') return [];
-  return [{ kind, name, namespace: namespace || bindingNamespace }];
+  const home = namespace || bindingNamespace;
+  return home === '' ? [] : [{ kind, name, namespace: home }];
 }
 
 /** The rules of a Role or ClusterRole. */

@@ -26,7 +26,7 @@ function pathMatches(pattern: string, path: string): boolean {
 
 /** The parts of `wanted` that `held` does not cover, one verb and one resource each. Source: rbac/validation Covers. */
 export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): readonly PolicyRule[] {
-  return wanted.flatMap(breakDown).filter((part) => !held.some((rule) => covers(rule, part)));
+  return wanted.flatMap(breakDown).filter((part) => !held.some((rule) => coversWhole(rule, part)));
 }
 
 function breakDown(rule: PolicyRule): readonly PolicyRule[] {
@@ -47,34 +47,34 @@ function breakDown(rule: PolicyRule): readonly PolicyRule[] {
   return parts;
 }
 
-/** `part`: a rule with one verb, one group and one resource, as breakDown makes them. */
-function covers(rule: PolicyRule, part: PolicyRule): boolean {
-  if (!has(rule.verbs, part.verbs[0] ?? '')) return false;
-  const url = part.nonResourceURLs?.[0];
-  if (url !== undefined) {
-    return (rule.nonResourceURLs ?? []).some(
-      (pattern) => pattern === url || (pattern.endsWith('*') && url.startsWith(pattern.replace(/\*+$/, ''))),
-    );
-  }
-  const name = part.resourceNames?.[0];
-  const names = rule.resourceNames ?? [];
-  const resource = part.resources?.[0] ?? '';
+/** Returns the number of parts that `uncovered` compares for a rule. */
+export function countPermissions(rule: PolicyRule): number {
+  const { verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] } = rule;
+  const objects = apiGroups.length * resources.length * Math.max(1, resourceNames.length);
+  return verbs.length * (objects + nonResourceURLs.length);
+}
+
+/** Reports whether `held` alone grants everything that `wanted` grants. */
+export function coversWhole(held: PolicyRule, wanted: PolicyRule): boolean {
+  const { verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] } = wanted;
+  const names = held.resourceNames ?? [];
   return (
-    has(rule.apiGroups, part.apiGroups?.[0] ?? '') &&
-    (rule.resources ?? []).some(
-      (r) =>
-        r === '*' ||
-        r === resource ||
-        (resource.includes('/') && r === `*/${resource.slice(resource.indexOf('/') + 1)}`),
-    ) &&
-    (names.length === 0 || (name !== undefined && names.includes(name)))
+    verbs.every((verb) => has(held.verbs, verb)) &&
+    apiGroups.every((group) => has(held.apiGroups, group)) &&
+    resources.every((resource) => has(held.resources, resource) || hasForAll(held.resources, resource)) &&
+    nonResourceURLs.every((url) => (held.nonResourceURLs ?? []).some((pattern) => pathMatches(pattern, url))) &&
+    (names.length === 0 || (resourceNames.length > 0 && resourceNames.every((name) => names.includes(name))))
   );
 }
+
+/** Reports whether the list grants the subresource in `pods/scale` for every resource. */
+const hasForAll = (list: readonly string[] | undefined, resource: string): boolean =>
+  resource.includes('/') && list?.includes(`*${resource.slice(resource.indexOf('/'))}`) === true;
 
 /** Joins rules that differ in their verbs only, so that a message stays short. Source: rbac/validation CompactRules. */
 export function compact(rules: readonly PolicyRule[]): readonly PolicyRule[] {
   const others: PolicyRule[] = [];
-  const simple = new Map<string, PolicyRule>();
+  const simple = new Map<string, PolicyRule & { readonly verbs: string[] }>();
   for (const rule of rules) {
     const isSimple =
       rule.nonResourceURLs === undefined &&
@@ -87,7 +87,8 @@ export function compact(rules: readonly PolicyRule[]): readonly PolicyRule[] {
     }
     const key = JSON.stringify([rule.apiGroups, rule.resources, rule.resourceNames ?? []]);
     const known = simple.get(key);
-    simple.set(key, known === undefined ? rule : { ...known, verbs: [...known.verbs, ...rule.verbs] });
+    if (known === undefined) simple.set(key, { ...rule, verbs: [...rule.verbs] });
+    else known.verbs.push(...rule.verbs);
   }
   return [...others, ...simple.values()];
 }

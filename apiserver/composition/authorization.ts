@@ -19,13 +19,13 @@ export interface AuthorizationWebhook extends Omit<AuthorizationWebhookOptions, 
 
 export interface Authorization {
   /**
-   * The authorizers of these modes, in the order in which they are asked. Errors: Error for RBAC and Node when they
-   * were not on at the start: what they know is not there then.
+   * The authorizers of these modes, in the order in which they are asked. Errors: Error for Node when it
+   * was off at the start, because its index does not exist.
    */
   readonly choose: (modes: readonly (AuthorizationMode | AuthorizationWebhook)[]) => readonly Authorizer[];
   /** Ends the connections to webhooks. */
   readonly close: () => void;
-  /** The roles and bindings of RBAC; undefined when it is off. */
+  /** The roles and bindings of RBAC; undefined without those kinds. */
   readonly policies: PolicyIndex | undefined;
   /** The index of the Node authorizer; undefined when it is off. */
   readonly nodes: NodeIndex | undefined;
@@ -37,7 +37,8 @@ export function buildAuthorization(
   storage: Storage,
   onError: (what: string, error: unknown) => void,
 ): Authorization {
-  const policies = modes.includes('RBAC') ? policyIndex(storage) : undefined;
+  // Roles are checked for escalation in every mode, and a reloaded configuration may turn RBAC on.
+  const policies = policyIndex(storage);
   const nodes = modes.includes('Node') ? nodeIndex(storage) : undefined;
   const authorizerOf: Readonly<Record<AuthorizationMode, Authorizer | undefined>> = {
     RBAC: policies && rbacAuthorizer(policies),

@@ -79,6 +79,8 @@ export interface ServerSettings {
   readonly maxWrites: number;
   /** Default: on. */
   readonly priorityAndFairness?: boolean;
+  /** Containers may be privileged. Default: true. */
+  readonly allowPrivileged?: boolean;
   /** Versions that are served besides the usual ones, and those that are not. */
   readonly runtimeConfig?: RuntimeConfig;
   /** Names of controllers/names.ts. */

@@ -1,5 +1,6 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { KvClient } from '../../client/kv-client.ts';
+import { isExposed, type RuntimeConfig } from '../api/runtime-config.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Authenticator } from '../authn/authenticator.ts';
 import { frontProxyUser } from '../authn/front-proxy.ts';
@@ -11,6 +12,7 @@ import { handlerChain } from '../handler-chain.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { OpenApi } from '../openapi/open-api.ts';
+import type { Catalog } from '../registry/catalog.ts';
 import type { Component } from '../registry/definition.ts';
 import { versionDocument } from '../version.ts';
 import type { Aggregation } from './aggregation.ts';
@@ -51,11 +53,13 @@ export function buildRequestHandler(
 ): (request: ApiRequest) => Promise<Reply> {
   const { clock, random, kv, kubelets, logger, serviceAccounts, requestHeaders, trustsFrontProxies } = settings;
   const { catalog, registry, caches } = storage;
+  const exposed = exposedKinds(catalog, settings.runtimeConfig);
   const version = versionDocument();
   const { limit, underWay: inFlight } = buildRequestLimit(settings, { storage, fairness, metrics: register });
   const metrics = buildRequestMetrics(register, { inFlight, caches, version });
   return handlerChain({
     catalog,
+    exposed,
     registry,
     clock,
     random,
@@ -73,9 +77,9 @@ export function buildRequestHandler(
     health: healthOf(kv, problem),
     version,
     aggregation,
-    discovery: new Discovery(catalog, aggregation.apis),
+    discovery: new Discovery(exposed, aggregation.apis),
     openApi: new OpenApi(
-      catalog,
+      exposed,
       { title: 'Kubernetes', version: String(version['gitVersion']) },
       clock,
       aggregation.apis,
@@ -88,6 +92,9 @@ export function buildRequestHandler(
     logger,
   });
 }
+
+const exposedKinds = (catalog: Catalog, config: RuntimeConfig = new Map()): Catalog =>
+  config.size === 0 ? catalog : catalog.filtered((definition) => isExposed(definition, config));
 
 /**
  * This server has connections to its store only, so it reports the health of the store's servers and of no other part

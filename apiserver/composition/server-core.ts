@@ -15,7 +15,8 @@ import { buildAuthentication } from '../authn/build.ts';
 import { legacyTokenUse } from '../authn/legacy-token-use.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { escalationCheck } from '../authz/escalation.ts';
-import { authorizerUnion } from '../authz/modes.ts';
+import { alwaysAllow, authorizerUnion } from '../authz/modes.ts';
+import { noPrivilegedContainers } from '../authz/privileged.ts';
 import { EventRecorder } from '../controllers/events.ts';
 import { localClient } from '../controllers/local-client.ts';
 import { QueueMetrics } from '../controllers/queue-metrics.ts';
@@ -71,8 +72,11 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const lookup = clusterLookup(catalog, registry);
   const { apiAudiences } = serviceAccounts;
   const remote = buildRemoteIdentity(settings.remoteIdentity ?? {}, { apiAudiences, onError });
+  const authorizers: Authorizer[] = [];
   const authentication = buildAuthentication({
     ...settings,
+    // With AlwaysAllow an anonymous user would be an administrator. A list of paths limits that user, and stays.
+    anonymous: () => (settings.anonymous === true && authorizers.includes(alwaysAllow) ? false : settings.anonymous),
     remote: remote.authenticators,
     bootstrapSecretOf: settings.bootstrapTokens ? systemSecrets(catalog, registry) : undefined,
     serviceAccount: {
@@ -82,7 +86,6 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
       onLegacyUse: legacyTokenUse(secretLabels(catalog, registry), clock, onError),
     },
   });
-  const authorizers: Authorizer[] = [];
   const authorizer = authorizerUnion(authorizers);
 
   const network = settings.serviceNetwork ?? DEFAULT_SERVICE_NETWORK;
@@ -115,8 +118,10 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const useAuthorizers: ServerCore['useAuthorizers'] = (modes) =>
     void authorizers.splice(0, authorizers.length, ...authorization.choose(modes));
   useAuthorizers(settings.authorizationModes);
-  plugins.push(...admissionPlugins(settings, storage, authorizer));
+  // kube-apiserver makes these two checks before validating admission, so no webhook or quota sees what they reject.
   if (authorization.policies !== undefined) plugins.push(escalationCheck(authorization.policies, authorizer));
+  if (settings.allowPrivileged === false) plugins.push(noPrivilegedContainers);
+  plugins.push(...admissionPlugins(settings, storage, authorizer));
 
   const aggregation = buildAggregation(storage, { clock, identity: settings.proxyClient }, onError);
   const stopping = new AbortController();

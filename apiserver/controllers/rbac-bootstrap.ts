@@ -12,6 +12,7 @@ import { copyJson } from '../scheme/defaults.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { builtIn, type ControllerServices, editing } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
+import { removeRetiredPolicy } from './retired-policy.ts';
 import { aggregatedRules } from './role-aggregation.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';
@@ -32,6 +33,7 @@ export async function reconcilePolicy(services: ControllerServices): Promise<voi
   await forEachBounded(await policyToWrite(services), CONTROLLER_LIMITS.bootstrapConcurrency, (wanted) =>
     write(services, wanted),
   );
+  await removeRetiredPolicy(services);
 }
 
 /**

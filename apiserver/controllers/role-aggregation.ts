@@ -1,4 +1,4 @@
-import { selects } from '../api/meta/label-selector.ts';
+import { selects, validateLabelSelector } from '../api/meta/label-selector.ts';
 import { type ClusterRole, clusterRole } from '../api/rbac/cluster-role.ts';
 import type { PolicyRule } from '../api/rbac/rbac-shapes.ts';
 import { forEachBounded, isNotFound, unless } from '../client/calls.ts';
@@ -32,6 +32,8 @@ export function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]):
   const nameOf = ({ metadata }: ClusterRole): string => metadata.name ?? '';
   const others = all.filter((other) => nameOf(other) !== nameOf(role)).sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
   for (const selector of role.aggregationRule?.clusterRoleSelectors ?? []) {
+    // A stored selector may be invalid. `NotIn` without values would collect every role, cluster-admin included.
+    if (validateLabelSelector(selector, '').length > 0) continue;
     for (const { metadata, rules: found } of others) {
       if (selects(selector, metadata.labels)) for (const rule of found ?? []) rules.set(JSON.stringify(rule), rule);
     }

@@ -31,7 +31,8 @@ export type Route =
 
 /** The routes that exist at this moment. */
 export interface Routes {
-  readonly catalog: Catalog;
+  /** The kinds that clients may use. */
+  readonly exposed: Catalog;
   readonly aggregation: { readonly apis: { find(group: string, version: string): APIService | undefined } };
 }
 
@@ -61,7 +62,7 @@ const NOT_ALLOWED: Route = { type: 'none', error: methodNotAllowed };
 const BAD_ESCAPE: Route = { type: 'none', error: () => badRequest('invalid URL escape in the path') };
 const DOCUMENT: Route = { type: 'document' };
 
-function routeOf({ catalog, aggregation }: Routes, method: string, parsed: ParsedRequest): Route {
+function routeOf({ exposed, aggregation }: Routes, method: string, parsed: ParsedRequest): Route {
   const { path, isResourceRequest, apiPrefix, group, version, resource } = parsed.info;
   const [, remoteGroup = '', remoteVersion = ''] = /^\/apis\/([^/]+)\/([^/]+)/.exec(path) ?? [];
   // APIServices are always served here: otherwise a wrong one could never be deleted.
@@ -70,9 +71,9 @@ function routeOf({ catalog, aggregation }: Routes, method: string, parsed: Parse
   if (api !== undefined) return { type: 'aggregated', api };
   if (!isResourceRequest) return DOCUMENT;
   if (!path.startsWith(`/${apiPrefix}/`) || (apiPrefix === 'apis' && group === '')) return NOT_SERVED;
-  const definition = catalog.lookup(group, version, resource);
+  const definition = exposed.lookup(group, version, resource);
   if (definition === undefined)
-    return catalog.all().some((one) => one.group === group && one.version === version) ? NOT_FOUND : NOT_SERVED;
+    return exposed.all().some((one) => one.group === group && one.version === version) ? NOT_FOUND : NOT_SERVED;
   if (!isInScope(definition, parsed)) return NOT_FOUND;
   return parsed.info.parts.length > 2
     ? subresourceRoute(definition, method, parsed)

@@ -1,7 +1,9 @@
 import { badRequest } from '../errors.ts';
-import type { Connect } from '../registry/definition.ts';
+import type { Connect, ConnectRequest } from '../registry/definition.ts';
+import { textAt } from '../scheme/json.ts';
 import { encodePath } from '../scheme/url-path.ts';
 import { clusterOf } from './cluster.ts';
+import { optionsOf, queryOf } from './connect-options.ts';
 import { passedOn, sendOn, textOf } from './forward.ts';
 import type { Reply } from './reply.ts';
 import { placeOf, type ResourceCall } from './resource-call.ts';
@@ -12,10 +14,10 @@ export async function connect(call: ResourceCall, to: Connect, path: string): Pr
   const { context } = call;
   if (context.query.get('dryRun') !== null && to.type !== 'read') throw badRequest('dryRun is not supported');
   if (to.type === 'stream') await call.authorizeCreate();
+  const admitted = await admit(call, to, path);
   const destination = await to.locate({
     ...placeOf(call),
-    query: context.query,
-    path: encodePath(path),
+    ...admitted,
     read: clusterOf(call.deps).read,
     random: call.deps.random,
     kubeletAddressTypes: call.deps.kubelets?.addressTypes,
@@ -27,6 +29,18 @@ export async function connect(call: ResourceCall, to: Connect, path: string): Pr
   if (to.type === 'proxy' && path === '') return toDirectory(call);
   const { response } = await sendOn(call, destination);
   return to.type === 'read' ? textOf(response) : passedOn(response);
+}
+
+/** Runs admission on the options of a CONNECT, and returns the query and path that they hold afterwards. */
+async function admit(call: ResourceCall, to: Connect, path: string): Promise<Pick<ConnectRequest, 'query' | 'path'>> {
+  const { definition, subresource, context, deps } = call;
+  // Logs are an ordinary read, which admission never sees.
+  if (subresource?.kind === undefined) return { query: context.query, path };
+  const options = optionsOf(subresource.kind, to.type === 'proxy' ? new URLSearchParams({ path }) : context.query);
+  const target = { definition, ...placeOf(call), subresource: subresource.name, options: { context } };
+  await deps.registry.admitConnection(target, options);
+  if (to.type !== 'proxy') return { query: queryOf(options), path };
+  return { query: context.query, path: encodePath(textAt(options, 'path').replace(/^(?=[^/])/, '/')) };
 }
 
 const written = (text: string): Reply => ({

@@ -45,7 +45,7 @@ async function createThrough(call: ResourceCall, body: KubeObject, options: Writ
   const parent = deps.catalog.lookup(definition.group, definition.version, plural);
   const through = parent?.subresources.find(({ name }) => name === subresource);
   if (parent === undefined || through === undefined) throw noSuchPath();
-  const target = { definition: parent, namespace: placeOf(call).namespace, name: nameOf(body) };
+  const target = { definition: parent, namespace: placeOf(call).namespace, name: nameOf(body), postedTo: definition };
   const answer = await deps.registry.createSubresource(target, through, body, {
     ...options,
     context,

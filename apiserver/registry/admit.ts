@@ -3,11 +3,11 @@ import type { KubeObject } from '../scheme/json.ts';
 import type { NamespacePrecondition } from './namespace-precondition.ts';
 import type { DeleteOptions } from './registry.ts';
 import { applyAllDefaults } from './stored-form.ts';
-import type { RegistryParts, WriteTarget } from './write-target.ts';
+import { type RegistryParts, subresourceOf, type WriteTarget } from './write-target.ts';
 
 /** The states of an object that a write goes through admission with. */
 export interface AdmittedChange {
-  readonly operation: 'CREATE' | 'UPDATE' | 'DELETE';
+  readonly operation: 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
   /** Undefined with DELETE. */
   readonly object?: KubeObject;
   /** Undefined with CREATE. */
@@ -31,18 +31,26 @@ export async function admitMutation(
   const request = admissionRequest(target, change);
   if (request === undefined) return undefined;
   await admission.mutate(request);
+  const view = subresourceOf(target)?.view;
+  if (view !== undefined && change.object !== undefined && request.object !== undefined) {
+    const { metadata: _, ...written } = view.write(change.object, request.object);
+    Object.assign(change.object, written);
+  }
   // Fields that a plugin added get their defaults too (conformance: "mutate pod and apply defaults after mutation").
   if (change.object !== undefined) applyAllDefaults(target.definition, change.object, target.options);
   return request.namespacePrecondition;
 }
 
 /** Runs all plugins on the body of a POST on a subresource, which has no defaults. Errors: ApiError. */
-export async function admitSubresourceBody(
-  { admission }: RegistryParts,
-  target: WriteTarget,
-  object: KubeObject,
-): Promise<void> {
-  const request = admissionRequest(target, { operation: 'CREATE', object });
+export const admitSubresourceBody = (parts: RegistryParts, target: WriteTarget, object: KubeObject): Promise<void> =>
+  admitUnstored(parts, target, { operation: 'CREATE', object });
+
+/** Runs all plugins on the options of a CONNECT. Errors: ApiError. */
+export const admitConnection = (parts: RegistryParts, target: WriteTarget, object: KubeObject): Promise<void> =>
+  admitUnstored(parts, target, { operation: 'CONNECT', object });
+
+async function admitUnstored({ admission }: RegistryParts, target: WriteTarget, change: AdmittedChange): Promise<void> {
+  const request = admissionRequest(target, change);
   if (request === undefined) return;
   await admission.mutate(request);
   await admission.validate(request);
@@ -67,13 +75,15 @@ export async function admitValidation(
   return undo;
 }
 
-/** Undefined: the server itself writes, and no plugin is asked. */
-function admissionRequest(
-  { definition, namespace, name, subresource, options }: WriteTarget,
-  { operation, object, old, deletion }: AdmittedChange,
-): AdmissionRequest | undefined {
+/** Returns undefined for a write by the server itself, which no plugin sees. */
+function admissionRequest(target: WriteTarget, change: AdmittedChange): AdmissionRequest | undefined {
+  const { definition, namespace, name, subresource, options } = target;
   const { context } = options;
   if (context === undefined) return undefined;
+  const { operation, deletion } = change;
+  const { view, kind: own } = subresourceOf(target) ?? {};
+  const kind = own && { ...own, builtIn: true };
+  const [object, oldObject] = [change.object, change.old].map((one) => one && (view?.read(one) ?? one));
   const dryRun = options.dryRun === true;
-  return { operation, definition, subresource, namespace, name, object, oldObject: old, dryRun, deletion, context };
+  return { operation, definition, subresource, kind, namespace, name, object, oldObject, dryRun, deletion, context };
 }

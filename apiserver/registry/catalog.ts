@@ -50,6 +50,21 @@ export class Catalog {
     for (const listener of this.#listeners) listener();
   }
 
+  /** Returns a catalog that follows this one and has only the definitions that `keep` accepts. */
+  filtered(keep: (definition: ResourceDefinition) => boolean): Catalog {
+    const view = new Catalog();
+    const follow = (): void => {
+      const [had, has] = [new Set(view.all()), new Set(this.all().filter(keep))];
+      view.replace(
+        [...had].filter((one) => !has.has(one)),
+        [...has].filter((one) => !had.has(one)),
+      );
+    };
+    follow();
+    this.onChange(follow);
+    return view;
+  }
+
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -196,13 +196,19 @@ export interface Connect {
   readonly locate: (request: ConnectRequest) => Promise<Destination | Written | undefined>;
 }
 
+/** The kind of a subresource's objects: Scale, Eviction, PodExecOptions. */
+export type SubresourceKind = GroupVersionKind & {
+  readonly schema: Schema;
+  readonly otherVersions?: readonly string[];
+};
+
 /** `/status`, `/finalize`, `/token`, `/scale` … of a resource. */
 export interface Subresource {
   readonly name: string;
   readonly verbs: readonly ('get' | 'update' | 'patch' | 'create' | 'delete')[];
   readonly connect?: Connect;
   /** The kind it speaks, when not the parent's (TokenRequest of authentication.k8s.io/v1). */
-  readonly kind?: GroupVersionKind & { readonly schema: Schema; readonly otherVersions?: readonly string[] };
+  readonly kind?: SubresourceKind;
   /** update/patch: takes from `next` what this subresource may change, the rest from `old`. Mutates `next`. */
   readonly prepareForUpdate?: (next: KubeObject, old: KubeObject, nowMs: number) => void;
   readonly validateUpdate?: (next: KubeObject, old: KubeObject) => readonly FieldError[];

@@ -6,6 +6,7 @@ import { notFound } from '../errors.ts';
 import type { Random } from '../random.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectStore } from '../store/object-store.ts';
+import { admitConnection } from './admit.ts';
 import type { CachePool } from './cache-pool.ts';
 import { createObject } from './create.ts';
 import { createSubresource } from './create-subresource.ts';
@@ -15,7 +16,7 @@ import { groupResource } from './object-meta.ts';
 import { ObjectReads } from './object-reads.ts';
 import type { DeleteOptions, Registry } from './registry.ts';
 import { type Change, type UpdateOptions, updateObject } from './update.ts';
-import { type AppliedWriteOptions, managedKindOf, type RegistryParts } from './write-target.ts';
+import { type AppliedWriteOptions, managedKindOf, type RegistryParts, type WriteTarget } from './write-target.ts';
 
 export interface StoreRegistryOptions {
   readonly store: ObjectStore;
@@ -76,12 +77,17 @@ export class StoreRegistry implements Registry {
 
   /** Answers a POST on a subresource (TokenRequest, Binding, Eviction). Errors: ApiError 404 without the parent. */
   createSubresource(
-    parent: { readonly definition: ResourceDefinition; readonly namespace: string; readonly name: string },
+    parent: Parameters<typeof createSubresource>[1],
     subresource: Subresource,
     body: KubeObject,
     options: Parameters<typeof createSubresource>[4],
   ): Promise<KubeObject> {
     return createSubresource({ ...this.#parts, registry: this }, parent, subresource, body, options);
+  }
+
+  /** Runs admission on the options of a CONNECT, which plugins may change. Errors: ApiError. */
+  admitConnection(target: WriteTarget, options: KubeObject): Promise<void> {
+    return admitConnection(this.#parts, target, options);
   }
 
   /** How the managers of a resource's fields are recorded. */

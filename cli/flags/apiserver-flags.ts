@@ -30,7 +30,11 @@ export const APISERVER_FLAGS: readonly Flag[] = [
   { name: 'client-ca-file', value: 'FILE', help: 'CA of client certificates (default: the one in --cert-dir)' },
   ...FRONT_PROXY_FLAGS,
   { name: 'token-auth-file', value: 'FILE', help: 'static tokens: token,user,uid,"group1,group2"' },
-  { name: 'anonymous-auth', help: 'requests without credentials are system:anonymous', default: 'true' },
+  {
+    name: 'anonymous-auth',
+    help: 'requests without credentials are system:anonymous; always false with AlwaysAllow',
+    default: 'true',
+  },
   {
     name: 'enable-bootstrap-token-auth',
     help: 'Secrets of the type bootstrap.kubernetes.io/token in kube-system hold tokens with which nodes join',
@@ -64,6 +68,7 @@ export const APISERVER_FLAGS: readonly Flag[] = [
     help: 'RBAC, Node, Webhook, AlwaysAllow, AlwaysDeny; asked in this order',
     default: 'RBAC',
   },
+  { name: 'allow-privileged', help: 'allow privileged and host process containers', default: 'true' },
   { name: 'enable-admission-plugins', value: 'NAMES', help: 'more admission plugins' },
   { name: 'disable-admission-plugins', value: 'NAMES', help: 'fewer admission plugins' },
   {
@@ -87,7 +92,7 @@ export const APISERVER_FLAGS: readonly Flag[] = [
   {
     name: 'runtime-config',
     value: 'VERSIONS',
-    help: 'versions to serve or not: batch/v1beta1=true, api/beta=true …; old versions: CronJob, PodDisruptionBudget, EndpointSlice as v1beta1',
+    help: 'groups, versions or resources to serve or not: batch=false, batch/v1beta1=true, v1/secrets=false, api/beta=true …; old versions: CronJob, PodDisruptionBudget, EndpointSlice as v1beta1',
   },
   {
     name: 'kubelet-client-certificate',
@@ -201,7 +206,6 @@ function only(name: string, ...values: readonly string[]): Flag {
 /** Flags that manifests and test environments of kube-apiserver carry, about what is not served here. */
 function idleFlags(): readonly Flag[] {
   const switches = [
-    'allow-privileged',
     'enable-aggregator-routing',
     'profiling',
     'logtostderr',

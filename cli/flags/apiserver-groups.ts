@@ -12,7 +12,7 @@ const GROUPS: readonly (readonly [title: string, names: RegExp])[] = [
   ],
   ['Service accounts', /^(?:service-account-|api-audiences)/],
   ['Services', /^(?:service-cluster-ip-range|service-node-port-range|endpoint-reconciler-type)/],
-  ['Authorization and admission', /^(?:authorization-|.*admission-|default-.*-toleration-)/],
+  ['Authorization and admission', /^(?:authorization-|allow-privileged|.*admission-|default-.*-toleration-)/],
   ['Audit', /^audit-/],
   ['Kubelets', /^kubelet-/],
   ['Other', /^/],

@@ -67,6 +67,7 @@ export interface ApiServerSettings {
   /** Reads --authorization-config again; absent without that flag. Errors: UsageError. */
   readonly rereadAuthorization?: () => ReturnType<typeof authorizationModes>;
   readonly runtimeConfig: RuntimeConfig;
+  readonly allowPrivileged: boolean;
   readonly admission: PluginFlags & { readonly settings: AdmissionSettings };
   readonly serviceNetwork: ServiceNetwork;
   readonly endpoint: { readonly address: string | undefined; readonly isKept: boolean };
@@ -126,6 +127,7 @@ export function apiServerSettings(given: Given): ApiServerSettings {
     serviceNetwork: serviceNetwork(flags),
     endpoint: endpoint(flags),
     runtimeConfig: runtimeConfig(flags),
+    allowPrivileged: flags.bool('allow-privileged'),
     maxReads: flags.integer('max-requests-inflight', 0),
     maxWrites: flags.integer('max-mutating-requests-inflight', 0),
     priorityAndFairness: flags.bool('enable-priority-and-fairness'),

@@ -103,6 +103,7 @@ export async function runApiServer(
     serviceNetwork: settings.serviceNetwork,
     endpoint: settings.endpoint,
     runtimeConfig: settings.runtimeConfig,
+    allowPrivileged: settings.allowPrivileged,
     maxReads: settings.maxReads,
     maxWrites: settings.maxWrites,
     priorityAndFairness: settings.priorityAndFairness,

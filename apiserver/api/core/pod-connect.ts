@@ -1,6 +1,6 @@
 import { badRequest } from '../../errors.ts';
 import type { Connect, ConnectRequest, Destination, Subresource, Written } from '../../registry/definition.ts';
-import type { Schema } from '../../scheme/schema.ts';
+import { type OptionsKindName, optionsKind } from './connect-options.ts';
 import { kubeletOf } from './node-address.ts';
 import type { Pod } from './pod.ts';
 import { isTrue, logQuery } from './pod-log-query.ts';
@@ -43,7 +43,7 @@ const LOG_PARAMETERS = {
 
 const streaming = (
   name: string,
-  kind: string,
+  kind: OptionsKindName,
   parameters: Connect['parameters'],
   locate: Connect['locate'],
 ): Subresource => ({
@@ -52,12 +52,6 @@ const streaming = (
   kind: optionsKind(kind),
   connect: { type: 'stream', parameters, locate },
 });
-
-/** These kinds exist as query parameters only. */
-export function optionsKind(kind: string): NonNullable<Subresource['kind']> {
-  const schema: Schema = { type: 'object' };
-  return { group: '', version: 'v1', kind, schema };
-}
 
 const PODS = { group: '', version: 'v1', plural: 'pods' };
 

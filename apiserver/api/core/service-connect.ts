@@ -1,15 +1,15 @@
 import { isIP } from 'node:net';
 import { ApiError, badRequest, notFound, serviceUnavailable } from '../../errors.ts';
 import type { ConnectRequest, Destination, Subresource } from '../../registry/definition.ts';
+import { type OptionsKindName, optionsKind } from './connect-options.ts';
 import type { EndpointAddress, Endpoints } from './endpoints.ts';
 import { kubeletOf } from './node-address.ts';
 import type { Pod } from './pod.ts';
-import { optionsKind } from './pod-connect.ts';
 import type { Service } from './service.ts';
 import { addressOf, proxiedPath, splitPortName } from './workload-address.ts';
 
 /** The proxies of Services and Nodes. Source: Kubernetes registry/core/service and registry/core/node ResourceLocation. */
-const proxy = (kind: string, locate: (request: ConnectRequest) => Promise<Destination>): Subresource => ({
+const proxy = (kind: OptionsKindName, locate: (request: ConnectRequest) => Promise<Destination>): Subresource => ({
   name: 'proxy',
   verbs: ['create', 'delete', 'get', 'patch', 'update'],
   kind: optionsKind(kind),

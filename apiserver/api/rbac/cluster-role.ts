@@ -3,7 +3,7 @@ import { pathSegment } from '../../scheme/names.ts';
 import { type Infer, kind, list, message } from '../../scheme/shapes.ts';
 import { createdAtColumn, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
-import { validateRules } from './rbac-rules.ts';
+import { validateAggregation, validateRules } from './rbac-rules.ts';
 import { aggregationRule, policyRule } from './rbac-shapes.ts';
 
 export const clusterRole = kind(
@@ -24,7 +24,7 @@ export type ClusterRole = Infer<typeof clusterRole>;
 export const clusterRoles = defineKind(clusterRole, {
   plural: 'clusterroles',
   scope: 'Cluster',
-  validate: ({ rules }) => validateRules(rules, false),
+  validate: (role) => [...validateRules(role.rules, false), ...validateAggregation(role.aggregationRule)],
   strategy: { allowCreateOnUpdate: true, validateName: pathSegment },
   columns: [nameColumn, createdAtColumn],
 });

@@ -1,8 +1,10 @@
 import { type FieldError, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
 import { pathSegment, subdomainName } from '../../scheme/names.ts';
+import type { Infer } from '../../scheme/shapes.ts';
 import { type ColumnOf, column } from '../columns.ts';
+import { validateLabelSelector } from '../meta/label-selector.ts';
 import { same } from '../meta/rules.ts';
-import type { PolicyRule, RoleRef, Subject } from './rbac-shapes.ts';
+import type { aggregationRule, PolicyRule, RoleRef, Subject } from './rbac-shapes.ts';
 
 /** Rules that roles and bindings share. Source: Kubernetes apis/rbac/validation. */
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -38,6 +40,19 @@ function validateRule(rule: PolicyRule, namespaced: boolean, field: string): rea
     errors.push(fieldRequired(`${field}.resources`, 'resource rules must supply at least one resource'));
   }
   return errors;
+}
+
+/** Validates the selectors of an aggregated ClusterRole. */
+export function validateAggregation(rule: Infer<typeof aggregationRule> | undefined): readonly FieldError[] {
+  if (rule === undefined) return [];
+  const field = 'aggregationRule.clusterRoleSelectors';
+  const { clusterRoleSelectors: selectors = [] } = rule;
+  if (selectors.length === 0)
+    return [fieldRequired(field, 'at least one clusterRoleSelector required if aggregationRule is non-nil')];
+  return selectors.flatMap((selector, i) => {
+    const errors = validateLabelSelector(selector, `${field}[${i}]`);
+    return errors.length === 0 ? [] : [...errors, fieldInvalid(`${field}[${i}]`, null, 'invalid label selector.')];
+  });
 }
 
 /** Fills in the API groups of the role and of users and groups. */
@@ -79,7 +94,6 @@ function validateSubject(subject: Subject, namespaced: boolean, field: string): 
       break;
     case 'User':
     case 'Group':
-      if (name === '') errors.push(fieldInvalid(`${field}.name`, name, `${kind.toLowerCase()} name cannot be empty`));
       if (apiGroup !== RBAC_GROUP) errors.push(fieldNotSupported(`${field}.apiGroup`, apiGroup, [RBAC_GROUP]));
       break;
     default:

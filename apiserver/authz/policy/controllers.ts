@@ -77,7 +77,6 @@ export const CONTROLLER_ROLES: Readonly<Record<string, readonly string[]>> = {
     'read | core | nodes pods services',
     'update | core | services/finalizers',
     'read create delete update | discovery.k8s.io | endpointslices',
-    'create | discovery.k8s.io | endpointslices/restricted',
     'create patch update | core events.k8s.io | events',
   ],
   'endpointslicemirroring-controller': [
@@ -85,7 +84,6 @@ export const CONTROLLER_ROLES: Readonly<Record<string, readonly string[]>> = {
     'update | core | services/finalizers',
     'update | core | endpoints/finalizers',
     'read create delete update | discovery.k8s.io | endpointslices',
-    'create | discovery.k8s.io | endpointslices/restricted',
     'create patch update | core events.k8s.io | events',
   ],
   'ephemeral-volume-controller': [
@@ -202,10 +200,6 @@ export const CONTROLLER_ROLES: Readonly<Record<string, readonly string[]>> = {
   ],
   'service-account-controller': [
     'create | core | serviceaccounts',
-    'create patch update | core events.k8s.io | events',
-  ],
-  'service-ca-cert-publisher': [
-    'create update | core | configmaps',
     'create patch update | core events.k8s.io | events',
   ],
   'service-cidrs-controller': [

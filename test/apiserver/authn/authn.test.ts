@@ -27,8 +27,8 @@ const certificate = (commonName: string, organizations: readonly string[], uids:
 });
 
 describe('the chain', () => {
-  const chain = authenticatorChain([x509Authenticator, TOKENS], { anonymous: true });
-  const closed = authenticatorChain([x509Authenticator, TOKENS], { anonymous: false });
+  const chain = authenticatorChain([x509Authenticator, TOKENS], { anonymous: () => true });
+  const closed = authenticatorChain([x509Authenticator, TOKENS], { anonymous: () => false });
   const rows = [
     ['nobody', chain, NOBODY, 'system:anonymous', ['system:unauthenticated']],
     ['nobody, and anonymous is off', closed, NOBODY, undefined, []],
@@ -215,7 +215,7 @@ describe('TokenRequest', () => {
 });
 
 describe('TokenReview', () => {
-  const chain = authenticatorChain([TOKENS], { anonymous: false });
+  const chain = authenticatorChain([TOKENS], { anonymous: () => false });
   it('tells the user', async () => {
     const answer = await reviewToken(decoded(tokenReview, { spec: { token: 's3cret' } }), chain, ['api']);
     assert.deepEqual(answer.status, {

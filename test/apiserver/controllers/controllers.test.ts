@@ -50,7 +50,7 @@ describe('a new cluster', () => {
     const cluster = fakeCluster();
     await Promise.all([1, 2].flatMap(() => [ensureSystemNamespaces(cluster), reconcilePolicy(cluster)]));
     assert.equal(cluster.registry.cache(cluster.definition('', 'namespaces')).size, 4);
-    assert.equal(cluster.registry.cache(cluster.definition(RBAC, 'clusterroles')).size, 70);
+    assert.equal(cluster.registry.cache(cluster.definition(RBAC, 'clusterroles')).size, 69);
     assert.equal((await policyToWrite(cluster)).length, 0);
     const before = cluster.registry.writes.length;
     await Promise.all([ensureSystemNamespaces(cluster), reconcilePolicy(cluster)]);

@@ -10,7 +10,7 @@ import { machineClock } from '../../../cli/run/machine.ts';
 it('the log tells why a client certificate was refused', async () => {
   const lines: unknown[] = [];
   const filter = authentication({
-    authenticator: authenticatorChain([], { anonymous: true }),
+    authenticator: authenticatorChain([], { anonymous: () => true }),
     audiences: [],
     clock: machineClock,
     metrics: {} as unknown as RequestMetrics,

@@ -21,7 +21,7 @@ catalog.replace(
   ],
 );
 const routes: Routes = {
-  catalog,
+  exposed: catalog,
   aggregation: {
     apis: { find: (group) => (['far.io', 'apiregistration.k8s.io'].includes(group) ? ({} as APIService) : undefined) },
   },

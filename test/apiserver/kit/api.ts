@@ -168,6 +168,7 @@ export async function startApi(
   const client = new RemoteClient(clusterObjects(catalog, registry), undefined);
   const quiet = { info: () => undefined, warn: () => undefined, error: () => undefined };
   const handler = handlerChain({
+    exposed: catalog,
     catalog,
     registry,
     clock,

@@ -53,6 +53,7 @@ export async function startWholeServer(
       | 'requestHeaders'
       | 'trustsFrontProxies'
       | 'anonymous'
+      | 'allowPrivileged'
       | 'remoteIdentity'
       | 'authorizationModes'
     > & { readonly simulatedNodes: number }
@@ -79,6 +80,7 @@ export async function startWholeServer(
     signingCa: ca,
     rootCaPem: ca.certificatePem,
     anonymous: wanted.anonymous ?? false,
+    allowPrivileged: wanted.allowPrivileged ?? true,
     ...(wanted.remoteIdentity === undefined ? {} : { remoteIdentity: wanted.remoteIdentity }),
     serviceAccounts: {
       signing,
