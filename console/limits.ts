@@ -32,9 +32,6 @@ export const CONSOLE_LIMITS = {
   historyPage: 50,
   maxChanges: 12,
   maxValueLength: 120,
-  /** Two texts that differ in more lines are shown as one removed and one added. */
-  maxDifferentLines: 500,
-  contextLines: 3,
 
   /** How long a confirmed right to see the members counts while no API server can confirm it. */
   membersRightMs: 5 * 60_000,

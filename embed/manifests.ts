@@ -1,7 +1,11 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { yaml } from '../apiserver/scheme/yaml-library.ts';
+import { writeJson } from '../apiserver/scheme/exact-json.ts';
+import type { Json } from '../apiserver/scheme/json.ts';
+import { TextError } from '../apiserver/scheme/json-text.ts';
+import { parseYamlDocuments } from '../apiserver/scheme/yaml-text.ts';
+import { userText } from '../base/user-text.ts';
 import type { ApiClient } from './api-client.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
@@ -22,8 +26,13 @@ const FIRST = ['Namespace', 'CustomResourceDefinition'];
  */
 export async function readManifests(paths: readonly string[]): Promise<readonly object[]> {
   const files = (await Promise.all(paths.map(filesAt))).flat();
-  const texts = await Promise.all(files.map((file) => readFile(file, 'utf8')));
-  return texts.flatMap((text, i) => parseManifests(text, files[i]));
+  return (await Promise.all(files.map(readManifestFile))).flat();
+}
+
+async function readManifestFile(file: string): Promise<readonly object[]> {
+  const content = userText(await readFile(file));
+  if ('fault' in content) throw new TypeError(`${file}: ${content.fault}`);
+  return parseManifests(content.text, file);
 }
 
 async function filesAt(path: string): Promise<readonly string[]> {
@@ -34,16 +43,19 @@ async function filesAt(path: string): Promise<readonly string[]> {
 
 /** The documents of a YAML or JSON text; empty ones are left out. */
 export function parseManifests(text: string, from = 'the manifest'): readonly object[] {
-  return yaml()
-    .parseAllDocuments(text.replace(/^\uFEFF/, ''))
-    .flatMap((document) => {
-      const [error] = 'errors' in document ? document.errors : [];
-      if (error !== undefined) throw new TypeError(`${from}: ${error.message}`);
-      const value: unknown = document.toJS();
-      if (value === null || value === undefined) return [];
-      if (typeof value !== 'object') throw new TypeError(`${from}: a manifest must be an object, not ${typeof value}`);
-      return [value];
-    });
+  return documentsOf(text, from).flatMap((value) => {
+    if (value === null) return [];
+    if (typeof value !== 'object') throw new TypeError(`${from}: a manifest must be an object, not ${typeof value}`);
+    return [value];
+  });
+}
+
+function documentsOf(text: string, from: string): readonly Json[] {
+  try {
+    return parseYamlDocuments(text.replace(/^\uFEFF/, ''));
+  } catch (error) {
+    throw error instanceof TextError ? new TypeError(`${from}: ${error.message}`) : error;
+  }
 }
 
 /**
@@ -67,13 +79,13 @@ function itemsOf(value: object): readonly Manifest[] {
   const { apiVersion, kind, metadata, items } = value as Partial<Manifest>;
   if (kind?.endsWith('List') && Array.isArray(items)) return items.flatMap((item) => itemsOf(item as object));
   if (typeof apiVersion !== 'string' || typeof kind !== 'string' || typeof metadata?.name !== 'string')
-    throw new TypeError(`a manifest needs apiVersion, kind and metadata.name: ${JSON.stringify(value).slice(0, 200)}`);
+    throw new TypeError(`a manifest needs apiVersion, kind and metadata.name: ${writeJson(value).slice(0, 200)}`);
   return [{ ...value, apiVersion, kind, metadata }];
 }
 
 async function applyOne(api: ApiClient, manifest: Manifest): Promise<void> {
   const path = `${await collectionOf(api, manifest)}/${encodeURIComponent(manifest.metadata.name)}`;
-  const text = JSON.stringify(manifest);
+  const text = writeJson(manifest);
   const { status, body } = await api.send('PATCH', `${path}?fieldManager=keelson&force=true`, {
     type: 'application/apply-patch+yaml',
     text,

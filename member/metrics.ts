@@ -1,8 +1,9 @@
+import { doublingBounds, Histogram } from '../base/histogram.ts';
 import { AlarmType, EventType } from '../proto/gen/etcd.ts';
 import type { RaftStatus } from '../raft/types.ts';
 import type { ActiveAlarm, Applied } from '../storage/machine/machine.ts';
 import type { WatchHubStats } from '../watch/hub.ts';
-import { Histogram, type MemberFact, type MetricSample, type StepDownReason } from './observer.ts';
+import type { MemberFact, MetricSample, StepDownReason } from './observer.ts';
 import { hex } from './peers/hello.ts';
 import type { PeerTraffic } from './peers/peers.ts';
 
@@ -38,8 +39,8 @@ const ROUND_TRIP = { firstSeconds: 0.0001, buckets: 15 };
 
 /** What a member counts. The names are etcd's, so that its dashboards work. */
 export class MemberMetrics {
-  readonly walFsync = new Histogram(0.0001, 16);
-  readonly backendCommit = new Histogram(0.0001, 16);
+  readonly walFsync = new Histogram(doublingBounds(0.0001, 16));
+  readonly backendCommit = new Histogram(doublingBounds(0.0001, 16));
   /** Ranges that clients have read here. */
   ranges = 0;
   readonly #roundTrips = new Map<bigint, Histogram>();
@@ -86,7 +87,7 @@ export class MemberMetrics {
   roundTrip(to: bigint, durationMs: number): void {
     let histogram = this.#roundTrips.get(to);
     if (histogram === undefined) {
-      histogram = new Histogram(ROUND_TRIP.firstSeconds, ROUND_TRIP.buckets);
+      histogram = new Histogram(doublingBounds(ROUND_TRIP.firstSeconds, ROUND_TRIP.buckets));
       this.#roundTrips.set(to, histogram);
     }
     histogram.observe(durationMs / 1000);

@@ -1,3 +1,4 @@
+import { Histogram } from '../base/histogram.ts';
 import { GrpcCode } from '../client/status.ts';
 
 /** Counters of one method. */
@@ -23,9 +24,7 @@ export class MethodCounts implements MethodMetrics {
   sentBytes = 0;
   handledOk = 0;
   readonly handledOtherwise = new Map<number, number>();
-  /** Calls that took no longer than each bucket, and not the one before; the last: longer than all. */
-  readonly durations = new Array<number>(DURATION_BUCKETS.length + 1).fill(0);
-  durationSeconds = 0;
+  readonly durations = new Histogram(DURATION_BUCKETS);
 
   constructor(labels: { readonly type: string; readonly service: string; readonly method: string }) {
     this.labels = `grpc_type="${labels.type}",grpc_service="${labels.service}",grpc_method="${labels.method}"`;
@@ -49,11 +48,7 @@ export class MethodCounts implements MethodMetrics {
   handled(code: number, startedMs: number): void {
     if (code === GrpcCode.OK) this.handledOk++;
     else this.handledOtherwise.set(code, (this.handledOtherwise.get(code) ?? 0) + 1);
-    const seconds = (performance.now() - startedMs) / 1000;
-    this.durationSeconds += seconds;
-    let bucket = 0;
-    while (bucket < DURATION_BUCKETS.length && seconds > (DURATION_BUCKETS[bucket] as number)) bucket++;
-    (this.durations[bucket] as number)++;
+    this.durations.observe((performance.now() - startedMs) / 1000);
   }
 }
 
@@ -109,14 +104,11 @@ function handledText({ labels, handledOk, handledOtherwise }: MethodCounts): str
   return [...known, ...others.map(([code, count]) => line(`Code(${code})`, count))].join('');
 }
 
-function durationsText({ labels, durations, durationSeconds }: MethodCounts): string {
+function durationsText({ labels, durations }: MethodCounts): string {
   const name = 'grpc_server_handling_seconds';
-  let below = 0;
-  const buckets = durations.map((count, i) => {
-    below += count;
-    return `${name}_bucket{${labels},le="${DURATION_BUCKETS[i] ?? '+Inf'}"} ${below}\n`;
-  });
-  return `${buckets.join('')}${name}_sum{${labels}} ${durationSeconds}\n${name}_count{${labels}} ${below}\n`;
+  const { buckets, sum, count } = durations.sample();
+  const lines = buckets.map((bucket) => `${name}_bucket{${labels},le="${bucket.le}"} ${bucket.count}\n`);
+  return `${lines.join('')}${name}_sum{${labels}} ${sum}\n${name}_count{${labels}} ${count}\n`;
 }
 
 function head(name: string, help: string, type: string): string {

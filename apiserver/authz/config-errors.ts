@@ -1,4 +1,5 @@
 import { isAbsolute } from 'node:path';
+import { goDurationMs } from '../../base/go-duration.ts';
 import { ExpressionError } from '../cel/errors.ts';
 import { compileExpression } from '../cel/program.ts';
 import { typeText } from '../cel/types.ts';
@@ -10,7 +11,6 @@ import {
   fieldRequired,
   fieldTooMany,
 } from '../errors.ts';
-import { goDurationMs } from '../scheme/go-duration.ts';
 import { dns1123Subdomain } from '../scheme/names.ts';
 import type { AuthorizationConfiguration, AuthorizerConfiguration, WebhookConfiguration } from './config.ts';
 import { ABOUT_REVIEW } from './review-type.ts';

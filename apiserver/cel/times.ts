@@ -1,3 +1,5 @@
+import { parseGoDuration } from '../../base/go-duration.ts';
+
 /** Nanoseconds since 1970. */
 export class Timestamp {
   readonly nanos: bigint;
@@ -14,29 +16,11 @@ export class Duration {
 }
 
 const SECOND = 1_000_000_000n;
-const UNITS: Readonly<Record<string, bigint>> = {
-  ns: 1n,
-  us: 1000n,
-  µs: 1000n,
-  μs: 1000n,
-  ms: 1_000_000n,
-  s: SECOND,
-  m: 60n * SECOND,
-  h: 3600n * SECOND,
-};
 
 /** `1h30m`, `-1.5s`, as Go writes durations; undefined when the text is none. */
 export function parseDuration(text: string): Duration | undefined {
-  const match = /^([+-]?)((?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.exec(text);
-  if (match === null) return /^[+-]?0$/.test(text) ? new Duration(0n) : undefined;
-  let nanos = 0n;
-  for (const [, whole = '', fraction = '', unit = ''] of text.matchAll(/(\d*)(?:\.(\d*))?(ns|us|µs|μs|ms|s|m|h)/g)) {
-    const size = UNITS[unit] ?? 0n;
-    nanos += BigInt(whole || '0') * size;
-    if (fraction !== '') nanos += (BigInt(fraction.slice(0, 18)) * size) / 10n ** BigInt(Math.min(fraction.length, 18));
-  }
-  if (nanos >= 2n ** 63n) return undefined;
-  return new Duration(match[1] === '-' ? -nanos : nanos);
+  const parsed = parseGoDuration(text);
+  return 'problem' in parsed ? undefined : new Duration(parsed.nanos);
 }
 
 /** RFC 3339; undefined when the text is no such time. */

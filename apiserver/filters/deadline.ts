@@ -1,7 +1,7 @@
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
+import { goDurationMs } from '../../base/go-duration.ts';
 import type { Clock } from '../clock.ts';
 import { badRequest, timeout } from '../errors.ts';
-import { goDurationMs } from '../scheme/go-duration.ts';
 import type { Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';
 

@@ -1,4 +1,5 @@
 import type { Metric, Registry as MetricsRegistry } from 'prom-client';
+import { Histogram } from '../../base/histogram.ts';
 
 /** One combination of labels. */
 export interface HistogramRow {
@@ -11,7 +12,7 @@ export interface HistogramRow {
  */
 export class RowHistogram<Label extends string> {
   readonly #bounds: readonly number[];
-  readonly #rows: { readonly labels: Readonly<Record<Label, string>>; readonly tally: Tally }[] = [];
+  readonly #rows: { readonly labels: Readonly<Record<Label, string>>; readonly tally: Histogram }[] = [];
 
   constructor(
     registry: MetricsRegistry,
@@ -30,47 +31,21 @@ export class RowHistogram<Label extends string> {
       Object.entries(labels).every(([key, value]) => row.labels[key as Label] === value),
     );
     if (same !== undefined) return same.tally;
-    const tally = new Tally(this.#bounds);
+    const tally = new Histogram(this.#bounds);
     this.#rows.push({ labels, tally });
     return tally;
   }
 
   #samples(name: string): readonly object[] {
     return this.#rows.flatMap(({ labels, tally }) => {
-      // As with prom-client, rows with labels are there once they have counted something.
-      if (tally.count === 0 && Object.keys(labels).length > 0) return [];
-      let below = 0;
-      const buckets = this.#bounds.map((le, i) => {
-        below += tally.buckets[i] ?? 0;
-        return { metricName: `${name}_bucket`, labels: { le, ...labels }, value: below };
-      });
+      const { buckets, sum, count } = tally.sample();
+      // As with prom-client, a row with labels appears after its first observation.
+      if (count === 0 && Object.keys(labels).length > 0) return [];
       return [
-        ...buckets,
-        { metricName: `${name}_bucket`, labels: { le: '+Inf', ...labels }, value: tally.count },
-        { metricName: `${name}_sum`, labels, value: tally.sum },
-        { metricName: `${name}_count`, labels, value: tally.count },
+        ...buckets.map(({ le, count: value }) => ({ metricName: `${name}_bucket`, labels: { le, ...labels }, value })),
+        { metricName: `${name}_sum`, labels, value: sum },
+        { metricName: `${name}_count`, labels, value: count },
       ];
     });
-  }
-}
-
-class Tally implements HistogramRow {
-  readonly #bounds: readonly number[];
-  readonly buckets: number[];
-  sum = 0;
-  count = 0;
-
-  constructor(bounds: readonly number[]) {
-    this.#bounds = bounds;
-    this.buckets = bounds.map(() => 0);
-  }
-
-  observe(value: number): void {
-    const { length } = this.#bounds;
-    let at = 0;
-    while (at < length && value > (this.#bounds[at] ?? 0)) at++;
-    if (at < length) this.buckets[at] = (this.buckets[at] ?? 0) + 1;
-    this.sum += value;
-    this.count++;
   }
 }

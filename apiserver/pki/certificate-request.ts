@@ -1,4 +1,5 @@
 import { createPublicKey, verify, X509Certificate } from 'node:crypto';
+import { type DerElement, DerError, derChildren, derElement } from '../../base/der.ts';
 
 /**
  * Reads certificate signing requests (PKCS#10, RFC 2986) and certificates in PEM. Messages are those of Go's
@@ -46,9 +47,9 @@ export function parseCertificateRequest(pem: Uint8Array): CertificateRequest | {
   const block = blocksOf(pem)[0];
   if (block?.type !== 'CERTIFICATE REQUEST') return { problem: 'PEM block type must be CERTIFICATE REQUEST' };
   try {
-    const [info, algorithm, signature] = childrenOf(elementAt(block.bytes, 0));
+    const [info, algorithm, signature] = derChildren(derElement(block.bytes));
     if (info === undefined || algorithm === undefined || signature === undefined) throw new DerError();
-    const [, subject, publicKey, ...attributes] = childrenOf(info);
+    const [, subject, publicKey, ...attributes] = derChildren(info);
     if (subject === undefined || publicKey === undefined) throw new DerError();
     const problem = signatureProblem({ info, algorithm, signature, publicKey });
     if (problem !== undefined) return { problem };
@@ -57,7 +58,11 @@ export function parseCertificateRequest(pem: Uint8Array): CertificateRequest | {
       organizations: valuesOf(subject, ORGANIZATION),
       commonName: valuesOf(subject, COMMON_NAME).at(-1) ?? '',
       alternativeNames: countNames(names),
-      der: { subject: subject.whole, publicKey: publicKey.whole, alternativeNames: names },
+      der: {
+        subject: Buffer.from(subject.whole),
+        publicKey: Buffer.from(publicKey.whole),
+        alternativeNames: names && Buffer.from(names),
+      },
     };
   } catch (error) {
     if (error instanceof DerError) return { problem: error.message };
@@ -65,40 +70,7 @@ export function parseCertificateRequest(pem: Uint8Array): CertificateRequest | {
   }
 }
 
-class DerError extends Error {
-  override readonly name = 'DerError';
-  constructor() {
-    super('asn1: syntax error: data truncated');
-  }
-}
-
-/** One element of DER: its tag, its content, and the whole of it. */
-interface Element {
-  readonly tag: number;
-  readonly content: Buffer;
-  readonly whole: Buffer;
-}
-
-function elementAt(bytes: Buffer, start: number): Element {
-  const [tag, first] = [bytes[start], bytes[start + 1]];
-  if (tag === undefined || first === undefined) throw new DerError();
-  const extra = first < 0x80 ? 0 : first & 0x7f;
-  if (extra > 4 || start + 2 + extra > bytes.length) throw new DerError();
-  const size = extra === 0 ? first & 0x7f : bytes.readUIntBE(start + 2, extra);
-  const from = start + 2 + extra;
-  if (from + size > bytes.length) throw new DerError();
-  return { tag, content: bytes.subarray(from, from + size), whole: bytes.subarray(start, from + size) };
-}
-
-function childrenOf({ content }: Element): readonly Element[] {
-  const children: Element[] = [];
-  for (let at = 0; at < content.length; ) {
-    const child = elementAt(content, at);
-    children.push(child);
-    at += child.whole.length;
-  }
-  return children;
-}
+const hexOf = (element: DerElement | undefined): string => Buffer.from(element?.content ?? []).toString('hex');
 
 /** Object identifiers, as hexadecimal digits of their content. */
 const ORGANIZATION = '55040a';
@@ -119,21 +91,21 @@ const HASHES: Readonly<Record<string, string | null>> = {
 const NAME_TAGS: Readonly<Record<number, AlternativeName>> = { 129: 'email', 130: 'dns', 134: 'uri', 135: 'ip' };
 
 /** The value of the extension that holds other names of the subject, when the request asks for it. */
-function alternativeNamesOf(attributes: readonly Element[]): Buffer | undefined {
-  for (const attribute of attributes.flatMap(childrenOf)) {
-    const [type, values] = childrenOf(attribute);
-    if (values === undefined || type?.content.toString('hex') !== EXTENSION_REQUEST) continue;
-    for (const extension of childrenOf(values).flatMap(childrenOf)) {
-      const parts = childrenOf(extension);
-      if (parts[0]?.content.toString('hex') === ALTERNATIVE_NAMES) return parts.at(-1)?.content;
+function alternativeNamesOf(attributes: readonly DerElement[]): Uint8Array | undefined {
+  for (const attribute of attributes.flatMap(derChildren)) {
+    const [type, values] = derChildren(attribute);
+    if (values === undefined || hexOf(type) !== EXTENSION_REQUEST) continue;
+    for (const extension of derChildren(values).flatMap(derChildren)) {
+      const parts = derChildren(extension);
+      if (hexOf(parts[0]) === ALTERNATIVE_NAMES) return parts.at(-1)?.content;
     }
   }
   return undefined;
 }
 
-function countNames(names: Buffer | undefined): CertificateRequest['alternativeNames'] {
+function countNames(names: Uint8Array | undefined): CertificateRequest['alternativeNames'] {
   const counts = { email: 0, dns: 0, uri: 0, ip: 0 };
-  for (const { tag } of names === undefined ? [] : childrenOf(elementAt(names, 0))) {
+  for (const { tag } of names === undefined ? [] : derChildren(derElement(names))) {
     const kind = NAME_TAGS[tag];
     if (kind !== undefined) counts[kind]++;
   }
@@ -141,17 +113,17 @@ function countNames(names: Buffer | undefined): CertificateRequest['alternativeN
 }
 
 interface Signed {
-  readonly info: Element;
-  readonly algorithm: Element;
-  readonly signature: Element;
-  readonly publicKey: Element;
+  readonly info: DerElement;
+  readonly algorithm: DerElement;
+  readonly signature: DerElement;
+  readonly publicKey: DerElement;
 }
 
 function signatureProblem({ info, algorithm, signature, publicKey }: Signed): string | undefined {
-  const hash = HASHES[childrenOf(algorithm)[0]?.content.toString('hex') ?? ''];
+  const hash = HASHES[hexOf(derChildren(algorithm)[0])];
   if (hash === undefined) return 'x509: cannot verify signature: algorithm unimplemented';
   try {
-    const key = createPublicKey({ key: publicKey.whole, format: 'der', type: 'spki' });
+    const key = createPublicKey({ key: Buffer.from(publicKey.whole), format: 'der', type: 'spki' });
     // The first byte of a bit string counts its unused bits.
     if (verify(hash, info.whole, key, signature.content.subarray(1))) return undefined;
     return key.asymmetricKeyType === 'rsa' ? 'crypto/rsa: verification error' : 'x509: ECDSA verification failure';
@@ -161,16 +133,16 @@ function signatureProblem({ info, algorithm, signature, publicKey }: Signed): st
 }
 
 /** The values of one attribute of a name. */
-const valuesOf = (name: Element, attribute: string): readonly string[] =>
-  childrenOf(name)
-    .flatMap(childrenOf)
-    .map(childrenOf)
-    .filter(([type]) => type?.content.toString('hex') === attribute)
+const valuesOf = (name: DerElement, attribute: string): readonly string[] =>
+  derChildren(name)
+    .flatMap(derChildren)
+    .map(derChildren)
+    .filter(([type]) => hexOf(type) === attribute)
     .map(([, value]) => (value === undefined ? '' : textOf(value)));
 
 const BMP_STRING = 0x1e;
-const textOf = ({ tag, content }: Element): string =>
-  tag === BMP_STRING ? Buffer.from(content).swap16().toString('utf16le') : content.toString('utf8');
+const textOf = ({ tag, content }: DerElement): string =>
+  tag === BMP_STRING ? Buffer.from(content).swap16().toString('utf16le') : Buffer.from(content).toString('utf8');
 
 /** The error in a chain of certificates. */
 export function certificatesProblem(pem: Uint8Array): string | undefined {

@@ -8,6 +8,7 @@ import {
   X509Certificate,
 } from 'node:crypto';
 import { isIPv4, isIPv6 } from 'node:net';
+import { derChildren, derElement } from '../../base/der.ts';
 import {
   bitString,
   boolean,
@@ -285,35 +286,11 @@ function keyIdentifier(key: KeyObject): Buffer {
 
 /** The subject of a certificate as it is encoded there: an issuer name must repeat it byte for byte. */
 function subjectDer(certificate: X509Certificate): Buffer {
-  const [body] = children(certificate.raw, 0);
-  const fields = children(certificate.raw, body?.start ?? 0);
-  const hasVersion = certificate.raw[fields[0]?.start ?? 0] === 0xa0 ? 1 : 0;
+  const [body] = derChildren(derElement(certificate.raw));
+  const fields = body === undefined ? [] : derChildren(body);
+  const hasVersion = fields[0]?.tag === 0xa0 ? 1 : 0;
   const subject = fields[hasVersion + 4]; // serial, signature, issuer, validity, subject
-  return Buffer.from(certificate.raw.subarray(subject?.start, subject?.end));
-}
-
-interface Span {
-  readonly start: number;
-  readonly end: number;
-}
-
-/**
- * The elements inside the constructed element that starts at `offset`. Only for DER that OpenSSL has parsed already.
- */
-function children(bytes: Buffer, offset: number): readonly Span[] {
-  const outer = header(bytes, offset);
-  const found: Span[] = [];
-  for (let at = outer.content; at < outer.end; at = header(bytes, at).end)
-    found.push({ start: at, end: header(bytes, at).end });
-  return found;
-}
-
-function header(bytes: Buffer, offset: number): { readonly content: number; readonly end: number } {
-  const first = bytes[offset + 1] ?? 0;
-  if (first < 0x80) return { content: offset + 2, end: offset + 2 + first };
-  const sizeBytes = first & 0x7f;
-  const size = bytes.readUIntBE(offset + 2, sizeBytes);
-  return { content: offset + 2 + sizeBytes, end: offset + 2 + sizeBytes + size };
+  return Buffer.from(subject?.whole ?? []);
 }
 
 const keyPem = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString();

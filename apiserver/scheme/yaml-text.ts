@@ -1,4 +1,4 @@
-import type { Alias, Document, Lexer, Node, Pair, Scalar, YAMLMap, YAMLParseError } from 'yaml';
+import type { Alias, Document, Lexer, LineCounter, Node, Pair, Scalar, YAMLMap, YAMLParseError } from 'yaml';
 import type { Json, JsonObject } from './json.ts';
 import { type ParsedText, parseJson, refusePrototypeName, TextError } from './json-text.ts';
 import { SCHEME_LIMITS } from './limits.ts';
@@ -32,11 +32,32 @@ function parseAsJson(text: string): ParsedText | undefined {
   }
 }
 
-function parseDocument(text: string): ParsedText {
-  const source = text.replace(/\r\n?|\u0085/g, '\n');
-  if (CONTROL.test(source)) throw new TextError('yaml: control characters are not allowed');
+/**
+ * Parses all documents of a text, as kubectl reads a manifest. Of repeated keys, the last counts. Errors: as
+ * `parseYaml`.
+ */
+export function parseYamlDocuments(text: string): readonly Json[] {
   const counter = new (yaml().LineCounter)();
-  const document = firstDocument(source, counter);
+  return Array.from(documentsOf(text, counter), (document) => {
+    // Text after a JSON document may be another object, which must not be dropped silently.
+    const error = document.errors.find((one) => !isCommentError(one));
+    return readDocument(document, counter, error).value;
+  });
+}
+
+function parseDocument(text: string): ParsedText {
+  const counter = new (yaml().LineCounter)();
+  const [document] = documentsOf(text, counter);
+  if (document === undefined) throw new TextError('yaml: there is no document');
+  const error = document.errors.find((one) => !isCommentError(one) && !followsJson(one, document));
+  return readDocument(document, counter, error);
+}
+
+function readDocument(document: Document.Parsed, counter: LineCounter, error: YAMLParseError | undefined): ParsedText {
+  if (document.directives.yaml.explicit && document.directives.yaml.version !== '1.1')
+    throw new TextError('yaml: found incompatible YAML document');
+  if (error !== undefined)
+    throw new TextError(`yaml: line ${counter.linePos(error.pos[0]).line}: ${error.message.split('\n', 1)[0]}`);
   const reader = new Reader(document, (node) => counter.linePos(node.range?.[0] ?? 0).line);
   const value = document.contents === null ? null : reader.read(document.contents, 0);
   refusePrototypeName(value);
@@ -68,7 +89,9 @@ export function yamlText(bytes: Uint8Array): string {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what YAML forbids
 const CONTROL = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]/;
 
-function firstDocument(source: string, counter: InstanceType<ReturnType<typeof yaml>['LineCounter']>): Document.Parsed {
+function documentsOf(text: string, counter: LineCounter): Iterable<Document.Parsed> {
+  const source = text.replace(/\r\n?|\u0085/g, '\n');
+  if (CONTROL.test(source)) throw new TextError('yaml: control characters are not allowed');
   const { Composer, Parser } = yaml();
   const parser = new Parser(counter.addNewLine);
   const lexer = lenientLexer();
@@ -79,24 +102,17 @@ function firstDocument(source: string, counter: InstanceType<ReturnType<typeof y
   // Every scalar is read as text: what it stands for is decided in yaml-scalars.ts.
   const composer = new Composer({ version: '1.1', schema: 'failsafe', uniqueKeys: false, logLevel: 'silent' });
   counter.addNewLine(0);
-  const [document] = composer.compose(tokens(), true, source.length);
-  if (document === undefined) throw new TextError('yaml: there is no document');
-  if (document.directives.yaml.explicit && document.directives.yaml.version !== '1.1')
-    throw new TextError('yaml: found incompatible YAML document');
-  const error = document.errors.find((one) => counts(one, document));
-  if (error !== undefined)
-    throw new TextError(`yaml: line ${counter.linePos(error.pos[0]).line}: ${error.message.split('\n', 1)[0]}`);
-  return document;
+  return composer.compose(tokens(), true, source.length);
 }
 
-/** Faults that libyaml does not see: a comment right behind a token, and what follows a whole JSON document. */
-function counts(error: YAMLParseError, { contents }: Document.Parsed): boolean {
-  if (error.message.startsWith('Comments must be separated')) return false;
+/** libyaml accepts a comment directly after a token. */
+const isCommentError = (error: YAMLParseError): boolean => error.message.startsWith('Comments must be separated');
+
+/** libyaml does not read the text after a complete JSON document. */
+function followsJson(error: YAMLParseError, { contents }: Document.Parsed): boolean {
   const isFlow = yaml().isCollection(contents) && contents.flow === true;
-  return !(
-    isFlow &&
-    error.code === 'UNEXPECTED_TOKEN' &&
-    error.pos[0] >= (contents.range?.[1] ?? Number.POSITIVE_INFINITY)
+  return (
+    isFlow && error.code === 'UNEXPECTED_TOKEN' && error.pos[0] >= (contents.range?.[1] ?? Number.POSITIVE_INFINITY)
   );
 }
 

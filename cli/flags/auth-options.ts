@@ -1,10 +1,11 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { goDurationMs } from '../../base/go-duration.ts';
 import { pemBlocks } from '../../base/pem.ts';
 import { pemText } from '../../base/user-text.ts';
 import type { MemberAuthConfig, TokenConfig } from '../../member/config.ts';
 import { UsageError } from '../usage-error.ts';
-import { durationMs, type FlagReader } from './flag.ts';
+import type { FlagReader } from './flag.ts';
 
 /** The kind of key that a signing method needs. */
 const KEY_TYPES: Readonly<Record<string, readonly string[]>> = {
@@ -51,7 +52,7 @@ function jwtOptions(pairs: readonly string[]): TokenConfig {
   if (types === undefined)
     throw invalid(signMethod, 'sign-method must be one such as RS256, PS512, ES256, EdDSA or HS256');
   const ttl = options.get('ttl');
-  const ttlMs = ttl === undefined ? DEFAULT_JWT_TTL_MS : durationMs(ttl);
+  const ttlMs = ttl === undefined ? DEFAULT_JWT_TTL_MS : goDurationMs(ttl);
   if (ttlMs === undefined || ttlMs <= 0) throw invalid(ttl ?? '', 'ttl must be a duration such as 5m');
   return { type: 'jwt', signMethod, ttlMs, ...keysOf(options, types) };
 }

@@ -2,9 +2,9 @@ import { type AuthorizerConfiguration, parseAuthorizationConfiguration } from '.
 import { authorizerErrors } from '../../apiserver/authz/config-errors.ts';
 import type { AuthorizationMode, AuthorizationWebhook } from '../../apiserver/composition/authorization.ts';
 import { refuseFieldErrors } from '../../apiserver/scheme/config-file.ts';
-import { goDurationMs } from '../../apiserver/scheme/go-duration.ts';
 import { readKubeconfig } from '../../apiserver/webhooks/kubeconfig-file.ts';
 import { assert } from '../../base/assert.ts';
+import { goDurationMs } from '../../base/go-duration.ts';
 import { UsageError } from '../usage-error.ts';
 import { reviewVersion } from './authentication-options.ts';
 import { readConfig, readWebhook } from './config-file.ts';

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { goDurationMs } from '../../base/go-duration.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** One flag of a command. */
@@ -108,7 +109,7 @@ export class FlagReader {
   /** A Go duration (`1m30s`, `500ms`, `0`), in milliseconds. */
   durationMs(name: string): number {
     const text = this.text(name);
-    const ms = durationMs(text);
+    const ms = goDurationMs(text);
     if (ms !== undefined) return ms;
     throw new UsageError(`invalid value "${text}" for --${name}: must be a duration such as 10s or 1m30s`);
   }
@@ -134,22 +135,6 @@ export class FlagReader {
 export function boolOf(text: string): boolean | undefined {
   if (/^(?:1|t|T|true|TRUE|True)$/.test(text)) return true;
   return /^(?:0|f|F|false|FALSE|False)$/.test(text) ? false : undefined;
-}
-
-/** The milliseconds of a Go duration; undefined for other texts. */
-export function durationMs(text: string): number | undefined {
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|h|m|s)/g)];
-  if (text !== '0' && (parts.length === 0 || parts.map((part) => part[0]).join('') !== text)) return undefined;
-  const unit: Readonly<Record<string, number>> = {
-    ns: 1e-6,
-    us: 1e-3,
-    µs: 1e-3,
-    ms: 1,
-    s: 1000,
-    m: 60_000,
-    h: 3_600_000,
-  };
-  return parts.reduce((sum, part) => sum + Number(part[1]) * (unit[part[2] ?? ''] ?? 0), 0);
 }
 
 /** One form for a URL: members are found, and get their ids, by the text of their URLs. */

@@ -38,14 +38,12 @@ function headOf({ name, help, type }: MetricSample): string {
 function bodyOf(sample: MetricSample): string {
   const { name, labels = {} } = sample;
   if (sample.type !== 'histogram') return `${name}${labelsText(labels)} ${sample.value}\n`;
-  const { boundsSeconds, counts, sumSeconds, count } = sample.value;
-  let below = 0;
-  const buckets = boundsSeconds.map((bound, i) => {
-    below += counts[i] ?? 0;
-    return `${name}_bucket${labelsText({ ...labels, le: String(bound) })} ${below}\n`;
-  });
-  const last = `${name}_bucket${labelsText({ ...labels, le: '+Inf' })} ${count}\n`;
-  return `${buckets.join('')}${last}${name}_sum${labelsText(labels)} ${sumSeconds}\n${name}_count${labelsText(labels)} ${count}\n`;
+  const { buckets, sum, count } = sample.value;
+  return [
+    ...buckets.map((bucket) => `${name}_bucket${labelsText({ ...labels, le: String(bucket.le) })} ${bucket.count}\n`),
+    `${name}_sum${labelsText(labels)} ${sum}\n`,
+    `${name}_count${labelsText(labels)} ${count}\n`,
+  ].join('');
 }
 
 function labelsText(labels: Readonly<Record<string, string>>): string {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { doublingBounds, Histogram } from '../../base/histogram.ts';
 import { metricsText } from '../../cli/run/member-metrics.ts';
-import { Histogram } from '../../member/observer.ts';
 
 test('samples of one name share its head; histograms add up', () => {
-  const durations = new Histogram(1, 2);
+  const durations = new Histogram(doublingBounds(1, 2));
   for (const seconds of [0.5, 1.5, 9]) durations.observe(seconds);
   const text = metricsText([
     { type: 'counter', name: 'sent', help: 'Bytes sent.', value: 3, labels: { To: 'a' } },

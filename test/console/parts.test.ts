@@ -26,6 +26,12 @@ describe('the difference of two texts', () => {
     );
   });
 
+  it('keeps distant changes of a long text apart', () => {
+    const old = Array.from({ length: 5000 }, (_, i) => `line ${i}`);
+    const lines = lineDiff(old.join('\n'), old.with(1, 'x').with(4990, 'y').join('\n'));
+    assert.equal(lines.filter(({ kind }) => kind === 'added').length, 2);
+  });
+
   it('leaves out what is far from a change', () => {
     const old = Array.from({ length: 20 }, (_, i) => `line ${i}`);
     const lines = lineDiff(old.join('\n'), old.with(10, 'other').join('\n'));

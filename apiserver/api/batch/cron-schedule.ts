@@ -1,10 +1,19 @@
-import { durationProblem } from './duration.ts';
+import { parseGoDuration } from '../../../base/go-duration.ts';
 import { timeZoneProblem } from './time-zone.ts';
 
-/**
- * The schedules of CronJobs, read as the controller that runs them reads them, so that none is stored that never runs.
- * Source: robfig/cron ParseStandard.
- */
+/** The values that one field of a schedule selects. */
+export interface CronField {
+  readonly values: ReadonlySet<number>;
+  /** The field has `*` or `?` without a step above 1. This decides how day of month and day of week combine. */
+  readonly isWildcard: boolean;
+}
+
+export type CronSchedule =
+  | { readonly everyMs: number }
+  | (Readonly<Record<'minutes' | 'hours' | 'days' | 'months' | 'weekdays', CronField>> & {
+      /** From a `TZ=` or `CRON_TZ=` prefix. */
+      readonly zone: string | undefined;
+    });
 
 interface Field {
   readonly least: number;
@@ -13,94 +22,118 @@ interface Field {
   readonly names: readonly string[];
 }
 
-const FIELDS: readonly Field[] = [
-  { least: 0, most: 59, names: [] },
-  { least: 0, most: 23, names: [] },
-  { least: 1, most: 31, names: [] },
-  { least: 1, most: 12, names: ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'] },
-  { least: 0, most: 6, names: ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] },
-];
-const NAMED = ['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly'];
+export const WEEKDAY_NAMES: readonly string[] = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
+const MONTH_NAMES = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
+const DESCRIPTORS: ReadonlyMap<string, string> = new Map([
+  ['@yearly', '0 0 1 1 *'],
+  ['@annually', '0 0 1 1 *'],
+  ['@monthly', '0 0 1 * *'],
+  ['@weekly', '0 0 * * 0'],
+  ['@daily', '0 0 * * *'],
+  ['@midnight', '0 0 * * *'],
+  ['@hourly', '0 * * * *'],
+]);
 const EVERY = '@every ';
 
-/** The error of an invalid schedule; undefined for a valid one. */
+/** An invalid schedule. The message is the one that kube-apiserver returns. */
+class ScheduleError extends Error {
+  override readonly name = 'ScheduleError';
+}
+
+/** Returns the error of an invalid schedule; undefined for a valid one. */
 export function scheduleProblem(text: string): string | undefined {
-  let schedule = text;
-  if (/^(CRON_)?TZ=/.test(text)) {
-    const end = text.indexOf(' ');
-    // The parser of kube-apiserver panics here, and its answer shows the runtime's error.
-    if (end < 0) return 'invalid schedule format: runtime error: slice bounds out of range [:-1]';
-    const zone = text.slice(text.indexOf('=') + 1, end);
-    const problem = timeZoneProblem(zone);
-    if (problem !== undefined) return `provided bad location ${zone}: ${problem}`;
-    schedule = text.slice(end).trim();
+  try {
+    parseSchedule(text);
+    return undefined;
+  } catch (error) {
+    if (error instanceof ScheduleError) return error.message;
+    throw error;
   }
-  if (schedule.startsWith('@')) return namedProblem(schedule);
-  const parts = schedule.split(/\s+/).filter((part) => part !== '');
-  if (parts.length !== FIELDS.length)
-    return `expected exactly ${FIELDS.length} fields, found ${parts.length}: [${parts.join(' ')}]`;
-  return firstProblem(FIELDS, (field, i) => fieldProblem(parts[i] ?? '', field));
 }
 
-function namedProblem(schedule: string): string | undefined {
-  if (NAMED.includes(schedule)) return undefined;
-  if (!schedule.startsWith(EVERY)) return `unrecognized descriptor: ${schedule}`;
-  const problem = durationProblem(schedule.slice(EVERY.length));
-  return problem === undefined ? undefined : `failed to parse duration ${schedule}: ${problem}`;
-}
-
-function firstProblem<T>(
-  list: readonly T[],
-  problemOf: (item: T, i: number) => string | undefined,
-): string | undefined {
-  for (const [i, item] of list.entries()) {
-    const problem = problemOf(item, i);
-    if (problem !== undefined) return problem;
+/**
+ * Parses the schedule of a CronJob, for validation and for the controller alike. Errors: ScheduleError. Source:
+ * robfig/cron ParseStandard.
+ */
+export function parseSchedule(text: string): CronSchedule {
+  const { zone, rest } = splitZone(text);
+  if (rest.startsWith(EVERY)) {
+    const period = parseGoDuration(rest.slice(EVERY.length));
+    if ('problem' in period) throw new ScheduleError(`failed to parse duration ${rest}: ${period.problem}`);
+    return { everyMs: Math.max(1, Number(period.nanos / 1_000_000_000n)) * 1000 };
   }
-  return undefined;
+  const fields = rest.startsWith('@') ? DESCRIPTORS.get(rest) : rest;
+  if (fields === undefined) throw new ScheduleError(`unrecognized descriptor: ${rest}`);
+  const parts = fields.split(/\s+/).filter((part) => part !== '');
+  if (parts.length !== 5)
+    throw new ScheduleError(`expected exactly 5 fields, found ${parts.length}: [${parts.join(' ')}]`);
+  const [minutes = '', hours = '', days = '', months = '', weekdays = ''] = parts;
+  return {
+    zone,
+    minutes: parseField(minutes, { least: 0, most: 59, names: [] }),
+    hours: parseField(hours, { least: 0, most: 23, names: [] }),
+    days: parseField(days, { least: 1, most: 31, names: [] }),
+    months: parseField(months, { least: 1, most: 12, names: MONTH_NAMES }),
+    weekdays: parseField(weekdays, { least: 0, most: 6, names: WEEKDAY_NAMES }),
+  };
 }
 
-const fieldProblem = (text: string, field: Field): string | undefined =>
-  firstProblem(
-    text.split(',').filter((range) => range !== ''),
-    (range) => rangeProblem(range, field),
-  );
+function splitZone(text: string): { readonly zone: string | undefined; readonly rest: string } {
+  if (!/^(CRON_)?TZ=/.test(text)) return { zone: undefined, rest: text };
+  const end = text.indexOf(' ');
+  // The parser of kube-apiserver panics here, and its response shows the runtime's error.
+  if (end < 0) throw new ScheduleError('invalid schedule format: runtime error: slice bounds out of range [:-1]');
+  const zone = text.slice(text.indexOf('=') + 1, end);
+  const problem = timeZoneProblem(zone);
+  if (problem !== undefined) throw new ScheduleError(`provided bad location ${zone}: ${problem}`);
+  return { zone: zone === '' ? 'UTC' : zone, rest: text.slice(end).trim() };
+}
 
-/** A range: `*`, `5`, `1-5`, each with a step `/2` or without. */
-function rangeProblem(range: string, field: Field): string | undefined {
+function parseField(text: string, field: Field): CronField {
+  const values = new Set<number>();
+  let isWildcard = false;
+  for (const range of text.split(',').filter((part) => part !== '')) {
+    const { first, last, step, isAll } = parseRange(range, field);
+    for (let value = first; value <= last; value += step) values.add(value);
+    isWildcard ||= isAll && step === 1;
+  }
+  return { values, isWildcard };
+}
+
+/** Parses `*`, `5` or `1-5`, each with an optional step such as `/2`. */
+function parseRange(range: string, field: Field): { first: number; last: number; step: number; isAll: boolean } {
+  const invalid = (reason: string): Error => new ScheduleError(`${reason}: ${range}`);
   const [limits = '', stepText, ...moreSlashes] = range.split('/');
   const [low = '', high, ...moreHyphens] = limits.split('-');
+  const isAll = low === '*' || low === '?';
   let [first, last] = [field.least, field.most];
-  if (low !== '*' && low !== '?') {
-    const start = namedOrNumber(low, field);
-    if (typeof start === 'string') return start;
-    const end = high === undefined ? start : moreHyphens.length > 0 ? undefined : namedOrNumber(high, field);
-    if (end === undefined) return `too many hyphens: ${range}`;
-    if (typeof end === 'string') return end;
-    [first, last] = [start, end];
+  if (!isAll) {
+    first = namedOrNumber(low, field);
+    if (moreHyphens.length > 0) throw invalid('too many hyphens');
+    // `5/10` runs from 5 to the end.
+    if (high !== undefined) last = namedOrNumber(high, field);
+    else if (stepText === undefined) last = first;
   }
-  if (moreSlashes.length > 0) return `too many slashes: ${range}`;
+  if (moreSlashes.length > 0) throw invalid('too many slashes');
   const step = stepText === undefined ? 1 : wholeNumber(stepText);
-  if (typeof step === 'string') return step;
-  // `5/10` is from 5 to the end.
-  if (stepText !== undefined && high === undefined) last = field.most;
-  if (first < field.least) return `beginning of range (${first}) below minimum (${field.least}): ${range}`;
-  if (last > field.most) return `end of range (${last}) above maximum (${field.most}): ${range}`;
-  if (first > last) return `beginning of range (${first}) beyond end of range (${last}): ${range}`;
-  return step === 0 ? `step of range should be a positive number: ${range}` : undefined;
+  if (first < field.least) throw invalid(`beginning of range (${first}) below minimum (${field.least})`);
+  if (last > field.most) throw invalid(`end of range (${last}) above maximum (${field.most})`);
+  if (first > last) throw invalid(`beginning of range (${first}) beyond end of range (${last})`);
+  if (step === 0) throw invalid('step of range should be a positive number');
+  return { first, last, step, isAll };
 }
 
-function namedOrNumber(text: string, { least, names }: Field): number | string {
+function namedOrNumber(text: string, { least, names }: Field): number {
   const index = names.indexOf(text.toLowerCase());
   return index < 0 ? wholeNumber(text) : least + index;
 }
 
-/** The number, or the error of a text that is none. */
-function wholeNumber(text: string): number | string {
-  const failed = (why: string): string =>
-    `failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: ${why}`;
-  if (!/^[-+]?\d+$/.test(text)) return failed('invalid syntax');
-  if (BigInt.asIntN(64, BigInt(text)) !== BigInt(text)) return failed('value out of range');
+function wholeNumber(text: string): number {
+  const failed = (why: string): Error =>
+    new ScheduleError(`failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: ${why}`);
+  if (!/^[-+]?\d+$/.test(text)) throw failed('invalid syntax');
+  if (BigInt.asIntN(64, BigInt(text)) !== BigInt(text)) throw failed('value out of range');
   const number = Number(text);
-  return number < 0 ? `negative number (${number}) not allowed: ${text}` : number;
+  if (number < 0) throw new ScheduleError(`negative number (${number}) not allowed: ${text}`);
+  return number;
 }

@@ -1,3 +1,4 @@
+import { type DerElement, DerError, derChildren, derElement } from '../../../base/der.ts';
 import { pemText } from '../../../base/user-text.ts';
 
 /**
@@ -8,9 +9,9 @@ import { pemText } from '../../../base/user-text.ts';
 export function revokedSerials(file: Uint8Array): ReadonlySet<string> | undefined {
   const bytes = derOf(Buffer.from(file));
   try {
-    return new Set(entriesIn(bytes).map(({ start, end }) => serialOf(bytes.subarray(start, end).toString('hex'))));
+    return new Set(entriesIn(bytes).map(({ content }) => serialOf(Buffer.from(content).toString('hex'))));
   } catch (error) {
-    if (error instanceof RangeError) return undefined;
+    if (error instanceof DerError) return undefined;
     throw error;
   }
 }
@@ -28,54 +29,30 @@ function derOf(file: Buffer): Buffer {
 }
 
 /**
- * Where the serial numbers lie: the first part of every entry of tbsCertList.revokedCertificates. Errors: RangeError.
+ * Returns the serial numbers: the first part of every entry of tbsCertList.revokedCertificates. Errors: DerError.
  */
-function entriesIn(bytes: Buffer): readonly Element[] {
-  const list = elementAt(bytes, 0, bytes.length, Tag.SEQUENCE);
-  const signed = elementAt(bytes, list.start, list.end, Tag.SEQUENCE);
-  const fields = elementsIn(bytes, signed);
+function entriesIn(bytes: Buffer): readonly DerElement[] {
+  const list = firstOf(bytes, Tag.SEQUENCE);
+  const signed = firstOf(list.content, Tag.SEQUENCE);
+  const fields = derChildren(signed);
   // version?, signature, issuer, thisUpdate, nextUpdate?, revokedCertificates?, extensions?
   let at = fields[0]?.tag === Tag.INTEGER ? 3 : 2;
-  if (!isTime(fields[at])) throw new RangeError('thisUpdate is missing');
+  if (!isTime(fields[at])) throw new DerError();
   at++;
   if (isTime(fields[at])) at++;
   const revoked = fields[at];
   if (revoked === undefined || revoked.tag !== Tag.SEQUENCE) return [];
-  return elementsIn(bytes, revoked).map((entry) => {
-    if (entry.tag !== Tag.SEQUENCE) throw new RangeError('an entry is no sequence');
-    return elementAt(bytes, entry.start, entry.end, Tag.INTEGER);
+  return derChildren(revoked).map((entry) => {
+    if (entry.tag !== Tag.SEQUENCE) throw new DerError();
+    return firstOf(entry.content, Tag.INTEGER);
   });
 }
 
-const isTime = (field: Element | undefined): boolean =>
+const isTime = (field: DerElement | undefined): boolean =>
   field?.tag === Tag.UTC_TIME || field?.tag === Tag.GENERALIZED_TIME;
 
-/** The content of one DER element. */
-interface Element {
-  readonly tag: number;
-  readonly start: number;
-  readonly end: number;
-}
-
-function elementsIn(bytes: Buffer, { start, end }: Element): readonly Element[] {
-  const found: Element[] = [];
-  for (let at = start; at < end; ) {
-    const element = elementAt(bytes, at, end);
-    found.push(element);
-    at = element.end;
-  }
-  return found;
-}
-
-function elementAt(bytes: Buffer, at: number, limit: number, wanted?: number): Element {
-  const tag = bytes.readUInt8(at);
-  if (wanted !== undefined && tag !== wanted) throw new RangeError(`tag ${tag} where ${wanted} must be`);
-  const first = bytes.readUInt8(at + 1);
-  const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
-  if (lengthBytes > 4) throw new RangeError('a length of more than four bytes');
-  const length = lengthBytes === 0 ? first & 0x7f : bytes.readUIntBE(at + 2, lengthBytes);
-  const start = at + 2 + lengthBytes;
-  if ((first & 0x80) !== 0 && lengthBytes === 0) throw new RangeError('a length without end');
-  if (start + length > limit) throw new RangeError('an element that goes beyond its parent');
-  return { tag, start, end: start + length };
+function firstOf(bytes: Uint8Array, tag: number): DerElement {
+  const element = derElement(bytes);
+  if (element.tag !== tag) throw new DerError();
+  return element;
 }

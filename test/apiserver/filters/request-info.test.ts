@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { InFlight } from '../../../apiserver/filters/in-flight.ts';
 import { parseRequest } from '../../../apiserver/filters/request-info.ts';
 import { Warnings } from '../../../apiserver/filters/warnings.ts';
-import { goDurationMs } from '../../../apiserver/scheme/go-duration.ts';
+import { goDurationMs } from '../../../base/go-duration.ts';
 
 /**
  * method, URL, then verb, group, version, namespace, resource, subresource, name. Source: requestinfo_test.go's cases,
