@@ -1,6 +1,7 @@
 import type { ObjectLookup } from '../authn/service-account.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { Clock } from '../clock.ts';
+import { notFound } from '../errors.ts';
 import type { Random } from '../random.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Registry } from '../registry/registry.ts';
@@ -13,6 +14,21 @@ export interface ClusterObjects {
   find<T>(kind: BuiltInKind, namespace: string, name: string): Promise<T | undefined>;
   /** Of one namespace, or of all; from the watch cache as soon as it is filled. */
   list<T>(kind: BuiltInKind, namespace?: string): Promise<readonly T[]>;
+}
+
+/** Returns an object that must exist. Errors: ApiError 404. */
+export async function requireObject<T>(
+  objects: ClusterObjects,
+  kind: BuiltInKind,
+  namespace: string,
+  name: string,
+): Promise<T> {
+  const found = name === '' ? undefined : await objects.find<T>(kind, namespace, name);
+  if (found !== undefined) return found;
+  if (kind === 'namespaces') throw notFound({ group: '', resource: kind }, name);
+  // kube-apiserver's listers name the resource in the singular.
+  const [plural = '', ...group] = kind.split('.');
+  throw notFound({ group: group.join('.'), resource: plural.slice(0, -1) }, name);
 }
 
 /** `pods`, `storageclasses.storage.k8s.io`: the plural and the group of a kind that is served as v1. */

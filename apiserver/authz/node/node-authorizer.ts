@@ -136,6 +136,10 @@ function resourceSlice(asked: NodeRequest): AccessDecision {
   if (subresource !== '') return refused('cannot authorize ResourceSlice subresources');
   if (verb === 'create') return ALLOWED;
   if (OWN_VERBS.has(verb)) return ofNode(asked, 'resourceSlices');
+  if (!isRead(verb) && verb !== 'deletecollection')
+    return refused(
+      'only the following verbs are allowed for a ResourceSlice: get, watch, list, create, update, patch, delete, deletecollection',
+    );
   return selectsNode(asked)
     ? ALLOWED
     : refused('can only list/watch/deletecollection resourceslices with nodeName field selector');

@@ -13,48 +13,70 @@ export const MIRROR_ANNOTATION = 'kubernetes.io/config.mirror';
  * The objects that the node of a Pod may read because of the Pod. A mirror Pod, which the node itself creates, gives it
  * none. Source: plugin/pkg/auth/authorizer/node Graph.AddPod.
  */
-export const referencesOfPod = (pod: Pod): readonly string[] =>
-  pod.metadata.annotations?.[MIRROR_ANNOTATION] === undefined ? apiReferencesOf(pod) : [];
-
-/** The objects of its namespace that a Pod refers to. */
-export function apiReferencesOf(pod: Pod): readonly string[] {
-  const { metadata, spec, status } = pod;
-  const { volumes = [], imagePullSecrets = [], resourceClaims = [] } = spec;
-  const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? []), ...(spec.ephemeralContainers ?? [])];
-  const sources = volumes.flatMap(({ projected }) => projected?.sources ?? []);
-  const variables = containers.flatMap(({ env = [] }) => env);
-  const environments = containers.flatMap(({ envFrom = [] }) => envFrom);
-  const named: Readonly<Record<string, readonly (string | undefined)[]>> = {
-    secrets: [
-      ...imagePullSecrets.map(({ name }) => name),
-      ...variables.map(({ valueFrom }) => valueFrom?.secretKeyRef?.name),
-      ...environments.map(({ secretRef }) => secretRef?.name),
-      ...volumes.flatMap(secretsOf),
-      ...sources.map(({ secret }) => secret?.name),
-    ],
-    configmaps: [
-      ...variables.map(({ valueFrom }) => valueFrom?.configMapKeyRef?.name),
-      ...environments.map(({ configMapRef }) => configMapRef?.name),
-      ...volumes.map(({ configMap }) => configMap?.name),
-      ...sources.map(({ configMap }) => configMap?.name),
-    ],
-    // An ephemeral volume has a claim that is named after the Pod and the volume.
-    persistentvolumeclaims: volumes.map(({ name, ephemeral, persistentVolumeClaim }) =>
-      ephemeral === undefined ? persistentVolumeClaim?.claimName : `${metadata.name}-${name}`,
-    ),
-    serviceaccounts: [spec.serviceAccountName],
-    // Claims that are named in the spec, and those that were made from templates, which the status names.
-    resourceclaims: [
-      ...resourceClaims.map(({ resourceClaimName }) => resourceClaimName),
-      ...(status.resourceClaimStatuses ?? []).map(({ resourceClaimName }) => resourceClaimName),
-      status.extendedResourceClaimStatus?.resourceClaimName,
-    ],
+export function referencesOfPod(pod: Pod): readonly string[] {
+  const { metadata, spec } = pod;
+  if (metadata.annotations?.[MIRROR_ANNOTATION] !== undefined) return [];
+  const named = {
+    secrets: secretsOfPod(pod),
+    configmaps: configMapsOfPod(pod),
+    persistentvolumeclaims: present((spec.volumes ?? []).map((volume) => claimNameOf(pod, volume))),
+    serviceaccounts: present([spec.serviceAccountName]),
+    resourceclaims: resourceClaimsOfPod(pod),
   };
   const references = Object.entries(named).flatMap(([resource, names]) =>
-    names.flatMap((name) => (name ? [referenceTo(resource, metadata.namespace ?? '', name)] : [])),
+    names.map((name) => referenceTo(resource, metadata.namespace ?? '', name)),
   );
   return [...new Set(references)];
 }
+
+/** Returns the names of the Secrets that a Pod refers to. */
+export function secretsOfPod(pod: Pod): readonly string[] {
+  const { variables, environments, volumes, projections } = partsOf(pod);
+  return present([
+    ...(pod.spec.imagePullSecrets ?? []).map(({ name }) => name),
+    ...variables.map(({ valueFrom }) => valueFrom?.secretKeyRef?.name),
+    ...environments.map(({ secretRef }) => secretRef?.name),
+    ...volumes.flatMap(secretsOf),
+    ...projections.map(({ secret }) => secret?.name),
+  ]);
+}
+
+/** Returns the names of the ConfigMaps that a Pod refers to. */
+export function configMapsOfPod(pod: Pod): readonly string[] {
+  const { variables, environments, volumes, projections } = partsOf(pod);
+  return present([
+    ...variables.map(({ valueFrom }) => valueFrom?.configMapKeyRef?.name),
+    ...environments.map(({ configMapRef }) => configMapRef?.name),
+    ...volumes.map(({ configMap }) => configMap?.name),
+    ...projections.map(({ configMap }) => configMap?.name),
+  ]);
+}
+
+/** Returns the PersistentVolumeClaim of a volume. That of an ephemeral volume is named after the Pod and the volume. */
+export const claimNameOf = ({ metadata }: Pod, volume: Volume): string | undefined =>
+  volume.ephemeral === undefined ? volume.persistentVolumeClaim?.claimName : `${metadata.name}-${volume.name}`;
+
+/** The status names the claims that were created from templates; it counts only where the spec has a template. */
+function resourceClaimsOfPod({ spec, status }: Pod): readonly string[] {
+  const created = new Map((status.resourceClaimStatuses ?? []).map((one) => [one.name, one.resourceClaimName]));
+  return present([
+    ...(spec.resourceClaims ?? []).map(({ name, resourceClaimName }) => resourceClaimName ?? created.get(name)),
+    status.extendedResourceClaimStatus?.resourceClaimName,
+  ]);
+}
+
+function partsOf({ spec }: Pod) {
+  const { volumes = [] } = spec;
+  const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? []), ...(spec.ephemeralContainers ?? [])];
+  return {
+    volumes,
+    projections: volumes.flatMap(({ projected }) => projected?.sources ?? []),
+    variables: containers.flatMap(({ env = [] }) => env),
+    environments: containers.flatMap(({ envFrom = [] }) => envFrom),
+  };
+}
+
+const present = (names: readonly (string | undefined)[]): readonly string[] => names.flatMap((name) => name || []);
 
 /** The secrets of the Pod's namespace that a volume names. Source: pkg/api/v1/pod VisitPodSecretNames. */
 const secretsOf = ({ secret, azureFile, csi, ...volume }: Volume): readonly (string | undefined)[] => [

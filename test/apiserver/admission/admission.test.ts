@@ -71,7 +71,7 @@ describe('NamespaceLifecycle', () => {
     [
       'nor without a name',
       request('CREATE', 'configmaps', 'going', '', { metadata: { generateName: 'a-' } }),
-      'configmaps "Unknown" is forbidden: unable to create new content in namespace going because it is being terminated',
+      'configmaps "a-" is forbidden: unable to create new content in namespace going because it is being terminated',
     ],
     ['but updates there', request('UPDATE', 'configmaps', 'going', 'x'), undefined],
     ['access reviews anywhere', request('CREATE', 'localsubjectaccessreviews', 'nope', ''), undefined],

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { AdmissionRequest } from '../../../apiserver/admission/plugin.ts';
 import { nodeRestriction } from '../../../apiserver/admission/plugins/node-restriction.ts';
@@ -6,15 +7,51 @@ import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import type { ApiError } from '../../../apiserver/errors.ts';
 import { applySchemaDefaults } from '../../../apiserver/scheme/decode.ts';
 import type { JsonObject, KubeObject } from '../../../apiserver/scheme/json.ts';
+import { certificateRequest } from '../kit/certificate-request.ts';
 import { echoServices } from '../services.ts';
 
 const resources = builtInResources(echoServices);
 
 const there = (nodeName: string): KubeObject => ({ metadata: { uid: 'u' }, spec: { nodeName } });
+const mine: KubeObject = {
+  metadata: { name: 'mine', namespace: 'a', uid: 'u' },
+  spec: {
+    nodeName: 'n1',
+    volumes: [
+      {
+        name: 'own',
+        projected: { sources: [{ serviceAccountToken: {} }, { serviceAccountToken: { audience: 'web' } }] },
+      },
+      { name: 'inline', csi: { driver: 'vault' } },
+      { name: 'scratch', ephemeral: {} },
+    ],
+  },
+};
+const OBJECTS: Readonly<Record<string, KubeObject>> = {
+  'nodes n1': { metadata: { uid: 'node-uid' } },
+  'pods mine': mine,
+  'pods other': there('n2'),
+  'pods early': { metadata: { uid: 'u' }, spec: { nodeName: 'n1', volumes: [{ csi: { driver: 'absent' } }] } },
+  'persistentvolumeclaims mine-scratch': { spec: { volumeName: 'disk' } },
+  'persistentvolumes disk': { spec: { awsElasticBlockStore: {} } },
+  'csidrivers.storage.k8s.io vault': { spec: { tokenRequests: [{ audience: 'vault' }] } },
+  'csidrivers.storage.k8s.io ebs.csi.aws.com': { spec: { tokenRequests: [{ audience: 'sts' }] } },
+};
 const plugin = nodeRestriction({
-  lookup: {
-    find: async (resource, _namespace, name) =>
-      resource === 'nodes' ? { metadata: { uid: 'node-uid' } } : { mine: there('n1'), other: there('n2') }[name],
+  objects: {
+    find: async <T>(kind: string, _: string, name: string) => OBJECTS[`${kind} ${name}`] as T,
+    list: async () => [],
+  },
+  authorizer: {
+    name: 'registry audience',
+    authorize: async ({ verb, resource, name }) => ({
+      decision:
+        `${verb} ${resource} ${name}` === 'request-serviceaccounts-token-audience registry robot'
+          ? 'allow'
+          : 'no-opinion',
+      reason: '',
+    }),
+    rulesFor: async () => ({ rules: [], incomplete: false, error: '' }),
   },
 });
 
@@ -23,11 +60,22 @@ const mirror = (metadata: JsonObject = {}, spec: JsonObject = {}): KubeObject =>
   metadata: { annotations: { 'kubernetes.io/config.mirror': 'x' }, ownerReferences: [owner], ...metadata },
   spec: { nodeName: 'n1', ...spec },
 });
-const token = (boundObjectRef: JsonObject | null): KubeObject => ({ spec: { boundObjectRef } });
+const token = (boundObjectRef: JsonObject | null, ...audiences: string[]): KubeObject => ({
+  spec: { boundObjectRef, audiences },
+});
 const labelled = (...keys: readonly string[]): KubeObject => ({
   metadata: { name: 'n1', labels: Object.fromEntries(keys.map((key) => [key, 'x'])) },
 });
 const bound = { apiVersion: 'v1', kind: 'Pod', name: 'mine', uid: 'u' };
+
+const CSR = 'CREATE certificatesigningrequests.certificates.k8s.io r';
+const keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+const signingRequest = (signer: string, node: string): KubeObject => ({
+  spec: {
+    signerName: `kubernetes.io/${signer}`,
+    request: btoa(certificateRequest(keys, { commonName: `system:node:${node}` })),
+  },
+});
 
 type Row = [what: string, object: KubeObject | undefined, old: KubeObject | undefined, why: RegExp | undefined];
 
@@ -73,6 +121,43 @@ const rows: readonly Row[] = [
   ['UPDATE persistentvolumeclaims a/c', {}, {}, /may only update PVC status/],
   ['UPDATE persistentvolumeclaims/status a/c', { status: { capacity: { a: 1 } } }, { status: {} }, undefined],
   ['UPDATE persistentvolumeclaims/status a/c', { status: { phase: 'x' } }, { status: {} }, /fields other than/],
+  [
+    'UPDATE persistentvolumeclaims/status a/c',
+    { metadata: { managedFields: [{ manager: 'kubelet' }] } },
+    {},
+    undefined,
+  ],
+  ...['web', 'vault', 'sts', 'registry'].map(
+    (one): Row => ['CREATE serviceaccounts/token a/robot', token(bound, one), undefined, undefined],
+  ),
+  ['CREATE serviceaccounts/token a/robot', token(bound, 'bank'), undefined, /audience "bank" not found in pod spec/],
+  ['CREATE serviceaccounts/token a/other', token(bound, 'registry'), undefined, /not authorized to request tokens/],
+  ['CREATE serviceaccounts/token a/robot', token(bound, 'web', 'sts'), undefined, /0 or 1 audiences/],
+  ['CREATE serviceaccounts/token a/robot', token({ ...bound, name: 'early' }), undefined, /error validating audience/],
+  ['CREATE pods a/p', mirror({}, { volumes: [{ csi: { driver: 'd' } }] }), undefined, /reference csidrivers/],
+  ['CREATE pods a/p', mirror({}, { volumes: [{ glusterfs: {} }] }), undefined, /reference endpoints/],
+  [
+    'CREATE pods a/p',
+    mirror({}, { volumes: [{ projected: { sources: [{ clusterTrustBundle: {} }] } }] }),
+    undefined,
+    /reference clustertrustbundles/,
+  ],
+  [
+    'CREATE pods a/p',
+    mirror({}, { resourceClaims: [{ name: 'c', resourceClaimTemplateName: 't' }] }),
+    undefined,
+    /reference resourceclaims/,
+  ],
+  ['CREATE pods a/p', mirror({}, { volumes: [{ hostPath: { path: '/etc' } }] }), undefined, undefined],
+  ['CONNECT pods/exec a/p', {}, undefined, undefined],
+  ['CREATE nodes n1', { spec: { configSource: {} } }, undefined, /non-nil configSource/],
+  ['CREATE resourceslices.resource.k8s.io s', there('n2'), undefined, /can only create ResourceSlice/],
+  ['DELETE resourceslices.resource.k8s.io s', undefined, there('n2'), /can only delete ResourceSlice/],
+  ['DELETE resourceslices.resource.k8s.io s', undefined, there('n1'), undefined],
+  [CSR, signingRequest('kubelet-serving', 'n1'), undefined, undefined],
+  [CSR, signingRequest('kubelet-serving', 'n2'), undefined, /node CSR with CN=system:node:n1/],
+  [CSR, signingRequest('kube-apiserver-client-kubelet', 'n2'), undefined, /node CSR with CN=system:node:n1/],
+  [CSR, signingRequest('kube-apiserver-client', 'n2'), undefined, undefined],
   ['CREATE configmaps a/c', {}, undefined, undefined],
 ];
 
@@ -99,14 +184,14 @@ describe('a node is held to what is its own', () => {
   for (const row of rows) {
     const [what, object, , why] = row;
     it(`${what} ${JSON.stringify(object)}: ${why ?? 'allowed'}`, async () => {
-      const judged = plugin.validate?.(requestOf(row, 'system:node:n1'));
+      const judged = plugin.mutate?.(requestOf(row, 'system:node:n1'));
       if (why === undefined) await judged;
       else
         await assert.rejects(
           judged ?? Promise.resolve(),
           (error: ApiError) => error.code === 403 && why.test(error.message),
         );
-      await plugin.validate?.(requestOf(row, 'jane'));
+      await plugin.mutate?.(requestOf(row, 'jane'));
     });
   }
 });
