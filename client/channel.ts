@@ -4,6 +4,7 @@ import { ErrorCode } from '../http2/protocol.ts';
 import { Session } from '../http2/session.ts';
 import type { Sessions } from '../http2/session-group.ts';
 import { CLIENT_LIMITS } from './limits.ts';
+import { trustOptions } from './trust.ts';
 
 /** Certificates as PEM, looked at for each connection. Without `ca` the system's roots are trusted. */
 export interface ClientTls {
@@ -231,8 +232,7 @@ function open({ to, tls }: Target): Socket {
     ALPNProtocols: ['h2'],
     rejectUnauthorized: insecureSkipVerify !== true,
     ...(name === undefined ? {} : { servername: name }),
-    // An intermediate alone is enough, as in Go.
-    ...(ca === undefined ? {} : { ca: Buffer.from(ca), allowPartialTrustChain: true }),
+    ...(insecureSkipVerify === true ? {} : trustOptions(ca)),
     ...(cert === undefined ? {} : { cert: Buffer.from(cert) }),
     ...(key === undefined ? {} : { key: Buffer.from(key) }),
   });

@@ -1,4 +1,5 @@
 import { Agent, request } from 'node:https';
+import { trustOptions } from '../client/trust.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
 export interface ApiAnswer {
@@ -17,7 +18,7 @@ export function apiClient(
   url: string,
   credentials: { readonly ca: string; readonly cert: string; readonly key: string },
 ): ApiClient {
-  const agent = new Agent({ keepAlive: true, maxSockets: 4, ...credentials });
+  const agent = new Agent({ keepAlive: true, maxSockets: 4, ...credentials, ...trustOptions(credentials.ca) });
   return {
     send: (method, path, body) =>
       new Promise((resolve, reject) => {

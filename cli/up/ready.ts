@@ -2,6 +2,7 @@ import { Agent as HttpAgent, request as httpRequest } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import { trustOptions } from '../../client/trust.ts';
 import { UP_LIMITS } from './limits.ts';
 
 /** What says nothing for so long is asked again. */
@@ -66,8 +67,9 @@ export interface AskOptions {
 /** '' when the answer is 200; otherwise what is wrong. */
 export function ask(url: string, { tls = {}, timeoutMs = ANSWER_MS, agent }: AskOptions = {}): Promise<string> {
   return new Promise((resolve) => {
-    const options = { timeout: timeoutMs, agent: agent ?? false, ...tls };
-    const request = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, options, (response) => {
+    const isTls = url.startsWith('https:');
+    const options = { timeout: timeoutMs, agent: agent ?? false, ...tls, ...(isTls && trustOptions(tls.ca)) };
+    const request = (isTls ? httpsRequest : httpRequest)(url, options, (response) => {
       let body = '';
       response.setEncoding('utf8');
       response.on('data', (text: string) => {

@@ -1,6 +1,7 @@
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
+import { trustOptions } from '../../client/trust.ts';
 import { ConsoleError } from '../errors.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 
@@ -57,7 +58,7 @@ export class ApiClient {
       http: new HttpAgent(pool),
       https: new HttpsAgent({
         ...pool,
-        ...(servers.ca !== undefined && { ca: servers.ca }),
+        ...trustOptions(servers.ca),
         ...(servers.serverName !== undefined && { servername: servers.serverName }),
         ...identity.certificate,
       }),
