@@ -1,6 +1,7 @@
 import type { PluginConfigurations } from './configuration/settings.ts';
 import type { AdmissionPlugin } from './plugin.ts';
 import { deviceAuthorization } from './plugins/device-authorization.ts';
+import { parameterAuthorization } from './plugins/parameter-authorization.ts';
 import { ADMISSION, type AdmissionEntry } from './plugins.ts';
 import type { AdmissionServices } from './services.ts';
 
@@ -15,7 +16,7 @@ export interface PluginFlags {
  */
 export function buildPlugins(flags: PluginFlags, services: AdmissionServices): readonly AdmissionPlugin[] {
   const chosen = entriesInForce(flags).flatMap(({ make }) => (typeof make === 'string' ? [] : [make(services)]));
-  return [deviceAuthorization(services), ...chosen];
+  return [deviceAuthorization(services), parameterAuthorization(services), ...chosen];
 }
 
 /** The plug-ins of the table that the flags switch on, in chain order. */

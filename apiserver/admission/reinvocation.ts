@@ -54,11 +54,14 @@ export class Reinvoked {
 
   /** `isEager`: it wants to be asked again when the object changes after it (`reinvocationPolicy: IfNeeded`). */
   answered(name: string, { isEager, before, after }: { isEager: boolean; before: Json; after: Json }): void {
-    if (!sameJson(before, after)) {
-      this.#askAgain();
-      this.#want();
-    }
+    if (!sameJson(before, after)) this.repeat();
     if (isEager) this.#asked.add(name);
+  }
+
+  /** Requests the second round, for all with `IfNeeded` that were invoked so far. */
+  repeat(): void {
+    this.#askAgain();
+    this.#want();
   }
 
   /** Only those that were asked could be asked again: without any, there is no state to compare with. */

@@ -1,12 +1,12 @@
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
-import { request as httpsRequest } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { CancelSignal } from '../../base/cancel.ts';
-import { networkErrorText } from '../admission/extensions/network-error.ts';
 import { authorityOf, endpointOf } from '../admission/extensions/service-endpoint.ts';
 import type { ClusterObjects } from '../admission/services.ts';
 import type { APIService } from '../api/apiregistration/api-service.ts';
 import type { UserInfo } from '../request.ts';
+import { networkErrorText } from '../webhooks/network-error.ts';
+import { isStaleConnection, type Peer, startRequest } from '../webhooks/outbound.ts';
 import { AGGREGATION_LIMITS } from './limits.ts';
 
 /** How the API server shows aggregated servers that it is one they may believe about its users. PEM texts. */
@@ -69,33 +69,21 @@ export class RemoteClient {
     const { namespace = '', name = '', port } = spec.service ?? {};
     const endpoint = await endpointOf({ namespace, name, port: port ?? 443 }, this.#objects);
     const authority = authorityOf(endpoint);
-    const url = `https://${authority}${asked.path}`;
-    const ca = Buffer.from(spec.caBundle ?? '', 'base64').toString();
-    const { method, body, signal } = asked;
-    return new Promise((resolve, reject) => {
-      const sent = httpsRequest({
-        host: endpoint.host,
-        port: endpoint.port,
-        method,
-        path: asked.path,
-        headers: { ...asked.headers, ...identityHeaders(asked.user), host: authority },
-        servername: `${name}.${namespace}.svc`,
-        rejectUnauthorized: spec.insecureSkipTLSVerify !== true,
-        ...(ca === '' ? {} : { ca }),
-        ...this.#identity?.(),
-        timeout: AGGREGATION_LIMITS.connectTimeoutMs,
-        agent: false,
-      });
-      const stop = (): void => void sent.destroy();
-      signal?.addEventListener('abort', stop);
-      sent.on('socket', (socket) => socket.once('secureConnect', () => sent.setTimeout(0)));
-      sent.on('timeout', () => sent.destroy(new Error(`dial tcp ${authority}: i/o timeout`)));
-      sent.on('response', (response) => resolve({ url, response }));
-      sent.on('upgrade', (response, socket, head) => resolve({ url, response, upgraded: { socket, head } }));
-      sent.on('error', (error) => reject(new RemoteFailure(url, networkErrorText(error, authority))));
-      sent.on('close', () => signal?.removeEventListener('abort', stop));
-      sent.end(body);
-    });
+    const peer: Peer = {
+      address: endpoint,
+      serverName: `${name}.${namespace}.svc`,
+      isInsecure: spec.insecureSkipTLSVerify,
+      ca: spec.caBundle ? Buffer.from(spec.caBundle, 'base64').toString() : undefined,
+      ...this.#identity?.(),
+    };
+    try {
+      for (;;) {
+        const answer = await attempt(authority, peer, asked);
+        if (answer !== undefined) return answer;
+      }
+    } catch (error) {
+      throw new RemoteFailure(`https://${authority}${asked.path}`, networkErrorText(error as Error, authority));
+    }
   }
 
   /** A whole answer; without options that of a GET by the aggregator itself. Errors: UnknownEndpoint, RemoteFailure. */
@@ -121,6 +109,36 @@ export class RemoteClient {
       response.destroy();
     }
   }
+}
+
+/** Resolves to undefined when a read was sent on a connection that the server had just closed; it can be repeated. */
+function attempt(authority: string, peer: Peer, asked: RemoteRequest): Promise<RemoteAnswer | undefined> {
+  const { method, path, body, signal } = asked;
+  const url = `https://${authority}${path}`;
+  return new Promise((resolve, reject) => {
+    const headers = { ...asked.headers, ...identityHeaders(asked.user), host: authority };
+    const sent = startRequest(new URL(`https://${authority}`), peer, { method, path, headers });
+    const stop = (): void => void sent.destroy(new Error('context canceled'));
+    const timer = setTimeout(
+      () => sent.destroy(new Error(`dial tcp ${authority}: i/o timeout`)),
+      AGGREGATION_LIMITS.connectTimeoutMs,
+    );
+    signal?.addEventListener('abort', stop);
+    sent.on('socket', (socket) => {
+      if (sent.reusedSocket) clearTimeout(timer);
+      else socket.once('secureConnect', () => clearTimeout(timer));
+    });
+    sent.on('response', (response) => resolve({ url, response }));
+    sent.on('upgrade', (response, socket, head) => resolve({ url, response, upgraded: { socket, head } }));
+    sent.on('error', (error) =>
+      method === 'GET' && isStaleConnection(sent, error) ? resolve(undefined) : reject(error),
+    );
+    sent.on('close', () => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', stop);
+    });
+    sent.end(body);
+  });
 }
 
 /** Source: kube-aggregator, the identity of its own requests. */

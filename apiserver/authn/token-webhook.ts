@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { tokenReviewStatus } from '../api/authentication/token-review.ts';
 import { isArray, isObject, type JsonObject, textAt } from '../scheme/json.ts';
 import { AnswerCache } from '../webhooks/answer-cache.ts';
 import { askReview } from '../webhooks/ask.ts';
@@ -29,7 +30,7 @@ export function tokenWebhook(server: WebhookServer, options: TokenWebhookOptions
       spec,
       status: { user: {} },
     };
-    const status = await askReview(server, review, { timeoutMs: WEBHOOK_TIMEOUT_MS });
+    const status = await askReview(server, review, { timeoutMs: WEBHOOK_TIMEOUT_MS, status: tokenReviewStatus });
     const named = texts(status['audiences']);
     const good = audiences.filter((one) => (named.length === 0 ? apiAudiences : named).includes(one));
     if (good.length === 0 && audiences.length > 0) return { type: 'none' };

@@ -1,3 +1,4 @@
+import { subjectAccessReviewStatus } from '../api/authorization/access-review-shapes.ts';
 import { CostExceeded, EvaluationError } from '../cel/errors.ts';
 import { Budget, compileExpression } from '../cel/program.ts';
 import { valueFrom } from '../cel/values.ts';
@@ -63,7 +64,11 @@ export function webhookAuthorizer(server: WebhookServer, options: AuthorizationW
     // v1beta1 has another name for the groups.
     const sent = version === 'v1' || groups === undefined ? spec : { ...others, group: groups };
     const review = { kind: 'SubjectAccessReview', apiVersion: `authorization.k8s.io/${version}`, metadata: {} };
-    return askReview(server, { ...review, spec: sent, status: { allowed: false } }, options);
+    return askReview(
+      server,
+      { ...review, spec: sent, status: { allowed: false } },
+      { ...options, status: subjectAccessReviewStatus },
+    );
   };
   return {
     name,

@@ -10,18 +10,7 @@ import { fits, noOverload, type Overload, unfit } from './functions.ts';
 import { CEL_LIMITS } from './limits.ts';
 import type { Node } from './syntax.ts';
 import { DYN, type Type, typeText } from './types.ts';
-import {
-  Broken,
-  isDictionary,
-  List,
-  type Opaque,
-  Optional,
-  Table,
-  TypeValue,
-  typeNameOf,
-  Uint,
-  type Value,
-} from './values.ts';
+import { isDictionary, List, type Opaque, Optional, Table, TypeValue, typeNameOf, Uint, type Value } from './values.ts';
 
 /** Compiles a checked tree to functions. They throw EvaluationError and CostExceeded. */
 export function compile(root: Node, checked: Checked): Run {
@@ -126,7 +115,6 @@ class Compiler {
       const from = isOptional ? given.value : given;
       if (from === undefined) return mode === 'test' ? false : Optional.none;
       const found = fieldOf(from, field);
-      if (found instanceof Broken) throw new EvaluationError(found.message);
       if (mode === 'value' || (mode === 'optional' && found !== undefined)) spend(frame, 1);
       if (mode === 'test') return found !== undefined;
       if (mode === 'optional') return found === undefined ? Optional.none : new Optional(found);

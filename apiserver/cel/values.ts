@@ -38,18 +38,6 @@ export class Optional {
   }
 }
 
-/** The value of a variable that could not be worked out: reading it fails. */
-export class Broken {
-  readonly typeName = 'error';
-  readonly message: string;
-  constructor(message: string) {
-    this.message = message;
-  }
-  equals(): boolean {
-    return false;
-  }
-}
-
 export class TypeValue {
   readonly name: string;
   constructor(name: string) {
@@ -98,7 +86,8 @@ export interface Dictionary {
   keys(): readonly Value[];
 }
 
-export const isDictionary = (value: Value): value is Dictionary => value instanceof Table || value instanceof Data;
+export const isDictionary = (value: Value): value is Dictionary =>
+  value instanceof Table || value instanceof Data || value instanceof LazyMap;
 
 /** A map that an expression made. */
 export class Table implements Dictionary {
@@ -116,6 +105,38 @@ export class Table implements Dictionary {
   }
   keys(): readonly Value[] {
     return [...this.#entries.values()].map(([key]) => key);
+  }
+}
+
+/** A map whose values are computed when they are first read. Reading a value whose computation failed throws. */
+export class LazyMap implements Dictionary {
+  readonly #compute: ReadonlyMap<string, () => Value | EvaluationError>;
+  readonly #results = new Map<string, Value | EvaluationError>();
+
+  constructor(entries: Iterable<readonly [string, () => Value | EvaluationError]>) {
+    this.#compute = new Map(entries);
+  }
+  get size(): number {
+    return this.#compute.size;
+  }
+  get(key: Value): Value | undefined {
+    const compute = typeof key === 'string' ? this.#compute.get(key) : undefined;
+    if (typeof key !== 'string' || compute === undefined) return undefined;
+    if (!this.#results.has(key)) {
+      this.#results.set(key, new EvaluationError(`${key} depends on itself`));
+      try {
+        this.#results.set(key, compute());
+      } catch (error) {
+        this.#results.delete(key);
+        throw error;
+      }
+    }
+    const result = this.#results.get(key);
+    if (result instanceof EvaluationError) throw result;
+    return result;
+  }
+  keys(): readonly string[] {
+    return [...this.#compute.keys()];
   }
 }
 

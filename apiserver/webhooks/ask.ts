@@ -1,5 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { isObject, type Json, type JsonObject, textAt } from '../scheme/json.ts';
+import type { JsonObject } from '../scheme/json.ts';
+import type { Schema } from '../scheme/schema.ts';
+import { decodePart, parseAnswer } from './decode-answer.ts';
 import type { WebhookAnswer, WebhookServer } from './webhook-server.ts';
 
 /**
@@ -8,6 +10,8 @@ import type { WebhookAnswer, WebhookServer } from './webhook-server.ts';
  */
 export interface AskOptions {
   readonly timeoutMs: number;
+  /** The shape of the answer's `status`. */
+  readonly status: Schema;
   /** Before the second try; the pauses grow. Default: half a second. */
   readonly backoffMs?: number;
 }
@@ -28,36 +32,19 @@ export async function askReview(server: WebhookServer, review: JsonObject, optio
     const leftMs = Math.max(1, deadlineMs - performance.now());
     const answer = await server.post(body, leftMs).catch((error: NodeJS.ErrnoException) => error);
     const isLast = attempt === ATTEMPTS || performance.now() + waitMs >= deadlineMs;
-    if (isLast || !isPassing(answer)) return statusOf(answer, review);
+    if (isLast || !isPassing(answer)) return statusOf(answer, review, options.status);
     await pause(waitMs * (1 + Math.random() * JITTER), undefined, { ref: false });
     waitMs *= FACTOR;
   }
 }
 
 function isPassing(answer: WebhookAnswer | Error): boolean {
-  if (answer instanceof Error) return /ECONNRESET|socket hang up/.test(answer.message);
+  if (answer instanceof Error) return answer.message.endsWith(': EOF');
   return [429, 500, 504].includes(answer.status) || answer.retryAfterSeconds !== undefined;
 }
 
-function statusOf(answer: WebhookAnswer | Error, asked: JsonObject): JsonObject {
+function statusOf(answer: WebhookAnswer | Error, asked: JsonObject, shape: Schema): JsonObject {
   if (answer instanceof Error) throw answer;
   if (answer.status < 200 || answer.status > 299) throw new Error(`the webhook answered with status ${answer.status}`);
-  const review = parsed(answer.body);
-  for (const field of ['kind', 'apiVersion']) {
-    const found = textAt(review, field);
-    if (found !== '' && found !== asked[field])
-      throw new Error(
-        `the webhook answered with ${field} ${JSON.stringify(found)}, not ${JSON.stringify(asked[field])}`,
-      );
-  }
-  const status = isObject(review) ? review['status'] : undefined;
-  return isObject(status) ? status : {};
-}
-
-function parsed(body: string): Json {
-  try {
-    return JSON.parse(body) as Json;
-  } catch {
-    throw new Error('the answer of the webhook is not JSON');
-  }
+  return decodePart<JsonObject>(parseAnswer(answer.body, asked)['status'], shape) ?? {};
 }

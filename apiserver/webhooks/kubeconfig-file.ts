@@ -9,12 +9,14 @@ import { parseYaml } from '../scheme/yaml-text.ts';
 /** Where a webhook is, and how to speak with it. */
 export interface WebhookTarget {
   readonly url: URL;
-  /** PEM; absent: the authorities that Node knows. */
+  /** PEM; absent: the system's certificate authorities. */
   readonly ca?: string;
   readonly certificate?: { readonly cert: string; readonly key: string };
   /** The name that the certificate must have, when it is not the URL's. */
   readonly serverName?: string;
   readonly isInsecure: boolean;
+  /** `proxy-url`; absent: the proxy that the environment chooses. */
+  readonly proxy?: URL;
   /** The value of the header Authorization; '' for none. */
   readonly authorization: () => string;
 }
@@ -41,8 +43,12 @@ export function readKubeconfig(source: string, path: string): WebhookTarget {
   if ((cert === '') !== (key === '')) throw invalid('client-certificate and client-key go together');
   check(ca, cert, key);
   const serverName = textAt(cluster, 'tls-server-name');
+  const proxy = textAt(cluster, 'proxy-url');
+  if (proxy !== '' && !(/^https?:\/\//.test(proxy) && URL.canParse(proxy)))
+    throw invalid('proxy-url must be an http or https URL');
   return {
     url: serverOf(cluster),
+    ...(proxy === '' ? {} : { proxy: new URL(proxy) }),
     ...(ca === '' ? {} : { ca }),
     ...(cert === '' ? {} : { certificate: { cert, key } }),
     ...(serverName === '' ? {} : { serverName }),

@@ -1,7 +1,6 @@
-import { Agent as HttpAgent, type IncomingMessage, request as plainRequest } from 'node:http';
-import { Agent as HttpsAgent, request as secureRequest } from 'node:https';
-import { checkServerIdentity } from 'node:tls';
 import type { WebhookTarget } from './kubeconfig-file.ts';
+import { OUTBOUND_LIMITS } from './limits.ts';
+import { CallFailure, call } from './outbound.ts';
 
 export interface WebhookAnswer {
   readonly status: number;
@@ -10,88 +9,44 @@ export interface WebhookAnswer {
   readonly retryAfterSeconds: number | undefined;
 }
 
-const LIMITS = {
-  /** Connections to one webhook. More calls wait for their turn, and their time runs. */
-  connections: 100,
-  /** The largest answer; a larger one is a failure. */
-  answerBytes: 1024 * 1024,
-} as const;
-
-/** One webhook that a kubeconfig names. Connections are kept and used again. */
+/** One webhook that a kubeconfig names. */
 export class WebhookServer {
   readonly #target: WebhookTarget;
-  readonly #agent: HttpAgent | HttpsAgent;
+  readonly #calls = new Set<AbortController>();
 
   constructor(target: WebhookTarget) {
     this.#target = target;
-    const { serverName, ca, certificate, isInsecure } = target;
-    const pool = { keepAlive: true, maxSockets: LIMITS.connections };
-    this.#agent =
-      target.url.protocol === 'http:'
-        ? new HttpAgent(pool)
-        : new HttpsAgent({
-            ...pool,
-            ...(ca === undefined ? {} : { ca }),
-            ...certificate,
-            rejectUnauthorized: !isInsecure,
-            ...(serverName === undefined
-              ? {}
-              : { servername: serverName, checkServerIdentity: (_, found) => checkServerIdentity(serverName, found) }),
-          });
   }
 
-  /**
-   * Posts JSON. Resolves for every status; redirects are answers like others, and are not followed. Errors: those of
-   * the connection, and of an answer that does not come in time or is too large.
-   */
-  post(body: Buffer | string, timeoutMs: number): Promise<WebhookAnswer> {
-    const { authorization } = this.#target;
-    const url = new URL(this.#target.url);
+  /** Posts JSON and returns the answer, whatever its status. Errors: CallFailure. */
+  async post(body: Buffer | string, timeoutMs: number): Promise<WebhookAnswer> {
+    const { authorization, certificate, url: server, ...peer } = this.#target;
+    const url = new URL(server);
     url.searchParams.set('timeout', `${Math.ceil(timeoutMs / 1_000)}s`); // as client-go does
     const credentials = authorization();
-    const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
-    return new Promise((resolve, reject) => {
-      const fail = (error: Error): void =>
-        reject(
-          new Error(
-            `Post ${JSON.stringify(url.href)}: ${signal.aborted ? 'context deadline exceeded' : error.message}`,
-          ),
-        );
-      const options = {
-        method: 'POST',
-        headers: {
-          'content-type': 'application/json',
-          accept: 'application/json, */*',
-          'content-length': Buffer.byteLength(body),
-          ...(credentials === '' ? {} : { authorization: credentials }),
-        },
-        agent: this.#agent,
-        signal,
-      };
-      const sent = url.protocol === 'http:' ? plainRequest(url, options) : secureRequest(url, options);
-      sent.on('error', fail);
-      sent.on('response', (response) => readAnswer(response).then(resolve, fail));
-      sent.end(body);
-    });
+    const headers = {
+      'content-type': 'application/json',
+      accept: 'application/json, */*',
+      ...(credentials === '' ? {} : { authorization: credentials }),
+    };
+    const running = new AbortController();
+    const bounds = { timeoutMs, maxAnswerBytes: OUTBOUND_LIMITS.answerBytes, signal: running.signal };
+    this.#calls.add(running);
+    try {
+      const answer = await call(url, { ...peer, ...certificate }, { method: 'POST', headers, body, ...bounds });
+      const retryAfter = Number(answer.headers['retry-after']);
+      const retryAfterSeconds = Number.isInteger(retryAfter) && retryAfter >= 0 ? retryAfter : undefined;
+      return { status: answer.status, body: answer.body, retryAfterSeconds };
+    } catch (error) {
+      if (!(error instanceof CallFailure)) throw error;
+      throw new CallFailure(`Post ${JSON.stringify(`${url.origin}${url.pathname}${url.search}`)}: ${error.message}`);
+    } finally {
+      this.#calls.delete(running);
+    }
   }
 
+  /** Cancels the calls in flight. */
   close(): void {
-    this.#agent.destroy();
+    for (const running of this.#calls) running.abort();
   }
-}
-
-async function readAnswer(response: IncomingMessage): Promise<WebhookAnswer> {
-  const parts: Buffer[] = [];
-  let size = 0;
-  for await (const part of response as AsyncIterable<Buffer>) {
-    size += part.length;
-    if (size > LIMITS.answerBytes) throw new Error('the answer is too large');
-    parts.push(part);
-  }
-  const retryAfter = Number(response.headers['retry-after']);
-  return {
-    status: response.statusCode ?? 0,
-    body: Buffer.concat(parts).toString(),
-    retryAfterSeconds: Number.isInteger(retryAfter) && retryAfter >= 0 ? retryAfter : undefined,
-  };
 }

@@ -1,4 +1,5 @@
 import type { ValidatingAdmissionPolicyBinding } from '../../api/admissionregistration/validating-admission-policy-binding.ts';
+import { writeJson } from '../../scheme/exact-json.ts';
 import type { Json } from '../../scheme/json.ts';
 import type { AdmissionRequest } from '../plugin.ts';
 
@@ -25,23 +26,27 @@ export function noteAnswer(
 }
 
 /** The webhook failed, and the request went on without it. */
-export function noteFailedOpen(request: AdmissionRequest, { name, index }: Registered, mutating: boolean): void {
+export function noteFailedOpen(
+  request: AdmissionRequest,
+  { name, index }: Registered,
+  { mutating, round }: { readonly mutating: boolean; readonly round: 0 | 1 },
+): void {
   const prefix = `failed-open.${mutating ? 'mutation' : 'validating'}.webhook.admission.k8s.io`;
-  request.context.audit?.annotate(`${prefix}/round_0_index_${index}`, name);
+  request.context.audit?.annotate(`${prefix}/round_${round}_index_${index}`, name);
 }
 
 /** Whether a webhook has changed the object, and how; the patch only where bodies are recorded. */
 export function noteMutation(
   request: AdmissionRequest,
   { name: webhook, configuration, index }: Registered,
-  { round, patch }: { readonly round: 0 | 1; readonly patch: Json | undefined },
+  { round, patch, mutated }: { readonly round: 0 | 1; readonly patch: readonly Json[]; readonly mutated: boolean },
 ): void {
   const { audit } = request.context;
   if (audit === undefined) return;
   const key = `webhook.admission.k8s.io/round_${round}_index_${index}`;
-  audit.annotate(`mutation.${key}`, JSON.stringify({ configuration, webhook, mutated: patch !== undefined }));
-  if (patch !== undefined && audit.recordsBodies)
-    audit.annotate(`patch.${key}`, JSON.stringify({ configuration, webhook, patch, patchType: 'JSONPatch' }));
+  audit.annotate(`mutation.${key}`, JSON.stringify({ configuration, webhook, mutated }));
+  if (patch.length > 0 && audit.recordsBodies)
+    audit.annotate(`patch.${key}`, writeJson({ configuration, webhook, patch, patchType: 'JSONPatch' }));
 }
 
 /** A validation failed of a policy whose binding has the action Audit. */
@@ -57,7 +62,7 @@ export function noteFailure(
 
 const MAX_VALUE_CHARS = 10 * 1024;
 
-/** The auditAnnotations of policies. Bindings with other parameters may give other values: they are told together. */
+/** The auditAnnotations of policies. Bindings with other parameters may give other values: they are joined. */
 export class PolicyNotes {
   readonly #values = new Map<string, Set<string>>();
 
@@ -67,7 +72,7 @@ export class PolicyNotes {
     this.#values.set(name, values.add(value.slice(0, MAX_VALUE_CHARS)));
   }
 
-  tell(request: AdmissionRequest): void {
+  publish(request: AdmissionRequest): void {
     for (const [name, values] of this.#values) request.context.audit?.annotate(name, [...values].join(', '));
   }
 }

@@ -1,4 +1,4 @@
-import { expressionTypes } from '../../api/admissionregistration/expression-types.ts';
+import type { Variable } from '../../api/admissionregistration/match-resources.ts';
 import type { Authorizer } from '../../authz/authorizer.ts';
 import { CostExceeded, EvaluationError, ExpressionError } from '../../cel/errors.ts';
 import {
@@ -7,39 +7,25 @@ import {
   CheckBuilder,
   DecisionPending,
 } from '../../cel/library/authorization.ts';
-import { type Budget, compileExpression, type Program } from '../../cel/program.ts';
+import { CEL_LIMITS } from '../../cel/limits.ts';
+import { Budget, type Program } from '../../cel/program.ts';
 import { DYN } from '../../cel/types.ts';
-import { type Value, valueFrom } from '../../cel/values.ts';
+import { LazyMap, type Value, valueFrom } from '../../cel/values.ts';
 import type { KubeObject } from '../../scheme/json.ts';
+import { joined } from '../object-of.ts';
 import type { AdmissionRequest } from '../plugin.ts';
-import { EXTENSION_LIMITS } from './limits.ts';
+import { requestNamespace } from './matching.ts';
+import { type Compiler, compilerFor } from './programs.ts';
 
-/** Expressions about requests: match conditions, and what policies are made of. */
-
-const programs = new Map<string, Program>();
-
-/** Errors: EvaluationError, when the expression cannot be compiled. */
-export function programOf(source: string): Program {
-  const known = programs.get(source);
-  if (known !== undefined) return known;
-  try {
-    const program = compileExpression(source, expressionTypes({ params: true, variables: DYN, patches: true }));
-    if (programs.size >= EXTENSION_LIMITS.expressions) programs.clear();
-    programs.set(source, program);
-    return program;
-  } catch (error) {
-    if (error instanceof ExpressionError) throw new EvaluationError(error.explanation);
-    throw error;
-  }
-}
-
+/** The values of the names that expressions use. */
 export type Variables = Record<string, Value | undefined>;
 
 /** `object`, `oldObject`, `request`, `authorizer`. */
 export function requestVariables(request: AdmissionRequest, fields: KubeObject, authorizer: Authorizer): Variables {
-  const { object = null, oldObject = null, ...rest } = fields;
+  const { object = null, oldObject = null, uid: _, ...rest } = fields;
   const asked = authorizerOf(request, authorizer);
-  const { definition, subresource, namespace } = request;
+  const { definition, subresource } = request;
+  const namespace = requestNamespace(request);
   const resource = { group: definition.group, resource: definition.plural, subresource, namespace, name: request.name };
   return {
     object: valueFrom(object, DYN),
@@ -69,12 +55,8 @@ function attributesOf(
   access: AccessAttributes,
   user: AdmissionRequest['context']['user'],
 ): Parameters<Authorizer['authorize']>[0] {
-  const { serviceAccount: account, path = '', fieldSelector } = access;
-  const groups = (namespace: string) => [
-    'system:serviceaccounts',
-    `system:serviceaccounts:${namespace}`,
-    'system:authenticated',
-  ];
+  const { serviceAccount: account, path = '', fieldSelector, labelSelector } = access;
+  const groups = (namespace: string) => ['system:serviceaccounts', `system:serviceaccounts:${namespace}`];
   const name = account === undefined ? '' : `system:serviceaccount:${account.namespace}:${account.name}`;
   return {
     user: account === undefined ? user : { name, uid: '', groups: groups(account.namespace), extra: {} },
@@ -88,46 +70,95 @@ function attributesOf(
     name: access.name ?? '',
     path,
     ...(fieldSelector === undefined ? {} : { fieldSelector }),
+    ...(labelSelector === undefined ? {} : { labelSelector }),
   };
 }
 
-/**
- * Runs an expression, and again after each decision of the authorizer that it had to wait for. Errors: EvaluationError,
- * CostExceeded.
- */
-export async function evaluate(source: string, variables: Variables, budget: Budget): Promise<Value> {
-  const program = programOf(source);
-  for (;;) {
-    try {
-      const value = program.run(variables, budget);
-      if (budget.left < 0) throw new CostExceeded();
-      return value;
-    } catch (error) {
-      if (!(error instanceof DecisionPending)) throw error;
-      await error.decided;
-    }
+/** The expressions of one evaluation have together cost more than its budget. */
+export class OutOfBudget extends Error {
+  override readonly name = 'OutOfBudget';
+  constructor() {
+    super('validation failed due to running out of cost budget, no further validation rules will be run');
   }
 }
 
-/** An error that names the expression which failed. */
-export const explained = (expression: string, { message }: Error): EvaluationError =>
-  new EvaluationError(`expression '${expression}' resulted in error: ${message}`);
+/**
+ * Evaluates expressions about one request within one cost budget. A policy's variables are evaluated when an expression
+ * first reads them. Source: apiserver pkg/admission/plugin/cel.
+ */
+export class Evaluation {
+  readonly #values: Variables;
+  readonly #declared: readonly Variable[];
+  readonly #compile: Compiler;
+  readonly #budget: Budget;
 
-/** Whether all conditions hold. A false one decides, even when others fail. Errors: EvaluationError, CostExceeded. */
-export async function allHold(
-  conditions: readonly { readonly name: string; readonly expression: string }[],
-  variables: Variables,
-  budget: Budget,
-): Promise<boolean> {
-  let problem: unknown;
-  for (const { expression } of conditions) {
-    try {
-      if ((await evaluate(expression, variables, budget)) !== true) return false;
-    } catch (error) {
-      if (!(error instanceof EvaluationError || error instanceof CostExceeded)) throw error;
-      problem ??= explained(expression, error);
+  constructor(values: Variables, declared: readonly Variable[] = [], budget: number = CEL_LIMITS.objectCost) {
+    this.#declared = declared;
+    this.#compile = compilerFor(declared);
+    this.#budget = new Budget(budget);
+    const variables = new LazyMap(declared.map((one) => [one.name, () => this.#variable(one)]));
+    this.#values = { ...values, variables };
+  }
+
+  /** Returns an evaluation of the same request with a budget of its own. */
+  withBudget(cost: number): Evaluation {
+    return new Evaluation(this.#values, this.#declared, cost);
+  }
+
+  /** Returns the value of an expression, or its error. Errors: OutOfBudget. */
+  async resultOf(source: string): Promise<Value | EvaluationError> {
+    const program = this.#compile(source);
+    if (program instanceof ExpressionError) return new EvaluationError(`compilation error: ${program.explanation}`);
+    for (;;) {
+      try {
+        const result = this.#run(program);
+        if (!(result instanceof Error)) return result;
+        return new EvaluationError(`expression '${source}' resulted in error: ${result.message}`);
+      } catch (error) {
+        if (!(error instanceof DecisionPending)) throw error;
+        await error.decided;
+      }
     }
   }
-  if (problem !== undefined) throw problem;
-  return true;
+
+  /**
+   * Reports whether all match conditions hold. A false one decides even when others fail. Conditions have a smaller
+   * budget, and no `namespaceObject`. Errors: EvaluationError, OutOfBudget.
+   */
+  async allHold(conditions: readonly { readonly expression: string }[]): Promise<boolean> {
+    if (conditions.length === 0) return true;
+    const values = { ...this.#values, namespaceObject: null };
+    const evaluation = new Evaluation(values, this.#declared, CEL_LIMITS.matchConditionsCost);
+    const errors: string[] = [];
+    for (const { expression } of conditions) {
+      const result = await evaluation.resultOf(expression);
+      if (result === false) return false;
+      if (result instanceof EvaluationError) errors.push(result.message);
+    }
+    if (errors.length > 0) throw new EvaluationError(joined(errors));
+    return true;
+  }
+
+  #variable({ name, expression }: Variable): Value | EvaluationError {
+    const program = this.#compile(expression);
+    const subject = `composited variable "${name}" fails to`;
+    if (program instanceof ExpressionError) return new EvaluationError(`${subject} compile: ${program.explanation}`);
+    const result = this.#run(program);
+    return result instanceof Error ? new EvaluationError(`${subject} evaluate: ${result.message}`) : result;
+  }
+
+  /** A run that is interrupted to wait for the authorizer is repeated, so it is not charged. */
+  #run(program: Program): Value | EvaluationError | CostExceeded {
+    const meter = new Budget(0);
+    let result: Value | EvaluationError | CostExceeded;
+    try {
+      result = program.run(this.#values, meter);
+    } catch (error) {
+      if (!(error instanceof EvaluationError || error instanceof CostExceeded)) throw error;
+      result = error;
+    }
+    this.#budget.spend(-meter.left);
+    if (this.#budget.left < 0) throw new OutOfBudget();
+    return result;
+  }
 }

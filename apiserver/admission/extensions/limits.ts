@@ -6,8 +6,6 @@ export const EXTENSION_LIMITS = {
   shownAnswer: 1024,
   /** Seconds that a webhook has when its configuration sets no timeout; the most that it can set is 30. */
   timeoutSeconds: 10,
-  /** Objects of parameters that one binding can mean. */
-  parameters: 1000,
   /** Compiled expressions that are kept. */
   expressions: 2000,
 } as const;

@@ -1,22 +1,35 @@
 import type { RuleWithOperations } from '../../api/admissionregistration/match-resources.ts';
 import { selects } from '../../api/meta/label-selector.ts';
-import { notFound } from '../../errors.ts';
 import type { Catalog } from '../../registry/catalog.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
+import { toVersion } from '../../registry/stored-form.ts';
+import { apiVersionOf } from '../../scheme/decode.ts';
+import { copyJson } from '../../scheme/defaults.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import type { LabelSelector } from '../../scheme/meta-v1.ts';
 import { withConversions } from '../../scheme/remote-conversion.ts';
 import type { AdmissionRequest } from '../plugin.ts';
-import type { ClusterObjects } from '../services.ts';
+import { type ClusterObjects, requireObject } from '../services.ts';
 
 /**
  * Which requests webhooks and policies are asked about. Source: apiserver
  * pkg/admission/plugin/{webhook/predicates,policy/matching}.
  */
 
-/** Changes of what configures admission are never judged by it: a mistake could not be mended. */
-export const isExempt = ({ definition }: AdmissionRequest): boolean =>
-  definition.group === 'admissionregistration.k8s.io';
+const CONFIGURATION = 'admissionregistration.k8s.io';
+
+/** Webhooks never see the objects that configure admission: a broken webhook could not be removed. */
+export const isExemptFromWebhooks = ({ definition }: AdmissionRequest): boolean => definition.group === CONFIGURATION;
+
+/**
+ * Policies see neither policies and bindings, nor the reviews that authentication and authorization depend on. They do
+ * see webhook configurations. Source: pkg/kubeapiserver/admission/exclusion.
+ */
+export const isExemptFromPolicies = ({ definition: { group, plural, builtIn } }: AdmissionRequest): boolean =>
+  builtIn &&
+  (group === CONFIGURATION
+    ? !plural.endsWith('webhookconfigurations')
+    : group === 'authentication.k8s.io' || group === 'authorization.k8s.io');
 
 export interface Matching {
   readonly rules: readonly RuleWithOperations[];
@@ -32,9 +45,18 @@ export function matchedVersion(
   const { definition } = request;
   if (rules.some((rule) => isAbout(rule, request, definition))) return definition;
   if (matchPolicy === 'Exact') return undefined;
-  return catalog
-    .versionsOf(definition.group, definition.plural)
-    .find((other) => other !== definition && rules.some((rule) => isAbout(rule, request, other)));
+  // Events are one resource in two groups.
+  const groups = definition.builtIn && definition.plural === 'events' ? ['', 'events.k8s.io'] : [definition.group];
+  const others = groups
+    .flatMap((group) => catalog.versionsOf(group, definition.plural))
+    .filter(
+      ({ subresources }) => request.subresource === '' || subresources.some(({ name }) => name === request.subresource),
+    );
+  for (const rule of rules) {
+    const equivalent = others.find((other) => isAbout(rule, request, other));
+    if (equivalent !== undefined) return equivalent;
+  }
+  return undefined;
 }
 
 function isAbout(rule: RuleWithOperations, request: AdmissionRequest, seenAs: ResourceDefinition): boolean {
@@ -60,7 +82,12 @@ function isInScope(scope: string, { definition, namespace }: AdmissionRequest): 
   return isNamespaced === (scope === 'Namespaced');
 }
 
-const isNamespace = ({ group, plural }: ResourceDefinition): boolean => group === '' && plural === 'namespaces';
+/** Reports whether a resource is that of the namespaces themselves. */
+export const isNamespace = ({ group, plural }: ResourceDefinition): boolean => group === '' && plural === 'namespaces';
+
+/** Returns the namespace as webhooks and policies see it: that of a Namespace is its own name. */
+export const requestNamespace = ({ definition, namespace, name }: AdmissionRequest): string =>
+  isNamespace(definition) ? name : namespace;
 
 const isEmpty = (selector: LabelSelector | undefined): boolean =>
   Object.keys(selector?.matchLabels ?? {}).length + (selector?.matchExpressions ?? []).length === 0;
@@ -79,7 +106,7 @@ export async function isSelected(
 ): Promise<boolean> {
   const { namespaceSelector, objectSelector } = selectors;
   const labelled = [request.object, request.oldObject].some(
-    (object) => object !== undefined && selects(objectSelector, labelsOf(object)),
+    (object) => object?.metadata !== undefined && selects(objectSelector, labelsOf(object)),
   );
   if (!isEmpty(objectSelector) && !labelled) return false;
   if (isEmpty(namespaceSelector) || (request.namespace === '' && !isNamespace(request.definition))) return true;
@@ -90,25 +117,21 @@ export async function isSelected(
 const labelsOf = ({ metadata }: KubeObject): Record<string, string> =>
   (metadata?.['labels'] ?? {}) as Record<string, string>;
 
-/** The namespace that a request is about, or in. */
-export async function namespaceOf(request: AdmissionRequest, objects: ClusterObjects): Promise<KubeObject> {
-  const { definition, object, oldObject } = request;
-  const itself = isNamespace(definition) ? (object ?? oldObject) : undefined;
-  const name = request.namespace;
-  const found = itself ?? (await objects.find<KubeObject>('namespaces', '', name));
-  if (found === undefined) throw notFound({ group: '', resource: 'namespaces' }, name);
-  return found;
+/** Only a write of a Namespace itself can change its labels. */
+async function namespaceOf(request: AdmissionRequest, objects: ClusterObjects): Promise<KubeObject> {
+  const { definition, subresource, object, oldObject, namespace } = request;
+  if (isNamespace(definition)) return (subresource === '' ? object : undefined) ?? oldObject ?? {};
+  return requireObject<KubeObject>(objects, 'namespaces', '', namespace);
 }
 
-/** An object as another version of its kind has it. Errors: ApiError, when it cannot be converted. */
+/** Returns an object of the request in another version of its resource. Errors: ApiError, when conversion fails. */
 export async function seenAs(
+  request: AdmissionRequest,
   object: KubeObject | undefined,
-  from: ResourceDefinition,
-  to: ResourceDefinition,
+  { from, to }: { readonly from: ResourceDefinition; readonly to: ResourceDefinition },
 ): Promise<KubeObject | undefined> {
-  if (object === undefined || from === to) return object;
-  return withConversions(() => {
-    const copy = structuredClone(object);
-    return from.convert?.(copy, to.version) ?? Object.assign(copy, { apiVersion: `${to.group}/${to.version}` });
-  });
+  if (object === undefined || from === to || request.kind !== undefined) return object;
+  // Of two groups, only the one that is not stored has a conversion.
+  const converter = from.convert === undefined ? to : from;
+  return withConversions(() => toVersion(converter, copyJson(object), apiVersionOf(to)));
 }

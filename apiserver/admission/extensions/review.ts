@@ -1,10 +1,8 @@
-import { ApiError, type StatusDetails, type StatusReason } from '../../errors.ts';
 import type { Random } from '../../random.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
-import { at, isArray, isObject, type Json, type JsonObject, textAt } from '../../scheme/json.ts';
+import type { Json, JsonObject } from '../../scheme/json.ts';
 import type { AdmissionRequest } from '../plugin.ts';
-import { seenAs } from './matching.ts';
-import { WebhookFailure } from './webhook-client.ts';
+import { requestNamespace, seenAs } from './matching.ts';
 
 /** AdmissionReview of admission.k8s.io. Source: apiserver pkg/admission/plugin/webhook/request/admissionreview.go. */
 
@@ -16,9 +14,13 @@ export async function requestFields(
   seen: ResourceDefinition,
   random: Random,
 ): Promise<JsonObject> {
-  const { definition, subresource, namespace, operation, dryRun, context } = request;
+  const { definition, subresource, operation, dryRun, context } = request;
+  const namespace = requestNamespace(request);
   const { user } = context;
-  const kindOf = ({ group, version, kind }: ResourceDefinition): JsonObject => ({ group, version, kind });
+  const kindOf = (resource: ResourceDefinition): JsonObject => {
+    const { group, version, kind } = request.kind ?? resource;
+    return { group, version, kind };
+  };
   const resourceOf = ({ group, version, plural }: ResourceDefinition): JsonObject => ({
     group,
     version,
@@ -44,8 +46,8 @@ export async function requestFields(
         ? {}
         : { extra: Object.fromEntries(Object.entries(user.extra).map(([key, values]) => [key, [...values]])) }),
     },
-    object: (await seenAs(request.object, definition, seen)) ?? null,
-    oldObject: (await seenAs(request.oldObject, definition, seen)) ?? null,
+    object: (await seenAs(request, request.object, { from: definition, to: seen })) ?? null,
+    oldObject: (await seenAs(request, request.oldObject, { from: definition, to: seen })) ?? null,
     dryRun,
     options: operation === 'CONNECT' ? null : optionsOf(request, OPTIONS[operation]),
   };
@@ -66,68 +68,4 @@ function optionsOf({ dryRun, deletion, context: { query } }: AdmissionRequest, k
   if (dryRun) options['dryRun'] = ['All'];
   if (deletion === undefined) for (const name of ['fieldManager', 'fieldValidation']) add(name, query.get(name));
   return options;
-}
-
-export interface ReviewAnswer {
-  readonly allowed: boolean;
-  readonly patch: Json | undefined;
-  readonly warnings: readonly string[];
-  readonly status: JsonObject;
-  /** For the audit log. */
-  readonly notes: Readonly<Record<string, string>>;
-}
-
-/** Reads a webhook's answer to the letter. Errors: WebhookFailure. */
-export function readReview(
-  answer: Json,
-  asked: { readonly uid: string; readonly version: string; readonly mutating: boolean },
-): ReviewAnswer {
-  const invalid = (why: string): WebhookFailure => new WebhookFailure(`received invalid webhook response: ${why}`);
-  const response = at(answer, 'response');
-  const wanted = `admission.k8s.io/${asked.version}`;
-  const found = [textAt(answer, 'apiVersion'), textAt(answer, 'kind')];
-  if (asked.version === 'v1' && (found[0] !== wanted || found[1] !== 'AdmissionReview'))
-    throw invalid(
-      `expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got ${found[0]}, Kind=${found[1]}`,
-    );
-  if (!isObject(response)) throw invalid('webhook response was absent');
-  const { uid, allowed, patch, patchType, warnings, status, auditAnnotations } = response;
-  if (asked.version === 'v1' && uid !== asked.uid)
-    throw invalid(`expected response.uid=${JSON.stringify(asked.uid)}, got ${JSON.stringify(uid ?? '')}`);
-  const hasPatch = typeof patch === 'string' && patch !== '';
-  if (!asked.mutating && hasPatch) throw invalid('validating webhook may not return response.patch');
-  if (!asked.mutating && patchType !== undefined) throw invalid('validating webhook may not return response.patchType');
-  if (hasPatch && patchType === undefined && asked.version === 'v1')
-    throw invalid('webhook returned response.patch but not response.patchType');
-  if (!hasPatch && patchType !== undefined) throw invalid('webhook returned response.patchType but not response.patch');
-  if (hasPatch && patchType !== undefined && patchType !== 'JSONPatch')
-    throw new WebhookFailure(`unsupported patch type ${JSON.stringify(patchType)}`);
-  return {
-    allowed: allowed === true,
-    patch: hasPatch && allowed === true ? readPatch(patch) : undefined,
-    warnings: isArray(warnings) ? warnings.map(String) : [],
-    status: isObject(status) ? status : {},
-    notes: isObject(auditAnnotations)
-      ? Object.fromEntries(Object.entries(auditAnnotations).map(([key, value]) => [key, String(value)]))
-      : {},
-  };
-}
-
-function readPatch(text: string): Json {
-  try {
-    return JSON.parse(Buffer.from(text, 'base64').toString()) as Json;
-  } catch {
-    throw new WebhookFailure('received undecodable patch in webhook response');
-  }
-}
-
-/** The error that the client gets when a webhook refuses its request. */
-export function refusal(webhook: string, status: JsonObject): ApiError {
-  const denied = `admission webhook ${JSON.stringify(webhook)} denied the request`;
-  const [message, reason] = [textAt(status, 'message'), textAt(status, 'reason')];
-  const code = typeof status['code'] === 'number' && status['code'] >= 400 ? status['code'] : 400;
-  const why = message || reason;
-  const text = why === '' ? `${denied} without explanation` : `${denied}: ${why}`;
-  const details = isObject(status['details']) ? (status['details'] as StatusDetails) : undefined;
-  return new ApiError(code, reason as StatusReason, text, details);
 }

@@ -1,8 +1,10 @@
 import type { Pod } from '../../api/core/pod.ts';
 import { type Clock, sleep } from '../../clock.ts';
-import { at, isObject, type Json, textAt } from '../../scheme/json.ts';
+import type { Json } from '../../scheme/json.ts';
+import { bool, type Infer, map, shape, text } from '../../scheme/shapes.ts';
+import { decodePart, UndecodableAnswer } from '../../webhooks/decode-answer.ts';
 import type { ImagePolicy } from '../configuration/settings.ts';
-import { callNamedWebhook, WebhookFailure } from '../extensions/webhook-client.ts';
+import { postReview, WebhookFailure } from '../extensions/webhook-client.ts';
 import { changeOf } from '../object-of.ts';
 import type { AdmissionPlugin } from '../plugin.ts';
 import { refused } from '../refusal.ts';
@@ -13,10 +15,14 @@ const ATTEMPTS = 5;
 const TIMEOUT_MS = 30_000;
 const MARK = '.image-policy.k8s.io/';
 
-interface Verdict {
-  readonly allowed: boolean;
-  readonly reason: string;
-}
+const AUDIT_PREFIX = `imagepolicywebhook${MARK}`;
+
+const imageReviewStatus = shape('io.k8s.api.imagepolicy.v1alpha1.ImageReviewStatus', 'The decision about images.', {
+  allowed: bool(1, 'Whether all images may run.'),
+  reason: text(2, 'Why they may not.'),
+  auditAnnotations: map(3, 'string', 'Annotations for the audit log.'),
+});
+type Verdict = Infer<typeof imageReviewStatus>;
 
 /** Asks a webhook whether the images of a Pod may run. Source: plugin/pkg/admission/imagepolicy. */
 export function imagePolicyWebhook({
@@ -55,34 +61,30 @@ export function imagePolicyWebhook({
         verdict = await judge(spec);
       } catch (error) {
         if (!(error instanceof WebhookFailure)) throw error;
-        if (policy?.defaultAllow === true) return;
-        throw refused(request, error.message);
+        if (policy?.defaultAllow !== true) throw refused(request, error.message);
+        request.context.audit?.annotate(`${AUDIT_PREFIX}failed-open`, 'true');
+        pod.metadata.annotations = { ...pod.metadata.annotations, [`alpha${MARK}failed-open`]: 'true' };
+        return;
       }
+      for (const [key, value] of Object.entries(verdict.auditAnnotations ?? {}))
+        request.context.audit?.annotate(`${AUDIT_PREFIX}${key}`, value);
       if (verdict.allowed) return;
       const why = `image policy webhook backend denied one or more images: ${verdict.reason}`;
-      throw refused(request, verdict.reason === '' ? 'one or more images rejected by webhook backend' : why);
+      throw refused(request, verdict.reason ? why : 'one or more images rejected by webhook backend');
     },
   };
 }
 
 /** Errors: WebhookFailure when no attempt brings an answer. */
 async function ask({ webhook, retryMs }: ImagePolicy, spec: Json, clock: Clock): Promise<Verdict> {
-  const { ca, cert, key, serverName, authorization } = webhook;
-  const connection = {
-    ...(ca === undefined ? {} : { ca }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(serverName === undefined ? {} : { servername: serverName }),
-    ...(authorization === undefined ? {} : { headers: { authorization } }),
-    rejectUnauthorized: webhook.isUnverified !== true,
-  };
+  const target = { ...webhook, url: new URL(webhook.url), isInsecure: webhook.isUnverified };
   const review = { kind: 'ImageReview', apiVersion: 'imagepolicy.k8s.io/v1alpha1', metadata: {}, spec, status: {} };
   for (let attempt = 1; ; attempt++) {
     try {
-      const answer = await callNamedWebhook(new URL(webhook.url), review, { timeoutMs: TIMEOUT_MS, connection });
-      if (!isObject(answer)) throw new WebhookFailure('the answer is no ImageReview');
-      return { allowed: at(answer, 'status', 'allowed') === true, reason: textAt(answer, 'status', 'reason') };
+      const answer = await postReview(target, review, TIMEOUT_MS);
+      return decodePart(answer['status'], imageReviewStatus) ?? {};
     } catch (error) {
+      if (error instanceof UndecodableAnswer) throw new WebhookFailure(error.message);
       if (!(error instanceof WebhookFailure) || attempt === ATTEMPTS || !error.mayPass) throw error;
       await sleep(clock, retryMs * 1.5 ** (attempt - 1));
     }

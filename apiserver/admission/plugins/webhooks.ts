@@ -1,23 +1,21 @@
 import type { MutatingWebhook } from '../../api/admissionregistration/mutating-webhook-configuration.ts';
 import type { ValidatingWebhook } from '../../api/admissionregistration/validating-webhook-configuration.ts';
-import { CostExceeded, EvaluationError } from '../../cel/errors.ts';
-import { CEL_LIMITS } from '../../cel/limits.ts';
-import { Budget } from '../../cel/program.ts';
-import { ApiError, badRequest, internalError } from '../../errors.ts';
-import { applyJsonPatch } from '../../patch/json-patch.ts';
+import { EvaluationError } from '../../cel/errors.ts';
+import { badRequest, forbidden, internalError } from '../../errors.ts';
+import { applyJsonPatch, sameJson } from '../../patch/json-patch.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
-import { applyAllDefaults } from '../../registry/stored-form.ts';
-import { conform } from '../../scheme/decode.ts';
-import { isObject, type Json, type KubeObject, textAt } from '../../scheme/json.ts';
+import { copyJson } from '../../scheme/defaults.ts';
+import { type Json, type KubeObject, textAt } from '../../scheme/json.ts';
 import type { ObjectMeta } from '../../scheme/meta-v1.ts';
 import { noteAnswer, noteFailedOpen, noteMutation, type Registered } from '../extensions/audit-notes.ts';
-import { allHold, requestVariables } from '../extensions/expressions.ts';
+import { Evaluation, OutOfBudget, requestVariables } from '../extensions/expressions.ts';
 import { EXTENSION_LIMITS } from '../extensions/limits.ts';
-import { isExempt, isSelected, matchedVersion, seenAs } from '../extensions/matching.ts';
-import { type ReviewAnswer, readReview, refusal, requestFields } from '../extensions/review.ts';
+import { isExemptFromWebhooks, isSelected, matchedVersion, seenAs } from '../extensions/matching.ts';
+import { takeMutation } from '../extensions/mutated-object.ts';
+import { requestFields } from '../extensions/review.ts';
+import { denialOf, patchOf, readResponse } from '../extensions/review-answer.ts';
 import { callWebhook, WebhookFailure } from '../extensions/webhook-client.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
-import { refused } from '../refusal.ts';
 import { Reinvocation } from '../reinvocation.ts';
 import type { AdmissionServices } from '../services.ts';
 
@@ -53,146 +51,121 @@ async function versionFor(
   if (matchConditions.length === 0) return seen;
   const variables = requestVariables(request, await requestFields(request, seen, services.random), services.authorizer);
   try {
-    const holds = await allHold(matchConditions, variables, new Budget(CEL_LIMITS.matchConditionsCost));
-    return holds ? seen : undefined;
+    return (await new Evaluation(variables).allHold(matchConditions)) ? seen : undefined;
   } catch (error) {
-    if (!(error instanceof EvaluationError || error instanceof CostExceeded)) throw error;
+    if (!(error instanceof EvaluationError || error instanceof OutOfBudget)) throw error;
     if (webhook.failurePolicy === 'Ignore') return undefined;
-    throw refused(request, `match conditions of webhook ${JSON.stringify(webhook.name)} failed: ${error.message}`);
+    const { group, plural: resource } = request.definition;
+    throw forbidden({ group, resource }, request.name, error.message);
   }
 }
 
-/** Undefined: the webhook failed, and its configuration lets the request through. Errors: ApiError. */
-async function ask(
-  webhook: Webhook,
-  request: AdmissionRequest,
-  options: { readonly seen: ResourceDefinition; readonly mutating: boolean; readonly services: AdmissionServices },
-): Promise<ReviewAnswer | undefined> {
+interface Invocation {
+  readonly seen: ResourceDefinition;
+  readonly mutating: boolean;
+  readonly round: 0 | 1;
+  readonly services: AdmissionServices;
+}
+
+/** Calls a webhook and returns its patch, which is empty when it failed open. Errors: ApiError. */
+async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: Invocation): Promise<Json[]> {
   const { name, sideEffects = '', admissionReviewVersions, clientConfig, timeoutSeconds } = webhook;
+  const { seen, mutating, services } = invocation;
   if (request.dryRun && !['None', 'NoneOnDryRun'].includes(sideEffects ?? ''))
     throw badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`);
   const version = (admissionReviewVersions ?? []).find((one) => one === 'v1' || one === 'v1beta1') ?? 'v1';
-  const fields = await requestFields(request, options.seen, options.services.random);
+  const fields = await requestFields(request, seen, services.random);
   const review = { kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request: fields };
   const timeoutMs = 1000 * Math.min(timeoutSeconds ?? EXTENSION_LIMITS.timeoutSeconds, 30);
-  const { objects, settings } = options.services;
-  const { mutatingCredentials, validatingCredentials } = settings.plugins ?? {};
-  const credentials = options.mutating ? mutatingCredentials : validatingCredentials;
+  const { objects, settings } = services;
+  const credentials = mutating ? settings.plugins?.mutatingCredentials : settings.plugins?.validatingCredentials;
   try {
     const answer = await callWebhook(clientConfig, review, { timeoutMs, objects, credentials }).catch(
       (error: unknown) => {
         throw error instanceof WebhookFailure ? new WebhookFailure(`failed to call webhook: ${error.message}`) : error;
       },
     );
-    const asked = { uid: textAt(fields, 'uid'), version, mutating: options.mutating };
-    const found = readReview(answer as Json, asked);
-    for (const warning of found.warnings) request.context.warn(warning);
-    noteAnswer(request, webhook, found.notes);
-    if (!found.allowed) throw refusal(name, found.status);
-    return found;
+    const response = readResponse(answer, { uid: textAt(fields, 'uid'), version, mutating });
+    for (const warning of response.warnings ?? []) if (warning !== '') request.context.warn(warning);
+    noteAnswer(request, webhook, response.auditAnnotations ?? {});
+    if (response.allowed !== true) throw denialOf(name, response);
+    return mutating ? patchOf(response) : [];
   } catch (error) {
     if (!(error instanceof WebhookFailure)) throw error;
-    if (webhook.failurePolicy === 'Ignore') {
-      noteFailedOpen(request, webhook, options.mutating);
-      return undefined;
-    }
-    throw internalError(`failed calling webhook ${JSON.stringify(name)}: ${error.message}`);
+    if (webhook.failurePolicy !== 'Ignore')
+      throw internalError(`failed calling webhook ${JSON.stringify(name)}: ${error.message}`);
+    noteFailedOpen(request, webhook, invocation);
+    return [];
   }
 }
 
 /**
- * Lets webhooks change objects, one after the other. A webhook that wants to see what others made of its object is
- * asked once more, in the chain's second round.
- * Source: apiserver pkg/admission/plugin/webhook/mutating.
+ * Calls the mutating webhooks one after the other. One with `reinvocationPolicy: IfNeeded` is called again in the
+ * chain's second round if the object has changed since. Source: apiserver pkg/admission/plugin/webhook/mutating.
  */
 export const mutatingWebhooks = (services: AdmissionServices): AdmissionPlugin => ({
   name: 'MutatingAdmissionWebhook',
   async mutate(request) {
-    if (isExempt(request)) return;
+    if (isExemptFromWebhooks(request)) return;
     const webhooks = await webhooksOf<MutatingWebhook>(services, 'mutatingwebhookconfigurations');
-    const { reinvocation = new Reinvocation() } = request;
-    const asked = reinvocation.of('webhooks', request.object ?? null);
-    for (const [index, webhook] of webhooks.entries()) {
-      const id = `${index} ${webhook.name}`;
-      if (!asked.isDue(id)) continue;
-      const before = structuredClone(request.object ?? null);
-      if (!(await change(webhook, request, services, reinvocation.round))) continue;
-      const isEager = webhook.reinvocationPolicy === 'IfNeeded';
-      asked.answered(id, { isEager, before, after: request.object ?? null });
+    const { reinvocation = new Reinvocation(), object = null } = request;
+    const { round } = reinvocation;
+    const invoked = reinvocation.of('webhooks', object);
+    for (const webhook of webhooks) {
+      const id = `${webhook.configuration}/${webhook.name}`;
+      const seen = invoked.isDue(id) ? await versionFor(webhook, request, services) : undefined;
+      if (seen === undefined) continue;
+      const before = copyJson(object);
+      let patch: Json[] = [];
+      try {
+        patch = await invoke(webhook, request, { seen, mutating: true, round, services });
+        if (patch.length > 0) await applyPatch(webhook, request, patch, seen);
+      } finally {
+        noteMutation(request, webhook, { round, patch, mutated: patch.length > 0 && !sameJson(before, object) });
+      }
+      invoked.answered(id, { isEager: webhook.reinvocationPolicy === 'IfNeeded', before, after: object });
     }
-    asked.end(request.object ?? null);
+    invoked.end(object);
   },
 });
 
-/** Whether the webhook was asked. */
-async function change(
-  webhook: MutatingWebhook & Registered,
+async function applyPatch(
+  { name }: Webhook,
   request: AdmissionRequest,
-  services: AdmissionServices,
-  round: 0 | 1,
-): Promise<boolean> {
-  const seen = await versionFor(webhook, request, services);
-  if (seen === undefined) return false;
-  const answer = await ask(webhook, request, { seen, mutating: true, services });
-  const patch = Array.isArray(answer?.patch) && answer.patch.length === 0 ? undefined : answer?.patch;
-  noteMutation(request, webhook, { round, patch });
-  if (patch === undefined) return true;
-  const { object, definition } = request;
-  const name = JSON.stringify(webhook.name);
+  patch: Json[],
+  seen: ResourceDefinition,
+): Promise<void> {
+  const object = await seenAs(request, request.object, { from: request.definition, to: seen });
   if (object === undefined)
     throw internalError(
-      `admission webhook ${name} attempted to modify the object, which is not supported for this operation`,
+      `admission webhook ${JSON.stringify(name)} attempted to modify the object, which is not supported for this operation`,
     );
-  const patched = patchedObject((await seenAs(object, definition, seen)) ?? {}, patch);
-  replaceContent(object, (await seenAs(patched, seen, definition)) ?? {});
-  readAgain(request);
-  return true;
+  await takeMutation(request, patched(object, patch), { seen, isStrict: false });
 }
 
-function patchedObject(object: KubeObject, patch: Json): KubeObject {
+function patched(object: KubeObject, patch: Json[]): Json {
   try {
-    const patched = applyJsonPatch(object, patch);
-    if (isObject(patched)) return patched as KubeObject;
+    return applyJsonPatch(object, copyJson(patch));
   } catch (error) {
-    throw internalError(error instanceof Error ? error.message : String(error));
+    throw error instanceof Error ? internalError(String(error.cause ?? error.message)) : error;
   }
-  throw internalError('the patch of an admission webhook leaves no object');
 }
 
-/**
- * What was added has to fit its place, and lacks the defaults that the next plug-in relies on.
- * Errors: ApiError 500. Source: mutating dispatcher, which decodes the patched object.
- */
-export function readAgain({ definition, object }: AdmissionRequest): void {
-  if (object?.kind !== definition.kind) return;
-  if (definition.builtIn) {
-    try {
-      replaceContent(object, conform(object, definition).object);
-    } catch (error) {
-      throw error instanceof ApiError ? internalError(error.message) : error;
-    }
-  }
-  applyAllDefaults(definition, object);
-}
-
-/** Plugins change the object that they are given. */
-export function replaceContent(object: KubeObject, next: KubeObject): void {
-  for (const name of Object.keys(object)) if (next[name] === undefined) delete object[name];
-  Object.assign(object, next);
-}
-
-/** Lets webhooks refuse requests; all are asked at once. Source: apiserver pkg/admission/plugin/webhook/validating. */
+/** Calls the validating webhooks, all at once. Source: apiserver pkg/admission/plugin/webhook/validating. */
 export const validatingWebhooks = (services: AdmissionServices): AdmissionPlugin => ({
   name: 'ValidatingAdmissionWebhook',
   async validate(request) {
-    if (isExempt(request)) return;
-    const webhooks = await webhooksOf<ValidatingWebhook>(services, 'validatingwebhookconfigurations');
-    const asked: (() => Promise<unknown>)[] = [];
-    for (const webhook of webhooks) {
+    if (isExemptFromWebhooks(request)) return;
+    const matching: (readonly [Webhook, ResourceDefinition])[] = [];
+    for (const webhook of await webhooksOf<ValidatingWebhook>(services, 'validatingwebhookconfigurations')) {
       const seen = await versionFor(webhook, request, services);
-      if (seen !== undefined) asked.push(() => ask(webhook, request, { seen, mutating: false, services }));
+      if (seen !== undefined) matching.push([webhook, seen]);
     }
-    const answers = await Promise.allSettled(asked.map((one) => one()));
+    const answers = await Promise.allSettled(
+      matching.map(([webhook, seen], index) =>
+        invoke({ ...webhook, index }, request, { seen, mutating: false, round: 0, services }),
+      ),
+    );
     for (const answer of answers) if (answer.status === 'rejected') throw answer.reason;
   },
 });

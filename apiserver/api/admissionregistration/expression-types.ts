@@ -1,5 +1,5 @@
 import type { Environment } from '../../cel/environment.ts';
-import { BOOL, DYN, mapOf, opaque, STRING, type Type } from '../../cel/types.ts';
+import { BOOL, DYN, INT, listOf, mapOf, opaque, STRING, TIMESTAMP, type Type } from '../../cel/types.ts';
 
 const fields = (entries: Readonly<Record<string, Type>>) =>
   new Map(Object.entries(entries).map(([name, type]) => [name, { name, type }] as const));
@@ -30,6 +30,35 @@ const REQUEST = objectOf('kubernetes.AdmissionRequest', {
   dryRun: BOOL,
   options: DYN,
 });
+const NAMESPACE = objectOf('kubernetes.Namespace', {
+  metadata: objectOf('kubernetes.NamespaceMetadata', {
+    name: STRING,
+    generateName: STRING,
+    namespace: STRING,
+    labels: mapOf(STRING, STRING),
+    annotations: mapOf(STRING, STRING),
+    UID: STRING,
+    creationTimestamp: TIMESTAMP,
+    deletionGracePeriodSeconds: INT,
+    deletionTimestamp: TIMESTAMP,
+    generation: INT,
+    resourceVersion: STRING,
+    finalizers: listOf(STRING),
+  }),
+  spec: objectOf('kubernetes.NamespaceSpec', { finalizers: listOf(STRING) }),
+  status: objectOf('kubernetes.NamespaceStatus', {
+    conditions: listOf(
+      objectOf('kubernetes.NamespaceCondition', {
+        status: STRING,
+        type: STRING,
+        lastTransitionTime: TIMESTAMP,
+        message: STRING,
+        reason: STRING,
+      }),
+    ),
+    phase: STRING,
+  }),
+});
 const JSON_PATCH = objectOf('JSONPatch', { op: STRING, path: STRING, from: STRING, value: DYN });
 
 /** The types of the objects that expressions look at. */
@@ -54,7 +83,7 @@ export function expressionTypes(
       object,
       oldObject: object,
       request: REQUEST,
-      namespaceObject: DYN,
+      namespaceObject: NAMESPACE,
       ...(params === false ? {} : { params: params === true ? DYN : params }),
       ...(authorizer
         ? {

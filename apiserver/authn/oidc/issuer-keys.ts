@@ -1,14 +1,14 @@
-import { get } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type CryptoKey, importJWK, type JWK } from 'jose';
 import { isArray, isObject, type Json, textAt } from '../../scheme/json.ts';
+import { call } from '../../webhooks/outbound.ts';
 import { OIDC_LIMITS } from './limits.ts';
 
 export interface IssuerOptions {
   readonly url: string;
   /** Where the discovery document is; '' for its usual place. */
   readonly discoveryUrl: string;
-  /** PEM; '' for the authorities that Node knows. */
+  /** PEM; '' for the system's certificate authorities. */
   readonly ca: string;
   readonly signal: AbortSignal;
   readonly onError: (what: string, error: unknown) => void;
@@ -105,27 +105,13 @@ export class IssuerKeys {
 }
 
 /** Redirects are not followed: the keys come from where the configuration and the issuer say. */
-const getText = (url: string, { ca, signal: stop }: Pick<IssuerOptions, 'ca' | 'signal'>): Promise<string> =>
-  new Promise((resolve, reject) => {
-    const deadline = AbortSignal.timeout(OIDC_LIMITS.timeoutMs);
-    const fail = (why: string): void => reject(new Error(`Get ${JSON.stringify(url)}: ${why}`));
-    const signal = AbortSignal.any([deadline, stop]);
-    const options = { agent: false, headers: { accept: 'application/json' }, signal, ...(ca === '' ? {} : { ca }) };
-    const onError = (error: Error): void => fail(deadline.aborted ? 'context deadline exceeded' : error.message);
-    const sent = get(url, options, (response) => {
-      const parts: Buffer[] = [];
-      let size = 0;
-      response.on('data', (part: Buffer) => {
-        size += part.length;
-        if (size > OIDC_LIMITS.documentBytes) sent.destroy(new Error('the answer is too large'));
-        else parts.push(part);
-      });
-      response.on('error', onError);
-      response.on('end', () =>
-        response.statusCode === 200
-          ? resolve(Buffer.concat(parts).toString())
-          : fail(`the server answered with status ${response.statusCode}`),
-      );
-    });
-    sent.on('error', onError);
+async function getText(url: string, { ca, signal }: Pick<IssuerOptions, 'ca' | 'signal'>): Promise<string> {
+  const failure = (why: string): Error => new Error(`Get ${JSON.stringify(url)}: ${why}`);
+  const bounds = { timeoutMs: OIDC_LIMITS.timeoutMs, maxAnswerBytes: OIDC_LIMITS.documentBytes, signal };
+  const request = { method: 'GET', headers: { accept: 'application/json' }, ...bounds };
+  const { status, body } = await call(new URL(url), { ca: ca || undefined }, request).catch((error: Error) => {
+    throw failure(error.message);
   });
+  if (status !== 200) throw failure(`the server answered with status ${status}`);
+  return body;
+}

@@ -35,9 +35,17 @@ const pod = decoded(podShape, {
       { name: 'j', projected: { sources: [{ secret: { name: 'part' } }, { configMap: { name: 'map-part' } }] } },
       { name: 'i', iscsi: { secretRef } },
     ],
-    resourceClaims: [{ name: 'x', resourceClaimName: 'gpu' }, { name: 'y', resourceClaimTemplateName: 't' }],
+    resourceClaims: [
+      { name: 'x', resourceClaimName: 'gpu' },
+      { name: 'y', resourceClaimTemplateName: 't' },
+    ],
   },
-  status: { resourceClaimStatuses: [{ name: 'y', resourceClaimName: 'made' }, { name: 'z', resourceClaimName: 'stray' }] },
+  status: {
+    resourceClaimStatuses: [
+      { name: 'y', resourceClaimName: 'made' },
+      { name: 'z', resourceClaimName: 'stray' },
+    ],
+  },
 });
 
 describe('what a node may do', () => {
@@ -109,7 +117,8 @@ describe('what a node may do', () => {
 
   const refused = [
     ...['get secrets a/unknown', 'get secrets b/key', 'list secrets a/', 'list secrets', 'delete secrets a/key'],
-    'get resourceclaims.resource.k8s.io a/stray', ...['get persistentvolumeclaims a/unused', 'get persistentvolumes other', 'get secrets b/other-stage'],
+    'get resourceclaims.resource.k8s.io a/stray',
+    ...['get persistentvolumeclaims a/unused', 'get persistentvolumes other', 'get secrets b/other-stage'],
     ...[
       'list persistentvolumeclaims a/claim',
       'create serviceaccounts/token a/default',

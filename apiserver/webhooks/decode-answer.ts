@@ -1,0 +1,52 @@
+import { decodeTyped, TypeMismatch } from '../scheme/decode-typed.ts';
+import { readJson } from '../scheme/exact-json.ts';
+import { isObject, type Json, type JsonObject, textAt } from '../scheme/json.ts';
+import { TextError } from '../scheme/json-text.ts';
+import type { Shape } from '../scheme/shapes.ts';
+import { parseYaml } from '../scheme/yaml-text.ts';
+
+/** An answer of a webhook that kube-apiserver could not decode either. */
+export class UndecodableAnswer extends Error {
+  override readonly name = 'UndecodableAnswer';
+}
+
+/**
+ * Parses the answer to a review, which is JSON or YAML whatever its content type says. It may leave out `apiVersion` and
+ * `kind`, but must not differ from the review in them. Errors: UndecodableAnswer.
+ */
+export function parseAnswer(text: string, review: JsonObject): JsonObject {
+  const answer = parse(text);
+  if (!isObject(answer)) throw new UndecodableAnswer(`${UNKNOWN_KIND}: the answer is not JSON`);
+  for (const field of ['kind', 'apiVersion']) {
+    const found = answer[field] ?? '';
+    if (found !== '' && found !== review[field])
+      throw new UndecodableAnswer(
+        `the webhook answered with ${field} ${JSON.stringify(String(found))}, not "${textAt(review, field)}"`,
+      );
+  }
+  return answer;
+}
+
+const UNKNOWN_KIND = "couldn't get version/kind; json parse error";
+
+function parse(text: string): Json {
+  try {
+    return text.trimStart().startsWith('{') && !text.startsWith('\uFEFF') ? readJson(text) : parseYaml(text).value;
+  } catch (error) {
+    if (!(error instanceof SyntaxError || error instanceof TextError || error instanceof RangeError)) throw error;
+    throw new UndecodableAnswer(`${UNKNOWN_KIND}: the answer is not JSON`);
+  }
+}
+
+/**
+ * Decodes a part of an answer as Go does: names are case-sensitive, unknown fields are dropped, null is absent, and a
+ * value of the wrong type is an error. Returns undefined for an absent part. Errors: UndecodableAnswer.
+ */
+export function decodePart<T>(part: Json | undefined, shape: Shape<T>): T | undefined {
+  if (part === undefined || part === null) return undefined;
+  try {
+    return decodeTyped(part, shape, []) as T;
+  } catch (error) {
+    throw error instanceof TypeMismatch ? new UndecodableAnswer(error.message) : error;
+  }
+}
