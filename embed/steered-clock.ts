@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import type { Clock } from '../apiserver/clock.ts';
+import type { Clock } from '../io/interfaces.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { Timers } from './timers.ts';
 

@@ -1,4 +1,4 @@
-import type { Clock } from '../apiserver/clock.ts';
+import type { Clock } from '../io/interfaces.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { Timers } from './timers.ts';
 

@@ -1,8 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { Random as ApiRandom } from '../apiserver/random.ts';
 import { Prng } from '../base/prng.ts';
 import type { RunOptions } from '../cli/run/apiserver.ts';
-import type { Random } from '../io/interfaces.ts';
 import { Activity } from './activity.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import type { MemberWorld } from './member.ts';
@@ -41,20 +39,11 @@ export function worldOf(seed: number | undefined, outside: Outside): World {
   };
   const clock = new SteeredClock({ settled, onTurn: () => activity.note(), standsAtMs });
   if (seed === undefined) return { clock, activity, storeIo: {}, serverIo: { clock } };
-  const chance = new Prng(~seed);
   return {
     clock,
     activity,
-    storeIo: { clock: storeClock, random: seededRandom(seed) },
-    serverIo: { clock, storeClock, random: new ApiRandom(() => chance.uint32()) },
-  };
-}
-
-function seededRandom(seed: number): Random {
-  const prng = new Prng(seed);
-  return {
-    bytes: (sizeBytes) => Uint8Array.from({ length: sizeBytes }, () => prng.uint32() & 255),
-    uint32: () => prng.uint32(),
+    storeIo: { clock: storeClock, random: new Prng(seed) },
+    serverIo: { clock, storeClock, random: new Prng(~seed) },
   };
 }
 

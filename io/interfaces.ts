@@ -1,6 +1,7 @@
 /**
- * The I/O interfaces to the world. Nothing else touches the operating system; `io/node` is the real world and `chaos/sim`
- * the seeded one, so that a whole cluster can run in one process and replay.
+ * The interfaces through which a member reaches the operating system; the API server uses `Clock` and `Logger`.
+ * `io/node` has the real implementations and `chaos/sim` the seeded ones, so that a whole cluster can run in one process
+ * and be replayed. The source of random values is `base/random.ts`.
  */
 
 /** Time. `nowMs` is monotonic (for timeouts and leases), `wallMs` is the calendar (for people and certificates). */
@@ -9,12 +10,15 @@ export interface Clock {
   wallMs(): number;
   /** Calls `fire` once after `delayMs`; the returned function cancels it. */
   after(delayMs: number, fire: () => void): () => void;
+  /** Resolves after other work that is ready has had a turn. */
+  turn(): Promise<void>;
 }
 
-/** Random values that cannot be guessed: ids, tokens, election jitter. */
-export interface Random {
-  bytes(sizeBytes: number): Uint8Array;
-  uint32(): number;
+/** A structured log, with pino's order of arguments. */
+export interface Logger {
+  info(fields: object, message: string): void;
+  warn(fields: object, message: string): void;
+  error(fields: object, message: string): void;
 }
 
 export interface WriteOptions {

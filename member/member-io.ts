@@ -1,4 +1,5 @@
-import type { Clock, Disk, Network, Passwords, Random } from '../io/interfaces.ts';
+import type { Random } from '../base/random.ts';
+import type { Clock, Disk, Network, Passwords } from '../io/interfaces.ts';
 import type { BackendStore } from '../storage/backend/backend.ts';
 import type { MemberObserver } from './observer.ts';
 

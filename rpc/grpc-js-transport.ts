@@ -12,10 +12,10 @@ import { concatBytes } from '../base/bytes.ts';
 import type { CancelSignal } from '../base/cancel.ts';
 import { StoreError } from '../base/store-error.ts';
 import { GrpcCode, type GrpcStatus } from '../client/status.ts';
+import type { Logger } from '../io/interfaces.ts';
 import { commonNameIn } from './certificate-name.ts';
 import { failedCallStatus, type GrpcTransport, type GrpcTransportOptions } from './grpc-transport.ts';
 import { RPC_LIMITS } from './limits.ts';
-import type { Logger } from './logger.ts';
 import type { MethodMetrics } from './method-counts.ts';
 import type { CallContext, MethodHandler, ResponseStream } from './service.ts';
 

@@ -1,9 +1,9 @@
 import type { Duplex } from 'node:stream';
 import { StoreError } from '../base/store-error.ts';
 import { GrpcCode, type GrpcStatus, statusOf } from '../client/status.ts';
+import type { Logger } from '../io/interfaces.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import { wireStatusOf } from './errors.ts';
-import type { Logger } from './logger.ts';
 import type { RpcMetrics } from './metrics.ts';
 
 /** What every transport needs besides the methods it serves. */

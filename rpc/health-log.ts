@@ -1,4 +1,4 @@
-import type { Logger } from './logger.ts';
+import type { Logger } from '../io/interfaces.ts';
 
 /**
  * Lines about health checks: one when the answer changes, however often it is asked. Before a check has succeeded for

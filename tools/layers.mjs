@@ -32,8 +32,8 @@ const MAY_IMPORT = {
   client: ['base', 'proto', 'http2'],
   member: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client'],
   rpc: ['base', 'io', 'proto', 'http2', 'websocket', 'client'],
-  apiserver: ['base', 'proto', 'http2', 'websocket', 'client'],
-  workloads: ['base', 'apiserver'],
+  apiserver: ['base', 'io', 'proto', 'http2', 'websocket', 'client'],
+  workloads: ['base', 'io', 'apiserver'],
   console: ['base', 'proto', 'client', 'console/page'],
   'console/page': [],
   chaos: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client', 'member', 'apiserver'],
@@ -255,6 +255,8 @@ export function checkLayers(root) {
       }
       const allowed = to === module || MAY_IMPORT[module].some((name) => to === name || to?.startsWith(`${name}/`));
       if (!allowed) problems.push(`${file}: ${module} may not import ${to ?? target}`);
+      if ((module === 'apiserver' || module === 'workloads') && target.startsWith('io/node/'))
+        problems.push(`${file}: imports ${target}; use the interfaces that the caller provides`);
       if (module === 'workloads' && to === 'apiserver' && !OPEN_TO_WORKLOADS.some((path) => target.startsWith(path)))
         problems.push(`${file}: imports ${target}; workloads reach the API server through apiserver/client`);
       if (module === 'apiserver' && to === 'apiserver') {

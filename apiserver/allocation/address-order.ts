@@ -1,5 +1,5 @@
+import type { Random } from '../../base/random.ts';
 import type { IpRange } from '../api/meta/ip.ts';
-import type { Random } from '../random.ts';
 
 /**
  * The addresses of a range that Services may get, in the order in which they are tried: from a random one on, those

@@ -1,10 +1,10 @@
+import type { Random } from '../../base/random.ts';
 import { contains, formatCidr, formatIp, type IpFamily, type IpRange, parseCidr, parseIp } from '../api/meta/ip.ts';
 import type { IPAddress } from '../api/networking/ip-address.ts';
 import { ipAddresses } from '../api/networking/ip-address-kind.ts';
 import type { ServiceCIDR } from '../api/networking/service-cidr.ts';
 import { serviceCidrs } from '../api/networking/service-cidr-kind.ts';
 import { ApiError } from '../errors.ts';
-import type { Random } from '../random.ts';
 import type { Registry } from '../registry/registry.ts';
 import { addressesToTry, usable } from './address-order.ts';
 

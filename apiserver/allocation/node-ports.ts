@@ -1,6 +1,6 @@
+import type { Random } from '../../base/random.ts';
 import { defineKind } from '../api/define-kind.ts';
 import { serviceUnavailable } from '../errors.ts';
-import type { Random } from '../random.ts';
 import { bytesForStore, objectFromStore } from '../registry/stored-form.ts';
 import { objectMeta } from '../scheme/meta-v1.ts';
 import { bytes, type Infer, kind, message, text } from '../scheme/shapes.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../random.ts';
+import type { Random } from '../../base/random.ts';
 /** Ports from `first` to `last`, both included. */
 export interface PortRange {
   readonly first: number;

@@ -1,5 +1,5 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
-import type { Logger } from '../logger.ts';
+import type { Logger } from '../../io/interfaces.ts';
 import { AuditMetrics } from './metrics.ts';
 import { AuditRecord, type RequestFacts } from './record.ts';
 import type { AuditRules } from './rules.ts';

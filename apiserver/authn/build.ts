@@ -1,5 +1,5 @@
+import type { Clock } from '../../io/interfaces.ts';
 import type { Secret } from '../api/core/secret.ts';
-import type { Clock } from '../clock.ts';
 import type { Authenticator } from './authenticator.ts';
 import { bootstrapTokenAuthenticator } from './bootstrap-token.ts';
 import { authenticatorChain, tokenAuthenticators } from './chain.ts';

@@ -1,5 +1,5 @@
+import type { Clock } from '../../io/interfaces.ts';
 import type { Secret } from '../api/core/secret.ts';
-import type { Clock } from '../clock.ts';
 
 /** The day (YYYY-MM-DD, UTC) on which the token of a Secret was last used. */
 export const LAST_USED = 'kubernetes.io/legacy-token-last-used';

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { compactVerify, SignJWT } from 'jose';
-import type { Random } from '../random.ts';
+import type { Random } from '../../base/random.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
 import { MAX_TOKEN_BYTES, TOKEN_CACHE_ENTRIES, TOKEN_CACHE_TTL_MS } from './limits.ts';
 import type { VerifyingKey } from './token-keys.ts';

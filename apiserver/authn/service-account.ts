@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Secret } from '../api/core/secret.ts';
-import type { Clock } from '../clock.ts';
 import type { UserInfo } from '../request.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { AuthenticationResult, Authenticator, Credentials } from './authenticator.ts';

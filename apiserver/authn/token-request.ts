@@ -1,9 +1,9 @@
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { TokenRequest, TokenRequestSpec } from '../api/authentication/token-request.ts';
 import type { Pod } from '../api/core/pod.ts';
 import type { ServiceAccount } from '../api/core/service-account.ts';
-import type { Clock } from '../clock.ts';
 import { ApiError, badRequest, conflict, fieldInvalid, invalid, notFound } from '../errors.ts';
-import type { Random } from '../random.ts';
 import { DEFAULT_EXPIRATION_SECONDS, MAX_EXPIRATION_SECONDS, MIN_EXPIRATION_SECONDS } from './limits.ts';
 import type { ObjectLookup } from './service-account.ts';
 import { type BoundObject, issueToken } from './service-account-token.ts';

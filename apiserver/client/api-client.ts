@@ -1,6 +1,6 @@
+import type { Clock } from '../../io/interfaces.ts';
 import type { Scale } from '../api/autoscaling/scale.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
-import type { Clock } from '../clock.ts';
 import type { KeyPair } from '../pki/certificate.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { EncodedObjects, Informers } from './informer.ts';

@@ -1,6 +1,6 @@
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Namespace } from '../api/core/namespace.ts';
-import type { Clock } from '../clock.ts';
-import type { Random } from '../random.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import type { Stored } from './informer.ts';

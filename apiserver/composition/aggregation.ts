@@ -1,7 +1,7 @@
+import type { Clock } from '../../io/interfaces.ts';
 import type { ClusterObjects } from '../admission/services.ts';
 import { RemoteApis } from '../aggregation/remote-apis.ts';
 import { type ProxyIdentity, RemoteClient } from '../aggregation/remote-client.ts';
-import type { Clock } from '../clock.ts';
 import { clusterObjects } from '../lookup.ts';
 import type { Storage } from './storage.ts';
 

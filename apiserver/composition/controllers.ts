@@ -1,8 +1,8 @@
+import type { Clock } from '../../io/interfaces.ts';
 import { RemoteContent } from '../aggregation/remote-content.ts';
 import type { ClusterIps } from '../allocation/cluster-ips.ts';
 import type { NodePorts } from '../allocation/node-ports.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import type { Clock } from '../clock.ts';
 import { apiAvailability } from '../controllers/api-availability.ts';
 import { apiServiceRegistration } from '../controllers/api-services.ts';
 import type { Controller } from '../controllers/controller.ts';

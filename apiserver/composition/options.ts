@@ -1,4 +1,6 @@
+import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import type { Clock, Logger } from '../../io/interfaces.ts';
 import type { PluginFlags } from '../admission/build.ts';
 import type { AdmissionSettings } from '../admission/services.ts';
 import type { ProxyIdentity } from '../aggregation/remote-client.ts';
@@ -8,11 +10,8 @@ import type { AuditSettings } from '../audit/audit-log.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Extension } from '../client/api-client.ts';
-import type { Clock } from '../clock.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
-import type { Logger } from '../logger.ts';
 import type { KeyPair } from '../pki/certificate.ts';
-import type { Random } from '../random.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
 import type { AuthorizationMode, AuthorizationWebhook } from './authorization.ts';
 import type { RemoteIdentitySettings } from './remote-identity.ts';

@@ -1,5 +1,5 @@
+import { sleep } from '../../io/timers.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
-import { sleep } from '../clock.ts';
 import { publishAuthentication } from './authentication-config-map.ts';
 import type { ControllerServices } from './controller.ts';
 import { trackLegacyTokens } from './legacy-token-tracking.ts';

@@ -1,5 +1,5 @@
-import type { Clock } from '../clock.ts';
-import type { Random } from '../random.ts';
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';

@@ -1,5 +1,5 @@
+import type { Clock } from '../../io/interfaces.ts';
 import type { EventFacts, EventSubject } from '../client/record.ts';
-import type { Clock } from '../clock.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import type { Registry } from '../registry/registry.ts';

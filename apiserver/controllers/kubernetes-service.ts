@@ -1,3 +1,5 @@
+import type { Clock } from '../../io/interfaces.ts';
+import { every } from '../../io/timers.ts';
 import type { ServiceNetwork } from '../allocation/service-network.ts';
 import type { Endpoints } from '../api/core/endpoints.ts';
 import { endpointsKind } from '../api/core/endpoints-kind.ts';
@@ -7,7 +9,6 @@ import { familyOf } from '../api/meta/ip-rules.ts';
 import type { ServiceCIDR } from '../api/networking/service-cidr.ts';
 import { serviceCidrs } from '../api/networking/service-cidr-kind.ts';
 import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../client/calls.ts';
-import { type Clock, every } from '../clock.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import type { KubeObject } from '../scheme/json.ts';

@@ -1,5 +1,6 @@
 import { utf8Bytes } from '../../base/bytes.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import {
   CompareResult,
   CompareTarget,
@@ -7,7 +8,6 @@ import {
   EMPTY_RANGE_REQUEST,
   type TxnRequest,
 } from '../../proto/gen/etcd.ts';
-import type { Clock } from '../clock.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
 /**

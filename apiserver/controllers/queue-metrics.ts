@@ -1,5 +1,5 @@
 import { Counter, Gauge, Histogram, type Registry as MetricsRegistry } from 'prom-client';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../io/interfaces.ts';
 
 const LABELS = ['name'] as const;
 type Label = (typeof LABELS)[number];

@@ -1,4 +1,5 @@
-import { type Clock, sleep } from '../clock.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import type { Controller } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 

@@ -1,3 +1,4 @@
+import type { Clock } from '../../io/interfaces.ts';
 import { addressOf, belongsTo, type ClusterIps, MANAGED_BY, type Owner } from '../allocation/cluster-ips.ts';
 import type { NodePorts } from '../allocation/node-ports.ts';
 import { allPortsOf } from '../allocation/port-wishes.ts';
@@ -10,7 +11,6 @@ import { ipAddresses } from '../api/networking/ip-address-kind.ts';
 import { isAlreadyThere, unless } from '../client/calls.ts';
 import { type ControllerRecord, defineController } from '../client/record.ts';
 import { atStart } from '../client/watches.ts';
-import type { Clock } from '../clock.ts';
 import type { ControllerServices } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 

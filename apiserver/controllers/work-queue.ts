@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import type { QueueCounts } from './queue-metrics.ts';
 

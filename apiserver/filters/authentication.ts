@@ -1,8 +1,7 @@
+import type { Clock, Logger } from '../../io/interfaces.ts';
 import type { Authenticator } from '../authn/authenticator.ts';
 import type { frontProxyUser } from '../authn/front-proxy.ts';
-import type { Clock } from '../clock.ts';
 import { unauthorized } from '../errors.ts';
-import type { Logger } from '../logger.ts';
 import type { Exchange, Filter } from './exchange.ts';
 import type { RequestMetrics } from './metrics.ts';
 

@@ -1,6 +1,6 @@
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { goDurationMs } from '../../base/go-duration.ts';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { badRequest, timeout } from '../errors.ts';
 import type { Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';

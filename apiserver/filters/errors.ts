@@ -1,7 +1,7 @@
+import type { Logger } from '../../io/interfaces.ts';
 import { ApiError, internalError } from '../errors.ts';
 import { errorReply } from '../handlers/error-reply.ts';
 import { isPretty } from '../handlers/pretty.ts';
-import type { Logger } from '../logger.ts';
 import type { Exchange, Filter } from './exchange.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { assert } from '../../base/assert.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
+import type { Random } from '../../base/random.ts';
 import type { AuditRecord } from '../audit/record.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Headers, Reply } from '../handlers/reply.ts';
-import type { Random } from '../random.ts';
 import type { RequestInfo, UserInfo } from '../request.ts';
 import { type Route, type Routes, resolveRequest } from './route.ts';
 import { Warnings } from './warnings.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Reply } from '../handlers/reply.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { RequestInfo } from '../request.ts';

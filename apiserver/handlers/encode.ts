@@ -1,5 +1,5 @@
+import type { Clock } from '../../io/interfaces.ts';
 import type { CachedObject } from '../cache/types.ts';
-import type { Clock } from '../clock.ts';
 import { readJson, writeJson } from '../scheme/exact-json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { yaml } from '../scheme/yaml-library.ts';

@@ -1,5 +1,5 @@
+import type { Clock } from '../../io/interfaces.ts';
 import type { CachedObject } from '../cache/types.ts';
-import type { Clock } from '../clock.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { bytesInVersion, isCachedVersion, objectInVersion } from '../registry/stored-form.ts';
 import { apiVersionOf } from '../scheme/decode.ts';

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Clock } from '../clock.ts';
-import type { Random } from '../random.ts';
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Component, ResourceDefinition, Subresource } from '../registry/definition.ts';
 import type { StoreRegistry } from '../registry/store-registry.ts';

@@ -1,5 +1,5 @@
+import type { Random } from '../../base/random.ts';
 import { badRequest } from '../errors.ts';
-import type { Random } from '../random.ts';
 import { parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
 import { formFor } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';

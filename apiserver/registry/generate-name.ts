@@ -1,4 +1,4 @@
-import type { Random } from '../random.ts';
+import type { Random } from '../../base/random.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 
 /** Without vowels and look-alikes, so that no words come out. Source: apimachinery util/rand. */

@@ -1,9 +1,9 @@
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
 import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { ResourceCache } from '../cache/types.ts';
-import type { Clock } from '../clock.ts';
 import { notFound } from '../errors.ts';
-import type { Random } from '../random.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { admitConnection } from './admit.ts';

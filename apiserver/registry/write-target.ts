@@ -1,7 +1,7 @@
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
 import type { ManagedKind } from '../apply/managed-kind.ts';
-import type { Clock } from '../clock.ts';
-import type { Random } from '../random.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectStore, StoreCall, StoredValue } from '../store/object-store.ts';
 import type { CachePool } from './cache-pool.ts';

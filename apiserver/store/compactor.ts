@@ -1,5 +1,7 @@
 import { utf8Bytes } from '../../base/bytes.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import {
   CompareResult,
   CompareTarget,
@@ -8,7 +10,6 @@ import {
   EMPTY_RANGE_REQUEST,
   type TxnRequest,
 } from '../../proto/gen/etcd.ts';
-import { type Clock, sleep } from '../clock.ts';
 import { STORE_LIMITS } from './limits.ts';
 
 /** Outside of every prefix: all API servers of a store share it, kube-apiservers among them. */

@@ -1,6 +1,6 @@
 import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { STORE_LIMITS } from './limits.ts';
 
 interface Shared {

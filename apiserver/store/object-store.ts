@@ -1,6 +1,7 @@
 import { prefixEnd } from '../../base/bytes.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import {
   CompareResult,
   CompareTarget,
@@ -11,7 +12,6 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '../../proto/gen/etcd.ts';
-import type { Clock } from '../clock.ts';
 import { type GroupResource, internalError } from '../errors.ts';
 import { type TransformerOf, unencrypted } from './encryption/encryption.ts';
 import { TransformError } from './encryption/transformer.ts';

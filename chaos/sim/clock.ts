@@ -66,6 +66,10 @@ export class SimClock implements Clock {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
+  turn(): Promise<void> {
+    return this.sleep(0);
+  }
+
   /** Lets `durationMs` pass: fires what is due, in order, settling promises in between. */
   async run(durationMs: number): Promise<void> {
     const untilMs = this.#nowMs + durationMs;

@@ -11,7 +11,6 @@ import { MemoryBackends } from '../../storage/backend/memory.ts';
 import type { SimClock } from './clock.ts';
 import { SimDisk } from './disk.ts';
 import type { SimNetwork } from './network.ts';
-import { simRandom } from './random.ts';
 
 /** Calling back by it costs less than by queueMicrotask(), which Node traces. */
 const SETTLED = Promise.resolve();
@@ -319,7 +318,7 @@ export class SimMember {
     const startMs = clock.nowMs();
     const rate = this.clockRate;
     const bootMs = this.#prng.unit() * 1e6;
-    return {
+    const own: Clock = {
       nowMs: () => bootMs + (clock.nowMs() - startMs) * rate,
       wallMs: () => clock.wallMs() + this.wallOffsetMs,
       after: (delayMs, fire) =>
@@ -329,7 +328,9 @@ export class SimMember {
               if (!run.isOver) fire();
             });
         }),
+      turn: () => new Promise((resolve) => own.after(0, resolve)),
     };
+    return own;
   }
 
   #io(run: MemberRun): MemberIo {
@@ -338,7 +339,7 @@ export class SimMember {
     run.clock = clock;
     return {
       clock,
-      random: simRandom(new Prng(this.#prng.uint32())),
+      random: new Prng(this.#prng.uint32()),
       disk: this.disk.mount(),
       network: network.hostNamed(this.name),
       backends: this.#backends,

@@ -1,6 +1,5 @@
-import { setImmediate as turn } from 'node:timers/promises';
-import type { Clock } from '../../apiserver/clock.ts';
-import { Random } from '../../apiserver/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 
 /** Node fires timers above this bound at once. */
@@ -8,15 +7,12 @@ const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** The machine's clock, for an API server. Its timers keep no process alive: the sockets do. */
 export const machineClock: Clock = {
-  nowMs: () => performance.now(),
-  wallMs: () => Date.now(),
+  ...nodeClock,
   after(delayMs, fire) {
     const timer = setTimeout(fire, Math.min(delayMs, LONGEST_TIMER_MS));
     timer.unref();
     return () => clearTimeout(timer);
   },
-  turn: () => turn(),
 };
 
-/** Cryptographic chance from the operating system. */
-export const machineRandom = new Random(() => nodeRandom.uint32());
+export const machineRandom = nodeRandom;

@@ -16,4 +16,5 @@ export const nodeClock: Clock = {
     arm(Math.max(0, delayMs));
     return () => clearTimeout(timer);
   },
+  turn: () => new Promise((resolve) => setImmediate(resolve)),
 };

@@ -1,4 +1,5 @@
-import type { Clock, Connection, Network, Random } from '../../io/interfaces.ts';
+import type { Random } from '../../base/random.ts';
+import type { Clock, Connection, Network } from '../../io/interfaces.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import { PEER_LIMITS } from '../limits.ts';
 import { FrameReader, framed } from './frames.ts';

@@ -1,6 +1,7 @@
 import type { MemberId } from '../../base/brand.ts';
+import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock, Network, Random } from '../../io/interfaces.ts';
+import type { Clock, Network } from '../../io/interfaces.ts';
 import { encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import type { Message } from '../../raft/types.ts';
 import { PEER_LIMITS } from '../limits.ts';

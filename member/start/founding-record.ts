@@ -1,7 +1,8 @@
 import type { MemberId } from '../../base/brand.ts';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
+import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Disk, Random } from '../../io/interfaces.ts';
+import type { Disk } from '../../io/interfaces.ts';
 import type { PeerFounding } from '../../proto/gen/peer.ts';
 
 /** The incarnation of a directory that has founded nothing yet: its member neither votes nor serves. */

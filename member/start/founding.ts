@@ -1,5 +1,6 @@
 import type { MemberId } from '../../base/brand.ts';
-import type { Clock, Random } from '../../io/interfaces.ts';
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { PeerFounding } from '../../proto/gen/peer.ts';
 import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';

@@ -1,9 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { GrpcCode } from '../../client/status.ts';
+import type { Logger } from '../../io/interfaces.ts';
 import { JSON_METHODS } from '../../proto/gen/etcd-json.ts';
 import { RpcError } from '../errors.ts';
 import { failedCallStatus } from '../grpc-transport.ts';
-import type { Logger } from '../logger.ts';
 import type { RpcMetrics } from '../metrics.ts';
 import type { MethodHandler } from '../service.ts';
 import { answerError } from './answers.ts';

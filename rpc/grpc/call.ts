@@ -5,8 +5,8 @@ import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../client/mess
 import { GrpcCode, type GrpcStatus, statusOf } from '../../client/status.ts';
 import type { Session } from '../../http2/session.ts';
 import type { Stream, StreamUser } from '../../http2/stream.ts';
+import type { Logger } from '../../io/interfaces.ts';
 import { failedCallStatus } from '../grpc-transport.ts';
-import type { Logger } from '../logger.ts';
 import type { MethodMetrics } from '../method-counts.ts';
 import {
   type CallContext,

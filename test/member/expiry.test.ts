@@ -70,6 +70,7 @@ test('a clock that reads a little less when the timer fires delays a wait by a m
   let timers = 0;
   // A timer measures the delay, the reading goes by a quartz of its own, that is slow.
   const slow: Clock = {
+    turn: async () => {},
     nowMs: () => hand.nowMs() * 0.9,
     wallMs: () => hand.wallMs(),
     after: (delayMs, fire) => {

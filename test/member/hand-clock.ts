@@ -18,6 +18,8 @@ export class HandClock implements Clock {
     return this.#nowMs;
   }
 
+  async turn(): Promise<void> {}
+
   after(delayMs: number, fire: () => void): () => void {
     const timer = { atMs: this.#nowMs + delayMs, fire };
     this.#timers.push(timer);

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { MemberId, Term } from '../../base/brand.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
+import { Random } from '../../base/random.ts';
 import type { Connection } from '../../io/interfaces.ts';
 import { Proposals } from '../../member/clients/proposals.ts';
 import { type AcceptorOptions, serveConnection } from '../../member/peers/acceptor.ts';
@@ -54,7 +55,7 @@ for (const [format, isNew] of [
     const link = new PeerLink({
       network: { connect: async () => connection, listen: () => Promise.reject(new Error('nobody listens')) },
       clock: new HandClock(),
-      random: { uint32: () => 0, bytes: (count) => new Uint8Array(count) },
+      random: new Random(() => 0),
       address: () => 'there:1',
       hello: () => helloTo(identity(1n, 2), 2n),
       refusal: () => undefined,

@@ -17,7 +17,7 @@ class Fake {
   alarms: readonly ActiveAlarm[] = [];
   readonly changes: string[] = [];
   readonly guard = new SpaceGuard({
-    clock: { nowMs: () => this.nowMs, wallMs: () => 0, after: () => () => undefined },
+    clock: { nowMs: () => this.nowMs, turn: async () => {}, wallMs: () => 0, after: () => () => undefined },
     self: 1n as MemberId,
     quotaBytes: 1000,
     limits: { spaceCheckMs: 100, clearAlarmMs: 1000, minFreeDiskBytes: 500 },

@@ -13,6 +13,7 @@ const PATH = '/data/checkpoint';
 /** Every timer fires in the next turn of the event loop. */
 const CLOCK: Clock = {
   nowMs: () => 0,
+  turn: async () => {},
   wallMs: () => 0,
   after: (_delayMs, fire) => {
     const immediate = setImmediate(fire);

@@ -10,7 +10,7 @@ import { storageClass as classShape } from '../../apiserver/api/storage/storage-
 import { isConflict, isNotFound, timestamp } from '../../apiserver/client/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
 import { ifServed, type Key, keyOf, keyText, related, textKey, type Watch } from '../../apiserver/client/watches.ts';
-import type { Clock } from '../../apiserver/clock.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { evictPod } from '../controllers/core/pod-control.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';

@@ -1,6 +1,6 @@
+import type { Clock } from '../../../io/interfaces.ts';
 import type { Event } from '../../api/core/event.ts';
 import type { EventV1 } from '../../api/events/event-v1.ts';
-import type { Clock } from '../../clock.ts';
 import { ApiError } from '../../errors.ts';
 import type { EventLimit } from '../configuration/shapes.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';

@@ -1,9 +1,9 @@
+import type { Random } from '../../../base/random.ts';
+import { sleep } from '../../../io/timers.ts';
 import type { Pod } from '../../api/core/pod.ts';
 import type { Container } from '../../api/core/pod-spec/containers.ts';
 import type { PodSpec } from '../../api/core/pod-spec/pod-spec.ts';
 import type { Volume } from '../../api/core/pod-spec/volumes.ts';
-import { sleep } from '../../clock.ts';
-import type { Random } from '../../random.ts';
 import { generateName } from '../../registry/generate-name.ts';
 import { isAmong } from '../../scheme/lists.ts';
 import { changeOf, createdPod } from '../object-of.ts';

@@ -1,8 +1,8 @@
 import type { CancelSignal } from '../../../base/cancel.ts';
+import type { Clock } from '../../../io/interfaces.ts';
 import type { FlowSchema } from '../../api/flowcontrol/flow-schema.ts';
 import { MANDATORY, mandatoryFlowSchema, mandatoryPriorityLevel } from '../../api/flowcontrol/mandatory.ts';
 import type { PriorityLevelConfiguration } from '../../api/flowcontrol/priority-level-configuration.ts';
-import type { Clock } from '../../clock.ts';
 import type { RequestInfo, UserInfo } from '../../request.ts';
 import { classifier, flowOf } from './classify.ts';
 import { FAIRNESS_LIMITS } from './limits.ts';

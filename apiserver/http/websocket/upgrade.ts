@@ -2,12 +2,12 @@ import { type Server as HttpServer, type IncomingMessage, ServerResponse } from 
 import type { Socket } from 'node:net';
 import { Cancellation, type CancelSignal } from '../../../base/cancel.ts';
 import { takeUpgrades } from '../../../http2/upgrade-offers.ts';
+import type { Logger } from '../../../io/interfaces.ts';
 import { acceptWebSocket } from '../../../websocket/connection.ts';
 import { badRequest, unauthorized } from '../../errors.ts';
 import type { ApiRequest } from '../../handlers/api-request.ts';
 import { errorReply } from '../../handlers/error-reply.ts';
 import type { Reply } from '../../handlers/reply.ts';
-import type { Logger } from '../../logger.ts';
 import { Http1Response } from '../http1-response.ts';
 import { HTTP_LIMITS } from '../limits.ts';
 import { writeReply } from '../write-reply.ts';

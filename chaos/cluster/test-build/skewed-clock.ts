@@ -28,6 +28,10 @@ export class SkewedClock implements Clock {
     return this.#clock.wallMs() + this.#faults.wallOffsetMs;
   }
 
+  turn(): Promise<void> {
+    return this.#clock.turn();
+  }
+
   after(delayMs: number, fire: () => void): () => void {
     return this.#clock.after(delayMs / this.#faults.rate, fire);
   }

@@ -1,10 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { signingKey, verifyingKey } from '../../../apiserver/authn/token-keys.ts';
-import type { Clock } from '../../../apiserver/clock.ts';
 import type { ServerSettings } from '../../../apiserver/composition/options.ts';
 import { buildServerCore, type ServerCore } from '../../../apiserver/composition/server-core.ts';
 import { API_CONTROLLERS } from '../../../apiserver/controllers/names.ts';
-import { Random } from '../../../apiserver/random.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
 import type { ActiveRun, SimMember } from '../sim-member.ts';
@@ -29,8 +27,8 @@ export function startApiServer(member: SimMember, run: ActiveRun, prng: Prng, te
   const log = (fields: object, message: string): void => tell(member.name, message, fields);
   const core = buildServerCore({
     ...SETTINGS,
-    clock: clockOf(run),
-    random: new Random(() => prng.uint32()),
+    clock: run.clock,
+    random: prng,
     identity: member.name,
     kv: run.client,
     serviceAccounts: serviceAccounts(),
@@ -40,12 +38,6 @@ export function startApiServer(member: SimMember, run: ActiveRun, prng: Prng, te
   core.start(6443).catch((error: unknown) => tell(member.name, 'cannot become ready', { err: error }));
   return { run, core };
 }
-
-/** The clock of the process, and turns that are given by it, too. */
-const clockOf = ({ clock }: ActiveRun): Clock => ({
-  ...clock,
-  turn: () => new Promise((resolve) => clock.after(0, resolve)),
-});
 
 const SETTINGS = {
   storePrefix: '/registry',

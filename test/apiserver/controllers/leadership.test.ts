@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sleep } from '../../../apiserver/clock.ts';
 import { Leadership } from '../../../apiserver/controllers/leadership.ts';
 import { CONTROLLER_LIMITS } from '../../../apiserver/controllers/limits.ts';
 import { StoreError } from '../../../base/store-error.ts';
+import { sleep } from '../../../io/timers.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';

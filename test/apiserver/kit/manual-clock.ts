@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import type { Clock } from '../../../apiserver/clock.ts';
+import type { Clock } from '../../../io/interfaces.ts';
 
 /** A clock that stands still until it is told to go on. */
 export class ManualClock implements Clock {

@@ -1,8 +1,7 @@
-import { Random } from '../../../apiserver/random.ts';
 import { Prng } from '../../../base/prng.ts';
+import type { Random } from '../../../base/random.ts';
 
 /** Random that fall the same way in every run. */
 export function seededRandom(seed = 1): Random {
-  const prng = new Prng(seed);
-  return new Random(() => prng.uint32());
+  return new Prng(seed);
 }

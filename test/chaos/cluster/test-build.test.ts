@@ -44,6 +44,7 @@ test('a skewed clock runs at its rate, jumps in its calendar, and never goes bac
   const waits: number[] = [];
   const clock = new SkewedClock({
     nowMs: () => nowMs,
+    turn: async () => {},
     wallMs: () => 50_000 + nowMs,
     after: (delayMs) => {
       waits.push(delayMs);

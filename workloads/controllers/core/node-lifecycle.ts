@@ -6,7 +6,7 @@ import { same } from '../../../apiserver/api/meta/rules.ts';
 import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { each } from '../../../apiserver/client/watches.ts';
-import type { Clock } from '../../../apiserver/clock.ts';
+import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { NodeSilence } from './node-silence.ts';
 import { isReady } from './pod-state.ts';

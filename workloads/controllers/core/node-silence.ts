@@ -1,6 +1,6 @@
 import { lease as leaseShape } from '../../../apiserver/api/coordination/lease.ts';
 import type { Watch } from '../../../apiserver/client/watches.ts';
-import type { Clock } from '../../../apiserver/clock.ts';
+import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 
 const LEASES = 'kube-node-lease';
