@@ -32,11 +32,11 @@ import {
 } from '../../proto/gen/etcd.ts';
 import { checkDeleteRangeRequest, checkPutRequest, checkRangeRequest, checkTxnRequest } from '../../proto/validate.ts';
 import {
+  checkAuthenticated,
   checkEach,
   checkLeaseKeys,
   checkRange,
   checkRoot,
-  checkSomebody,
   checkTxn,
   type Rights,
 } from '../../storage/auth/authorize.ts';
@@ -170,7 +170,7 @@ class LocalClient implements KvClient {
 
   async leaseTimeToLive(request: LeaseTimeToLiveRequest, options?: CallOptions): Promise<LeaseTimeToLiveResponse> {
     this.#assertVoter();
-    await this.#demand(checkSomebody, options);
+    await this.#demand(checkAuthenticated, options);
     const left = await this.#member.leases.timeToLive(request, this.#member.deadline(options));
     if (left.keys.length > 0) await this.#demand((rights) => checkEach(rights, 'read', left.keys), options);
     return { ...left, header: this.#member.header() };
@@ -180,12 +180,12 @@ class LocalClient implements KvClient {
     await this.#barrier(options);
     const who = await this.#access.identify(options);
     const { machine } = this.#member;
-    this.#assertMay(who, (rights) => checkSomebody(rights) ?? checkAllLeases(rights, machine));
+    this.#assertMay(who, (rights) => checkAuthenticated(rights) ?? checkAllLeases(rights, machine));
     return { header: this.#member.header(), leases: machine.leaseIds().map((ID) => ({ ID })) };
   }
 
   memberList: ClusterClient['memberList'] = async (request, options) => {
-    await this.#demand(checkSomebody, options);
+    await this.#demand(checkAuthenticated, options);
     return this.#cluster.memberList(request, options);
   };
   memberAdd: ClusterClient['memberAdd'] = async (request, options) => {
@@ -209,7 +209,7 @@ class LocalClient implements KvClient {
     return this.#cluster.moveLeader(request, options);
   };
   alarm: ClusterClient['alarm'] = async (request, options) => {
-    await this.#demand(request.action === AlarmAction.GET ? checkSomebody : checkRoot, options);
+    await this.#demand(request.action === AlarmAction.GET ? checkAuthenticated : checkRoot, options);
     return this.#cluster.alarm(request, options);
   };
   defragment: ClusterClient['defragment'] = async (options) => {
@@ -224,7 +224,7 @@ class LocalClient implements KvClient {
   async status(options?: CallOptions): Promise<StatusResponse> {
     const member = this.#member;
     member.assertRunning();
-    await this.#demand(checkSomebody, options);
+    await this.#demand(checkAuthenticated, options);
     const size = await withDeadline(member.io.clock, member.deadline(options), member.replica.writer.size());
     const { leader, term, commit, applied } = member.raftStatus();
     // Another member that has fenced itself is no reason not to be sent to this one.
@@ -318,7 +318,7 @@ class LocalClient implements KvClient {
     if (this.#access.isOwn || !machine.auth.enabled) return;
     await this.#barrier(options); // what hangs on the lease must be known
     const leases = { get: () => this.#member.machine.lease(id) };
-    await this.#demand((rights) => checkSomebody(rights) ?? checkLeaseKeys(rights, 'write', leases, id), options);
+    await this.#demand((rights) => checkAuthenticated(rights) ?? checkLeaseKeys(rights, 'write', leases, id), options);
   }
 
   #barrier(options: CallOptions | undefined): Promise<void> {

@@ -6,12 +6,12 @@ import { byName, sortedNames } from './names.ts';
 import { Permissions } from './permissions.ts';
 
 /**
- * The user that must exist before authentication can be enabled, and the role that may do everything. Source: etcd
- * auth/store.go.
+ * The name of the user that must exist before authentication can be enabled, and of the role with every permission.
+ * Source: etcd auth/store.go.
  */
 export const ROOT = 'root';
 
-/** What a change came to. `users` and `roles`: the names whose records are now other ones, or gone. */
+/** The result of a change. `users` and `roles` name the records that were modified or deleted. */
 export type AuthEffect =
   | { readonly type: 'changed'; readonly users?: readonly string[]; readonly roles?: readonly string[] }
   | { readonly type: 'unchanged' }
@@ -20,17 +20,18 @@ export type AuthEffect =
 const UNCHANGED: AuthEffect = { type: 'unchanged' };
 
 /**
- * Users, roles, and whether authentication is enabled. Replicated state: the same changes give the same state on every
- * member, so hashes come from the proposer, and tokens are not here. Every change raises `revision`; enabling changes
- * no rights, and does not. Source of the rules: etcd server/auth/store.go.
+ * Stores users, roles, and whether authentication is enabled. This is replicated state, so the proposer computes
+ * password hashes and tokens are kept elsewhere. Every change increments `revision`, except enabling, which changes no
+ * permissions.
+ * Source: etcd server/auth/store.go.
  */
 export class AuthStore {
   enabled = false;
-  /** Of users and roles; 1 before the first change. */
+  /** The revision of the users and roles; 1 before the first change. */
   revision = 1;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
-  /** By user, made when first asked for. Invariant: emptied by every change. */
+  /** Cache of permissions by user. Every change clears it. */
   readonly #permissions = new Map<string, Permissions>();
 
   user(name: string): User | undefined {
@@ -41,12 +42,12 @@ export class AuthStore {
     return this.#roles.get(name);
   }
 
-  /** In byte order. */
+  /** Returns the user names in byte order. */
   userNames(): readonly string[] {
     return sortedNames(this.#users.keys());
   }
 
-  /** In byte order. */
+  /** Returns the role names in byte order. */
   roleNames(): readonly string[] {
     return sortedNames(this.#roles.keys());
   }
@@ -55,7 +56,7 @@ export class AuthStore {
     return this.#users.get(name)?.roles.includes(ROOT) === true;
   }
 
-  /** What the roles of a user permit, the role root aside. */
+  /** Returns the union of the permissions of a user's roles. The root role gets no special treatment here. */
   permissionsOf(name: string): Permissions {
     let permissions = this.#permissions.get(name);
     if (permissions === undefined) {
@@ -81,7 +82,7 @@ export class AuthStore {
     return this.#changed({});
   }
 
-  /** Errors: AUTH_USER_EMPTY, AUTH_USER_EXISTS, AUTH_INVALID_MANAGEMENT when there are too many. */
+  /** Errors: AUTH_USER_EMPTY, AUTH_USER_EXISTS, AUTH_INVALID_MANAGEMENT at the user limit. */
   addUser(name: string, passwordHash: Uint8Array, noPassword: boolean): AuthEffect {
     if (name === '') return refused('AUTH_USER_EMPTY');
     if (this.#users.has(name)) return refused('AUTH_USER_EXISTS');
@@ -97,7 +98,7 @@ export class AuthStore {
     return this.#users.delete(name) ? this.#changed({ users: [name] }) : refused('AUTH_USER_NOT_FOUND');
   }
 
-  /** A user without a password keeps none. Errors: AUTH_USER_NOT_FOUND. */
+  /** Changes a password. A no-password user remains without one. Errors: AUTH_USER_NOT_FOUND. */
   changePassword(name: string, passwordHash: Uint8Array): AuthEffect {
     const user = this.#users.get(name);
     if (user === undefined) return refused('AUTH_USER_NOT_FOUND');
@@ -106,7 +107,7 @@ export class AuthStore {
     return this.#changed({ users: [name] });
   }
 
-  /** The role root need not exist to be granted. Errors: AUTH_USER_NOT_FOUND, AUTH_ROLE_NOT_FOUND. */
+  /** Grants a role. The root role can be granted without existing. Errors: AUTH_USER_NOT_FOUND, AUTH_ROLE_NOT_FOUND. */
   grantRole(name: string, role: string): AuthEffect {
     const user = this.#users.get(name);
     if (user === undefined) return refused('AUTH_USER_NOT_FOUND');
@@ -126,7 +127,7 @@ export class AuthStore {
     return this.#changed({ users: [name] });
   }
 
-  /** Errors: AUTH_ROLE_EMPTY, AUTH_ROLE_EXISTS, AUTH_INVALID_MANAGEMENT when there are too many. */
+  /** Errors: AUTH_ROLE_EMPTY, AUTH_ROLE_EXISTS, AUTH_INVALID_MANAGEMENT at the role limit. */
   addRole(name: string): AuthEffect {
     if (name === '') return refused('AUTH_ROLE_EMPTY');
     if (this.#roles.has(name)) return refused('AUTH_ROLE_EXISTS');
@@ -135,7 +136,10 @@ export class AuthStore {
     return this.#changed({ roles: [name] });
   }
 
-  /** Takes it from every user, too. Errors: AUTH_INVALID_MANAGEMENT for root while enabled, AUTH_ROLE_NOT_FOUND. */
+  /**
+   * Deletes a role and revokes it from every user.
+   * Errors: AUTH_INVALID_MANAGEMENT for root while enabled, AUTH_ROLE_NOT_FOUND.
+   */
   deleteRole(name: string): AuthEffect {
     if (this.enabled && name === ROOT) return refused('AUTH_INVALID_MANAGEMENT');
     if (!this.#roles.delete(name)) return refused('AUTH_ROLE_NOT_FOUND');
@@ -148,8 +152,8 @@ export class AuthStore {
   }
 
   /**
-   * A permission on the very same range is replaced. Errors: AUTH_PERMISSION_NOT_GIVEN, AUTH_INVALID_MANAGEMENT for a
-   * range without keys and when there are too many, AUTH_ROLE_NOT_FOUND.
+   * Grants a permission, replacing any on the same range.
+   * Errors: AUTH_PERMISSION_NOT_GIVEN, AUTH_INVALID_MANAGEMENT for an empty range or at the limit, AUTH_ROLE_NOT_FOUND.
    */
   grantPermission(name: string, permission: Permission | undefined): AuthEffect {
     if (permission === undefined) return refused('AUTH_PERMISSION_NOT_GIVEN');
@@ -173,7 +177,7 @@ export class AuthStore {
     return this.#changed({ roles: [name] });
   }
 
-  /** A row of the backend; to be called only while the state is being restored. */
+  /** Loads a row from the backend. Must be called only while the state is being restored. */
   restore(row: { readonly user: User; readonly name: string } | { readonly role: Role; readonly name: string }): void {
     if ('user' in row) this.#users.set(row.name, { ...row.user, roles: sortedNames(row.user.roles) });
     else this.#roles.set(row.name, row.role);
@@ -186,7 +190,9 @@ export class AuthStore {
   }
 }
 
-/** A key, or a range that has room for one. Source: etcd auth/range_perm_cache.go, isValidPermissionRange. */
+/**
+ * Reports whether a permission covers at least one key. Source: etcd auth/range_perm_cache.go, isValidPermissionRange.
+ */
 function isRange({ key, rangeEnd }: Permission): boolean {
   return key !== '' && (rangeEnd === '' || rangeEnd === '\0' || key < rangeEnd);
 }

@@ -12,26 +12,26 @@ import type { AuthStore } from './auth-store.ts';
 import type { Access } from './permissions.ts';
 
 /**
- * What an identity may do. Every function returns the refusal, undefined when it is permitted; an identity that is
- * undefined is the store itself, and while authentication is disabled every caller may do everything. Source: etcd
- * server/etcdserver/apply/auth.go.
+ * Authorization checks. Each function returns an error, or undefined if the request is permitted. An undefined identity
+ * denotes the store itself. While authentication is disabled, everything is permitted.
+ * Source: etcd server/etcdserver/apply/auth.go.
  */
 
-/** A caller without a name: authentication is disabled, or the call had no credentials. */
+/** The anonymous caller: authentication is disabled, or the call had no credentials. */
 export const NOBODY: Identity = { user: '', authRevision: 0 };
 
-/** The keys that hang on a lease. */
+/** Looks up the keys attached to a lease. */
 export interface LeaseKeys {
   get(id: bigint): { readonly keys: readonly string[] } | undefined;
 }
 
-/** The rights, and the user whose rights are looked up. */
+/** The auth store and the identity to check against it. */
 export interface Rights {
   readonly auth: AuthStore;
   readonly identity: Identity | undefined;
 }
 
-/** Passes only users with the role root. Errors: AUTH_USER_EMPTY, AUTH_USER_NOT_FOUND, AUTH_PERMISSION_DENIED. */
+/** Requires the root role. Errors: AUTH_USER_EMPTY, AUTH_USER_NOT_FOUND, AUTH_PERMISSION_DENIED. */
 export function checkRoot({ auth, identity }: Rights): StoreError | undefined {
   if (!auth.enabled || identity === undefined) return undefined;
   if (identity.user === '') return new StoreError('AUTH_USER_EMPTY');
@@ -39,20 +39,20 @@ export function checkRoot({ auth, identity }: Rights): StoreError | undefined {
   return auth.isRoot(identity.user) ? undefined : new StoreError('AUTH_PERMISSION_DENIED');
 }
 
-/** Passes every user that has a name. Errors: AUTH_USER_EMPTY. */
-export function checkSomebody({ auth, identity }: Rights): StoreError | undefined {
+/** Requires an authenticated user. Errors: AUTH_USER_EMPTY. */
+export function checkAuthenticated({ auth, identity }: Rights): StoreError | undefined {
   if (!auth.enabled || identity === undefined || identity.user !== '') return undefined;
   return new StoreError('AUTH_USER_EMPTY');
 }
 
-/** All keys of a range. Errors: AUTH_USER_EMPTY, AUTH_OLD_REVISION, AUTH_PERMISSION_DENIED. */
+/** Requires `access` to every key of a range. Errors: AUTH_USER_EMPTY, AUTH_OLD_REVISION, AUTH_PERMISSION_DENIED. */
 export function checkKeys(
   { auth, identity }: Rights,
   access: Access,
   { key, rangeEnd }: { readonly key: string; readonly rangeEnd: string },
 ): StoreError | undefined {
   if (!auth.enabled || identity === undefined) return undefined;
-  // Source: etcd isOpPermitted; no user has the revision 0.
+  // No authenticated user has revision 0. Source: etcd isOpPermitted.
   if (identity.user === '' || identity.authRevision === 0) return new StoreError('AUTH_USER_EMPTY');
   if (identity.authRevision < auth.revision) return new StoreError('AUTH_OLD_REVISION');
   if (auth.user(identity.user) === undefined) return new StoreError('AUTH_PERMISSION_DENIED');
@@ -65,18 +65,12 @@ export function checkRange(rights: Rights, request: Pick<RangeRequest, 'key' | '
   return checkKeys(rights, 'read', request);
 }
 
-/**
- * A key that is empty stands for the first one there can be. The range is taken as the client gave it: one key stays
- * one key.
- */
+/** Checks a watch. An empty key means the smallest key. The range is checked as given, so a single key stays single. */
 export function checkWatch(rights: Rights, { key, rangeEnd }: WatchCreateRequest): StoreError | undefined {
   return checkKeys(rights, 'read', { key: key === '' ? '\0' : key, rangeEnd });
 }
 
-/**
- * To attach a key to a lease is to let others delete it: one must be able to revoke the lease. The previous value must
- * be readable.
- */
+/** Checks a put. Attaching a lease requires permission to revoke it, and `prevKv` requires read access. */
 export function checkPut(rights: Rights, leases: LeaseKeys, request: PutRequest): StoreError | undefined {
   const { key, lease, prevKv } = request;
   const one = { key, rangeEnd: '' };
@@ -91,7 +85,7 @@ export function checkDeleteRange(rights: Rights, request: DeleteRangeRequest): S
   return checkKeys(rights, 'write', request) ?? (request.prevKv ? checkKeys(rights, 'read', request) : undefined);
 }
 
-/** Everything that it compares and both of its branches, nested ones too: what is not taken tells something as well. */
+/** Checks all compares and both branches, including nested ones, since even a branch not taken reveals information. */
 export function checkTxn(rights: Rights, leases: LeaseKeys, request: TxnRequest): StoreError | undefined {
   for (const compare of request.compare) {
     const error = checkKeys(rights, 'read', compare);
@@ -119,14 +113,14 @@ function checkOp(rights: Rights, leases: LeaseKeys, { request: op }: RequestOp):
   }
 }
 
-/** Every key that hangs on a lease; one that does not exist has none. */
+/** Requires `access` to every key attached to a lease. A missing lease has no keys. */
 export function checkLeaseKeys(rights: Rights, access: Access, leases: LeaseKeys, id: bigint): StoreError | undefined {
   if (!rights.auth.enabled || rights.identity === undefined || id === 0n) return undefined;
   if (checkRoot(rights) === undefined) return undefined;
   return checkEach(rights, access, leases.get(id)?.keys ?? []);
 }
 
-/** Each of some keys. */
+/** Requires `access` to each of `keys`. */
 export function checkEach(rights: Rights, access: Access, keys: readonly string[]): StoreError | undefined {
   for (const key of keys) {
     const error = checkKeys(rights, access, { key, rangeEnd: '' });

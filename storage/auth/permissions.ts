@@ -1,12 +1,12 @@
 import { KeyRanges } from '../../base/key-ranges.ts';
 import { type Permission, PermissionType } from '../../proto/gen/etcd.ts';
 
-/** What one may do with a key. */
+/** A kind of access to a key. */
 export type Access = 'read' | 'write';
 
 /**
- * The union of permissions, for reading and for writing. A range is permitted when every key of it is, by however many
- * permissions together; asking takes O(log n). Permissions of kinds that are not known permit nothing.
+ * The union of a set of read and write permissions. A range is permitted if the permissions together cover all of its
+ * keys; a lookup takes O(log n). Permissions of unknown types grant nothing.
  */
 export class Permissions {
   readonly #read = new KeyRanges();
@@ -20,8 +20,8 @@ export class Permissions {
   }
 
   /**
-   * Whether all of [key, rangeEnd) is permitted. `rangeEnd` empty: that one key; a single zero byte: every key from
-   * `key` on. A range without keys counts as its first key.
+   * Reports whether all of [key, rangeEnd) is permitted. An empty `rangeEnd` means the single key, and one zero byte
+   * means every key from `key` on. An empty range is checked as its start key.
    */
   permits(access: Access, key: string, rangeEnd: string): boolean {
     const ranges = access === 'read' ? this.#read : this.#write;

@@ -1,20 +1,23 @@
 /**
- * The narrow door to the durable ordered map that holds the applied state. `rocks.ts` is RocksDB; the simulator has one
- * in memory that loses on a crash exactly what RocksDB would lose. Both pass `test/storage/backend/suite.ts`.
+ * The interface to the durable ordered map that holds the applied state. `rocks.ts` implements it on RocksDB. The
+ * simulator's in-memory implementation loses exactly what RocksDB would lose in a crash. Both pass
+ * `test/storage/backend/suite.ts`.
  */
 
 /**
- * Keyspaces, each with its own one-byte prefix: `revision`: 8 B main BE + 8 B sub BE [+ 't' when a tombstone] ->
- * encoded KeyValue (a tombstone's has only its key); `lease`: 8 B id BE -> encoded lease; `meta`: name -> bytes
- * (applied index and term, compact revision, conf state, format …); `member`: 8 B id BE -> encoded member record.
+ * The keyspaces, each with its own one-byte prefix. The main ones map:
+ * - `revision`: 8 B main BE + 8 B sub BE [+ 't' for a tombstone] -> encoded KeyValue (only the key for a tombstone)
+ * - `lease`: 8 B id BE -> encoded lease
+ * - `meta`: name -> bytes (applied index and term, compact revision, conf state, format …)
+ * - `member`: 8 B id BE -> encoded member record
  */
 export type Keyspace = 'revision' | 'lease' | 'meta' | 'member' | 'alarm' | 'auth';
 
 /**
- * How a database orders its keyspaces, from its first row on. Every batch writes a row of `meta`. Where that lies among
- * the revisions (`mixed`) or behind them (`revisionsFirst`), sorted files overlap, and compactions write old revisions
- * anew. With revisions apart from all else, in a column family of their own, files of them never overlap, and are moved
- * as they are. New databases are of the last kind.
+ * The order of a database's keyspaces, fixed at creation. Every batch writes a `meta` row. If that row sorts before the
+ * revisions (`mixed`) or after them (`revisionsFirst`), table files overlap and compactions rewrite old revisions. With
+ * revisions in their own column family (`revisionsApart`), their files never overlap and are moved without rewriting.
+ * New databases use `revisionsApart`.
  */
 export type KeyOrder = 'mixed' | 'revisionsFirst' | 'revisionsApart';
 
@@ -32,12 +35,11 @@ export interface BackendRow {
   readonly value: Uint8Array;
 }
 
-/** A frozen view, unaffected by later writes; must be closed. Rows come in byte order of the key. */
+/**
+ * A point-in-time view, unaffected by later writes. It must be closed. Rows are returned in byte order of their keys.
+ */
 export interface BackendView {
-  /**
-   * The next rows of `space` from `from` (included) to `to` (excluded, `undefined` = the end), at most `limit` rows or
-   * about `maxBytes`.
-   */
+  /** Returns rows of `space` in [from, to), at most `limit` rows or about `maxBytes`. No `to` means the end. */
   scan(
     space: Keyspace,
     range: { readonly from?: Uint8Array; readonly to?: Uint8Array; readonly limit: number; readonly maxBytes: number },
@@ -46,41 +48,31 @@ export interface BackendView {
 }
 
 /**
- * Errors are DiskError (io/interfaces.ts). After a failed write every later one fails too, so that no write is ever missing
- * in front of another. Bytes that were handed in must not change until their write resolves.
+ * A durable ordered map. Methods fail with DiskError (io/interfaces.ts). After one write fails, all later writes fail,
+ * so the stored writes never have a gap. The caller must not modify a write's bytes until it resolves.
  */
 export interface Backend {
   /**
-   * Whether revisions lie together in packs (packed.ts): then a row that is deleted, or written again, costs reading
-   * and writing its pack. Many rows should be deleted in the order of their keys.
+   * Whether revisions are stored in packs (packed.ts). If so, deleting or overwriting a row rewrites its pack, so rows
+   * should be deleted in bulk and in key order.
    */
   readonly isPacked: boolean;
-  /**
-   * All of it or nothing, in order with every other write. Not synced unless asked: what is lost in a power cut is a
-   * suffix of the writes.
-   */
+  /** Writes a batch atomically and in call order. Without `sync`, a power failure may lose a suffix of the writes. */
   write(ops: readonly BackendOp[], options?: { readonly sync?: boolean }): Promise<void>;
   get(space: Keyspace, key: Uint8Array): Promise<Uint8Array | undefined>;
-  /** One answer per key, in order. */
+  /** Returns one value per key, in order. */
   getMany(space: Keyspace, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>;
-  /**
-   * Holds every write that resolved before the call, and no half of any other. Keeps old data on disk until it is
-   * closed.
-   */
+  /** Returns a view with every write that has resolved and no partial writes. It pins old data on disk until closed. */
   view(): BackendView;
-  /** Everything written so far survives a power cut when this resolves. */
+  /** Makes all previous writes durable. */
   sync(): Promise<void>;
   size(): Promise<BackendSize>;
-  /**
-   * About how many bytes the rows of a range of `space` take, deleted and overwritten ones that are still there
-   * included.
-   */
+  /** Estimates the bytes that a range of `space` occupies, including deleted and overwritten rows not yet reclaimed. */
   storedBytes(space: Keyspace, range: BackendRange): Promise<number>;
   /**
-   * Gives back, when it resolves, what deleted and overwritten rows of the range still take, except for what a view
-   * needs. Costs reading and writing the rest of the range; reads and writes go on meanwhile. Large values may lie
-   * apart, in the order in which they were written: of those the oldest quarter is rewritten each time, however small
-   * the range. Wait for one before the next. `close()` waits for it.
+   * Frees the space of deleted and overwritten rows in the range, except those that a view needs. It rewrites the rest
+   * of the range while reads and writes continue. Large values may be stored separately, in write order; every call
+   * rewrites the oldest quarter of those, however small the range. Calls must not overlap. `close()` waits for it.
    */
   reclaim(space: Keyspace, range: BackendRange): Promise<void>;
   /** Resolves when no view is open. */
@@ -89,15 +81,15 @@ export interface Backend {
 }
 
 export interface BackendSize {
-  /** On disk. */
+  /** The size on disk. */
   readonly totalBytes: number;
-  /** An estimate: what was neither deleted nor overwritten. */
+  /** The estimated size of the rows that are neither deleted nor overwritten. */
   readonly liveBytes: number;
-  /** What lies in the order of keys, so that giving back a range reads and writes that range alone. */
+  /** The bytes stored in key order, for which reclaiming a range rewrites only that range. */
   readonly sortedBytes: number;
 }
 
-/** From `from` (included, `undefined` = the first) to `to` (excluded, `undefined` = the end). */
+/** The range [from, to). An undefined bound means the start or the end of the keyspace. */
 export interface BackendRange {
   readonly from?: Uint8Array;
   readonly to?: Uint8Array;
@@ -106,12 +98,12 @@ export interface BackendRange {
 /** Opens and removes backends by path, so that a snapshot can be loaded beside the backend that it replaces. */
 export interface BackendStore {
   /**
-   * Makes it when it is not there, with its keyspaces in this order for good. Fails with LOCKED while it is open
-   * elsewhere, CORRUPT when its order is another.
+   * Opens a backend, creating it with the given key order if it does not exist.
+   * Errors: LOCKED if it is open elsewhere, CORRUPT if it has a different order.
    */
   open(path: string, order: KeyOrder): Promise<Backend>;
-  /** Must not be open; nothing there is fine. */
+  /** Removes a closed backend. Does nothing if it does not exist. */
   remove(path: string): Promise<void>;
-  /** Must not be open, `to` must not be there; nothing at `from` is fine. Durable when it resolves. */
+  /** Durably renames a closed backend. `to` must not exist. Does nothing if `from` does not exist. */
   rename(from: string, to: string): Promise<void>;
 }

@@ -13,15 +13,14 @@ import type {
 } from './backend.ts';
 import { PREFIX_OF } from './keyspaces.ts';
 
-/** What a value is longer by in the database: the CRC-32C of keyspace, key and value, little endian. */
+/** Size of the checksum appended to each value: the CRC-32C of keyspace, key and value, little endian. */
 export const CHECKSUM_BYTES = 4;
 
 /**
- * Puts a checksum behind every value that is written, and looks at it whenever the row is read. It covers the key, so a
- * value that is found under another key does not pass. RocksDB's own checksums are of blocks, and are not looked at
- * while it iterates; this one is of what the member wrote, whatever lies between. A damaged row fails the read with
- * DiskError CORRUPT, and `onDamage` is told, as of damage that the database itself reports. Rows of the keyspace
- * `except` are left as they are.
+ * Wraps a store so that every value is written with a checksum and verified on every read. The checksum covers the key,
+ * so a value under the wrong key fails too. It is end-to-end, unlike RocksDB's block checksums, which are also not
+ * verified during iteration. A damaged row fails the read with DiskError CORRUPT. `onDamage` is called for those errors
+ * and for corruption that the database itself reports. Rows of the keyspace `except` are passed through unchanged.
  */
 export function checkedStore(
   store: BackendStore,
@@ -30,7 +29,7 @@ export function checkedStore(
 ): BackendStore {
   return {
     open: (path, order) =>
-      told(onDamage, async () => new CheckedBackend(await store.open(path, order), { path, onDamage, except })),
+      reportDamage(onDamage, async () => new CheckedBackend(await store.open(path, order), { path, onDamage, except })),
     remove: (path) => store.remove(path),
     rename: (from, to) => store.rename(from, to),
   };
@@ -59,7 +58,7 @@ class CheckedBackend implements Backend {
 
   write(ops: readonly BackendOp[], options?: { readonly sync?: boolean }): Promise<void> {
     const sealed = withChecksums(ops, this.#except);
-    return this.#told(() => this.#inner.write(sealed, options));
+    return this.#reportDamage(() => this.#inner.write(sealed, options));
   }
 
   async get(space: Keyspace, key: Uint8Array): Promise<Uint8Array | undefined> {
@@ -67,7 +66,7 @@ class CheckedBackend implements Backend {
   }
 
   getMany(space: Keyspace, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
-    return this.#told(async () => {
+    return this.#reportDamage(async () => {
       const values = await this.#inner.getMany(space, keys);
       if (space === this.#except) return values;
       return values.map((value, i) => value && this.#checked(space, keys[i] as Uint8Array, value));
@@ -78,7 +77,7 @@ class CheckedBackend implements Backend {
     const view = this.#inner.view();
     return {
       scan: (space, range) =>
-        this.#told(async () => {
+        this.#reportDamage(async () => {
           const rows = await view.scan(space, range);
           if (space === this.#except) return rows;
           return rows.map(({ key, value }): BackendRow => ({ key, value: this.#checked(space, key, value) }));
@@ -88,7 +87,7 @@ class CheckedBackend implements Backend {
   }
 
   sync(): Promise<void> {
-    return this.#told(() => this.#inner.sync());
+    return this.#reportDamage(() => this.#inner.sync());
   }
 
   size(): Promise<BackendSize> {
@@ -100,7 +99,7 @@ class CheckedBackend implements Backend {
   }
 
   reclaim(space: Keyspace, range: BackendRange): Promise<void> {
-    return this.#told(() => this.#inner.reclaim(space, range));
+    return this.#reportDamage(() => this.#inner.reclaim(space, range));
   }
 
   unread(): Promise<void> {
@@ -111,11 +110,11 @@ class CheckedBackend implements Backend {
     return this.#inner.close();
   }
 
-  #told<T>(work: () => Promise<T>): Promise<T> {
-    return told(this.#onDamage, work);
+  #reportDamage<T>(work: () => Promise<T>): Promise<T> {
+    return reportDamage(this.#onDamage, work);
   }
 
-  /** The value without its checksum. Errors: CORRUPT. */
+  /** Verifies the checksum and returns the value without it. Errors: CORRUPT. */
   #checked(space: Keyspace, key: Uint8Array, sealed: Uint8Array): Uint8Array {
     const end = sealed.length - CHECKSUM_BYTES;
     const value = sealed.subarray(0, Math.max(0, end));
@@ -124,7 +123,7 @@ class CheckedBackend implements Backend {
   }
 }
 
-async function told<T>(onDamage: (error: DiskError) => void, work: () => Promise<T>): Promise<T> {
+async function reportDamage<T>(onDamage: (error: DiskError) => void, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -133,7 +132,7 @@ async function told<T>(onDamage: (error: DiskError) => void, work: () => Promise
   }
 }
 
-/** The values of all puts lie in one piece of memory: they are written together. */
+/** Appends a checksum to each put. The values share one allocation because they are written together. */
 function withChecksums(ops: readonly BackendOp[], except: Keyspace | undefined): readonly BackendOp[] {
   let sizeBytes = 0;
   for (const op of ops) if (op.op === 'put' && op.space !== except) sizeBytes += op.value.length + CHECKSUM_BYTES;
@@ -161,8 +160,7 @@ function checksumOf(space: Keyspace, key: Uint8Array, value: Uint8Array): number
 }
 
 /**
- * The key's size keeps a byte that moves from key to value from going unseen; the keyspace is where the checksum
- * starts.
+ * Seeds the checksum with the keyspace and the key length. The length detects a shifted boundary between key and value.
  */
 function checksumOfKey(space: Keyspace, key: Uint8Array): number {
   return crc32c(key, (PREFIX_OF[space] << 16) ^ key.length);

@@ -3,7 +3,7 @@ import { BACKEND_LIMITS } from './limits.ts';
 
 export interface EarlySyncOptions {
   readonly disk: Disk;
-  /** Has the files of the database. */
+  /** The database directory. */
   readonly directory: string;
   readonly isCompacting: () => boolean;
 }
@@ -11,14 +11,13 @@ export interface EarlySyncOptions {
 const FILE = /^(\d+)\.(?:blob|sst)$/;
 
 /**
- * Brings the files that a compaction writes to the disk while they grow. RocksDB syncs each at its end, when it may have
- * 256 MiB in memory only: until those are written, all else that the disk is asked to sync waits, and that is the log
- * of the member, so every write of a client. RocksDB has a setting for this, `bytes_per_sync`, which the package does not
- * pass on.
+ * Syncs a compaction's output files while they grow. RocksDB syncs each file only when it is complete, with up to 256
+ * MiB still in the page cache. Until that is flushed every other sync on the disk waits, including the WAL's and
+ * therefore every client write. RocksDB's `bytes_per_sync` option would solve this, but the package does not expose it.
  */
 export class EarlySync {
   readonly #options: EarlySyncOptions;
-  /** How much of which file has been synced, of those that were looked at last. */
+  /** The synced size of each file seen in the last check. */
   #synced: ReadonlyMap<string, number> = new Map();
   #running: Promise<void> | undefined;
   #isAwake = false;
@@ -29,25 +28,25 @@ export class EarlySync {
     this.#options = options;
   }
 
-  /** The database was written to, or asked to compact: it may begin to. */
+  /** Called after a write or a compaction request, either of which may start a compaction. */
   wake(): void {
     this.#isAwake = true;
     if (this.#running !== undefined || this.#stopped) return;
-    // A database that cannot say whether it compacts fails the next write, too.
+    // Ignore errors: a database that cannot report its compactions also fails the next write.
     const ended = (): void => {
       this.#running = undefined;
     };
     this.#running = this.#run().then(ended, ended);
   }
 
-  /** Resolves when it has no file open any more. */
+  /** Stops syncing and resolves when all files are closed. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#endPause?.();
     await this.#running;
   }
 
-  /** Ends when nobody has written since the last look, and nothing is compacted. */
+  /** Polls until there has been no write since the last check and no compaction is running. */
   async #run(): Promise<void> {
     while (!this.#stopped) {
       const isCompacting = this.#options.isCompacting();
@@ -64,7 +63,7 @@ export class EarlySync {
     this.#synced = new Map(await Promise.all(sizes));
   }
 
-  /** What is being written is among them. */
+  /** Returns the newest files, which include those being written. */
   async #newestFiles(): Promise<readonly string[]> {
     const names = await this.#options.disk.list(this.#options.directory).catch(() => []);
     const numbered = names.flatMap((name) => {
@@ -77,7 +76,7 @@ export class EarlySync {
       .map(({ name }) => name);
   }
 
-  /** Returns how much of it is synced. A failure is not told: it meets RocksDB, too, when that syncs the file. */
+  /** Returns the file's synced size. Errors are ignored, because RocksDB encounters them when it syncs the file. */
   async #syncIfGrown(name: string): Promise<number> {
     const { disk, directory } = this.#options;
     const syncedBytes = this.#synced.get(name) ?? 0;

@@ -1,47 +1,47 @@
 import { assert } from '../../base/assert.ts';
 
-/** Bounds of the backend. */
+/** The limits of the backend. */
 export const BACKEND_LIMITS = {
-  /** Scans that follow one another hold the process up for so long, and no longer than one of them more. */
+  /** How long consecutive scans may block the event loop before yielding. One scan may overrun it. */
   scanTurnMs: 2,
-  /** Writes that wait are joined into one RocksDB batch up to this size. */
+  /** Queued writes are merged into one RocksDB batch up to this size. */
   maxBatchBytes: 4 * 1024 * 1024,
-  /** Bytes of writes that wait; a write beyond them fails with code IO, and nothing of it is written. */
+  /** Maximum size of queued writes. A write beyond it fails with code IO and has no effect. */
   maxQueuedBytes: 512 * 1024 * 1024,
-  /** RocksDB's memtable: what a restart replays, and the size of the first sorted files. */
+  /** Size of a RocksDB memtable. It determines how much a restart replays and the size of the first table files. */
   writeBufferBytes: 8 * 1024 * 1024,
-  /** Blocks of old revisions kept in memory; the newest values never come from here. */
+  /** Cache for blocks of old revisions. The newest values are never read from it. */
   blockCacheBytes: 64 * 1024 * 1024,
-  /** Memtables: one is written, others wait to be written out. When all are full, writes wait. */
+  /** Number of memtables: one is active and the others wait to be flushed. When all are full, writes wait. */
   writeBuffers: 3,
-  /** The memtable of everything but revisions, which is small. */
+  /** Size of the memtable for the keyspaces other than revisions, which are small. */
   othersBufferBytes: 1024 * 1024,
-  /** Threads that write memtables out and compact. */
+  /** Threads that flush memtables and run compactions. */
   backgroundThreads: 2,
   /**
-   * A file that a compaction writes is synced after so many bytes, and its growth is looked at after this pause. Whether
-   * there is a compaction is looked at less often.
+   * A compaction's output file is synced every `earlySyncBytes`, and its size is polled every `earlySyncMs`. Whether a
+   * compaction is running is polled every `compactionLookMs`.
    */
   earlySyncBytes: 8 * 1024 * 1024,
   earlySyncMs: 25,
   compactionLookMs: 50,
-  /** Files that are being written are among so many of the newest: a sorted one and one of values for each thread. */
+  /** How many of the newest files may be growing: one table file and one blob file per thread. */
   growingFiles: 4,
-  /** A database is removed in portions of about this size, with a pause after each. */
+  /** A database is deleted in steps of about this size, with a pause after each. */
   removedAtOnceBytes: 16 * 1024 * 1024,
   removePauseMs: 10,
   /** Table files RocksDB keeps open. */
   maxOpenFiles: 512,
-  /** Bytes of rows to read at a time where all are read: a read holds the process up. */
+  /** Bytes to read per call during a full scan. Each call blocks the event loop. */
   scanBytes: 256 * 1024,
-  /** So many rows are counted where their number is asked for, more are estimated. */
+  /** Row counts are exact up to this number and estimated above it. */
   countedRows: 1000,
-  /** Longer keys take a slower way through the binding. */
+  /** Longer keys take a slower path through the binding. */
   shortKeyBytes: 2048,
-  /** Rows are laid together in packs up to this size. */
+  /** Maximum size of a pack of rows. */
   packBytes: 32 * 1024,
-  /** Packs read at a time where rows of them change. */
+  /** How many packs are read at a time when their rows change. */
   rewriteBounds: { limit: 16, maxBytes: 512 * 1024 },
 } as const;
 
-assert(BACKEND_LIMITS.maxBatchBytes <= BACKEND_LIMITS.maxQueuedBytes, 'a batch is made of what waits');
+assert(BACKEND_LIMITS.maxBatchBytes <= BACKEND_LIMITS.maxQueuedBytes, 'maxBatchBytes must not exceed maxQueuedBytes');

@@ -19,22 +19,21 @@ import { WriteQueue } from './write-queue.ts';
 type Row = { readonly key: Uint8Array; readonly value: Uint8Array };
 
 export interface MemoryOptions {
-  /** Awaited inside every operation; the simulator's latency. */
+  /** Awaited inside every operation to simulate latency. */
   readonly pause?: () => Promise<void>;
-  /** What was written is held once, not as a disk that can lose its power needs it: for processes that keep nothing. */
+  /** Keeps one copy of the data and does not simulate power failures. For processes that persist nothing. */
   readonly isVolatile?: boolean;
 }
 
 /**
- * Backends in memory, by path, for simulation and for clusters that live in a test. A path keeps what was written when
- * its backend is closed, and what RocksDB would keep when the process or the machine crashes: all batches up to some
- * point at or after the last sync.
+ * In-memory backends by path, for the simulator and for clusters embedded in tests. Data survives closing a backend. A
+ * simulated crash keeps what RocksDB would keep: all batches up to some point at or after the last sync.
  */
 export class MemoryBackends implements BackendStore {
   readonly #states = new Map<string, MemoryState>();
   readonly #options: MemoryOptions;
   #failure: DiskErrorCode | undefined;
-  /** Counts the ends of processes: what one has begun has no effect after its death. */
+  /** Incremented by each crash, so that operations started before it have no effect. */
   #epoch = 0;
 
   constructor(options: MemoryOptions = {}) {
@@ -45,7 +44,7 @@ export class MemoryBackends implements BackendStore {
     await this.#pause(path);
     const state = this.#states.get(path) ?? new MemoryState(order, this.#options.isVolatile === true);
     if (state.holder !== undefined) throw new DiskError('LOCKED', path, 'the backend is open');
-    if (state.order !== order) throw new DiskError('CORRUPT', path, 'the backend orders its keyspaces in another way');
+    if (state.order !== order) throw new DiskError('CORRUPT', path, 'the backend has an unexpected keyspace order');
     this.#states.set(path, state);
     const backend = new MemoryBackend(path, state, { ...this.#options, failure: () => this.#failure });
     state.holder = backend;
@@ -69,8 +68,8 @@ export class MemoryBackends implements BackendStore {
   }
 
   /**
-   * Flips bits of one byte of one row's value, at random, as a disk that rots would: of some backend whose path
-   * `matches`. Tells which row it was; undefined when there is none with a value.
+   * Simulates bit rot by flipping one random bit of one value in a backend whose path `matches`. Returns a description
+   * of the row, or undefined if no row has a value.
    */
   rot(chance: Prng, matches: (path: string) => boolean): string | undefined {
     const states = [...this.#states].filter(([path, { rows }]) => matches(path) && rows.size > 0);
@@ -80,16 +79,15 @@ export class MemoryBackends implements BackendStore {
   }
 
   /**
-   * From now on every write fails with this code (undefined: with none), and what was not synced by then is lost with
-   * the next power cut.
+   * Makes every write fail with `code`, or succeed again if it is undefined. Unsynced data is still lost in a crash.
    */
   fail(code: DiskErrorCode | undefined): void {
     this.#failure = code;
   }
 
   /**
-   * The process is killed, or the power is cut: backends that are open die (their calls fail with CLOSED), and of the
-   * batches since the last sync the first few are kept: as many as `chance` says, none without it.
+   * Simulates a kill or a power failure. Open backends fail with CLOSED from then on. Of the batches since the last
+   * sync, a prefix of random length is kept, or none if `chance` is omitted.
    */
   crash(chance?: Prng): void {
     this.#epoch++;
@@ -107,7 +105,7 @@ export class MemoryBackends implements BackendStore {
   }
 }
 
-/** What one path holds. Invariant: `rows` = `durable` with `unsynced` applied in order. */
+/** The contents of one path. Invariant: `rows` equals `durable` with `unsynced` applied in order. */
 class MemoryState {
   readonly order: KeyOrder;
   readonly keys: DatabaseKeys;
@@ -233,7 +231,7 @@ class MemoryBackend implements Backend {
     return bytes;
   }
 
-  /** Nothing that was deleted is still there. */
+  /** Frees nothing, because deleted rows take no space here. */
   async reclaim(): Promise<void> {
     await this.#pause();
   }
@@ -247,7 +245,7 @@ class MemoryBackend implements Backend {
     return { totalBytes: bytes, liveBytes: bytes, sortedBytes: bytes };
   }
 
-  /** A view has rows of its own. */
+  /** Does not wait for views, because each has its own copy of the rows. */
   async unread(): Promise<void> {
     await this.#pause();
   }
@@ -259,7 +257,7 @@ class MemoryBackend implements Backend {
     this.#state.holder = undefined;
   }
 
-  /** Nothing that is under way, or comes later, reaches the state any more. */
+  /** Prevents pending and future operations from reaching the state. */
   die(): void {
     this.#closed = true;
   }

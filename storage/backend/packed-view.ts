@@ -5,18 +5,15 @@ import { PACKED_SPACE } from './packs.ts';
 
 type Range = Parameters<BackendView['scan']>[1];
 
-/**
- * A view that gives the rows of packs one by one: packs are read as far as the database fetches them anyway, and what
- * is too much is kept for the next scan.
- */
+/** A view that unpacks packs into rows. Rows that were unpacked beyond a scan's limits are kept for the next scan. */
 export class PackedView implements BackendView {
   readonly #inner: BackendView;
-  /** The rows of a pack. Errors: CORRUPT. */
+  /** Returns the rows of a pack. Errors: CORRUPT. */
   readonly #open: (pack: BackendRow) => readonly BackendRow[];
-  /** Settles with the scan that was asked for last. */
+  /** Settles when the most recent scan has finished. */
   #turn: Promise<unknown> = Promise.resolve();
   #scansUnderWay = 0;
-  /** Rows that were read and not given out yet, from `#at` on; those before it were. */
+  /** Unpacked rows. Those from `#at` on have not been returned yet. */
   #rows: BackendRow[] = [];
   #at = 0;
   #closing: Promise<void> | undefined;
@@ -39,7 +36,9 @@ export class PackedView implements BackendView {
     return this.#closing;
   }
 
-  /** Begins within the call when no other reading is before it, so that the database works while the caller does. */
+  /**
+   * Runs scans in order. With none pending it starts synchronously, so the database works in parallel with the caller.
+   */
   async #inTurn(range: Range): Promise<readonly BackendRow[]> {
     if (this.#scansUnderWay++ > 0) await this.#turn;
     try {
@@ -52,7 +51,7 @@ export class PackedView implements BackendView {
     }
   }
 
-  /** Whether the first row at or behind `from` is among those that were read, and is not given out yet. */
+  /** Reports whether the first row at or after `from` is the next buffered row. */
   #hasNext(from: Uint8Array): boolean {
     const [last, next] = [this.#rows[this.#at - 1], this.#rows[this.#at]];
     if (last === undefined || next === undefined) return false;
@@ -60,8 +59,8 @@ export class PackedView implements BackendView {
   }
 
   /**
-   * Reads the packs from the one on that may have `from`. A pack under a later key than the range ends at may have rows
-   * of it.
+   * Reads packs, starting with the one that may contain `from`. The range's end is not passed on, because a pack whose
+   * key is past the end may still contain rows of the range.
    */
   async #read(from: Uint8Array, { limit, maxBytes }: Range): Promise<void> {
     this.#rows = [];

@@ -19,12 +19,11 @@ import { sizeOfWrite } from './write-queue.ts';
 type Ops = readonly BackendOp[];
 
 /**
- * Lays the revisions of a write together in packs (`packs.ts`), and puts checksums behind the values of all other
- * keyspaces (`checked.ts`): a database has the same work with a pack as with a row, so a hundred small rows in one cost
- * little more than one of them alone. Rows that follow all others, as new revisions do, are only written. Any other
- * write or delete of a row reads the packs around it and writes them anew: that is cheap when many rows are deleted at
- * a time and in the order of keys, and expensive otherwise. A pack that is damaged fails the read with DiskError
- * CORRUPT, and `onDamage` is told.
+ * Wraps a store so that the revisions of each write are stored in packs (`packs.ts`) and other values get checksums
+ * (`checked.ts`). A pack costs the database as much as a row, so a hundred small rows in one pack cost little more than
+ * one. Rows that sort after all existing rows, as new revisions do, are simply appended. Any other put or delete reads
+ * and rewrites the affected packs, which is cheap only for many rows at once in key order. A damaged pack fails the
+ * read with DiskError CORRUPT and is reported to `onDamage`.
  */
 export function packedStore(store: BackendStore, onDamage: (error: DiskError) => void): BackendStore {
   const checked = checkedStore(store, onDamage, PACKED_SPACE);
@@ -39,15 +38,15 @@ class PackedBackend implements Backend {
   readonly #inner: Backend;
   readonly #path: string;
   readonly #onDamage: (error: DiskError) => void;
-  /** No row has a key behind this one; undefined: not known. */
+  /** An upper bound on all row keys, or undefined if it is not known yet. */
   #lastKey: Uint8Array | undefined;
-  /** The newest write to the database. */
+  /** The most recent write to the database. */
   #newest: Promise<void> = Promise.resolve();
-  /** The newest write that had to read first, while it is under way: those that come behind it wait. */
+  /** The most recent pending write that must read packs first. Later writes wait for it. */
   #rewriting: Promise<void> | undefined;
-  /** Of those that read first and those behind them. */
+  /** Size of the pending writes that read packs first or wait for one that does. */
   #waitingBytes = 0;
-  /** Why such a write could not be made: no later one may be there without it. */
+  /** The error of a failed rewrite. All later writes fail with it, so that the stored writes have no gap. */
   #failure: unknown;
   #isClosing = false;
 
@@ -64,7 +63,9 @@ class PackedBackend implements Backend {
     if (packs !== undefined) return this.#writePacked(ops, packs, options);
     const sizeBytes = sizeOfWrite(ops);
     if (this.#waitingBytes > 0 && this.#waitingBytes + sizeBytes > BACKEND_LIMITS.maxQueuedBytes)
-      return Promise.reject(new DiskError('IO', this.#path, `${this.#waitingBytes} bytes of writes wait already`));
+      return Promise.reject(
+        new DiskError('IO', this.#path, `${this.#waitingBytes} bytes of writes are already queued`),
+      );
     this.#waitingBytes += sizeBytes;
     const rewritten: Promise<void> = (this.#rewriting ?? Promise.resolve())
       .then(() => this.#rewrite(ops, options))
@@ -81,7 +82,7 @@ class PackedBackend implements Backend {
     return (await this.getMany(space, [key]))[0];
   }
 
-  /** Keys that lie near each other are found with one read. */
+  /** Looks up keys in sorted order, so that keys in the same pack share one read. */
   async getMany(space: Keyspace, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
     if (space !== PACKED_SPACE || keys.length === 0) return this.#inner.getMany(space, keys);
     const found: (Uint8Array | undefined)[] = keys.map(() => undefined);
@@ -140,8 +141,7 @@ class PackedBackend implements Backend {
   }
 
   /**
-   * The rows of a write in packs, if it only adds some behind all others; undefined when it does something else, or
-   * that is unknown.
+   * Returns the packs for a write that only appends after all existing rows, or undefined if it may do anything else.
    */
   #newPacks(ops: Ops): Ops | undefined {
     const rows: BackendRow[] = [];
@@ -176,14 +176,14 @@ class PackedBackend implements Backend {
   }
 
   /**
-   * What becomes of the packs around the rows that a write changes: deletes first, because a pack may come again under
-   * its key.
+   * Returns the operations that rewrite the packs affected by a write. Deletes come first, since a pack's key may be
+   * reused.
    */
   async #changedPacks(ops: Ops): Promise<Ops> {
     const changes = sortedChanges(ops);
     const puts: BackendOp[] = [];
     const deletes: BackendOp[] = [];
-    /** Rows of packs that are written anew, and follow each other. */
+    /** Consecutive rows of the packs being rewritten. */
     let rows: BackendRow[] = [];
     const pack = (): void => {
       puts.push(...packed(rows));
@@ -196,7 +196,7 @@ class PackedBackend implements Backend {
       while (next < changes.length) {
         const from = (changes[next] as BackendOp).key;
         const found = await view.scan(PACKED_SPACE, { from, ...BACKEND_LIMITS.rewriteBounds });
-        pack(); // there may be others between
+        pack(); // unchanged packs may precede the ones just found
         if (found.length === 0) break;
         for (const row of found) {
           const end = firstBehind(changes, next, row.key);
@@ -236,7 +236,7 @@ class PackedBackend implements Backend {
   }
 }
 
-/** compareBytes(a, b) < 0, for keys of a few bytes, without a call of the system's for each. */
+/** Equivalent to compareBytes(a, b) < 0, but avoids a native call for short keys. */
 function isBefore(a: Uint8Array, b: Uint8Array): boolean {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
@@ -251,7 +251,7 @@ interface Pack {
   readonly rows: readonly BackendRow[];
 }
 
-/** The changes of packed rows, one for each key, the last one, in the order of the keys. */
+/** Returns the last change of each packed row, in key order. */
 function sortedChanges(ops: Ops): Ops {
   const sorted = ops.filter(({ space }) => space === PACKED_SPACE).sort((a, b) => compareBytes(a.key, b.key));
   return sorted.filter((op, i) => {
@@ -260,7 +260,7 @@ function sortedChanges(ops: Ops): Ops {
   });
 }
 
-/** The index of the first change from `start` on whose key is behind `key`. */
+/** Returns the index of the first change from `start` on whose key is greater than `key`. */
 function firstBehind(changes: Ops, start: number, key: Uint8Array): number {
   let i = start;
   while (i < changes.length && compareBytes((changes[i] as BackendOp).key, key) <= 0) i++;

@@ -6,14 +6,13 @@ import type { BackendOp, BackendRow } from './backend.ts';
 import { PREFIX_OF } from './keyspaces.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 
-/** The keyspace whose rows lie in packs: it has nearly all of them, and they are written in the order of their keys. */
+/** The keyspace that is stored in packs. It has nearly all rows, and they are written in key order. */
 export const PACKED_SPACE = 'revision';
 
 /**
- * A pack is one row of the database for many neighbouring rows of the keyspace `revision`, under the key of the last of
- * them: so the first pack at or behind a key is the one that has it, if any has. Its value is, for each row: size of
- * the key 2 B, size of the value 4 B, key, value; and behind them all a CRC-32 of keyspace, key of the pack and
- * everything before it. Numbers are little endian.
+ * A pack is one database row that holds many adjacent rows of the `revision` keyspace. Its key is that of its last row,
+ * so only the first pack at or after a key can contain that key. Its value has, for each row: key size 2 B, value size
+ * 4 B, key, value. A CRC-32 of the keyspace, the pack's key and all preceding bytes follows. Numbers are little endian.
  */
 
 type Put = Extract<BackendOp, { op: 'put' }>;
@@ -23,10 +22,7 @@ const CHECKSUM_BYTES = 4;
 const MAX_KEY_BYTES = 0xffff;
 const FIRST_CHECKSUM = crc32(Uint8Array.of(PREFIX_OF[PACKED_SPACE]));
 
-/**
- * Packs of `rows`, which are in the order of their keys: each of about BACKEND_LIMITS.packBytes at most, or of one row
- * that is longer.
- */
+/** Packs `rows`, which must be in key order. A pack holds about BACKEND_LIMITS.packBytes at most, or one larger row. */
 export function packed(rows: readonly BackendRow[]): readonly Put[] {
   const packs: Put[] = [];
   for (let first = 0; first < rows.length; ) {
@@ -47,18 +43,18 @@ function sizeInPack({ key, value }: BackendRow): number {
   return ROW_HEAD_BYTES + key.length + value.length;
 }
 
-/** Of rows[first, end), which take `sizeBytes`. */
+/** Returns the pack of rows[first, end), whose packed size is `sizeBytes`. */
 function packOf(rows: readonly BackendRow[], first: number, end: number, sizeBytes: number): Put {
   const bytes = allocateBytes(sizeBytes + CHECKSUM_BYTES);
   let at = 0;
   for (let i = first; i < end; i++) {
     const { key, value } = rows[i] as BackendRow;
-    assert(key.length <= MAX_KEY_BYTES, 'a key of a packed row has a size of two bytes');
+    assert(key.length <= MAX_KEY_BYTES, 'the key length of a packed row must fit in two bytes');
     bytes[at] = key.length;
     bytes[at + 1] = key.length >>> 8;
     writeUint32(bytes, at + 2, value.length);
     at += ROW_HEAD_BYTES;
-    for (let k = 0; k < key.length; k++) bytes[at + k] = key[k] as number; // a few bytes: quicker than a call
+    for (let k = 0; k < key.length; k++) bytes[at + k] = key[k] as number; // faster than set() for a few bytes
     at += key.length;
     bytes.set(value, at);
     at += value.length;
@@ -68,7 +64,7 @@ function packOf(rows: readonly BackendRow[], first: number, end: number, sizeByt
   return { op: 'put', space: PACKED_SPACE, key, value: bytes };
 }
 
-/** The rows of a pack, views of its bytes; undefined when these are not the bytes of the pack with this key. */
+/** Returns the rows of a pack as views of its bytes, or undefined if it is damaged or belongs to another key. */
 export function unpacked({ key, value: bytes }: BackendRow): readonly BackendRow[] | undefined {
   const end = bytes.length - CHECKSUM_BYTES;
   if (end <= 0 || checksumOf(key, bytes.subarray(0, end)) !== readUint32(bytes, end)) return undefined;

@@ -3,14 +3,14 @@ import type { Disk } from '../../io/interfaces.ts';
 import { BACKEND_LIMITS } from './limits.ts';
 
 /**
- * Removes the directory of a database, if it is there, bit by bit: a file system that gives back a gigabyte at once
- * keeps everybody waiting who syncs meanwhile, and that is the log of the member.
+ * Removes a database directory, if it exists, in small steps. A file system that frees a gigabyte at once stalls
+ * concurrent syncs, including those of the WAL.
  */
 export async function removeDatabase(disk: Disk, path: string): Promise<void> {
   const { removedAtOnceBytes, removePauseMs } = BACKEND_LIMITS;
   let bytes = 0;
   for (const name of await disk.list(path).catch(() => [])) {
-    bytes += await removeFile(disk, `${path}/${name}`).catch(() => 0); // what stays goes with the directory
+    bytes += await removeFile(disk, `${path}/${name}`).catch(() => 0); // removeTree removes any leftovers
     if (bytes < removedAtOnceBytes) continue;
     bytes = 0;
     await pause(removePauseMs);
@@ -18,7 +18,7 @@ export async function removeDatabase(disk: Disk, path: string): Promise<void> {
   await disk.removeTree(path);
 }
 
-/** Removes a file, bit by bit too; returns how many bytes went in the end. */
+/** Removes a file by truncating it in steps. Returns the bytes freed by the last step. */
 export async function removeFile(disk: Disk, path: string): Promise<number> {
   const { removedAtOnceBytes, removePauseMs } = BACKEND_LIMITS;
   const file = await disk.open(path, 'write');

@@ -9,26 +9,21 @@ type Binding = typeof import('@harperfast/rocksdb-js');
 
 export interface RocksOptions {
   readonly writeBufferBytes?: number;
-  /** LZ4. Off unless asked for: `size()` is then what was stored, and compactions leave the CPU to the member. */
+  /** Enables LZ4. Off by default, so that `size()` reflects the stored bytes and compactions use less CPU. */
   readonly compression?: boolean;
 }
 
-/**
- * An open database: what this room uses of the package, which gives a process that opens a path twice the same
- * database.
- */
+/** The parts of an open database that this module uses. The package shares one database among all opens of a path. */
 export interface OpenDatabase {
-  /** Has the revisions. */
+  /** The column family that holds the revisions. */
   readonly revisions: RocksDatabase;
-  /** Has all other keyspaces: the same, or another column family, so that both are written in one transaction. */
+  /** The column family of all other keyspaces. It may equal `revisions`; one transaction can write to both. */
   readonly others: RocksDatabase;
-  /**
-   * A transaction reads from the moment of its first read, if it has a snapshot, and writes all of its changes or none.
-   */
+  /** Starts an atomic transaction. With `hasSnapshot`, it reads the state as of its first read. */
   transaction(options: { readonly hasSnapshot: boolean }): Transaction;
-  /** Writes the memtables out, those of all column families as they were at one moment; a thread of the pool waits. */
+  /** Flushes the memtables of all column families atomically. Occupies a pool thread until done. */
   flush(): Promise<void>;
-  /** Writes the memtables out first: the package would do so while the process waits. */
+  /** Flushes and closes. The explicit flush avoids the package's own, which blocks the event loop. */
   close(): Promise<void>;
 }
 
@@ -37,10 +32,10 @@ const openPaths = new Set<string>();
 
 let binding: Promise<Binding> | undefined;
 
-/** The column family of all other keyspaces where revisions are apart from them; these are in the default one. */
+/** The column family of the other keyspaces under `revisionsApart`. Revisions are in the default column family. */
 const OTHERS = 'others';
 
-/** Opens the database in the directory `path`, made if it is not there. Errors: DiskError. */
+/** Opens the database in the directory `path`, creating it if necessary. Errors: DiskError. */
 export async function openDatabase(path: string, order: KeyOrder, options: RocksOptions): Promise<OpenDatabase> {
   binding ??= loadBinding();
   const { RocksDatabase, Store, Transaction } = await binding;
@@ -50,17 +45,17 @@ export async function openDatabase(path: string, order: KeyOrder, options: Rocks
     const store = new (withLongKeys(Store))(path, {
       keyEncoding: 'binary',
       encoding: false,
-      // Transactions that have no snapshot are written without a look for conflicts: there is one writer.
+      // Skips conflict checks for transactions without a snapshot. There is only one writer.
       pessimistic: true,
       compression: options.compression ? 'lz4' : 'none',
       writeBufferSize: options.writeBufferBytes ?? BACKEND_LIMITS.writeBufferBytes,
       maxWriteBufferNumber: BACKEND_LIMITS.writeBuffers,
-      maxWriteBufferSizeToMaintain: 1, // the history of conflicts, which is not used
+      maxWriteBufferSizeToMaintain: 1, // conflict history is not used
       maxOpenFiles: BACKEND_LIMITS.maxOpenFiles,
-      bloomFilterBitsPerKey: 0, // nearly all reads are of ranges
+      bloomFilterBitsPerKey: 0, // nearly all reads are range scans
       parallelismThreads: BACKEND_LIMITS.backgroundThreads,
       infoLogLevel: 2, // warnings
-      disableWAL: true, // the log of the member has all that is not written out yet
+      disableWAL: true, // the member's WAL covers everything not yet flushed
     });
     const revisions = new RocksDatabase(store).open();
     const isApart = order === 'revisionsApart';
@@ -73,7 +68,7 @@ export async function openDatabase(path: string, order: KeyOrder, options: Rocks
     const others = isApart
       ? revisions.use(OTHERS, { writeBufferSize: BACKEND_LIMITS.othersBufferBytes, disableWAL: true })
       : revisions;
-    // A stall of writes must not keep it: what is written out ends one.
+    // Do not wait for a write stall to end: flushing is what ends it.
     const flush = (): Promise<void> => revisions.flush({ allowWriteStall: true });
     return {
       revisions,
@@ -100,28 +95,28 @@ export async function openDatabase(path: string, order: KeyOrder, options: Rocks
 }
 
 /**
- * Read in the wrong order it would have no revisions, or no applied index, and a member that starts with it would have
- * lost everything.
+ * Throws CORRUPT if the database uses another key order. Read in the wrong order it would appear to have no revisions
+ * or no applied index, and the member would start with all data lost.
  */
 function assertOrder(revisions: RocksDatabase, path: string, order: KeyOrder): void {
   const [start, end] = STRANGE[order];
   const isOther =
     (order !== 'revisionsApart' && revisions.columns.includes(OTHERS)) ||
     [...revisions.getRange({ start, end, limit: 1, values: false })].length > 0;
-  if (isOther) throw new DiskError('CORRUPT', path, 'this database orders its keyspaces in another way than it should');
+  if (isOther) throw new DiskError('CORRUPT', path, 'this database has an unexpected keyspace order');
 }
 
 /**
- * Only processes that open a database need the package's binary, which exists for the systems that the package names.
+ * Loads the native binding lazily. Only processes that open a database need it, and it is not built for every platform.
  */
 async function loadBinding(): Promise<Binding> {
   try {
     const loaded = await import('@harperfast/rocksdb-js');
     loaded.RocksDatabase.config({
       blockCacheSize: BACKEND_LIMITS.blockCacheBytes,
-      commitThreads: 1, // there is one writer
+      commitThreads: 1, // there is only one writer
       verificationTableEntries: 0,
-      shutdownOnExit: false, // close() writes out what is to be
+      shutdownOnExit: false, // close() does the flushing
     });
     return loaded;
   } catch (error) {
@@ -134,7 +129,7 @@ async function loadBinding(): Promise<Binding> {
   }
 }
 
-/** The package copies keys into a buffer that ends at 4 KiB; longer ones (names of users) it takes as they are. */
+/** Supports long keys, such as user names, by bypassing the package's 4 KiB key buffer. */
 function withLongKeys(Base: typeof Store): typeof Store {
   return class extends Base {
     override encodeKey(key: Parameters<Store['encodeKey']>[0]): ReturnType<Store['encodeKey']> {

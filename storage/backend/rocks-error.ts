@@ -1,6 +1,6 @@
 import { DiskError, type DiskErrorCode } from '../../io/interfaces.ts';
 
-/** RocksDB says what happened only in words (Status::ToString). */
+/** RocksDB reports errors only as text (Status::ToString). */
 const CODE_OF: readonly (readonly [RegExp, DiskErrorCode])[] = [
   [/No space left|NoSpace/i, 'NO_SPACE'],
   [/corruption|checksum mismatch/i, 'CORRUPT'],
@@ -10,7 +10,7 @@ const CODE_OF: readonly (readonly [RegExp, DiskErrorCode])[] = [
   [/not open|closed/i, 'CLOSED'],
 ];
 
-/** A DiskError for what RocksDB failed with at `path`. */
+/** Converts a RocksDB error at `path` to a DiskError. */
 export function toBackendError(error: unknown, path: string): DiskError {
   if (error instanceof DiskError) return error;
   const text = error instanceof Error ? error.message : String(error);

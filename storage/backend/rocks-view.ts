@@ -16,7 +16,7 @@ interface ViewOf {
   readonly path: string;
   readonly keys: DatabaseKeys;
   readonly snapshot: Transaction;
-  /** Where the keyspaces other than revisions are. */
+  /** The column family of the keyspaces other than revisions. */
   readonly others: RocksDatabase;
 }
 
@@ -26,14 +26,13 @@ interface Row {
 }
 
 const NOTHING = new Uint8Array(0);
-/** Of no keyspace. */
+/** A key outside every keyspace. */
 const NO_KEY = Buffer.of(0);
 
 /**
- * A transaction that only reads: it holds a RocksDB snapshot, so whichever ranges are scanned later are of the same
- * moment. A scan that goes on where the last one stopped goes on with its iterator. Rows are read within the call: a
- * scan holds the process up for as long as its rows take. So that a reader of everything does not do so from the first
- * row to the last, the event loop has a turn between scans that follow one another.
+ * A read-only transaction. It holds a RocksDB snapshot, so all of its scans see the same state. A scan that continues
+ * where the previous one stopped reuses its iterator. Scans read synchronously and block the event loop, so the view
+ * yields between consecutive scans.
  */
 export class RocksView implements BackendView {
   readonly #path: string;
@@ -42,13 +41,13 @@ export class RocksView implements BackendView {
   readonly #keys: DatabaseKeys;
   readonly #onClosed: () => void;
   #iterator: Iterator<Row> | undefined;
-  /** The key that was returned last, while the iterator stands right behind it. */
+  /** The last key returned, while the iterator is positioned directly after it. */
   #lastKey: Buffer | undefined;
   /** A row that was read but belongs to the next scan. */
   #ahead: Row | undefined;
   #isClosed = false;
-  /** When the event loop had its last turn by this view. */
-  #turnedMs = performance.now();
+  /** When this view last yielded to the event loop. */
+  #yieldedMs = performance.now();
 
   constructor({ path, keys, snapshot, others }: ViewOf, onClosed: () => void) {
     this.#path = path;
@@ -56,7 +55,7 @@ export class RocksView implements BackendView {
     this.#others = others;
     this.#keys = keys;
     this.#onClosed = onClosed;
-    snapshot.getBinarySync(NO_KEY); // the first read is the moment of the snapshot
+    snapshot.getBinarySync(NO_KEY); // the first read takes the snapshot
   }
 
   async scan(space: Keyspace, range: Range): Promise<readonly BackendRow[]> {
@@ -68,9 +67,9 @@ export class RocksView implements BackendView {
       this.#leave();
       throw toBackendError(error, this.#path);
     }
-    if (performance.now() - this.#turnedMs >= BACKEND_LIMITS.scanTurnMs) {
+    if (performance.now() - this.#yieldedMs >= BACKEND_LIMITS.scanTurnMs) {
       await new Promise((resolve) => setImmediate(resolve));
-      this.#turnedMs = performance.now();
+      this.#yieldedMs = performance.now();
     }
     return rows;
   }
@@ -112,7 +111,7 @@ export class RocksView implements BackendView {
     return undefined;
   }
 
-  /** Puts the iterator in front of the first key of the keyspace at or behind `start`. */
+  /** Positions the iterator before the first key of the keyspace that is at or after `start`. */
   #position(space: Keyspace, start: Buffer): void {
     const last = this.#lastKey;
     const follows =

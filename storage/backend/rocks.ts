@@ -22,10 +22,10 @@ import { RocksView } from './rocks-view.ts';
 import { WriteQueue } from './write-queue.ts';
 
 /**
- * Opens the RocksDB database in the directory `path`, made if it is not there (its parent must be). What the end of a
- * process that did not close it, or a power cut, took is a suffix of the writes since the last sync. `order`: how a new
- * one orders its keyspaces, and how one that is there must have ordered them. Errors: DiskError, LOCKED among them, and
- * CORRUPT when it did otherwise.
+ * Opens the RocksDB database in the directory `path`, creating it if necessary; the parent must exist. A crash or power
+ * failure loses only a suffix of the writes since the last sync. `order` is the key order of a new database and must
+ * match that of an existing one.
+ * Errors: DiskError, including LOCKED, and CORRUPT if the order differs.
  */
 export async function openRocksBackend(
   disk: Disk,
@@ -36,7 +36,7 @@ export async function openRocksBackend(
   return new RocksBackend(disk, path, await openDatabase(path, order, options), new DatabaseKeys(order));
 }
 
-/** RocksDB databases by directory, which no other process may have open. */
+/** Returns a store of RocksDB databases, one per directory. No other process may have them open. */
 export function rocksStore(disk: Disk, options: RocksOptions = {}): BackendStore {
   return {
     open: (path, order) => openRocksBackend(disk, path, order, options),
@@ -105,25 +105,27 @@ class RocksBackend implements Backend {
     await this.#queue.add([], true);
   }
 
-  /** The range's share of the rows of its keyspace, as if there were no others: nearly everything is revisions. */
+  /**
+   * Estimates from the range's share of its keyspace's rows. Other keyspaces are ignored: nearly all data is revisions.
+   */
   async storedBytes(space: Keyspace, range: BackendRange): Promise<number> {
     const all = this.#keys.range(space, {});
     const some = this.#keys.range(space, range);
     const database = this.#familyOf(space);
     const share = this.#callSync(() => {
       let count = ([start, end]: readonly [Buffer, Buffer]): number => database.estimateCount({ start, end }).count;
-      // An estimate is as fine as a block of a table file, which has the keys of a hundred packs.
+      // Estimates have the granularity of a table block, which holds the keys of about a hundred packs.
       if (count(all) < BACKEND_LIMITS.countedRows) count = ([start, end]) => database.getKeysCount({ start, end });
       return Math.min(1, count(some) / Math.max(1, count(all)));
     });
     return Math.round(share * (await this.size()).totalBytes);
   }
 
-  /** RocksDB writes the memtable out, and works on its own threads; a thread of the pool waits for it. */
+  /** Flushes the memtable and compacts on RocksDB's own threads, while a pool thread waits. */
   async reclaim(space: Keyspace, range: BackendRange): Promise<void> {
     const [start, end] = this.#keys.range(space, range);
     this.#earlySync.wake();
-    // Of values that lie in files of their own only a compaction of the last level gives back all that is useless.
+    // Only a bottommost compaction frees all garbage in blob files.
     await this.#call(() => this.#familyOf(space).compact({ start, end, bottommost: true }));
   }
 
@@ -149,7 +151,7 @@ class RocksBackend implements Backend {
     return this.#closing;
   }
 
-  /** Of all column families. */
+  /** Returns a property summed over all column families. */
   #property(name: string): number {
     const { revisions, others } = this.#open;
     const families = revisions === others ? [revisions] : [revisions, others];
@@ -160,7 +162,7 @@ class RocksBackend implements Backend {
     return space === 'revision' ? this.#open.revisions : this.#open.others;
   }
 
-  /** One call of the database that close() waits for. */
+  /** Runs an asynchronous database call that close() waits for. */
   async #call<T>(work: () => Promise<T>): Promise<T> {
     this.#assertOpen();
     this.#underWay++;
@@ -173,7 +175,7 @@ class RocksBackend implements Backend {
     }
   }
 
-  /** One call that the database answers at once. Errors: DiskError, like those of all others. */
+  /** Runs a synchronous database call. Errors: DiskError. */
   #callSync<T>(work: () => T): T {
     this.#assertOpen();
     try {
@@ -187,7 +189,7 @@ class RocksBackend implements Backend {
     if (this.#closing !== undefined) throw new DiskError('CLOSED', this.#path, 'the backend is closed');
   }
 
-  /** The native side frees the database at once: nothing may be under way any more. */
+  /** Waits for all pending calls before closing, because the native side frees the database immediately. */
   async #close(): Promise<void> {
     await this.#queue.close();
     for (const view of this.#views) await view.close();
@@ -214,7 +216,7 @@ class RocksBackend implements Backend {
     const { revisions, others } = this.#open;
     const batch = this.#open.transaction({ hasSnapshot: false });
     const inBatch = { transaction: batch };
-    let key: Buffer | undefined; // the binding copies it at once, and most keys have the size of the one before
+    let key: Buffer | undefined; // reused: the binding copies it, and most keys have the same size
     for (const ops of writes) {
       for (const op of ops) {
         key = this.#keys.of(op.space, op.key, key);

@@ -10,18 +10,18 @@ interface Waiting {
   readonly reject: (error: DiskError) => void;
 }
 
-/** Bytes of the keys and values of a write, as limits count them. */
+/** Returns the size of a write's keys and values, as counted by the limits. */
 export function sizeOfWrite(ops: readonly BackendOp[]): number {
   return ops.reduce((sum, op) => sum + op.key.length + (op.op === 'put' ? op.value.length : 0), 0);
 }
 
-/** Writes one batch; all of it or nothing. */
+/** Writes one batch atomically. */
 export type CommitBatch = (writes: readonly (readonly BackendOp[])[], sync: boolean) => Promise<void>;
 
 /**
- * Brings writes to the database in call order. Invariant: one batch is under way at a time, because the pool's threads
- * would otherwise race and a later write could survive a crash that an earlier one does not. Writes that wait are
- * joined into one batch.
+ * Passes writes to the database in call order, merging queued writes into one batch. Invariant: only one batch is in
+ * flight. Otherwise the pool's threads could race, and a later write could survive a crash that an earlier one does
+ * not.
  */
 export class WriteQueue {
   readonly #path: string;
@@ -42,7 +42,9 @@ export class WriteQueue {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#closed) return Promise.reject(new DiskError('CLOSED', this.#path, 'the backend is closed'));
     if (this.#waitingBytes > 0 && this.#waitingBytes + sizeBytes > BACKEND_LIMITS.maxQueuedBytes) {
-      return Promise.reject(new DiskError('IO', this.#path, `${this.#waitingBytes} bytes of writes wait already`));
+      return Promise.reject(
+        new DiskError('IO', this.#path, `${this.#waitingBytes} bytes of writes are already queued`),
+      );
     }
     return new Promise((resolve, reject) => {
       this.#waiting.push({ ops, sizeBytes, sync, resolve, reject });
@@ -51,14 +53,14 @@ export class WriteQueue {
     });
   }
 
-  /** Takes no more writes; resolves when those that wait are written. */
+  /** Rejects further writes and resolves when the queued ones are written. */
   async close(): Promise<void> {
     this.#closed = true;
     await this.#running;
   }
 
   async #run(): Promise<void> {
-    await Promise.resolve(); // writes of the same turn of the event loop go together
+    await Promise.resolve(); // batch the writes of the same event loop turn
     while (this.#waiting.length > 0) {
       const batch = this.#takeBatch();
       try {

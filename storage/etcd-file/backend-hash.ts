@@ -3,13 +3,12 @@ import { crc32c } from '../../base/crc32c.ts';
 import type { BoltBucket } from './bolt-writer.ts';
 import { ETCD_META } from './buckets.ts';
 
-/** Rows that differ between members of one state: how far the log was applied, and the version of the layout. */
+/** Rows that can differ between members with the same state: the applied position and the storage version. */
 const NOT_STATE: ReadonlySet<string> = new Set([ETCD_META.consistentIndex, ETCD_META.term, ETCD_META.storageVersion]);
 
 /**
- * CRC-32C over the name of every bucket and the key and value of every row but those of `meta` that are no state, in
- * order. `assertWanted` is called between batches of rows and throws when the result is not wanted any more. Source:
- * the Hash call of etcd, server/storage/backend/backend.go.
+ * Returns the CRC-32C of every bucket name, key and value in order, except the `meta` rows in NOT_STATE.
+ * Source: etcd's Hash call, server/storage/backend/backend.go.
  */
 export async function backendHash(buckets: readonly Pick<BoltBucket, 'name' | 'rows'>[]): Promise<number> {
   let hash = 0;

@@ -1,13 +1,14 @@
 import { PAGE_SIZES } from './limits.ts';
 
 /**
- * The file format of bbolt, version 2 (integers little endian, as on every machine that etcd runs on):
+ * The bbolt file format, version 2. Integers are little endian, as on every machine that etcd runs on.
  *
- *   page     id 8 | flags 2 | count 2 | overflow 4 | elements | their bytes       overflow: further pages that belong to it
- *   leaf     element: flags 4 | position 4 | key size 4 | value size 4            position: from the element's own start
- *   branch   element: position 4 | key size 4 | child page 8                      key: not above the child's first
- *   bucket   a leaf's value: root page 8 | sequence 8; root 0: a leaf page follows in place
- *   meta     pages 0 and 1: magic 4 | version 4 | page size 4 | flags 4 | root 8 | sequence 8 | freelist 8 | pages 8 | txid 8 | FNV-1a 8
+ *   page     id 8 | flags 2 | count 2 | overflow 4 | elements | their bytes     overflow: number of extra pages
+ *   leaf     element: flags 4 | position 4 | key size 4 | value size 4          position: relative to the element
+ *   branch   element: position 4 | key size 4 | child page 8                    key: <= the child's first key
+ *   bucket   a leaf's value: root page 8 | sequence 8                           root 0: an inline leaf page follows
+ *   meta     pages 0 and 1: magic 4 | version 4 | page size 4 | flags 4 | root 8 | sequence 8 | freelist 8 |
+ *            pages 8 | txid 8 | FNV-1a 8
  *
  * Source: bbolt internal/common/{page,meta,inode}.go.
  */
@@ -16,7 +17,7 @@ export const ELEMENT_BYTES = 16;
 export const BUCKET_HEADER_BYTES = 16;
 export const META_BYTES = 64;
 
-/** The page size of files that are written here. */
+/** The page size of the files that Keelson writes. */
 export const PAGE_BYTES = 4096;
 
 export const PageFlag = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 } as const;
@@ -24,7 +25,7 @@ export const PageFlag = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 }
 /** The flag of a leaf element whose value is a bucket. */
 export const BUCKET_FLAG = 0x01;
 
-/** In the place of a freelist's page: there is none, and a writer works out which pages are free. */
+/** The freelist page id of a file without a freelist. A writer then computes the free pages itself. */
 const NO_FREELIST = 0xffff_ffff_ffff_ffffn;
 
 const MAGIC = 0xed0cdaed;
@@ -32,16 +33,16 @@ const VERSION = 2;
 
 export interface Meta {
   readonly pageBytes: number;
-  /** Page of the tree of buckets. */
+  /** The root page of the bucket tree. */
   readonly root: number;
-  /** undefined: the file has no freelist. */
+  /** Undefined if the file has no freelist. */
   readonly freelist: number | undefined;
-  /** Pages in use or free; what lies behind in the file counts for nothing. */
+  /** The number of pages, used or free. Anything after them in the file is ignored. */
   readonly pages: number;
   readonly txid: bigint;
 }
 
-/** A meta page, PAGE_BYTES long. */
+/** Encodes a meta page of PAGE_BYTES. */
 export function encodeMetaPage(id: 0 | 1, meta: Omit<Meta, 'freelist' | 'pageBytes'>): Buffer {
   const page = Buffer.alloc(PAGE_BYTES);
   writePageHeader(page, { id, flags: PageFlag.meta, count: 0, overflow: 0 });
@@ -57,7 +58,7 @@ export function encodeMetaPage(id: 0 | 1, meta: Omit<Meta, 'freelist' | 'pageByt
   return page;
 }
 
-/** The meta in the page that begins at `offset` of `bytes`; a text that says what is wrong with it. */
+/** Decodes the meta page at `offset`, or returns a string that describes why it is invalid. */
 export function decodeMeta(bytes: Buffer, offset: number): Meta | string {
   const at = offset + PAGE_HEADER_BYTES;
   if (bytes.length < at + META_BYTES) return 'the file is too short';
@@ -100,7 +101,7 @@ export function readPageHeader(page: Buffer): PageHeader {
   };
 }
 
-/** A 64-bit number; one beyond the safe integers, which no page number is, becomes infinite. */
+/** Reads a 64-bit number. Returns Infinity if it is not a safe integer, which every valid page number is. */
 export function safeNumber(bytes: Buffer, offset: number): number {
   const value = bytes.readBigUInt64LE(offset);
   return value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : Number.POSITIVE_INFINITY;

@@ -5,17 +5,17 @@ import { ETCD_FILE_LIMITS, PAGE_SIZES } from './limits.ts';
 
 const { blockBytes, cachedBlocks, maxPageBytes } = ETCD_FILE_LIMITS;
 
-/** A page with its overflow: its header was checked against where it stands, its elements were not. */
+/** A page with its overflow. Its header has been validated, but its elements have not. */
 export interface Page {
   readonly header: PageHeader;
   readonly bytes: Buffer;
 }
 
-/** The pages of a file, read as they are asked for; a few blocks are remembered. */
+/** Reads the pages of a file on demand, and caches a few blocks. */
 export class BoltPages {
   readonly meta: Meta;
   readonly #file: DiskFile;
-  /** In the order in which they were read. */
+  /** Cached blocks, in the order in which they were read. */
   readonly #blocks = new Map<number, Buffer>();
 
   private constructor(file: DiskFile, meta: Meta) {
@@ -24,8 +24,8 @@ export class BoltPages {
   }
 
   /**
-   * Reads the meta pages; the newer of those that are sound is in force. `sizeBytes` is how much of the file is the
-   * database. Errors: EtcdFileError CORRUPT; DiskError.
+   * Reads the meta pages and uses the newest valid one. `sizeBytes` is the size of the database within the file.
+   * Errors: EtcdFileError CORRUPT; DiskError.
    */
   static async open(file: DiskFile, sizeBytes: number): Promise<BoltPages> {
     const meta = await metaOf(file, sizeBytes);
@@ -34,7 +34,7 @@ export class BoltPages {
     return new BoltPages(file, meta);
   }
 
-  /** The page `id` and what it overflows into. Errors: EtcdFileError CORRUPT; DiskError. */
+  /** Reads page `id` and its overflow pages. Errors: EtcdFileError CORRUPT; DiskError. */
   async read(id: number): Promise<Page> {
     const { pageBytes, pages } = this.meta;
     if (id < 2 || id >= pages) throw corrupt(`something refers to page ${id}, the pages are 2 to ${pages - 1}`);
@@ -67,9 +67,7 @@ export class BoltPages {
   }
 }
 
-/**
- * The meta in force. The second page's place is known only from a page size, which a damaged first page does not tell.
- */
+/** Returns the newest valid meta. If the first page is damaged, tries every page size to locate the second. */
 async function metaOf(file: DiskFile, sizeBytes: number): Promise<Meta> {
   const head = asBuffer(await file.read(0, Math.min(sizeBytes, 2 * PAGE_SIZES.most)));
   const first = decodeMeta(head, 0);
@@ -84,7 +82,7 @@ async function metaOf(file: DiskFile, sizeBytes: number): Promise<Meta> {
     (best, meta) => (best === undefined || meta.txid > best.txid ? meta : best),
     undefined,
   );
-  if (newest === undefined) throw corrupt(`this is no snapshot or database of etcd's (${String(first)})`);
+  if (newest === undefined) throw corrupt(`this is not an etcd snapshot or database (${String(first)})`);
   return newest;
 }
 

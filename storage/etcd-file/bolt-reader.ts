@@ -15,12 +15,10 @@ import { ETCD_FILE_LIMITS } from './limits.ts';
 import { type BranchElement, elementsOf, type LeafElement } from './page-elements.ts';
 import { PageLedger } from './page-ledger.ts';
 
-/**
- * Reads a database of bbolt's page by page. Whatever the bytes are, errors are EtcdFileError (CORRUPT) and DiskError.
- */
+/** Reads a bbolt database page by page. For any input, the only errors are EtcdFileError (CORRUPT) and DiskError. */
 export class BoltReader {
   readonly #pages: BoltPages;
-  /** By name, in the order of the names. */
+  /** Bucket headers by name, in name order. */
   readonly #buckets = new Map<string, Buffer>();
   readonly #ledger: PageLedger | undefined;
 
@@ -30,8 +28,8 @@ export class BoltReader {
   }
 
   /**
-   * Reads the meta pages and the tree of buckets. `sizeBytes`: how much of the file is the database.
-   * `audit`: every page must turn out to have one use; then each bucket has to be read once, and `assertAudited` asked.
+   * Reads the meta pages and the bucket tree. `sizeBytes` is the size of the database within the file. With `audit`,
+   * every page must have exactly one use: read each bucket once, then call `assertAudited`.
    */
   static async open(file: DiskFile, sizeBytes: number, options: { readonly audit: boolean }): Promise<BoltReader> {
     const pages = await BoltPages.open(file, sizeBytes);
@@ -41,19 +39,18 @@ export class BoltReader {
     return reader;
   }
 
-  /** Bytes of the pages in use or free: the database without what lies behind. */
+  /** The size of all used and free pages, excluding any trailing bytes. */
   get sizeBytes(): number {
     return this.#pages.meta.pages * this.#pages.meta.pageBytes;
   }
 
-  /** The names of the buckets, byte strings, in order. */
+  /** The bucket names as byte strings, in order. */
   get bucketNames(): readonly string[] {
     return [...this.#buckets.keys()];
   }
 
   /**
-   * The rows of a bucket, a page at a time, in the order of their keys; views that stay valid. A bucket that is not
-   * there has none.
+   * Yields a bucket's rows in key order, one page at a time, as views that stay valid. A missing bucket has no rows.
    */
   async *rows(bucket: string): AsyncGenerator<readonly BoltRow[], void> {
     const value = this.#buckets.get(bucket);
@@ -65,7 +62,7 @@ export class BoltReader {
     }
   }
 
-  /** All rows of a bucket that is small. Errors: UNSUPPORTED when it is not. */
+  /** Returns all rows of a small bucket. Errors: UNSUPPORTED if it has too many. */
   async allRows(bucket: string): Promise<readonly BoltRow[]> {
     const all: BoltRow[] = [];
     for await (const rows of this.rows(bucket)) {
@@ -80,7 +77,7 @@ export class BoltReader {
     return all;
   }
 
-  /** What audits are for: without a freelist every page that is not in use is free. */
+  /** Completes the audit. Without a freelist there is nothing to check, because every unused page counts as free. */
   assertAudited(): void {
     if (this.#pages.meta.freelist !== undefined) this.#ledger?.assertComplete();
   }
@@ -96,7 +93,7 @@ export class BoltReader {
     }
   }
 
-  /** The leaves of a bucket: those of its tree, or the one that stands in place. */
+  /** Yields the leaves of a bucket's tree, or its inline leaf. */
   async *#leaves(bucket: Buffer): AsyncGenerator<readonly LeafElement[], void> {
     if (bucket.length < BUCKET_HEADER_BYTES) throw corrupt(`a bucket of ${bucket.length} bytes`);
     const root = safeNumber(bucket, 0);
@@ -104,7 +101,7 @@ export class BoltReader {
     const bytes = bucket.subarray(BUCKET_HEADER_BYTES);
     if (bytes.length < PAGE_HEADER_BYTES) throw corrupt(`a bucket of ${bucket.length} bytes`);
     const header = readPageHeader(bytes);
-    if (header.flags !== PageFlag.leaf) throw corrupt('a bucket in place that is not one leaf');
+    if (header.flags !== PageFlag.leaf) throw corrupt('an inline bucket is not a single leaf');
     const order = new Order();
     yield this.#leaf({ header, bytes }, order);
   }
@@ -147,7 +144,7 @@ export class BoltReader {
     const { header, bytes } = await this.#pages.read(freelist);
     if (header.flags !== PageFlag.freelist) throw corrupt('it should be the freelist', freelist);
     this.#ledger?.use(freelist, header.overflow + 1);
-    // A count of 0xffff stands for one that does not fit: it comes first in the list then.
+    // A count of 0xffff means that the real count is the first element of the list.
     const isLong = header.count === 0xffff;
     const count = isLong ? safeNumber(bytes, PAGE_HEADER_BYTES) : header.count;
     const from = PAGE_HEADER_BYTES + (isLong ? 8 : 0);
@@ -156,7 +153,7 @@ export class BoltReader {
   }
 }
 
-/** Reads a whole database, to see that it is sound. Errors: EtcdFileError CORRUPT; DiskError. */
+/** Reads a whole database to verify it. Errors: EtcdFileError CORRUPT; DiskError. */
 export async function auditBoltFile(file: DiskFile, sizeBytes: number): Promise<void> {
   const reader = await BoltReader.open(file, sizeBytes, { audit: true });
   for (const bucket of reader.bucketNames) {
@@ -166,12 +163,12 @@ export async function auditBoltFile(file: DiskFile, sizeBytes: number): Promise<
 }
 
 /**
- * Keys must rise through the whole tree. That also ends every walk: what leads back, or twice to the same page, does
- * not rise.
+ * Checks that keys ascend through the whole tree. This also makes every walk terminate: a cycle or a shared page breaks
+ * the order.
  */
 class Order {
   #last: Uint8Array | undefined;
-  /** The key that the branch above gives the page that is read: its keys are not below. */
+  /** The parent branch's key for the current page, a lower bound on its keys. */
   #least: Uint8Array | undefined;
 
   next(key: Uint8Array, page: number): void {

@@ -16,30 +16,27 @@ export interface BoltRow {
   readonly value: Uint8Array;
 }
 
-/**
- * A bucket to be written. `rows` is asked twice and must give the same rows each time, keys strictly ascending and not
- * empty.
- */
+/** A bucket to write. `rows` is called twice and must yield the same rows, with non-empty, strictly ascending keys. */
 export interface BoltBucket {
   readonly name: Uint8Array;
   rows(): AsyncIterable<readonly BoltRow[]>;
 }
 
-/** How a file will look, before any of it is written. */
+/** The layout of a file, computed before it is written. */
 export interface BoltPlan {
   readonly sizeBytes: number;
-  /** Page of the tree of buckets. */
+  /** The root page of the bucket tree. */
   readonly root: number;
 }
 
-/** The newest transaction of a written file; its other meta page is of the one before. */
+/** The transaction id of a written file. Its other meta page has the previous id. */
 const TXID = 2n;
 /** Pages 0 and 1 are meta pages. */
 const FIRST_PAGE = 2;
 
 /**
- * Lays the pages out without writing them: the meta pages come first in a file and must know the end. Buckets are in
- * order of their names.
+ * Computes the layout without writing, because the meta pages come first and record the page count. The buckets must be
+ * sorted by name.
  */
 export async function planBoltFile(buckets: readonly BoltBucket[]): Promise<BoltPlan> {
   const counter = new PageCounter();
@@ -48,10 +45,7 @@ export async function planBoltFile(buckets: readonly BoltBucket[]): Promise<Bolt
   return { root: packing.root, sizeBytes: counter.pages * PAGE_BYTES };
 }
 
-/**
- * The bytes of the file, in pieces of whole pages. Holds one batch of rows and a page a level; the rows must be those
- * of the plan.
- */
+/** Yields the file in whole pages, holding one batch of rows and one page per level. The rows must match the plan. */
 export async function* writeBoltFile(buckets: readonly BoltBucket[], plan: BoltPlan): AsyncGenerator<Buffer, void> {
   const meta = { root: plan.root, pages: plan.sizeBytes / PAGE_BYTES };
   yield encodeMetaPage(0, { ...meta, txid: TXID });
@@ -68,17 +62,17 @@ export async function* writeBoltFile(buckets: readonly BoltBucket[], plan: BoltP
   );
 }
 
-/** One tree a bucket, and at the end the tree of the buckets. */
+/** Packs one tree per bucket, followed by the bucket tree. */
 class BucketPacking {
   readonly #sink: PageSink;
-  /** Page of the tree of buckets, when everything is packed. */
+  /** The root page of the bucket tree, set when packing is complete. */
   root = 0;
 
   constructor(sink: PageSink) {
     this.#sink = sink;
   }
 
-  /** Packs everything; stops after every batch, so that the pages which it filled can be taken away. */
+  /** Packs all buckets, yielding after every batch so that the caller can take the finished pages. */
   async *all(buckets: readonly BoltBucket[]): AsyncGenerator<'packed', void> {
     const top = new TreePacker(this.#sink);
     for (const bucket of buckets) {
@@ -103,7 +97,7 @@ function bucketAt(root: number): Buffer {
   return value;
 }
 
-/** A bucket without rows has no page of its own: an empty leaf follows in place. */
+/** Returns an empty bucket, which has an inline empty leaf instead of a page. */
 function emptyBucket(): Buffer {
   const value = Buffer.alloc(BUCKET_HEADER_BYTES + PAGE_HEADER_BYTES);
   writePageHeader(value.subarray(BUCKET_HEADER_BYTES), { id: 0, flags: PageFlag.leaf, count: 0, overflow: 0 });
@@ -139,7 +133,7 @@ class PageBuilder implements PageSink {
     return id;
   }
 
-  /** The pages since the last call. */
+  /** Returns the pages built since the last call. */
   take(): readonly Buffer[] {
     const built = this.#built;
     this.#built = [];
@@ -147,7 +141,7 @@ class PageBuilder implements PageSink {
   }
 }
 
-/** Writes an element's header at `header` and its bytes at `at`; answers where the next one's bytes go. */
+/** Writes an element's header at `header` and its bytes at `at`. Returns the offset for the next element's bytes. */
 function writeElement(page: Buffer, header: number, at: number, element: PageElement): number {
   const { key } = element;
   page.set(key, at);

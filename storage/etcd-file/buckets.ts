@@ -1,7 +1,7 @@
 import { utf8Bytes } from '../../base/bytes.ts';
 import { readUint64, writeUint64 } from '../mvcc/revision-key.ts';
 
-/** Every bucket that etcd makes, in the order of their names. Source: etcd server/storage/schema/bucket.go. */
+/** All buckets that etcd creates, sorted by name. Source: etcd server/storage/schema/bucket.go. */
 export const ETCD_BUCKETS = [
   'alarm',
   'auth',
@@ -15,10 +15,7 @@ export const ETCD_BUCKETS = [
   'meta',
 ] as const;
 
-/**
- * Those of authentication: the rows of the backend's keyspace `auth` are theirs, the bucket's name and a slash before
- * each key.
- */
+/** The auth buckets. The backend's `auth` keyspace stores their rows under the key `BUCKET/KEY`. */
 export const AUTH_BUCKETS = ['auth', 'authRoles', 'authUsers'] as const;
 
 export type EtcdBucket = (typeof ETCD_BUCKETS)[number];
@@ -29,9 +26,9 @@ export const ETCD_META = {
   consistentIndex: 'consistent_index',
   /** 8 bytes: its term. Since 3.5. */
   term: 'term',
-  /** JSON: the voters and learners of consensus. Since 3.5. */
+  /** JSON: the Raft voters and learners. Since 3.5. */
   confState: 'confState',
-  /** A revision key: compaction was asked for at this revision; and was carried through. */
+  /** Revision keys: the revision of the last requested compaction, and of the last finished one. */
   scheduledCompact: 'scheduledCompactRev',
   finishedCompact: 'finishedCompactRev',
   /** Text: the version of the layout. Since 3.6. */
@@ -49,7 +46,7 @@ export interface EtcdRevision {
   readonly isTombstone: boolean;
 }
 
-/** A key of the bucket `key`, and a value of the compaction rows. */
+/** Encodes a revision as used for keys of the `key` bucket and values of the compaction rows. */
 export function encodeEtcdRevision(main: number, sub: number): Uint8Array {
   const key = new Uint8Array(REVISION_BYTES);
   writeUint64(key, 0, main);
@@ -58,7 +55,7 @@ export function encodeEtcdRevision(main: number, sub: number): Uint8Array {
   return key;
 }
 
-/** What such bytes say; undefined when they are none. */
+/** Decodes a revision key, or returns undefined if it is malformed. */
 export function decodeEtcdRevision(key: Uint8Array): EtcdRevision | undefined {
   const isTombstone = key.length === REVISION_BYTES + 1;
   if (key.length !== REVISION_BYTES && !isTombstone) return undefined;
@@ -73,7 +70,7 @@ export function uint64Bytes(value: number): Uint8Array {
   return bytes;
 }
 
-/** JSON in which ids are numbers of 64 bits, as etcd writes it: JavaScript's numbers would round them. */
+/** Encodes JSON with ids as 64-bit numbers, as etcd does. JavaScript numbers would round them. */
 export function jsonWithIds(fields: Readonly<Record<string, unknown>>): Uint8Array {
   const parts = Object.entries(fields)
     .filter(([, value]) => value !== undefined)

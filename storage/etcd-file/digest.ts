@@ -4,20 +4,20 @@ import { EtcdFileError } from './etcd-file-error.ts';
 
 /** Bytes of the SHA-256 that ends a snapshot file. */
 export const DIGEST_BYTES = 32;
-/** Databases are whole disk sectors: a rest of DIGEST_BYTES is a digest. Source: etcd v3_snapshot.go, hasChecksum. */
+/**
+ * A database is a whole number of sectors, so a remainder of DIGEST_BYTES is a digest. Source: etcd v3_snapshot.go,
+ * hasChecksum.
+ */
 const SECTOR_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 
-/** How much of a file is the database, and whether a digest follows. */
+/** Returns the size of the database within a file, and whether a digest follows it. */
 export function databaseBytes(fileBytes: number): { readonly sizeBytes: number; readonly hasDigest: boolean } {
   const hasDigest = fileBytes % SECTOR_BYTES === DIGEST_BYTES;
   return { sizeBytes: hasDigest ? fileBytes - DIGEST_BYTES : fileBytes, hasDigest };
 }
 
-/**
- * The SHA-256 of the database in a file, compared with the one at its end if there is one. Errors: EtcdFileError
- * DIGEST; DiskError.
- */
+/** Computes the database's SHA-256 and compares it with the trailing digest, if any. Errors: DiskError. */
 export async function digestOf(
   file: DiskFile,
 ): Promise<{ readonly digest: Buffer; readonly hasDigest: boolean; readonly isEqual: boolean }> {

@@ -1,16 +1,16 @@
 export type EtcdFileErrorCode =
-  /** A page, a checksum or a row is not what it should be: the file is damaged or is none of etcd's. */
+  /** A page, checksum or row is invalid: the file is damaged or is not an etcd file. */
   | 'CORRUPT'
-  /** Not the SHA-256 that the file ends with, or no SHA-256 where one is required. */
+  /** The trailing SHA-256 does not match, or is required and missing. */
   | 'DIGEST'
-  /** A sound file that asks for something that this program does not do. */
+  /** The file is valid but needs a feature that Keelson does not support. */
   | 'UNSUPPORTED';
 
-/** A snapshot file that must not be used, and why. */
+/** The reason why a snapshot file cannot be used. */
 export class EtcdFileError extends Error {
   override readonly name = 'EtcdFileError';
   readonly code: EtcdFileErrorCode;
-  /** The page at which it was found, if it was one. */
+  /** The page on which the problem was found, if any. */
   readonly page: number | undefined;
 
   constructor(code: EtcdFileErrorCode, detail: string, page?: number) {
@@ -19,7 +19,7 @@ export class EtcdFileError extends Error {
     this.page = page;
   }
 
-  /** The same, naming the file. */
+  /** Returns the same error with `path` in its message. */
   in(path: string): EtcdFileError {
     return new EtcdFileError(this.code, `${path}: ${this.message}`);
   }

@@ -5,8 +5,8 @@ import { Reader, WireError } from '../../proto/reader.ts';
 import { EtcdFileError } from './etcd-file-error.ts';
 
 /**
- * etcd's log, as far as it tells what the database beside it lacks. A file is a row of frames, zeros behind the last
- * one:
+ * Reads enough of etcd's WAL to find the entries that its database has not applied. A file is a sequence of frames,
+ * followed by zeros:
  *
  *   frame    length 8 (little endian; the upper byte 0x80 | padding, or 0) | record | padding to 8 bytes
  *   record   1: type | 2: CRC-32C of all data so far | 3: data
@@ -16,27 +16,27 @@ import { EtcdFileError } from './etcd-file-error.ts';
  */
 const RecordType = { entry: 2, crc: 4, snapshot: 5 } as const;
 
-/** An entry of the log and whether it changes what a snapshot file holds: keys, leases, users. */
+/** A log entry, and whether it changes the contents of a snapshot file (keys, leases, users). */
 export interface EtcdLogEntry {
   readonly index: number;
   readonly isChange: boolean;
 }
 
 /**
- * The entries behind `applied` in the log in `dir`, in order. Only the last files are read. Errors: EtcdFileError
- * CORRUPT when the log is torn, which it is not after a clean stop; DiskError.
+ * Returns the entries after `applied` in the WAL in `dir`, in order. Reads only the last files.
+ * Errors: EtcdFileError CORRUPT if the log is torn, which cannot happen after a clean stop; DiskError.
  */
 export async function entriesBehind(disk: Disk, dir: string, applied: number): Promise<readonly EtcdLogEntry[]> {
   const names = (await disk.list(dir)).filter((name) => /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/.test(name));
-  if (names.length === 0) throw new EtcdFileError('UNSUPPORTED', `${dir} has no log of etcd's`);
+  if (names.length === 0) throw new EtcdFileError('UNSUPPORTED', `${dir} contains no etcd WAL`);
   let found: EtcdLogEntry[] = [];
   for (const name of names.reverse()) {
     const path = join(dir, name);
     found = [...(await entriesOf(disk, path)), ...found];
-    // The name tells the first index in the file.
+    // The file name contains the first index in the file.
     if (Number.parseInt(name.slice(17, 33), 16) <= applied + 1) break;
   }
-  // An entry takes the place of everything from its index on that was written before it.
+  // An entry replaces all previously written entries from its index on.
   const last = new Map<number, EtcdLogEntry>();
   for (const entry of found) {
     for (let index = entry.index; last.delete(index); ) index++;
@@ -78,24 +78,23 @@ function entryOf(data: Uint8Array): EtcdLogEntry | undefined {
 }
 
 /**
- * Fields of InternalRaftRequest that change nothing that a snapshot file holds for others: its header and id, requests
- * of the second API, reads, alarms, remaining seconds of leases, logins, and what members say of themselves. Source:
- * etcd raft_internal.proto.
+ * Fields of InternalRaftRequest that change nothing that an import carries over: header and id, v2 requests, reads,
+ * alarms, lease checkpoints, logins, and member attributes. Source: etcd raft_internal.proto.
  */
 const NO_CHANGE: ReadonlySet<number> = new Set([1, 2, 3, 10, 11, 100, 1012, 1300, 1301, 1302]);
 
 function isChange(request: Uint8Array): boolean {
-  if (request.length === 0) return false; // of a new leader
+  if (request.length === 0) return false; // a new leader's empty entry
   const fields = fieldsOf(request);
   if (fields === undefined) return true;
-  // Up to 3.4 a request of the second API stands there itself: its second field is a method of HTTP.
+  // Up to etcd 3.4, an entry may be a bare v2 request, whose second field is an HTTP method.
   if (/^(GET|QGET|PUT|POST|DELETE|SYNC)$/.test(Buffer.from(bytesOf(fields, 2)).toString('latin1'))) return false;
   return [...fields.keys()].some((field) => !NO_CHANGE.has(field));
 }
 
 type Fields = ReadonlyMap<number, number | Uint8Array>;
 
-/** The fields of a message by number, those of 64 bits and of bytes; undefined when these bytes are none. */
+/** Returns a message's varint and length-delimited fields by number, or undefined if it is malformed or has others. */
 function fieldsOf(message: Uint8Array): Fields | undefined {
   const fields = new Map<number, number | Uint8Array>();
   const reader = new Reader(message);

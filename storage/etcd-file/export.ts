@@ -17,15 +17,12 @@ import {
 import { ETCD_FILE_LIMITS } from './limits.ts';
 
 /**
- * The layout that is written: etcd 3.5's, which 3.5 starts on and 3.6 brings to its own. A file in 3.6's layout would
- * differ by the row `storageVersion` alone, and 3.5 would refuse the cluster version that goes with it.
+ * The layout that is written. etcd 3.5 uses it directly and 3.6 migrates it. The 3.6 layout differs only by the
+ * `storageVersion` row, but 3.5 would reject its cluster version.
  */
 export const EXPORTED_VERSION = '3.5.0';
 
-/**
- * etcd's buckets, in the order of their names, as a frozen view of the backend has them. The view must stay open as
- * long as they are read.
- */
+/** Presents a backend view as etcd's buckets, sorted by name. The view must stay open while they are read. */
 export async function etcdBuckets(view: BackendView): Promise<readonly BoltBucket[]> {
   const small = await smallBuckets(view);
   return ETCD_BUCKETS.map((name) => ({ name: utf8Bytes(name), rows: () => rowsOf(view, name, small) }));
@@ -41,7 +38,7 @@ async function* rowsOf(
       yield rows.map(({ key, value }) => ({ key: etcdRevisionKey(key), value }));
     }
   } else if (name === 'lease') {
-    yield* scan(view, 'lease'); // the same bytes in both
+    yield* scan(view, 'lease'); // the encoding is identical
   } else if (isAuthBucket(name)) {
     const prefix = utf8Bytes(`${name}/`);
     for await (const rows of scan(view, 'auth', prefix)) {
@@ -53,8 +50,8 @@ async function* rowsOf(
 }
 
 /**
- * Those that are made of a few rows. Alarms are about members, and a restored cluster has other members: they are left
- * out.
+ * Builds the buckets that have few rows. Alarms are omitted: they refer to members, and a restored cluster has new
+ * ones.
  */
 async function smallBuckets(view: BackendView): Promise<ReadonlyMap<EtcdBucket, readonly BoltRow[]>> {
   const removed: BoltRow[] = [];
@@ -85,14 +82,14 @@ function metaRows({ key, value }: BoltRow): readonly BoltRow[] {
     return [row(ETCD_META.consistentIndex, uint64Bytes(index)), row(ETCD_META.term, uint64Bytes(term))];
   }
   if (isNamed(META.compact)) {
-    // Not said to be finished: superseded revisions may still be in the view, and a member that opens the file deletes
-    // what is left.
+    // Do not mark the compaction as finished: the view may still have superseded revisions, which the member that opens
+    // the file then deletes.
     return [row(ETCD_META.scheduledCompact, encodeEtcdRevision(readUint64(value, 0), 0))];
   }
   return isNamed(META.conf) ? [row(ETCD_META.confState, confState(value))] : [];
 }
 
-/** raftpb.ConfState as Go's encoder writes it: what is empty is left out, auto_leave never. */
+/** Encodes raftpb.ConfState as Go's JSON encoder does: empty lists are omitted, auto_leave never is. */
 function confState(value: Uint8Array): Uint8Array {
   const { voters, learners, votersOutgoing, learnersNext, autoLeave } = decodeConfRow(value);
   const some = (ids: readonly bigint[]): readonly bigint[] | undefined => (ids.length > 0 ? ids : undefined);
@@ -116,7 +113,7 @@ function memberRow({ ID, name, peerURLs, clientURLs, isLearner }: Member): BoltR
   return { key: idBytes(ID), value: jsonWithIds(fields) };
 }
 
-/** An id as the key of its row: hexadecimal without leading zeros. */
+/** Returns the row key of an id: hexadecimal without leading zeros. */
 function idBytes(id: bigint): Uint8Array {
   return utf8Bytes(BigInt.asUintN(64, id).toString(16));
 }
@@ -129,7 +126,7 @@ function isAuthBucket(name: EtcdBucket): boolean {
   return AUTH_BUCKETS.some((bucket) => bucket === name);
 }
 
-/** The rows of a keyspace whose keys begin with `prefix`, which ends below 0xff. */
+/** Yields the rows of a keyspace whose keys start with `prefix`. The last byte of `prefix` must be below 0xff. */
 async function* scan(
   view: BackendView,
   space: Keyspace,

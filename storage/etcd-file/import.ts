@@ -15,36 +15,36 @@ import { ETCD_FILE_LIMITS } from './limits.ts';
 
 export interface ImportOptions {
   /**
-   * Raises the current revision by so much and makes it the compact revision, so that no client meets a revision a
-   * second time with another meaning, and every watch from before begins anew; 0: revisions stay as they are.
+   * Increases the current revision by this amount and makes it the compact revision, so that clients never see a
+   * revision reused and all earlier watches must restart. 0 leaves the revisions unchanged.
    */
   readonly bumpRevision: number;
-  /** Leaves users, roles and whether passwords are asked for out: the restored store is open to every client. */
+  /** Omits users, roles and the auth-enabled flag, so that the restored store is open to every client. */
   readonly dropAuth: boolean;
 }
 
-/** What was read. */
+/** A summary of an import. */
 export interface Imported {
   /** The store's current revision after the restore. */
   readonly revision: number;
-  /** 0: nothing was ever compacted. */
+  /** 0 if the store was never compacted. */
   readonly compactRevision: number;
-  /** Rows: revisions of keys, compacted ones and tombstones included. */
+  /** The number of revision rows, including compacted ones and tombstones. */
   readonly revisions: number;
   readonly leases: number;
 }
 
 /**
- * The rows of an etcd file as rows of a backend, in batches: revisions, leases, users and roles, the compact revision.
- * The members of the cluster and how far its log had come are the old cluster's and left out; alarms are, too. Returns
- * what it was. Errors: EtcdFileError; DiskError.
+ * Converts an etcd file to batches of backend rows: revisions, leases, users, roles and the compact revision. Members,
+ * the applied position and alarms belong to the old cluster and are omitted. Returns a summary.
+ * Errors: EtcdFileError; DiskError.
  */
 export async function* importRows(
   file: BoltReader,
   options: ImportOptions,
 ): AsyncGenerator<readonly BackendOp[], Imported> {
   if (!file.bucketNames.includes('key'))
-    throw new EtcdFileError('CORRUPT', 'this is no database of etcd 3: it has no bucket "key"');
+    throw new EtcdFileError('CORRUPT', 'this is not an etcd v3 database: it has no bucket "key"');
   let leases = 0;
   for await (const rows of file.rows('lease')) {
     leases += rows.length;
@@ -83,11 +83,11 @@ function raised(revision: number): { readonly revision: number; readonly compact
   return { revision, compactRevision: revision };
 }
 
-/** Checks the rows of the bucket `key`, which come in order, and turns them into the backend's. */
+/** Validates the rows of the `key` bucket, in order, and converts them to backend rows. */
 class History {
   rows = 0;
   #last: EtcdRevision | undefined;
-  /** Row key of the last row that holds a raised revision and no key. A later one takes its place. */
+  /** The key of the last placeholder row, which records a bumped revision. A later placeholder replaces it. */
   #raised: Uint8Array | undefined;
 
   get revision(): number {
@@ -104,7 +104,7 @@ class History {
     return [{ op: 'put', space: 'revision', key: encodeRevisionKey(at.main, at.sub, at.isTombstone), value }];
   }
 
-  /** A row without a key, which holds the revision. Source: etcd v3_snapshot.go, unsafeBumpBucketsRevision. */
+  /** Records `revision` in a placeholder row without a key. Source: etcd v3_snapshot.go, unsafeBumpBucketsRevision. */
   raiseTo(revision: number): readonly BackendOp[] {
     return this.#raise(encodeRevisionKey(revision, 0, false));
   }
@@ -123,8 +123,8 @@ class History {
 }
 
 /**
- * A tombstone has a key; a put has one, too, and its own revision, unless it is the empty row that holds a raised
- * revision.
+ * Reports whether a row is consistent: a tombstone has a key, and a put has a key and its own revision, unless it is
+ * the placeholder for a bumped revision.
  */
 function fits(at: EtcdRevision, fields: KeyValueFields): boolean {
   if (fields.keyEnd === 0) return !at.isTombstone && fields.modRevision === 0;
@@ -144,7 +144,7 @@ function isAuthRow(bucket: (typeof AUTH_BUCKETS)[number], { key }: BoltRow): boo
   return bucket !== 'auth' || ['authEnabled', 'authRevision'].includes(utf8Text(key));
 }
 
-/** Damaged users and roles are found here, not when a client logs in. */
+/** Converts an auth row. Decoding it detects damaged users and roles now rather than when a client logs in. */
 function authOp(bucket: (typeof AUTH_BUCKETS)[number], { key, value }: BoltRow): BackendOp {
   try {
     if (bucket === 'authUsers') decodeUser(value);
@@ -165,8 +165,7 @@ function leaseOf(value: Uint8Array): LeaseRow | undefined {
 }
 
 /**
- * The later of what was asked for and what was carried through: rows that are superseded below it are deleted when a
- * member starts.
+ * Returns the later of the scheduled and finished compact revisions. A member deletes superseded rows when it starts.
  */
 async function compactRevisionOf(file: BoltReader): Promise<number> {
   let compacted = 0;
@@ -183,6 +182,6 @@ async function compactRevisionOf(file: BoltReader): Promise<number> {
 function notARow(bucket: string, key: Uint8Array): EtcdFileError {
   return new EtcdFileError(
     'CORRUPT',
-    `the row ${Buffer.from(key).toString('hex')} of the bucket "${bucket}" is none that etcd writes`,
+    `the row ${Buffer.from(key).toString('hex')} of the bucket "${bucket}" is not a valid etcd row`,
   );
 }

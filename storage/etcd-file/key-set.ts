@@ -3,12 +3,12 @@ import { createHash } from 'node:crypto';
 const FIRST_SLOTS = 1 << 12;
 
 /**
- * Counts the keys that exist after puts and deletes, by fingerprints of 63 bits: 8 bytes a key and half as much in
- * reserve, however long the keys are. Two keys with the same fingerprint count as one (one in a million times at 4
+ * Counts the keys that exist after a sequence of puts and deletes, using 63-bit fingerprints: 8 bytes per slot in a
+ * table at most half full, regardless of key length. Colliding keys count as one (a one-in-a-million chance at 4
  * million keys).
  */
 export class KeySet {
-  /** Two words a slot: the fingerprint, its lowest bit saying whether the key exists. No fingerprint is 0. */
+  /** Two words per slot: a non-zero fingerprint whose lowest bit records whether the key exists. */
   #slots = new Uint32Array(2 * FIRST_SLOTS);
   #used = 0;
   #live = 0;
@@ -38,7 +38,7 @@ export class KeySet {
     if (2 * this.#used > this.#slots.length / 2) this.#grow();
   }
 
-  /** Where the fingerprint is, or the free slot where it goes. */
+  /** Returns the slot of the fingerprint, or the free slot where it belongs. */
   #find(high: number, low: number): number {
     const slots = this.#slots.length / 2;
     let slot = high % slots;

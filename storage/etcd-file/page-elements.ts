@@ -13,13 +13,13 @@ export interface BranchElement {
   readonly child: number;
 }
 
-/** What is in a page of a tree, every size checked. Errors: EtcdFileError CORRUPT. */
+/** Returns the elements of a tree page, with all sizes validated. Errors: EtcdFileError CORRUPT. */
 export function elementsOf(
   page: Page,
 ): { readonly leaf: readonly LeafElement[] } | { readonly branch: readonly BranchElement[] } {
   const { id, flags, count } = page.header;
   if (PAGE_HEADER_BYTES + ELEMENT_BYTES * count > page.bytes.length)
-    throw corrupt(`${count} elements do not fit into it`, id);
+    throw corrupt(`${count} elements do not fit in the page`, id);
   if (flags === PageFlag.leaf) return { leaf: Array.from({ length: count }, (_, i) => leafElement(page, i)) };
   if (flags === PageFlag.branch) return { branch: Array.from({ length: count }, (_, i) => branchElement(page, i)) };
   throw corrupt(`it should be a branch or a leaf and has the flags 0x${flags.toString(16)}`, id);
@@ -47,5 +47,5 @@ function branchElement(page: Page, index: number): BranchElement {
 function check(page: Page, index: number, at: number, end: number): void {
   const { id, count } = page.header;
   const firstByte = PAGE_HEADER_BYTES + ELEMENT_BYTES * count;
-  if (at < firstByte || end > page.bytes.length) throw corrupt(`element ${index} lies outside of it`, id);
+  if (at < firstByte || end > page.bytes.length) throw corrupt(`element ${index} is outside the page`, id);
 }

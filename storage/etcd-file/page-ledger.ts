@@ -1,6 +1,6 @@
 import { corrupt } from './bolt-pages.ts';
 
-/** What became of every page of a file; a page has one use. */
+/** Tracks whether each page of a file is used or free. A page must be exactly one of the two. */
 export class PageLedger {
   readonly #inUse: Uint8Array;
   readonly #free: Uint8Array;
@@ -13,7 +13,7 @@ export class PageLedger {
     this.use(0, 2);
   }
 
-  /** Errors: EtcdFileError CORRUPT when a page has a use already. */
+  /** Marks pages as used. Errors: EtcdFileError CORRUPT if one is already used or free. */
   use(first: number, count: number): void {
     for (let id = first; id < first + count; id++) {
       if (has(this.#inUse, id)) throw corrupt('it is referred to twice', id);
@@ -30,7 +30,7 @@ export class PageLedger {
     set(this.#free, id);
   }
 
-  /** Asked at the end. Errors: EtcdFileError CORRUPT when a page is neither in use nor free. */
+  /** Called after the whole file was read. Errors: EtcdFileError CORRUPT if a page is neither used nor free. */
   assertComplete(): void {
     for (let id = 0; id < this.#pages; id++) {
       if (!has(this.#inUse, id) && !has(this.#free, id)) throw corrupt('nothing refers to it and it is not free', id);

@@ -3,7 +3,7 @@ import { BoltPages } from './bolt-pages.ts';
 import { databaseBytes } from './digest.ts';
 import { EtcdFileError } from './etcd-file-error.ts';
 
-/** First bytes of what people pack backups with, and how they are unpacked. */
+/** Magic bytes of common compression formats, with the format's name and the command that unpacks it. */
 const PACKED: readonly (readonly [string, string, string])[] = [
   ['1f8b', 'gzip', 'gunzip'],
   ['28b52ffd', 'zstd', 'unzstd'],
@@ -13,8 +13,8 @@ const PACKED: readonly (readonly [string, string, string])[] = [
 ];
 
 /**
- * Looks at the beginning and the size of a file that should be a snapshot: a wrong checksum would say nothing about one
- * that is empty, packed, cut short or none at all. Errors: EtcdFileError; DiskError.
+ * Checks the start and size of a supposed snapshot, so that an empty, compressed, truncated or unrelated file gets a
+ * clearer error than a checksum mismatch. Errors: EtcdFileError; DiskError.
  */
 export async function assertEtcdFile(file: DiskFile): Promise<void> {
   const sizeBytes = await file.size();

@@ -7,14 +7,14 @@ import { ETCD_FILE_LIMITS } from './limits.ts';
 /** A piece of a snapshot file, in order. */
 export interface SnapshotPiece {
   readonly bytes: Uint8Array;
-  /** Bytes of the database that come after it; the digest does not count. Source: etcd maintenance.go. */
+  /** Database bytes that follow this piece, excluding the digest. Source: etcd maintenance.go. */
   readonly remainingBytes: number;
 }
 
 /**
- * A view of the backend as an etcd snapshot file: a database in pieces of ETCD_FILE_LIMITS.blobBytes, and as the last
- * piece its SHA-256. The view is read twice, once to lay the file out; it stays the caller's to close. Nothing is read
- * ahead of the consumer, and memory does not grow with the store. Errors: DiskError.
+ * Streams a backend view as an etcd snapshot file: the database in pieces of ETCD_FILE_LIMITS.blobBytes, then its
+ * SHA-256. The view is read twice, first to compute the layout, and the caller must close it. Nothing is read ahead of
+ * the consumer, and memory use does not depend on the size of the store. Errors: DiskError.
  */
 export async function* etcdSnapshot(view: BackendView): AsyncGenerator<SnapshotPiece, void> {
   const buckets = await etcdBuckets(view);

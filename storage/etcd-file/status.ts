@@ -10,11 +10,11 @@ import { EtcdFileError } from './etcd-file-error.ts';
 import { KeySet } from './key-set.ts';
 import { assertEtcdFile } from './recognize.ts';
 
-/** What `snapshot status` tells of a file. Source: etcd 3.6 etcdutl/snapshot/v3_snapshot.go, Status. */
+/** The output of `snapshot status`. Source: etcd 3.6 etcdutl/snapshot/v3_snapshot.go, Status. */
 export interface EtcdFileStatus {
-  /** CRC-32C over every bucket's name, keys and values: files with the same hash hold the same. */
+  /** CRC-32C of all bucket names, keys and values, for comparing the contents of files. */
   readonly hash: number;
-  /** Of the newest row. */
+  /** The revision of the newest row. */
   readonly revision: number;
   /** Keys that exist at that revision. */
   readonly totalKey: number;
@@ -25,7 +25,7 @@ export interface EtcdFileStatus {
 }
 
 /**
- * Reads a whole file and checks it: its digest, if it has one, that every page has one use, and every row.
+ * Reads a whole file and verifies its digest (if any), its page usage and every row.
  * Errors: EtcdFileError CORRUPT or DIGEST; DiskError.
  */
 export async function etcdFileStatus(file: DiskFile): Promise<EtcdFileStatus> {
@@ -50,12 +50,12 @@ export async function etcdFileStatus(file: DiskFile): Promise<EtcdFileStatus> {
   return { hash, revision, totalKey: keys.size, totalSize: reader.sizeBytes, version };
 }
 
-/** Answers the row's revision. */
+/** Records a row in `keys` and returns its revision. */
 function count(keys: KeySet, { key, value }: BoltRow): number {
   const at = decodeEtcdRevision(key);
   const fields = parseKeyValue(value);
   if (at === undefined || fields === undefined)
-    throw new EtcdFileError('CORRUPT', `the row ${Buffer.from(key).toString('hex')} is no revision of a key`);
+    throw new EtcdFileError('CORRUPT', `the row ${Buffer.from(key).toString('hex')} is not a valid revision`);
   const name = value.subarray(fields.keyStart, fields.keyEnd);
   if (at.isTombstone) keys.delete(name);
   else keys.put(name);

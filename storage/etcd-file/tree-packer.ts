@@ -1,23 +1,21 @@
 import { assert } from '../../base/assert.ts';
 import { ELEMENT_BYTES, PAGE_BYTES, PAGE_HEADER_BYTES, PageFlag } from './bolt-format.ts';
 
-/** What stands in a page: a row or bucket of a leaf, or a child of a branch. */
+/** An element of a page: a leaf's row or bucket, or a branch's child. */
 export type PageElement =
   | { readonly key: Uint8Array; readonly value: Uint8Array; readonly flags: number }
   | { readonly key: Uint8Array; readonly child: number };
 
-/** Where finished pages go, in the order of their numbers. */
+/** Receives finished pages in page number order. */
 export interface PageSink {
-  /**
-   * Takes a page and answers its number; `sizeBytes` is its content with the header, beyond PAGE_BYTES it overflows.
-   */
+  /** Accepts a page and returns its number. `sizeBytes` includes the header; beyond PAGE_BYTES the page overflows. */
   page(flags: number, elements: readonly PageElement[], sizeBytes: number): number;
 }
 
 /**
- * Packs sorted rows into a tree of full pages from the bottom up: each level holds only the page that it is filling, so
- * memory does not grow with the rows. Invariants: keys come strictly ascending; a branch page has at least two children
- * (bbolt stops the process when it has to rebalance one that has a single child).
+ * Packs sorted rows into a tree of full pages, bottom up. Each level holds only the page that it is filling, so memory
+ * use does not grow with the number of rows. Invariants: keys are strictly ascending, and a branch page has at least
+ * two children (bbolt panics when it rebalances a branch with one child).
  */
 export class TreePacker {
   readonly #sink: PageSink;
@@ -31,7 +29,7 @@ export class TreePacker {
     this.#add(0, { key, value, flags });
   }
 
-  /** Writes what is left; answers the tree's root page, undefined when nothing was added. */
+  /** Writes the remaining pages and returns the root page, or undefined if the tree is empty. */
   finish(): number | undefined {
     for (let height = 0; ; height++) {
       const level = this.#level(height);
@@ -47,12 +45,12 @@ export class TreePacker {
     level.push(element);
   }
 
-  /** Writes the first `count` elements of a level as a page and names that page one level up. */
+  /** Writes the first `count` elements of a level as a page, and adds that page to the level above. */
   #flush(height: number, count: number): void {
     const level = this.#level(height);
     const [first] = level.elements;
     assert(first !== undefined && count > 0, 'a page that is written has elements');
-    const key = Uint8Array.from(first.key); // lets go of the batch that the key came in
+    const key = Uint8Array.from(first.key); // copy, so that the key does not retain its batch
     const child = this.#write(level, count);
     if (height + 1 === this.#levels.length) this.#levels.push(new Level(PageFlag.branch));
     this.#add(height + 1, { key, child });
@@ -73,7 +71,7 @@ export class TreePacker {
 /** The page that a level is filling. */
 class Level {
   readonly flags: number;
-  /** Elements that stay for the next page when one is written, so that no branch page is left with a single child. */
+  /** Elements carried over to the next page, so that no branch page ends up with a single child. */
   readonly keeps: number;
   readonly #leastElements: number;
   elements: PageElement[] = [];

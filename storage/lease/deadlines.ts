@@ -5,27 +5,27 @@ interface Deadline {
   readonly id: bigint;
   ttlMs: number;
   atMs: number;
-  /** When it is looked at next: its deadline, or later while a revoke is under way. */
+  /** When the lease is next examined: its deadline, or the retry time while a revoke is pending. */
   wakeMs: number;
   heapIndex: number;
 }
 
 /**
- * When leases end, kept by the leader alone. Time is an argument, in milliseconds of a monotonic clock; expiry is only
- * reported here, the leader proposes the revoke. A new leader gives every lease its full TTL again.
- * Invariant: `#heap` is a binary heap by `wakeMs`, then id, and every deadline knows its place in it.
+ * Lease deadlines, kept only on the leader. Time is an argument, in milliseconds of a monotonic clock. This class only
+ * reports expiry; the leader proposes the revoke. A new leader gives every lease its full TTL again. Invariant: `#heap`
+ * is a binary heap ordered by `wakeMs`, then id, and each `heapIndex` is up to date.
  */
 export class Deadlines {
   readonly #byId = new Map<bigint, Deadline>();
   readonly #heap: Deadline[] = [];
   #active = false;
-  /** Revokes that may still be proposed in the second that began at `#secondMs`. */
+  /** Revokes that may still be proposed in the second that started at `#secondMs`. */
   #budget: number = LEASE_LIMITS.maxRevokesPerSecond;
   #secondMs = 0;
 
   /**
-   * This member leads now: every lease gets its full TTL and `extendMs` (the election timeout: clients had no one to
-   * ask).
+   * Called when this member becomes leader. Every lease gets its full TTL plus `extendMs`, the election timeout, during
+   * which clients could not renew.
    */
   promote(
     leases: Iterable<{ readonly id: bigint; readonly ttlSeconds: number }>,
@@ -37,7 +37,7 @@ export class Deadlines {
     for (const { id, ttlSeconds } of leases) this.#add(id, ttlSeconds, options.nowMs + options.extendMs);
   }
 
-  /** This member leads no more: it knows nothing about deadlines. */
+  /** Called when this member steps down. Discards all deadlines. */
   demote(): void {
     this.#active = false;
     this.#byId.clear();
@@ -60,7 +60,7 @@ export class Deadlines {
     this.#down(last);
   }
 
-  /** The TTL in seconds that the lease has again; undefined when there is no such lease or it has already expired. */
+  /** Renews a lease and returns its TTL in seconds, or undefined if it is unknown or has expired. */
   renew(id: bigint, nowMs: number): number | undefined {
     const deadline = this.#byId.get(id);
     if (deadline === undefined || deadline.atMs <= nowMs) return undefined;
@@ -69,15 +69,15 @@ export class Deadlines {
     return deadline.ttlMs / 1000;
   }
 
-  /** Milliseconds left, negative once expired; undefined when there is no such lease here. */
+  /** Returns the milliseconds left, negative after expiry, or undefined if the lease is unknown. */
   remainingMs(id: bigint, nowMs: number): number | undefined {
     const deadline = this.#byId.get(id);
     return deadline === undefined ? undefined : deadline.atMs - nowMs;
   }
 
   /**
-   * Leases to revoke now, at most `limit` and within the pace of LEASE_LIMITS. One that is named here is named again
-   * after `revokeRetryMs` unless `revoked` was called.
+   * Returns up to `limit` leases to revoke now, rate-limited by LEASE_LIMITS. A lease is returned again after
+   * `revokeRetryMs` unless `revoked` is called.
    */
   expired(nowMs: number, limit: number): readonly bigint[] {
     if (nowMs - this.#secondMs >= 1000) {
@@ -95,7 +95,7 @@ export class Deadlines {
     return ids;
   }
 
-  /** When `expired` should be called next at the earliest; undefined when no lease is there. */
+  /** Returns the earliest time at which `expired` can return a lease, or undefined if there are no leases. */
   nextMs(): number | undefined {
     return this.#heap[0]?.wakeMs;
   }
@@ -146,7 +146,7 @@ export class Deadlines {
 
   #at(index: number): Deadline {
     const deadline = this.#heap[index];
-    assert(deadline !== undefined, 'an index lies within the heap');
+    assert(deadline !== undefined, 'the index must be within the heap');
     return deadline;
   }
 

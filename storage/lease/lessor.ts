@@ -7,8 +7,8 @@ interface Lease {
 }
 
 /**
- * The leases that are granted and the keys that hang on them. Replicated state: no deadline is in it (see
- * deadlines.ts). Invariant: a key hangs on at most one lease, and on the one that its KeyValue names.
+ * The granted leases and their attached keys. This is replicated state and has no deadlines (see deadlines.ts).
+ * Invariant: a key is attached only to the lease in its KeyValue.
  */
 export class Lessor {
   readonly #leases = new Map<bigint, Lease>();
@@ -30,12 +30,12 @@ export class Lessor {
     return undefined;
   }
 
-  /** Forgets the lease; its keys must have been deleted before. */
+  /** Removes a lease. Its keys must already be deleted. */
   revoke(id: bigint): void {
     this.#leases.delete(id);
   }
 
-  /** A lease that is gone takes no keys: nothing happens. */
+  /** Attaches a key to a lease. Does nothing if the lease does not exist. */
   attach(id: bigint, key: string): void {
     this.#leases.get(id)?.keys.add(key);
   }
@@ -44,18 +44,18 @@ export class Lessor {
     this.#leases.get(id)?.keys.delete(key);
   }
 
-  /** What was granted, and the keys in byte order. */
+  /** Returns the granted TTL and the attached keys in byte order. */
   get(id: bigint): { readonly grantedTtlSeconds: number; readonly keys: readonly string[] } | undefined {
     const lease = this.#leases.get(id);
     return lease === undefined ? undefined : { grantedTtlSeconds: lease.ttlSeconds, keys: [...lease.keys].sort() };
   }
 
-  /** Granted seconds, without the work of listing keys. */
+  /** Returns the granted TTL without listing the keys. */
   ttlSeconds(id: bigint): number | undefined {
     return this.#leases.get(id)?.ttlSeconds;
   }
 
-  /** Ascending. */
+  /** Returns all lease ids in ascending order. */
   ids(): readonly bigint[] {
     return [...this.#leases.keys()].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
   }

@@ -1,12 +1,9 @@
-/** Bounds of leases. */
+/** Limits on leases. */
 export const LEASE_LIMITS = {
-  /** Above it a grant is refused with LEASE_TTL_TOO_LARGE (etcd's MaxLeaseTTL). */
+  /** A grant with a larger TTL fails with LEASE_TTL_TOO_LARGE (etcd's MaxLeaseTTL). */
   maxTtlSeconds: 9_000_000_000,
-  /**
-   * Expired leases that the leader proposes to revoke in one second; the others wait for the next (etcd's
-   * leaseRevokeRate).
-   */
+  /** Maximum revokes of expired leases that the leader proposes per second (etcd's leaseRevokeRate). The rest wait. */
   maxRevokesPerSecond: 1000,
-  /** A revoke that was proposed and did not come through is proposed again after this long. */
+  /** A proposed revoke that was not applied is proposed again after this delay. */
   revokeRetryMs: 3000,
 } as const;

@@ -1,33 +1,30 @@
 import { AlarmType } from '../../proto/gen/etcd.ts';
 
-/** A member in distress. Numbers of `alarm` are etcd's AlarmType, never NONE. */
+/** An alarm raised for a member. `alarm` is one of etcd's AlarmType values, never NONE. */
 export interface ActiveAlarm {
   readonly memberID: bigint;
   readonly alarm: number;
-  /** Raised by a member that watches its own bounds, and cleared by one when they are kept again. */
+  /** Whether a member raised the alarm itself rather than a client. Such an alarm clears when its cause is gone. */
   readonly automatic: boolean;
 }
 
-/** The alarms of all members: while one is active, commands that could make things worse are refused everywhere. */
+/** The alarms of all members. While one is active, every member rejects the commands that could make matters worse. */
 export class Alarms {
   readonly #byKey = new Map<string, ActiveAlarm>();
   #isFull = false;
   #isCorrupt = false;
 
-  /** Some member is out of space: what adds data is refused. */
+  /** Whether any member is out of space. If so, commands that add data are rejected. */
   get isFull(): boolean {
     return this.#isFull;
   }
 
-  /**
-   * Data is not what it should be, and it is not known to be that of one member, which then fences itself: nothing is
-   * written.
-   */
+  /** Whether there is corruption that is not attributed to a single, fenced member. If so, writes are rejected. */
   get isCorrupt(): boolean {
     return this.#isCorrupt;
   }
 
-  /** Of this type, or all (NONE); by type, then by member. */
+  /** Returns the alarms of `type`, or all for NONE, sorted by type and then by member. */
   list(type: number): readonly ActiveAlarm[] {
     return [...this.#byKey.values()]
       .filter(({ alarm }) => type === AlarmType.NONE || alarm === type)
@@ -54,7 +51,10 @@ export class Alarms {
   }
 }
 
-/** A member that found out itself, or that a majority found out: it serves no clients, and the others go on. */
+/**
+ * Reports whether the alarm fences one member, whose corruption it or a majority detected. That member serves no
+ * clients, and the others continue.
+ */
 export function isFenced({ memberID, alarm, automatic }: ActiveAlarm): boolean {
   return alarm === AlarmType.CORRUPT && automatic && memberID !== 0n;
 }

@@ -5,9 +5,9 @@ import type { BackendOp } from '../backend/backend.ts';
 import { readUint64, writeUint64 } from '../mvcc/revision-key.ts';
 
 /**
- * Rows of the `auth` keyspace: the name of etcd's bucket, a slash, and the key in that bucket; values are the same as
- * there. `auth/authEnabled` 1 byte, `auth/authRevision` 8 bytes big endian, `authUsers/NAME` authpb.User,
- * `authRoles/NAME` authpb.Role.
+ * Rows of the `auth` keyspace. The key is etcd's bucket name, a slash and etcd's key; the value is the same as in etcd.
+ * `auth/authEnabled` is 1 byte, `auth/authRevision` 8 bytes big endian, `authUsers/NAME` an authpb.User, and
+ * `authRoles/NAME` an authpb.Role.
  */
 export const AUTH_ROWS = {
   enabled: utf8Bytes('auth/authEnabled'),
@@ -16,7 +16,7 @@ export const AUTH_ROWS = {
   roles: 'authRoles/',
 } as const;
 
-/** What must be written after a change. */
+/** Returns the backend writes for a change. */
 export function authRows(
   auth: AuthStore,
   { users = [], roles = [] }: Extract<AuthEffect, { type: 'changed' }>,
@@ -36,7 +36,7 @@ export function authRows(
   return ops;
 }
 
-/** Takes one row back; false when it is none. Errors: WireError. */
+/** Restores one row. Returns false if it is not a valid auth row. Errors: WireError. */
 export function restoreAuthRow(auth: AuthStore, key: Uint8Array, value: Uint8Array): boolean {
   const name = utf8Text(key);
   if (name.startsWith(AUTH_ROWS.users)) {

@@ -34,13 +34,13 @@ import { type Effect, State } from './state.ts';
 import type { StateHashView } from './state-hash.ts';
 
 export interface MachineOptions {
-  /** The members before the first entry: what a new cluster starts with. */
+  /** The initial members of a new cluster, before the first entry. */
   readonly bootstrap?: { readonly members: readonly Member[]; readonly conf: ConfState };
-  /** The newest format of commands that it understands; COMMAND_FORMAT unless given. */
+  /** The newest command format that the machine understands. Defaults to COMMAND_FORMAT. */
   readonly format?: number;
 }
 
-/** A machine that has applied nothing. */
+/** Creates a machine that has applied no entries. */
 export function createMachine(options: MachineOptions = {}): Machine {
   const state = new State();
   if (options.bootstrap !== undefined) {
@@ -55,11 +55,11 @@ export function createMachine(options: MachineOptions = {}): Machine {
   return new ReplicatedMachine(state, options);
 }
 
-/** The machine around a state; `machine.ts` says what each method does. */
+/** Implements Machine on a State. The methods are documented in `machine.ts`. */
 export class ReplicatedMachine implements Machine {
   readonly #state: State;
   readonly #format: number;
-  /** What `needs` has decoded of which entry, for the `apply` that follows. */
+  /** The command that `needs` decoded, cached for the following `apply` of the same entry. */
   #opened: OpenedCommand | undefined;
   #openedOf: Entry | undefined;
   #confChange: ConfChange | undefined;
@@ -222,7 +222,7 @@ export class ReplicatedMachine implements Machine {
     return { keys: keys.live.size, liveBytes: slabs.liveBytes, usedBytes: usedBytes(this.#state) };
   }
 
-  /** What an entry commands, a conf entry beside its change. Errors: `newerFormat`. */
+  /** Decodes an entry's command, which for a conf entry is in the change's context. Errors: see `newerFormat`. */
   #open(entry: Entry): OpenedCommand {
     const known = this.#openedOf === entry ? this.#opened : undefined;
     this.#opened = undefined;
@@ -257,7 +257,7 @@ export class ReplicatedMachine implements Machine {
 
 const NOTHING: readonly never[] = [];
 
-/** A change without members: what raft refuses unless a joint configuration waits to be left. */
+/** An empty change, which Raft rejects unless the configuration is joint. */
 const REFUSED: ConfChange = { transition: 'auto', changes: [], context: EMPTY_BYTES };
 
 const NO_EFFECT: Effect = { outcome: { type: 'none' } };
@@ -301,9 +301,8 @@ function notUnderstood(reason: string): Effect {
 }
 
 /**
- * A member that was put back to an older version behind the moment at which the cluster went on to a newer format. It
- * must stop: passing over what it does not understand, as over what no member understands, would make its state another
- * one than that of the others.
+ * Returns the error for a member that was downgraded after the cluster moved to a newer format. The member must stop:
+ * if it skipped the command, as it skips those that no member understands, its state would diverge.
  */
 export function newerFormat(format: number, own: number): StoreError {
   return new StoreError(

@@ -35,15 +35,13 @@ export type { ActiveAlarm } from './alarms.ts';
 /** One change, ready to be matched against watchers: `key` is the byte string of the key inside `event.kv`. */
 export interface StoreEvent {
   readonly key: string;
-  /**
-   * `prevKv` is always filled when there was a previous value; the watch room drops it for watchers that did not ask.
-   */
+  /** `prevKv` is set whenever there was a previous value. The watch module omits it unless a watcher requested it. */
   readonly event: Event;
 }
 
-/** What a command came to. Headers inside carry only `revision`; the member fills ids and term. */
+/** The result of a command. Its headers carry only `revision`; the member fills in the ids and term. */
 export type Outcome =
-  /** Its revision is the store's after this entry. */
+  /** The put's revision is `Applied.revision`. */
   | { readonly type: 'put'; readonly prevKv: Uint8Array | undefined }
   | { readonly type: 'deleteRange'; readonly response: DeleteRangeResponse }
   | { readonly type: 'txn'; readonly response: TxnResponse }
@@ -52,16 +50,16 @@ export type Outcome =
   | { readonly type: 'leaseRevoke'; readonly response: LeaseRevokeResponse }
   | { readonly type: 'member'; readonly members: readonly Member[]; readonly conf: ConfState }
   | { readonly type: 'alarm'; readonly alarms: readonly ActiveAlarm[] }
-  /** Users, roles or permissions; the answer says no more than that. */
+  /** A change of users, roles or permissions. The response has no other content. */
   | { readonly type: 'auth' }
   | { readonly type: 'none' }
   | { readonly type: 'error'; readonly error: StoreError };
 
-/** What members must know of tokens, which are no replicated state. */
+/** An event that affects tokens, which each member keeps outside the replicated state. */
 export type AuthFact =
-  /** The token with this digest proves that its bearer is the user. */
+  /** The token with this digest authenticates the user. */
   | { readonly type: 'token'; readonly user: string; readonly digest: string }
-  /** The user's password is another one, or the user is gone. */
+  /** The user was deleted or has a new password. */
   | { readonly type: 'tokensVoid'; readonly user: string }
   | { readonly type: 'disabled' };
 
@@ -74,13 +72,13 @@ export interface Applied {
   readonly revision: Revision;
   /** All of one revision; empty when nothing changed. */
   readonly events: readonly StoreEvent[];
-  /** Facts about leases for the leader's deadlines. */
+  /** Lease changes, which the leader uses to maintain deadlines. */
   readonly leases: readonly (
     | { readonly type: 'granted'; readonly id: bigint; readonly ttlSeconds: number }
     | { readonly type: 'revoked'; readonly id: bigint }
   )[];
   readonly auth: AuthFact | undefined;
-  /** This member's own state is not that of the majority: it must not serve it. */
+  /** Set if this member's state differs from the majority's. The member must then stop serving it. */
   readonly diverged: Divergence | undefined;
 }
 
@@ -92,9 +90,9 @@ export interface Divergence {
 }
 
 /**
- * A Range answered in two steps: what memory holds is there, the rest is named so that the driver can fetch it in one
- * batch and continue with `finish`. Fetch only when everything that `takeWrites` gave (take first!) has been written; a
- * value that is missing then was compacted meanwhile: COMPACTED.
+ * The plan of a Range. Values that are not in memory are listed, so that the driver can fetch them in one batch and
+ * call `finish`. Before fetching, call `takeWrites` and wait until all taken writes are written. A value that is still
+ * missing was compacted in the meantime: fail with COMPACTED.
  */
 export type RangePlan = RangeAnswer;
 
@@ -104,36 +102,38 @@ export type RangePlan = RangeAnswer;
  */
 export interface Machine {
   readonly applied: Index;
-  /** Of the entry at `applied`. */
+  /** The term of the entry at `applied`. */
   readonly appliedTerm: Term;
   readonly revision: Revision;
-  /** 0: nothing was ever compacted. */
+  /** 0 if the store was never compacted. */
   readonly compactRevision: Revision;
-  /** The newest format of commands that may be proposed: all members understand it. */
+  /** The newest command format that all members understand, and so the newest that may be proposed. */
   readonly clusterFormat: number;
   readonly stateHash: StateHashView;
 
   /**
-   * Old values that apply() of this entry will want, to be fetched by the driver first (empty nearly always): as a
-   * RangePlan's, after everything taken was written. To be asked right before apply() of the same entry.
+   * Returns the old revisions that apply() needs for this entry, usually none. The driver fetches them as for a
+   * RangePlan. Call it immediately before apply() of the same entry.
    */
   needs(entry: Entry): readonly RevisionPair[];
-  /** `values`: what needs() asked for, in order. The machine keeps copies of what it needs of entry.data. */
+  /** Applies an entry. `values` are those that needs() requested, in order. `entry.data` is not retained. */
   apply(entry: Entry, values: readonly Uint8Array[]): Applied;
   /**
-   * `conf` entries: tells what the driver must hand to raft's applyConfChange, the entry's change or, when the machine
-   * has refused it, one that raft refuses too. To be asked right after apply(); undefined after other entries.
+   * Returns the change to pass to Raft's applyConfChange: the entry's own or, if the machine rejected it, one that Raft
+   * rejects too. Call it immediately after apply(). Returns undefined unless the entry was a `conf` entry.
    */
   confChange(): ConfChange | undefined;
-  /** The backend writes of everything applied since the last call, the applied index among them: one batch. */
+  /**
+   * Returns one batch with the backend writes of everything applied since the last call, including the applied index.
+   */
   takeWrites(): readonly BackendOp[];
 
   range(request: RangeRequest): RangePlan;
-  /** A transaction of which isReadOnlyTxn (storage/mvcc/txn.ts) is true, without the log. */
+  /** Plans a read-only transaction (see isReadOnlyTxn in storage/mvcc/txn.ts) without a log entry. */
   readTxn(request: TxnRequest): TxnPlan;
   /**
-   * The changes of revisions [from, to], oldest first, for a watcher that catches up; at most `limitRevisions`
-   * revisions, each whole; only keys in [key, rangeEnd) when a range is given. Values are fetched as for a RangePlan.
+   * Returns the changes of revisions [from, to], oldest first, for a watcher that is catching up. Returns at most
+   * `limitRevisions` whole revisions, restricted to `range` if given. Values are fetched as for a RangePlan.
    */
   history(
     from: Revision,
@@ -145,69 +145,65 @@ export interface Machine {
   hashKv(revision: number): HashKv | { readonly error: StoreError };
 
   /**
-   * Deletes of superseded revisions still owed after a compaction, about `maxKeys` of them; undefined when none are.
-   * An empty batch only means that there is more to look at. They must be written after all writes taken before.
+   * Returns about `maxKeys` deletes of revisions that a compaction superseded, or undefined if none remain. An empty
+   * batch means that there is more to examine. The deletes must be written after all previously taken writes.
    */
   compactionStep(maxKeys: number): readonly BackendOp[] | undefined;
   /**
-   * Whether there is still use for this row of the `revision` keyspace. One that is not wanted may be deleted when all
-   * that are before it are, too, and its revision is not above a compact revision for which no step is owed any more:
-   * then no key comes back.
+   * Reports whether this row of the `revision` keyspace is still needed. An unneeded row may be deleted once all
+   * earlier unneeded rows are, provided its revision is at or below a compact revision with no steps left. This ensures
+   * that no deleted key reappears.
    */
   isWanted(key: Uint8Array, value: Uint8Array): boolean;
 
   lease(id: bigint): { readonly grantedTtlSeconds: number; readonly keys: readonly string[] } | undefined;
   leaseIds(): readonly bigint[];
   /**
-   * Why a command in the name of `identity` would not be permitted now. Errors (as a value): those of
-   * storage/auth/authorize.ts.
+   * Returns the authorization error (storage/auth/authorize.ts) that the command would get now as `identity`, if any.
    */
   forbids(identity: Identity | undefined, body: CommandBody): StoreError | undefined;
-  /** Users, roles and permissions: to be read, never changed but by apply(). */
+  /** Users, roles and permissions. Only apply() may modify them. */
   readonly auth: AuthStore;
   members(): readonly Member[];
   conf(): ConfState;
   isMemberRemoved(id: MemberId): boolean;
 
-  /** Active alarms of a type (AlarmType.NONE: of all), by type, then by member. */
+  /** Returns the active alarms of a type, or all for AlarmType.NONE, sorted by type and then by member. */
   alarms(type: number): readonly ActiveAlarm[];
-  /**
-   * Why a command would not be applied now if its proposer allowed `quotaBytes` (0: no bound). Errors (as a value):
-   * NO_SPACE, CORRUPT.
-   */
+  /** Returns the NO_SPACE or CORRUPT error that the command would get now under `quotaBytes` (0: unlimited), if any. */
   refusal(body: CommandBody, quotaBytes: number): StoreError | undefined;
 
-  /** Undefined while a compaction is not done: what it still owes is known to memory alone. */
+  /**
+   * Returns a checkpoint, or undefined while writes or a compaction are pending, because those exist only in memory.
+   */
   checkpoint(): Checkpoint | undefined;
 
-  /**
-   * Asserts the invariants of everything in memory, for tests and the simulator: it costs as much as reading all keys.
-   */
+  /** Asserts the invariants of the in-memory state. It visits every key, so it is meant for tests and the simulator. */
   check(): void;
 
-  /** Live keys and their bytes, for status; `usedBytes` is what counts towards the quota. */
+  /** Returns the number and size of the live keys. `usedBytes` is the size that counts towards the quota. */
   size(): { readonly keys: number; readonly liveBytes: number; readonly usedBytes: number };
 }
 
 /**
- * Builds a machine from a backend's rows. Keyspaces come in the order of RESTORE_ORDER, rows in byte order of the key.
- * Errors: StoreError CORRUPT, naming the row that cannot be.
+ * Builds a machine from a backend's rows. Keyspaces must be passed in RESTORE_ORDER, and rows in key order.
+ * Errors: StoreError CORRUPT, naming the invalid row.
  */
 export interface MachineRestore {
   row(space: Keyspace, key: Uint8Array, value: Uint8Array): void;
-  /** What the rows of `meta` say was applied. */
+  /** The applied position according to the `meta` rows. */
   readonly applied: { readonly index: number; readonly term: number };
   /**
-   * From here on blocks come instead of the rows of `revision`. False, and nothing has changed, when they are not of
-   * the state that the rows before are of.
+   * Switches from `revision` rows to checkpoint blocks. Returns false, and changes nothing, if the checkpoint does not
+   * match the rows restored so far.
    */
   beginBlocks(of: CheckpointOf): boolean;
-  /** Errors: CORRUPT when there can be no such block. */
+  /** Errors: CORRUPT if the block is invalid. */
   block(block: StoredBlock): void;
   finish(): Machine;
 }
 
-/** Which state a checkpoint is of. */
+/** Identifies the state that a checkpoint captures. */
 export interface CheckpointOf {
   readonly applied: number;
   readonly appliedTerm: number;
@@ -215,7 +211,7 @@ export interface CheckpointOf {
   readonly compactRevision: number;
 }
 
-/** The revisions of a state as they are in memory, to be taken before anything more is applied. */
+/** The in-memory revisions of a state. The blocks must be consumed before another entry is applied. */
 export interface Checkpoint extends CheckpointOf {
   readonly blocks: Iterable<CheckpointBlock>;
 }

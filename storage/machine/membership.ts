@@ -5,8 +5,8 @@ import type { ConfState } from '../../raft/types.ts';
 import { MACHINE_LIMITS } from './limits.ts';
 
 /**
- * The members of the cluster: records with names and addresses, the ids that were removed and never come back, and the
- * configuration that consensus uses. Source of the rules: etcd's ValidateConfigurationChange.
+ * The cluster's membership: member records, the ids of removed members (which cannot rejoin), and the Raft
+ * configuration. Source: etcd's ValidateConfigurationChange.
  */
 export class Membership {
   readonly #members = new Map<bigint, Member>();
@@ -17,7 +17,7 @@ export class Membership {
     return this.#members.get(id);
   }
 
-  /** Ascending by id. */
+  /** Returns all members in ascending order of id. */
   all(): readonly Member[] {
     return [...this.#members.values()].sort((a, b) => (a.ID < b.ID ? -1 : 1));
   }

@@ -1,12 +1,19 @@
 import type { StoreError } from '../../base/store-error.ts';
 import type { CommandBody } from '../../proto/command.ts';
 import type { Identity } from '../../proto/gen/command.ts';
-import { checkDeleteRange, checkLeaseKeys, checkPut, checkRoot, checkSomebody, checkTxn } from '../auth/authorize.ts';
+import {
+  checkAuthenticated,
+  checkDeleteRange,
+  checkLeaseKeys,
+  checkPut,
+  checkRoot,
+  checkTxn,
+} from '../auth/authorize.ts';
 import type { State } from './state.ts';
 
 /**
- * Whether a command may be done in the name of `identity`, by the users and roles as they are when it is applied: what
- * was found before it went through the log may not be true any more. Returns the refusal.
+ * Returns an error unless `identity` may run the command. It is checked again at apply time, because permissions may
+ * have changed since the command was proposed.
  */
 export function checkCommand(state: State, identity: Identity | undefined, body: CommandBody): StoreError | undefined {
   const { auth, lessor } = state;
@@ -20,9 +27,9 @@ export function checkCommand(state: State, identity: Identity | undefined, body:
     case 'txn':
       return checkTxn(rights, lessor, body.txn);
     case 'leaseGrant':
-      return checkSomebody(rights);
+      return checkAuthenticated(rights);
     case 'leaseRevoke':
-      return checkSomebody(rights) ?? checkLeaseKeys(rights, 'write', lessor, body.leaseRevoke.ID);
+      return checkAuthenticated(rights) ?? checkLeaseKeys(rights, 'write', lessor, body.leaseRevoke.ID);
     case 'auth':
       return body.auth.change?.case === 'authenticate' ? undefined : checkRoot(rights);
     case 'compaction':

@@ -3,16 +3,14 @@ import type { CommandBody } from '../../proto/command.ts';
 import type { PutRequest, RequestOp, TxnRequest } from '../../proto/gen/etcd.ts';
 import type { State } from './state.ts';
 
-/**
- * What a key costs beside its own bytes and its value's, and what a lease costs. Source: etcd server/storage/quota.go.
- */
+/** The quota overhead per key and the quota cost of a lease. Source: etcd server/storage/quota.go. */
 const KEY_OVERHEAD_BYTES = 256;
 const LEASE_BYTES = 64;
 
 /**
- * Bytes that a command may add: of a put its key, its value and an overhead, of a transaction those of the larger
- * branch, nested ones included. 0: it adds nothing, and is never refused for want of space. Source: etcd
- * server/storage/quota.go (3.6.14).
+ * Returns the bytes that a command may add: key, value and overhead for a put, and the larger branch (including nested
+ * ones) for a transaction. A command that costs 0 is never rejected for lack of space.
+ * Source: etcd server/storage/quota.go (3.6.14).
  */
 export function costOf(body: CommandBody): number {
   if (body.case === 'put') return costOfPut(body.put);
@@ -20,15 +18,16 @@ export function costOf(body: CommandBody): number {
   return body.case === 'leaseGrant' ? LEASE_BYTES : 0;
 }
 
-/** Bytes that count towards the quota: what is live, not what a compaction will free. */
+/** Returns the bytes that count towards the quota: live data only, not history that a compaction will free. */
 export function usedBytes({ store, lessor }: Pick<State, 'store' | 'lessor'>): number {
   return store.slabs.liveBytes + LEASE_BYTES * lessor.size;
 }
 
 /**
- * Why a command must not be applied in this state: CORRUPT while a member says that its data is damaged, NO_SPACE while
- * one is out of space, or when it would take the store beyond the quota that its proposer gave it. Source: etcd's
- * applierV3Corrupt, applierV3Capped and quotaApplierV3; other than there a refused write leaves no trace.
+ * Returns the error for a command that must not be applied: CORRUPT under a cluster-wide corruption alarm; NO_SPACE
+ * under a NOSPACE alarm or if the command would exceed its proposer's quota. Unlike in etcd, a rejected write has no
+ * effect.
+ * Source: etcd's applierV3Corrupt, applierV3Capped and quotaApplierV3.
  */
 export function refusalOf(state: State, body: CommandBody, quotaBytes: number): StoreError | undefined {
   const { alarms } = state;

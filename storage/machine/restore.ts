@@ -16,7 +16,7 @@ import { type CheckpointOf, type Machine, type MachineRestore, RESTORE_ORDER } f
 import { META, readApplied, removedIdOf } from './rows.ts';
 import { State } from './state.ts';
 
-/** Starts to build a machine from rows. What the backend does not have applies again from the log. */
+/** Starts building a machine from rows. Entries that the backend lacks are then replayed from the log. */
 export function beginRestore(options: MachineOptions = {}): MachineRestore {
   return new Restore(options);
 }
@@ -35,7 +35,7 @@ class Restore implements MachineRestore {
   row(space: Keyspace, key: Uint8Array, value: Uint8Array): void {
     this.#enter(space, key);
     try {
-      if (!this.#take(space, key, value)) throw corrupt(space, key, 'is none that this version writes');
+      if (!this.#take(space, key, value)) throw corrupt(space, key, 'is not valid for this version');
     } catch (error) {
       throw error instanceof WireError ? corrupt(space, key, error.message) : error;
     }
@@ -54,7 +54,7 @@ class Restore implements MachineRestore {
   }
 
   block(block: StoredBlock): void {
-    if (this.#blocks?.block(block) !== true) throw new StoreError('CORRUPT', 'a block of the checkpoint cannot be');
+    if (this.#blocks?.block(block) !== true) throw new StoreError('CORRUPT', 'a block of the checkpoint is invalid');
   }
 
   finish(): Machine {
@@ -63,7 +63,7 @@ class Restore implements MachineRestore {
     return new ReplicatedMachine(this.#state, this.#options);
   }
 
-  /** Keyspaces that this machine does not keep are not its business, wherever they come. */
+  /** Enforces RESTORE_ORDER. Keyspaces that are not listed there may appear anywhere. */
   #enter(space: Keyspace, key: Uint8Array): void {
     const stage = (RESTORE_ORDER as readonly Keyspace[]).indexOf(space);
     if (stage < 0) return;
@@ -95,7 +95,7 @@ class Restore implements MachineRestore {
     }
   }
 
-  /** Names that are not known belong to other rooms that keep something there. */
+  /** Restores a `meta` row. Unknown names belong to other modules and are ignored. */
   #meta(key: Uint8Array, value: Uint8Array): boolean {
     const state = this.#state;
     const removed = removedIdOf(key);

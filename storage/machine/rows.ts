@@ -20,15 +20,15 @@ export const META = {
   applied: utf8Bytes('applied'),
   /** The compact revision, 8 bytes. */
   compact: utf8Bytes('compact'),
-  /** The configuration of consensus, a ConfRow. */
+  /** The Raft configuration, a ConfRow. */
   conf: utf8Bytes('conf'),
-  /** The cluster's format of commands, 8 bytes; none stands for the first. */
+  /** The cluster's command format, 8 bytes. If absent, it is the first format. */
   clusterFormat: utf8Bytes('clusterFormat'),
   /** A StateHashRow. */
   stateHash: utf8Bytes('stateHash'),
 } as const;
 
-/** What begins the names of `meta` rows for members that were removed; the id follows. */
+/** The key prefix of the `meta` rows for removed members. The member id follows it. */
 const REMOVED_PREFIX = utf8Bytes('removed/');
 
 export function appliedRow(index: number, term: number): BackendOp {
@@ -78,7 +78,7 @@ export function alarmGoneRow(active: ActiveAlarm): BackendOp {
   return { op: 'delete', space: 'alarm', key: alarmKey(active) };
 }
 
-/** A removed member's record goes, its id stays. */
+/** Returns the writes that delete a member's record and mark its id as removed. */
 export function memberGoneRows(id: bigint): readonly BackendOp[] {
   const key = new Uint8Array(REMOVED_PREFIX.length + 8);
   key.set(REMOVED_PREFIX);
@@ -89,13 +89,13 @@ export function memberGoneRows(id: bigint): readonly BackendOp[] {
   ];
 }
 
-/** The id in the name of a `removed/` row; undefined for other names. */
+/** Returns the member id in the key of a `removed/` row, or undefined for other keys. */
 export function removedIdOf(key: Uint8Array): bigint | undefined {
   if (key.length !== REMOVED_PREFIX.length + 8 || !REMOVED_PREFIX.every((byte, i) => key[i] === byte)) return undefined;
   return new DataView(key.buffer, key.byteOffset, key.length).getBigUint64(REMOVED_PREFIX.length);
 }
 
-/** The two numbers of an `applied` row; undefined when it is none. */
+/** Decodes an `applied` row, or returns undefined if it is malformed. */
 export function readApplied(value: Uint8Array): { readonly index: number; readonly term: number } | undefined {
   return value.length === 16 ? { index: readUint64(value, 0), term: readUint64(value, 8) } : undefined;
 }

@@ -4,7 +4,7 @@ import type { StateHashRow } from '../../proto/gen/command.ts';
 import type { BackendOp, Keyspace } from '../backend/backend.ts';
 import { writeUint64 } from '../mvcc/revision-key.ts';
 
-/** Never change a number: the hashes of two versions side by side must be equal. */
+/** Never change these numbers: different versions in one cluster must compute equal hashes. */
 const SPACE_NUMBER: Readonly<Record<Keyspace, number>> = {
   revision: 1,
   lease: 2,
@@ -16,32 +16,28 @@ const SPACE_NUMBER: Readonly<Record<Keyspace, number>> = {
 
 const PUT = 1;
 const DELETE = 2;
-/**
- * Operation 1 B, keyspace 1 B, size of the key 4 B, size of the value 4 B, index of the entry 8 B: no two changes look
- * alike.
- */
+/** Operation 1 B, keyspace 1 B, key size 4 B, value size 4 B, entry index 8 B. This makes the encoding unambiguous. */
 const HEADER_BYTES = 18;
 
-/** What members are told of the hash. */
+/** A read-only view of the state hash. */
 export interface StateHashView {
-  /** Over every change since the cluster agreed to keep it. */
+  /** The hash of every change since the cluster enabled hashing. */
   readonly value: number;
-  /** Something was changed after the last mark. */
+  /** Whether the state has changed since the last mark. */
   readonly isChanged: boolean;
   /** Index of the last mark; 0 before the first. */
   readonly mark: number;
   /** This member's hash at the mark. */
   readonly own: number;
-  /** What a majority of the voters had at the mark; undefined while there is none. */
+  /** The hash of a majority of the voters at the mark, or undefined if there is no majority yet. */
   readonly decided: number | undefined;
   readonly votes: ReadonlyMap<bigint, number>;
 }
 
 /**
- * A rolling CRC-32C over every row that applied entries wrote or deleted, in their order: equal on all members that
- * have applied the same and were the same before. For given rows it is a bijection of what it was before, so a
- * difference never goes away again. Physical deletes of a compaction do not count: each member does them in its own
- * time.
+ * A rolling CRC-32C of every row that applied entries wrote or deleted, in order. It is equal on members that started
+ * equal and applied the same entries. Each update is a bijection of the previous value, so a difference never
+ * disappears. The physical deletes of a compaction are excluded, because each member performs them at its own pace.
  */
 export class StateHash implements StateHashView {
   value = 0;
@@ -52,19 +48,19 @@ export class StateHash implements StateHashView {
   votes = new Map<bigint, number>();
   readonly #header = new Uint8Array(HEADER_BYTES);
 
-  /** Takes in what the entry at `index` has changed: the rows from `first` on. */
+  /** Adds the changes of the entry at `index`, which are the rows from `first` on. */
   add(index: number, rows: readonly BackendOp[], first: number): void {
     for (let i = first; i < rows.length; i++) this.#addRow(index, rows[i] as BackendOp);
     if (rows.length > first) this.isChanged = true;
   }
 
-  /** Begins anew at an entry that all members have in common. */
+  /** Resets the hash. All members call this at the same entry. */
   begin(): void {
     this.value = 0;
     this.isChanged = true;
   }
 
-  /** Remembers the hash as it is at the entry at `index`. */
+  /** Records the current hash as that of the mark at `index`, and starts a new round of votes. */
   setMark(index: number): void {
     this.mark = index;
     this.own = this.value;

@@ -9,7 +9,7 @@ import type { Applied, AuthFact, Divergence, Outcome } from './machine.ts';
 import { Membership } from './membership.ts';
 import { StateHash } from './state-hash.ts';
 
-/** Everything that the log determines, and the rows that the backend does not have yet. */
+/** All state that the log determines, plus the rows not yet handed to the backend. */
 export class State {
   readonly lessor = new Lessor();
   readonly store = new Store(this.lessor);
@@ -22,17 +22,17 @@ export class State {
   clusterFormat = FIRST_COMMAND_FORMAT;
   applied = 0;
   appliedTerm = 0;
-  /** In the order in which they must be written. */
+  /** Pending backend writes, in order. */
   rows: BackendOp[] = [];
 }
 
-/** What a command did: its outcome, and what others must hear of. */
+/** The effect of a command: its outcome and the notifications for other modules. */
 export interface Effect {
   readonly outcome: Outcome;
   readonly events?: readonly Change[];
   readonly leases?: Applied['leases'];
   readonly auth?: AuthFact;
   readonly diverged?: Divergence;
-  /** What it wrote is about the hash of the state, not part of it. */
+  /** Whether the command's writes maintain the state hash and are therefore excluded from it. */
   readonly isUnhashed?: boolean;
 }

@@ -2,55 +2,52 @@ import { assert } from '../../base/assert.ts';
 import type { Image, Imaged } from './image.ts';
 import { MVCC_LIMITS as LIMITS } from './limits.ts';
 
-/** Names a block of an arena: the chunk it lies in, and its first unit there. */
+/** The handle of an arena block: its chunk number and its first unit in that chunk. */
 export type Block = number;
 export const NO_BLOCK: Block = 0;
 
 const UNIT_BITS = 16;
 const MAX_CHUNK_UNITS = 1 << UNIT_BITS;
 const UNIT_MASK = MAX_CHUNK_UNITS - 1;
-/** Up to here every number of units is a size of its own; above, only powers of two are. */
+/** Block sizes up to this many units are exact. Larger ones are rounded up to a power of two. */
 const EXACT_SIZES = 64;
 
-/** An arena but for its memory. */
+/** The state of an arena, excluding its memory. */
 export interface ArenaNumbers {
   readonly next: Block;
   readonly end: Block;
-  /** By size. */
+  /** The head of the free list for each size. */
   readonly free: readonly (readonly [number, Block])[];
   readonly gone: readonly number[];
 }
 
 /**
- * Many small blocks of numbers and bytes in few pieces of memory, which the garbage collector neither walks nor moves:
- * what it costs does not grow with them. A block stays where it is until it is given back, and its memory then goes to
- * the next block of the same size. What a new block holds is undefined.
+ * Allocates many small blocks from a few large chunks. The garbage collector neither scans nor moves the chunks, so its
+ * cost does not grow with the number of blocks. A block never moves. A freed block is reused for the next allocation of
+ * the same size. The contents of a new block are undefined.
  */
 export class Arena implements Imaged<ArenaNumbers> {
   readonly #unitWords: number;
-  /** The chunks' memory in its three shapes. */
+  /** Three typed views of each chunk. */
   readonly #words: Uint32Array[] = [];
   readonly #floats: Float64Array[] = [];
   readonly #bytes: Uint8Array[] = [];
-  /** By size: the first block that was given back; its first word names the next one. */
+  /** The head of the free list for each size. The first word of a free block points to the next. */
   readonly #free = new Map<number, Block>();
-  /** Numbers of chunks that are gone. */
+  /** The numbers of released chunks, available for reuse. */
   readonly #gone: number[] = [];
   #units = 0;
-  /** What is left of the newest shared chunk. */
+  /** The unallocated remainder of the newest shared chunk. */
   #next: Block = NO_BLOCK;
   #end: Block = NO_BLOCK;
 
-  /** `unitBytes`: blocks are multiples of it, and begin at one; a multiple of eight. */
+  /** Blocks are sized and aligned in multiples of `unitBytes`, which must be a multiple of eight. */
   constructor(unitBytes: number) {
-    assert(unitBytes % 8 === 0, 'all of a block can be read as numbers of 64 bits');
+    assert(unitBytes % 8 === 0, 'the unit size must be a multiple of 8 bytes');
     this.#unitWords = unitBytes / 4;
   }
 
-  /**
-   * The memory around `block`, in which it begins at `wordAt`; the pieces stay the same for as long as there is the
-   * block.
-   */
+  /** Returns the chunk that contains `block`, which starts at `wordAt`. The view is valid for the life of the block. */
   words(block: Block): Uint32Array {
     return this.#words[block >>> UNIT_BITS] as Uint32Array;
   }
@@ -59,7 +56,7 @@ export class Arena implements Imaged<ArenaNumbers> {
     return (block & UNIT_MASK) * this.#unitWords;
   }
 
-  /** The block's word at `index`. */
+  /** Returns the block's 32-bit word at `index`. */
   word(block: Block, index: number): number {
     return (this.#words[block >>> UNIT_BITS] as Uint32Array)[(block & UNIT_MASK) * this.#unitWords + index] as number;
   }
@@ -68,28 +65,28 @@ export class Arena implements Imaged<ArenaNumbers> {
     (this.#words[block >>> UNIT_BITS] as Uint32Array)[(block & UNIT_MASK) * this.#unitWords + index] = value;
   }
 
-  /** The block's number of 64 bits at `index`. */
+  /** Returns the block's 64-bit float at `index`. */
   float(block: Block, index: number): number {
     const start = ((block & UNIT_MASK) * this.#unitWords) / 2;
     return (this.#floats[block >>> UNIT_BITS] as Float64Array)[start + index] as number;
   }
 
-  /** As `words`; the block begins at half of `wordAt`. */
+  /** Like `words`, but the block starts at `wordAt / 2`. */
   floats(block: Block): Float64Array {
     return this.#floats[block >>> UNIT_BITS] as Float64Array;
   }
 
-  /** As `words`; the block begins at four times `wordAt`. */
+  /** Like `words`, but the block starts at `wordAt * 4`. */
   bytes(block: Block): Uint8Array {
     return this.#bytes[block >>> UNIT_BITS] as Uint8Array;
   }
 
-  /** Every block's number is below it. */
+  /** An exclusive upper bound on block handles. */
   get limit(): number {
     return this.#words.length * MAX_CHUNK_UNITS;
   }
 
-  /** A block of at least `units`; how many it has says `sizeFor`. */
+  /** Allocates a block of `sizeFor(units)` units. */
   take(units: number): Block {
     const size = sizeFor(units);
     const freed = this.#free.get(size);
@@ -104,7 +101,7 @@ export class Arena implements Imaged<ArenaNumbers> {
     return block;
   }
 
-  /** `units`: as it was taken with. */
+  /** Frees a block. `units` must match the value passed to `take`. */
   give(block: Block, units: number): void {
     const size = sizeFor(units);
     if (size > MAX_CHUNK_UNITS) {
@@ -153,7 +150,7 @@ export class Arena implements Imaged<ArenaNumbers> {
 
   #addMemory(memory: ArrayBufferLike, offset: number, sizeBytes: number): number {
     const number = this.#gone.pop() ?? this.#words.length;
-    assert(number < MAX_CHUNK_UNITS, 'an arena has numbers for all its chunks');
+    assert(number < MAX_CHUNK_UNITS, 'the arena has too many chunks');
     this.#words[number] = new Uint32Array(memory, offset, sizeBytes / 4);
     this.#floats[number] = new Float64Array(memory, offset, sizeBytes / 8);
     this.#bytes[number] = new Uint8Array(memory, offset, sizeBytes);
@@ -170,12 +167,12 @@ export class Arena implements Imaged<ArenaNumbers> {
   }
 }
 
-/** How many units a block has that was taken with `units`. */
+/** Returns the actual size of a block allocated with `units`. */
 export function sizeFor(units: number): number {
   return units <= EXACT_SIZES ? units : 2 ** Math.ceil(Math.log2(units));
 }
 
-/** The largest size of at most `units`. */
+/** Returns the largest block size that is at most `units`. */
 function sizeWithin(units: number): number {
   return units <= EXACT_SIZES ? units : 2 ** Math.floor(Math.log2(units));
 }

@@ -9,7 +9,7 @@ export type ChangeKind = 'update' | 'create' | 'delete';
 const KINDS: readonly ChangeKind[] = ['update', 'create', 'delete'];
 const KIND_BITS = 4;
 
-/** The numbers of changes, in columns. */
+/** A list of changes, stored in columns. */
 export interface ChangeColumns {
   readonly mains: Float64Array;
   /** sub * KIND_BITS + kind */
@@ -18,9 +18,9 @@ export interface ChangeColumns {
 }
 
 /**
- * Every change since the compact revision, in revision order: which key, and whether it came, went or changed. It
- * answers what a watcher missed, which keys a compaction must look at, and how many keys there were at an old revision.
- * Positions count all changes ever appended; the oldest still there is `first`.
+ * Every change since the compact revision, in revision order: the key, and whether it was created, updated or deleted.
+ * It is used to find the events that a watcher missed, the keys that a compaction must examine, and the key count at an
+ * old revision. Positions count all changes ever appended; the oldest retained position is `first`.
  */
 export class ChangeLog {
   readonly #chunks: ChangeColumns[] = [];
@@ -42,12 +42,12 @@ export class ChangeLog {
     this.#append(main, sub * KIND_BITS + KINDS.indexOf(kind), key);
   }
 
-  /** Appends changes that a log had. */
+  /** Appends changes returned by `columns`. */
   appendAll({ mains, details, keys }: ChangeColumns): void {
     for (let i = 0; i < mains.length; i++) this.#append(mains[i] as number, details[i] as number, keys[i] as number);
   }
 
-  /** The changes at positions [from, to). */
+  /** Returns the changes at positions [from, to). */
   columns(from: number, to: number): ChangeColumns {
     const all = emptyColumns(to - from);
     for (let at = from; at < to; ) {
@@ -74,12 +74,12 @@ export class ChangeLog {
     return KINDS[(this.#chunk(position).details[position % CHUNK] as number) % KIND_BITS] as ChangeKind;
   }
 
-  /** Of a change below the compact revision the key may have been forgotten. */
+  /** Returns the key of a change. Below the compact revision, the id may have been freed or reused. */
   key(position: number): KeyId {
     return this.#chunk(position).keys[position % CHUNK] as KeyId;
   }
 
-  /** The position of the first change at or after revision `main`. */
+  /** Returns the position of the first change at or after revision `main`. */
   positionOf(main: number): number {
     let low = this.#first;
     let high = this.#end;
@@ -91,9 +91,9 @@ export class ChangeLog {
     return low;
   }
 
-  /** Forgets everything before `position`. */
+  /** Discards all changes before `position`. */
   dropBefore(position: number): void {
-    assert(position <= this.#end, 'only what was appended can be dropped');
+    assert(position <= this.#end, 'cannot drop past the end of the change log');
     this.#first = Math.max(this.#first, position);
     while (this.#chunks.length > 0 && this.#first - this.#base >= CHUNK) {
       this.#chunks.shift();

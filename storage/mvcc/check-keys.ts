@@ -5,20 +5,20 @@ import type { KeyId } from './key-records.ts';
 import { parseKeyValue } from './key-value.ts';
 import type { Keys } from './keys.ts';
 
-/** What a live key has in memory: `view` is its encoded KeyValue. */
+/** The in-memory values of live keys. `view` returns the encoded KeyValue. */
 interface Values {
   view(id: KeyId): Uint8Array;
 }
 
-/** Revisions that keys may have: above `compactRevision` each one is among the changes. */
+/** The range of valid revisions. Every revision above `compactRevision` is in the change log. */
 interface RevisionBounds {
   readonly revision: number;
   readonly compactRevision: number;
 }
 
 /**
- * Goes through all keys and changes. Asserts that each key is found, that its numbers and its value say the same, and
- * that the changes are the revisions of the keys.
+ * Asserts that every key can be found, that its record agrees with its value, and that the change log matches the keys'
+ * revisions.
  */
 export function checkKeys(keys: Keys, values: Values, changes: ChangeLog, bounds: RevisionBounds): void {
   keys.live.check();
@@ -63,7 +63,7 @@ function checkNewest(keys: Keys, values: Values, id: KeyId, revision: number): v
   assert(isLast, 'the newest revision of a key is its last one');
 }
 
-/** Adds the revisions of a key that compaction cannot have touched. */
+/** Adds a key's revisions above the compact revision to `known`. */
 function addRevisions({ records, lists }: Keys, id: KeyId, compactRevision: number, known: Set<string>): void {
   const list = records.older(id);
   for (let i = 0; i < lists.length(list); i++) {

@@ -6,19 +6,19 @@ import type { KeyId } from './key-records.ts';
 import type { StoredBytes } from './slabs.ts';
 import type { Store } from './store.ts';
 
-/** How many columns the head of a block has, by what it is of. */
+/** The number of columns in a block's head, by block kind. */
 const COLUMNS: readonly number[] = [2, 2, 2, 4, 3];
 
 /**
- * Builds a store from the blocks of one, whose memory it takes; values are read when they are wanted. Blocks are as
- * they were written: the caller has checked that. The store must be empty but for its compact revision.
+ * Rebuilds a store from checkpoint blocks and takes ownership of their memory. Values are loaded on demand. The caller
+ * must have verified the blocks' checksums. The store must be empty except for its compact revision.
  */
 export class CheckpointRestore {
   readonly #store: Store;
   readonly #revision: number;
   #kind = -1;
   #numbers: readonly unknown[] = [];
-  /** By the part that they are of. */
+  /** Memory pieces, indexed by the part of `Keys` that they belong to. */
   readonly #pieces: Uint8Array[][];
   #previousMain = 0;
 
@@ -29,7 +29,7 @@ export class CheckpointRestore {
     this.#pieces = store.keys.parts.map(() => []);
   }
 
-  /** False when the block cannot be: it is damaged. */
+  /** Restores a block. Returns false if it is invalid. */
   block({ head, values }: StoredBlock): boolean {
     const columns = Columns.open(head);
     const [kind = -1, ...numbers] = columns?.words() ?? [];
@@ -43,7 +43,7 @@ export class CheckpointRestore {
     return kind === BLOCK_OF.changes ? this.#addChanges(columns) : this.#addLeases(columns);
   }
 
-  /** False when blocks are missing. */
+  /** Completes the restore. Returns false if blocks are missing. */
   finish(): boolean {
     this.#store.revision = Math.max(this.#revision, this.#store.compactRevision);
     this.#store.slabs.endRestore();
@@ -65,7 +65,7 @@ export class CheckpointRestore {
     try {
       return parts.every((part, i) => part.restore({ numbers: this.#numbers[i], pieces: this.#pieces[i] ?? [] }));
     } catch (error) {
-      // What was read as JSON may be of any shape.
+      // The parsed JSON may have any shape.
       if (error instanceof TypeError || error instanceof RangeError) return false;
       throw error;
     }

@@ -6,31 +6,34 @@ import type { StoredBytes } from './slabs.ts';
 import type { Store } from './store.ts';
 
 /**
- * A piece of a store. `head` is what must be in memory (columns, see below), `values` the newest encoded KeyValues of
- * live keys: a slab as it is, with what is dead in it; nothing for other pieces. What only the backend has is not in
- * it: values of older revisions.
+ * A block of a checkpoint. `head` holds the columns that must be in memory (see below). For a slab, `values` holds its
+ * bytes unchanged, including dead ones; for other blocks it is empty. Values of older revisions are only in the
+ * backend.
  */
 export interface CheckpointBlock {
   readonly head: Uint8Array;
   readonly values: Uint8Array;
 }
 
-/** A piece as it was found again: its values were not asked for yet. The head's memory goes to the store. */
+/** A block read back from a checkpoint, with its values not yet loaded. The store takes ownership of `head`. */
 export interface StoredBlock {
   readonly head: Uint8Array;
   readonly values: StoredBytes;
 }
 
 /**
- * What a block is of is the first column of its head. First come the numbers of all parts of the keys, as JSON; then
- * their pieces, each with the part that it is of; slabs (number, live bytes; owners); changes since the compact
- * revision (ChangeColumns); and the keys that hang on leases, beside their leases.
+ * The block kinds, stored in the first column of the head, in the order in which they are written:
+ * - `numbers`: the metadata of all parts of `Keys`, as JSON
+ * - `piece`: a piece of memory and the part that it belongs to
+ * - `slab`: slab number, live bytes and owners
+ * - `changes`: changes since the compact revision (ChangeColumns)
+ * - `leases`: the keys attached to leases, and their lease ids
  */
 export const BLOCK_OF = { numbers: 0, piece: 1, slab: 2, changes: 3, leases: 4 } as const;
 
 const NO_VALUES = new Uint8Array(0);
 
-/** The whole store in blocks. It must not change until the last one was taken. */
+/** Yields the whole store as blocks. The store must not change until the last block is consumed. */
 export function* checkpointBlocks(store: Store): Generator<CheckpointBlock> {
   const { keys, slabs, changes, compactRevision } = store;
   const images = keys.parts.map((part) => part.image());

@@ -1,7 +1,7 @@
 /**
- * Columns of numbers and bytes in one piece of memory: how many there are, how many bytes each takes (32 bits each),
- * and the columns, each at a multiple of eight, so that numbers are read where they lie. Numbers are as this machine
- * has them: the piece is for itself.
+ * Packed columns share one buffer: the column count and each column's byte length (32 bits each), then the columns,
+ * each aligned to eight bytes so that it can be read in place. Numbers are in native byte order, so the format is not
+ * portable.
  */
 
 export type Column = Uint8Array | Uint32Array | Float64Array | BigInt64Array;
@@ -39,9 +39,9 @@ export class Columns {
     this.#at = aligned((sizes.length + 1) * WORD);
   }
 
-  /** Undefined when these are none, or do not fill the piece. */
+  /** Returns a reader, or undefined if `packed` is malformed or has trailing bytes. */
   static open(packed: Uint8Array): Columns | undefined {
-    // What was read may lie anywhere.
+    // Bytes read from a file may be unaligned.
     const piece = packed.byteOffset % ALIGNMENT === 0 ? packed : Uint8Array.from(packed);
     const [count = 0] = wordsIn(piece.subarray(0, WORD));
     const headBytes = (count + 1) * WORD;
@@ -55,7 +55,7 @@ export class Columns {
     return this.#sizes.length;
   }
 
-  /** The next column; empty behind the last one. */
+  /** Returns the next column, or an empty one after the last. */
   bytes(): Uint8Array {
     const start = this.#at;
     const sizeBytes = this.#sizes[this.#next++] ?? 0;
@@ -63,7 +63,7 @@ export class Columns {
     return this.#piece.subarray(start, start + sizeBytes);
   }
 
-  /** 32-bit numbers, as all numbers without what is no whole one at the end. */
+  /** Returns the next column as 32-bit words. Like the other readers, it ignores a trailing partial element. */
   words(): Uint32Array {
     return wordsIn(this.bytes());
   }

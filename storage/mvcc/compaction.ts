@@ -6,43 +6,43 @@ import type { RevisionList, RevisionLists } from './revision-lists.ts';
 import type { Store } from './store.ts';
 
 /**
- * Forgets superseded revisions piece by piece. For every key the newest revision at or below the compact revision
- * stays; a tombstone stays only when it is at the compact revision itself, so that a watcher that starts there still
- * sees it (etcd >= 3.5.16). A key's revisions go oldest first: whatever prefix of the deletes survives a crash, no key
- * comes back.
+ * Discards superseded revisions incrementally. For every key, the newest revision at or below the compact revision is
+ * kept. A tombstone is kept only at the compact revision itself, so that a watcher that starts there still sees it
+ * (etcd >= 3.5.16). A key's revisions are deleted oldest first, so no key reappears whichever prefix of the deletes
+ * survives a crash.
  */
 export class Compaction {
   readonly #store: Store;
-  /** Rows found superseded when the state was loaded. */
+  /** Superseded rows found while loading the state. */
   #owed: Uint8Array[] = [];
-  /** Up to here the compact revision is among the writes that were taken; only that far rows may go. */
+  /** The newest compact revision that was handed to the backend. Rows may be deleted only up to it. */
   #allowed = 0;
-  /** The change that is looked at next. */
+  /** The position of the next change to examine. */
   #next = 0;
 
   constructor(store: Store) {
     this.#store = store;
   }
 
-  /** Row keys that a loaded state no longer needs. */
+  /** Queues for deletion the row keys that a loaded state no longer needs. */
   owe(keys: readonly Uint8Array[]): void {
-    for (const key of keys) this.#owed.push(key); // there may be millions: too many for the arguments of one call
+    for (const key of keys) this.#owed.push(key); // no spread: there may be millions
   }
 
-  /** Nothing that a compaction has made useless is left, in memory or to be told. */
+  /** Whether all compacted revisions are gone from memory and all their deletes have been returned. */
   get isDone(): boolean {
     return this.#owed.length === 0 && !this.#pending();
   }
 
-  /** The compact revision is on its way to the backend: the deletes may follow. */
+  /** Called once the compact revision has been handed to the backend, so that deletes can be written after it. */
   allow(revision: number): void {
     if (revision <= this.#allowed) return;
     this.#allowed = revision;
-    // The changes of the previous compact revision were kept; now they are looked at again.
+    // The changes at the previous compact revision were kept, so examine them again.
     this.#next = this.#store.changes.first;
   }
 
-  /** Row keys to delete, for about `maxKeys` keys looked at or rows found; undefined when nothing is owed. */
+  /** Returns row keys to delete after about `maxKeys` keys or rows of work, or undefined if nothing is pending. */
   step(maxKeys: number): readonly Uint8Array[] | undefined {
     if (this.#owed.length > 0) return this.#owed.splice(0, maxKeys);
     const { changes } = this.#store;
@@ -54,7 +54,7 @@ export class Compaction {
       visited++;
       if (this.#trim(changes.key(this.#next), rows, maxKeys)) this.#next++;
     }
-    // Changes of the compact revision itself stay for watchers that start there.
+    // Keep the changes at the compact revision itself for watchers that start there.
     changes.dropBefore(Math.min(this.#next, changes.positionOf(this.#allowed)));
     return rows;
   }
@@ -65,8 +65,8 @@ export class Compaction {
   }
 
   /**
-   * Forgets what the key no longer needs; false when more than `maxRows` rows went and there are more. A key that was
-   * forgotten at an earlier change of its own may be another one by now, of which no less is kept for that.
+   * Discards a key's superseded revisions. Returns false if it stopped at `maxRows` with more left. The id may have
+   * been freed at an earlier change and reused, which is harmless because only superseded revisions are discarded.
    */
   #trim(id: KeyId, rows: Uint8Array[], maxRows: number): boolean {
     const { keys } = this.#store;
@@ -88,8 +88,8 @@ export class Compaction {
 }
 
 /**
- * Whether the store still has use for a row of its backend. What a compaction has forgotten in memory may be there for
- * long where deleting rows one by one is dear. A row that is none of the store's own is left alone.
+ * Reports whether the store still needs a backend row. Where single-row deletes are expensive, a row can remain long
+ * after compaction has dropped it from memory. Rows that the store does not recognize are kept.
  */
 export function isWanted({ keys }: Store, key: Uint8Array, value: Uint8Array): boolean {
   const at = decodeRevisionKey(key);
@@ -106,7 +106,7 @@ export function isWanted({ keys }: Store, key: Uint8Array, value: Uint8Array): b
   return false;
 }
 
-/** The index of the first revision that compacting at `compactRevision` keeps. */
+/** Returns the index of the first revision that a compaction at `compactRevision` keeps. */
 function firstKept(lists: RevisionLists, list: RevisionList, compactRevision: number): number {
   const i = lists.lastAt(list, compactRevision);
   if (i < 0) return 0;

@@ -5,7 +5,10 @@ import { valueBytes } from './key-value.ts';
 import { liveKeys } from './range.ts';
 import type { Store } from './store.ts';
 
-/** True when every key of the compare's range satisfies it; a missing key counts as zeros, and never has a value. */
+/**
+ * Reports whether every key in the range satisfies the compare. A missing key has zero fields and fails any value
+ * compare.
+ */
 export function holds(store: Store, compare: Compare): boolean {
   if (compare.rangeEnd === '') {
     const id = store.keys.findLive(compare.key);
@@ -36,7 +39,7 @@ function holdsFor(store: Store, compare: Compare, id: KeyId): boolean {
   return satisfies(result, 0);
 }
 
-/** What the key's number is compared with: of another kind than the target asks, it is zero. */
+/** Returns the compare's numeric operand, or zero if its type does not match the target. */
 function numberOperand(compare: Compare): number {
   const { target, targetUnion: operand } = compare;
   if (operand?.case === 'version' && target === CompareTarget.VERSION) return operand.version;
@@ -53,7 +56,10 @@ function orderOf(a: bigint, b: bigint): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** `order`: negative, zero or positive as the key's property is less, equal or greater. An unknown result holds. */
+/**
+ * Evaluates a compare. `order` is negative, zero or positive if the key's field is less than, equal to or greater than
+ * the operand. An unknown `result` is satisfied.
+ */
 function satisfies(result: number, order: number): boolean {
   if (result === CompareResult.EQUAL) return order === 0;
   if (result === CompareResult.NOT_EQUAL) return order !== 0;

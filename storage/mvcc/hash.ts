@@ -7,23 +7,23 @@ import { countAt, type RevisionPair, revisionError, versionAt } from './range.ts
 import { decodeRevisionKey, etcdRevisionKey } from './revision-key.ts';
 import type { Store } from './store.ts';
 
-/** The name of etcd's bucket of revisions, with which its hash begins. */
+/** The name of etcd's revision bucket, which starts the hash. */
 const BUCKET = utf8Bytes('key');
 
 /**
- * HashKV as etcd computes it: CRC-32C over the bucket's name and then row key and row value of every revision at or
- * below `revision`, without what compaction has superseded and without a tombstone at the compact revision. The rows
- * are streamed in by the driver from a view that was taken, after all writes were written, when this was made. Source:
- * etcd server/storage/mvcc/hash.go.
+ * Computes HashKV as etcd does: the CRC-32C of the bucket name and the key and value of every row at or below
+ * `revision`, excluding compacted rows and tombstones at the compact revision. The driver streams the rows from a view
+ * taken when this object was created, after all pending writes.
+ * Source: etcd server/storage/mvcc/hash.go.
  */
 export class HashKv {
-  /** The revision hashed; what the header says is the current one. */
+  /** The revision that is hashed. The response header has the current revision instead. */
   readonly revision: number;
   /** -1 when nothing was ever compacted, as in etcd. */
   readonly compactRevision: number;
   readonly #store: Store;
   readonly #compactedAt: number;
-  /** No key exists at `revision`; etcd's keep-set is then empty and not used. */
+  /** Whether no key exists at `revision`, in which case etcd's keep-set is empty and ignored. */
   readonly #keepsNothing: boolean;
   #hash = crc32c(BUCKET);
 
@@ -44,17 +44,17 @@ export class HashKv {
     this.#hash = crc32c(value, crc32c(etcdRevisionKey(key), this.#hash));
   }
 
-  /** The hash; undefined when a compaction came between: begin again. */
+  /** Returns the hash, or undefined if a compaction intervened and the caller must start again. */
   finish(): number | undefined {
     return this.#store.compactRevision === this.#compactedAt ? this.#hash : undefined;
   }
 
   #isKept(at: RevisionPair, value: Uint8Array): boolean {
     const fields = parseKeyValue(value);
-    // The row without a key that holds a raised revision: for etcd it is a key like others, which nothing supersedes.
+    // etcd treats the placeholder row of a bumped revision as an ordinary key that is never superseded.
     if (fields === undefined || fields.keyEnd === 0) return true;
     const key = byteString(value.subarray(fields.keyStart, fields.keyEnd));
-    // A revision superseded after the compact revision is still there, but only an empty keep-set lets it be hashed.
+    // A revision superseded after the compact revision still exists, but is hashed only if the keep-set is empty.
     const kept = revisionOf(this.#store, key, this.#keepsNothing ? this.#compactedAt : this.revision);
     return kept !== undefined && kept.main === at.main && kept.sub === at.sub;
   }

@@ -4,22 +4,19 @@ import { endOf, isWithin, type RevisionPair, versionAt } from './range.ts';
 import type { RevisionList, RevisionLists } from './revision-lists.ts';
 import type { Store } from './store.ts';
 
-/** One change of the past, for an event that is made again. */
+/** A past change, from which an event is rebuilt. */
 export interface HistoryRow extends RevisionPair {
   readonly key: string;
   readonly tombstone: boolean;
-  /** The event's encoded KeyValue when memory has it; otherwise it is the backend's value of this row. */
+  /** The event's encoded KeyValue if it is in memory. Otherwise it must be fetched from this row in the backend. */
   readonly kv: Uint8Array | undefined;
-  /**
-   * The revision that was the key's value before `main`, to be fetched for prev_kv; undefined: there was none, or it is
-   * compacted.
-   */
+  /** The key's revision before `main`, to fetch for prev_kv. Undefined if there was none or it is compacted. */
   readonly prev: RevisionPair | undefined;
 }
 
 /**
- * The changes of revisions [from, to], oldest first, of keys in [key, rangeEnd) when a range is given. At most
- * `limitRevisions` revisions, each of them whole. What lies below the compact revision is not there any more.
+ * Returns the changes of revisions [from, to], oldest first, restricted to `range` if given. Returns at most
+ * `limitRevisions` whole revisions, and none below the compact revision.
  */
 export function historyOf(
   store: Store,
@@ -52,7 +49,7 @@ function rowOf(store: Store, position: number, main: number, id: KeyId): History
   const sub = changes.sub(position);
   const isNewest = records.isAt(id, main, sub);
   const list = records.older(id);
-  // Of several changes of a key in the compact revision itself only the last is kept.
+  // If a key changed several times in the compact revision itself, only the last change is kept.
   if (main === compactRevision && !isNewest) {
     const newerLives = records.exists(id) && records.modRevision(id) === main;
     if (newerLives || !isLastOf(lists, list, main, sub)) return undefined;

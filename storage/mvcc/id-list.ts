@@ -1,18 +1,18 @@
 const FEW = 16;
 const NONE = new Uint32Array(0);
 
-/** Ids in the order in which they came. */
+/** A growable list of ids, in insertion order. */
 export class IdList {
   #ids: Uint32Array;
   #length: number;
 
-  /** `first`: what it begins with; the caller must not change it afterwards. */
+  /** Takes ownership of `first`, the initial contents. */
   constructor(first: Uint32Array = NONE) {
     this.#ids = first;
     this.#length = first.length;
   }
 
-  /** All of them, as they are now. */
+  /** A view of the current contents. */
   get all(): Uint32Array {
     return this.#ids.subarray(0, this.#length);
   }

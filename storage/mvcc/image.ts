@@ -1,16 +1,17 @@
 /**
- * What a checkpoint keeps of something that lies in large pieces of memory: the pieces as they are, and numbers of
- * which JSON can be made. Only the same code can make anything of it, on a machine that has its numbers in the same
- * order.
+ * The checkpoint of a structure stored in large buffers: the raw buffers and JSON-serializable metadata. Only the same
+ * code on a machine with the same byte order can restore it.
  */
 export interface Image<N> {
   readonly numbers: N;
   readonly pieces: readonly Uint8Array[];
 }
 
-/** A piece that was found again begins where numbers of 64 bits may, and belongs to its new owner. */
+/**
+ * A structure that can be checkpointed. Restored pieces are 8-byte aligned, and the structure takes ownership of them.
+ */
 export interface Imaged<N> {
   image(): Image<N>;
-  /** Of an empty one only. False, and it is of no use any more, when there can be no such image. */
+  /** Restores an empty structure. Returns false, leaving it unusable, if the image is invalid. */
   restore(image: Image<N>): boolean;
 }

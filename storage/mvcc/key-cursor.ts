@@ -9,7 +9,7 @@ export class KeyCursor {
   #at: number;
   #index: number;
 
-  /** Only KeyTree makes cursors. */
+  /** Only KeyTree creates cursors. */
   constructor(nodes: Arena, leaf: Block, index: number) {
     this.#nodes = nodes;
     this.#words = nodes.words(leaf);
@@ -22,7 +22,7 @@ export class KeyCursor {
     return this.#index < (this.#words[this.#at + COUNT] as number);
   }
 
-  /** The key it stands on; only while valid. */
+  /** The current key. Defined only while `valid`. */
   get id(): KeyId {
     return this.#words[this.#at + FIRST + this.#index] as KeyId;
   }

@@ -2,25 +2,22 @@ import type { Image, Imaged } from './image.ts';
 import { type KeyId, type KeyRecords, NO_KEY } from './key-records.ts';
 import { MVCC_LIMITS as LIMITS } from './limits.ts';
 
-/**
- * Places that one hash may lie in. Each is two words, the hash and the key: together they fill a line of the
- * processor's cache.
- */
+/** Slots per set. A slot is two words, the hash and the key id, so a set fills one cache line. */
 const WAYS = 8;
 const PLACE_WORDS = 2;
 const SET_WORDS = WAYS * PLACE_WORDS;
-/** With so many keys for each place one in fifty finds its set full. */
+/** At this load factor, one insertion in fifty finds its set full. */
 const MAX_LOAD = 0.6;
 
 /**
- * Where keys are found without a walk down a tree, whose every step is somewhere else in memory. It knows most keys
- * that were made or asked for since it last grew; what it does not know is not said to be missing. So keys that were
- * chosen for equal hashes cost no more than that walk.
+ * A set-associative cache that finds keys without walking a tree, where every step is a cache miss. It holds most keys
+ * created or looked up since it last grew. A miss does not mean that the key is absent, so deliberately colliding keys
+ * cost no more than the tree walk.
  */
 export class KeyHints implements Imaged<null> {
   readonly #records: KeyRecords;
   #words: Uint32Array;
-  /** Which one of a full set goes next. */
+  /** The slot to evict next from a full set. */
   #victim = 0;
 
   constructor(records: KeyRecords) {
@@ -28,7 +25,7 @@ export class KeyHints implements Imaged<null> {
     this.#words = new Uint32Array(LIMITS.minHints * PLACE_WORDS);
   }
 
-  /** NO_KEY: it is not known here. */
+  /** Returns the key's id, or NO_KEY on a cache miss. */
   find(name: string, hash: number): KeyId {
     const words = this.#words;
     const start = this.#setOf(hash);
@@ -40,7 +37,7 @@ export class KeyHints implements Imaged<null> {
     return NO_KEY;
   }
 
-  /** `keys`: how many there are. The key must not be known here yet. */
+  /** Adds a key that is not cached yet. `keys` is the total number of keys, which sizes the cache. */
   add(id: KeyId, hash: number, keys: number): void {
     const places = keys / MAX_LOAD;
     if (places * PLACE_WORDS > this.#words.length)
@@ -56,7 +53,7 @@ export class KeyHints implements Imaged<null> {
     this.#words[at + 1] = id;
   }
 
-  /** Before the key's record goes. */
+  /** Removes a key. Must be called before its record is freed. */
   forget(id: KeyId, hash: number): void {
     const words = this.#words;
     const start = this.#setOf(hash);
@@ -84,7 +81,7 @@ export class KeyHints implements Imaged<null> {
     return length >= SET_WORDS && 2 ** Math.round(Math.log2(length)) === length;
   }
 
-  /** Where the set's first word is. */
+  /** Returns the index of the set's first word. */
   #setOf(hash: number): number {
     return Math.imul(hash, SET_WORDS) & (this.#words.length - 1);
   }

@@ -5,16 +5,16 @@ import type { Image, Imaged } from './image.ts';
 import { NO_REVISIONS, type RevisionList } from './revision-lists.ts';
 import type { Places } from './slabs.ts';
 
-/** A key that is known to the store. When it is forgotten, its id may be given to another. */
+/** The id of a key in the store. It may be reused after the key is forgotten. */
 export type KeyId = Brand<number, 'KeyId'>;
 export const NO_KEY = 0 as KeyId;
 
-/** A record fills a line of the processor's cache. Its three numbers of 64 bits come first. */
+/** A record fills one cache line. Its three 64-bit fields come first. */
 const RECORD_BYTES = 64;
 const CREATE_REVISION = 0;
 const MOD_REVISION = 1;
 const VERSION = 2;
-/** The numbers of 32 bits. */
+/** Word offsets of the 32-bit fields. */
 const MOD_SUB = 6;
 const SLAB = 7;
 const OFFSET = 8;
@@ -29,25 +29,24 @@ const LEASE_HIGH = 15;
 const NAME_UNIT_BYTES = 8;
 const WORD_BITS = 32n;
 
-/** Records but for their memory. */
+/** The state of the records, excluding their memory. */
 export interface RecordNumbers {
   readonly records: ArenaNumbers;
   readonly names: ArenaNumbers;
-  /** How many of the pieces are the names'. */
+  /** How many of the pieces belong to the name arena. */
   readonly namePieces: number;
 }
 
 /**
- * What is known of each key, 64 bytes each beside its name. A key that exists has its newest value in the slabs and the
- * numbers of its newest revision here; of what it was before only the revisions are known. A key that does not exist
- * has only these. Invariant of a key that exists: createRevision <= modRevision, version >= 1, and everything in
- * `older` precedes (modRevision, modSub).
+ * Per-key metadata: a 64-byte record plus the name. A live key has its newest value in the slabs, the fields of its
+ * newest revision here, and a list of older revisions. A dead key has only that list. Invariants of a live key:
+ * createRevision <= modRevision, version >= 1, and everything in `older` precedes (modRevision, modSub).
  */
 export class KeyRecords implements Places, Imaged<RecordNumbers> {
   readonly #records = new Arena(RECORD_BYTES);
   readonly #names = new Arena(NAME_UNIT_BYTES);
 
-  /** A record of which only the name is known: the key does not exist. */
+  /** Creates a record with only a name. The key is not live yet. */
   create(name: string): KeyId {
     const id = this.#make(name.length, hashOf(name));
     const block = this.#records.word(id, NAME);
@@ -57,14 +56,14 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     return id;
   }
 
-  /** The key is forgotten. Its id may still be asked for revisions: it has none. */
+  /** Frees a record. `older` may still be called with its id, and returns no revisions. */
   drop(id: KeyId): void {
     this.#names.give(this.#records.word(id, NAME), unitsOf(this.#records.word(id, NAME_LENGTH)));
     this.#records.setWord(id, OLDER, NO_REVISIONS);
     this.#records.give(id, 1);
   }
 
-  /** Every id is below it. */
+  /** An exclusive upper bound on key ids. */
   get limit(): number {
     return this.#records.limit;
   }
@@ -83,7 +82,7 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     return this.#records.word(id, NAME_LENGTH) === name.length && this.compare(name, id) === 0;
   }
 
-  /** Negative, zero or positive as `name` sorts before, with or after the key's. */
+  /** Returns a negative number, zero or a positive number if `name` sorts before, equal to or after the key. */
   compare(name: string, id: KeyId): number {
     const words = this.#records.words(id);
     const at = this.#records.wordAt(id);
@@ -99,7 +98,7 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     return name.length - length;
   }
 
-  /** As `compare`, of two keys. */
+  /** Like `compare`, for two key ids. */
   compareKeys(left: KeyId, right: KeyId): number {
     const [leftBlock, rightBlock] = [this.#records.word(left, NAME), this.#records.word(right, NAME)];
     const [leftBytes, rightBytes] = [this.#names.bytes(leftBlock), this.#names.bytes(rightBlock)];
@@ -133,7 +132,7 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     return this.#records.float(id, VERSION);
   }
 
-  /** The key's newest revision is (`main`, `sub`). */
+  /** Reports whether the key is live and its newest revision is (`main`, `sub`). */
   isAt(id: KeyId, main: number, sub: number): boolean {
     return this.exists(id) && this.modRevision(id) === main && this.modSub(id) === sub;
   }
@@ -148,7 +147,7 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     words[at + MOD_SUB] = sub;
   }
 
-  /** Revisions before the newest one; of a key that does not exist all, the last of them a tombstone. */
+  /** Returns the revisions before the newest. For a dead key, returns all revisions, ending with a tombstone. */
   older(id: KeyId): RevisionList {
     return this.#records.word(id, OLDER);
   }
@@ -157,7 +156,7 @@ export class KeyRecords implements Places, Imaged<RecordNumbers> {
     this.#records.setWord(id, OLDER, list);
   }
 
-  /** 0n: none. */
+  /** Returns the key's lease id, or 0n. */
   lease(id: KeyId): bigint {
     if (!this.hasLease(id)) return 0n;
     const high = BigInt(this.#records.word(id, LEASE_HIGH));
@@ -227,7 +226,7 @@ function unitsOf(nameLength: number): number {
   return Math.max(1, Math.ceil(nameLength / NAME_UNIT_BYTES));
 }
 
-/** FNV-1a, with its bits mixed once more. */
+/** FNV-1a with a final mixing step. */
 const OFFSET_BASIS = 0x811c9dc5;
 const PRIME = 0x01000193;
 const MIX = 0x2c1b3c6d;

@@ -19,7 +19,7 @@ import {
   UNIT_BYTES,
 } from './key-tree-nodes.ts';
 
-/** A tree but for its memory. */
+/** The state of a tree, excluding its memory. */
 export interface TreeNumbers {
   readonly nodes: ArenaNumbers;
   readonly root: Block;
@@ -34,9 +34,8 @@ interface KeyBounds {
 }
 
 /**
- * Keys in order, with order statistics: a B+tree whose nodes know how many keys lie under each child, so that counting
- * a range and finding its n-th key take O(log n). A separator is a key that is in the tree. Not to be changed while a
- * cursor is in use.
+ * An order-statistic B+tree of keys. Each node stores the size of each child's subtree, so counting a range and finding
+ * its n-th key take O(log n). Every separator is a key in the tree. The tree must not change while a cursor is in use.
  */
 export class KeyTree implements Imaged<TreeNumbers> {
   readonly #records: KeyRecords;
@@ -47,7 +46,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
   /** Levels above the leaves. */
   #height = 0;
   #size = 0;
-  /** The first key under the node that an insertion has split off. */
+  /** The first key of the node that the last insertion split off. */
   #separator: KeyId = NO_KEY;
 
   constructor(records: KeyRecords) {
@@ -60,7 +59,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return this.#size;
   }
 
-  /** NO_KEY when it is not in the tree. */
+  /** Returns the key's id, or NO_KEY if it is not in the tree. */
   find(name: string): KeyId {
     if (this.#isPast(name)) return NO_KEY;
     const leaf = this.#leafOf(name);
@@ -72,12 +71,12 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return this.#records.is(id, name) ? id : NO_KEY;
   }
 
-  /** The key, whose name is `name`, must not be in the tree. */
+  /** Inserts key `id`, named `name`, which must not be in the tree. */
   insert(name: string, id: KeyId): void {
     this.#add(this.#isPast(name) ? undefined : name, id);
   }
 
-  /** The key, whose name is `name`, must be in the tree. */
+  /** Deletes key `id`, named `name`, which must be in the tree. */
   delete(name: string, id: KeyId): void {
     this.#remove(this.#root, this.#height, name, id);
     this.#size--;
@@ -88,7 +87,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     this.#height--;
   }
 
-  /** How many keys are smaller than `name`. */
+  /** Returns the number of keys smaller than `name`. */
   rank(name: string): number {
     let rank = 0;
     let node = this.#root;
@@ -102,21 +101,21 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return rank + this.#lowerBound(this.#nodes.words(node), this.#nodes.wordAt(node), name);
   }
 
-  /** How many keys lie in [from, to); `to` undefined: all from `from` on. */
+  /** Returns the number of keys in [from, to). An undefined `to` means no upper bound. */
   count(from: string, to: string | undefined): number {
     const end = to === undefined ? this.#size : this.rank(to);
     return Math.max(0, end - this.rank(from));
   }
 
-  /** A cursor that stands on the first key at or after `from`. */
+  /** Returns a cursor at the first key >= `from`. */
   cursor(from: string): KeyCursor {
     const leaf = this.#leafOf(from);
     return new KeyCursor(this.#nodes, leaf, this.#lowerBound(this.#nodes.words(leaf), this.#nodes.wordAt(leaf), from));
   }
 
-  /** A cursor that stands on the key with `rank` smaller keys, 0 <= rank <= size. */
+  /** Returns a cursor at the key with the given rank, 0 <= rank <= size. */
   cursorAt(rank: number): KeyCursor {
-    assert(rank >= 0 && rank <= this.#size, 'a rank lies within the tree');
+    assert(rank >= 0 && rank <= this.#size, 'the rank must be within the tree');
     let node = this.#root;
     let left = rank;
     for (let level = this.#height; level > 0; level--) {
@@ -150,21 +149,21 @@ export class KeyTree implements Imaged<TreeNumbers> {
   }
 
   /**
-   * Walks the whole tree. Asserts that keys ascend, that every node knows how many keys lie under each child, that
-   * separators are keys of the tree and separate, and that leaves are linked in order.
+   * Asserts that keys ascend, subtree sizes are correct, separators are valid keys of the tree, and leaves are linked
+   * in order.
    */
   check(): void {
     const leaves: Block[] = [];
     const size = this.#checkNode(this.#root, this.#height, { least: NO_KEY, limit: NO_KEY }, leaves);
-    assert(size === this.#size, 'a tree knows how many keys it has');
+    assert(size === this.#size, 'the size of the tree matches its keys');
     for (const [i, leaf] of leaves.entries()) {
       const next = this.#nodes.words(leaf)[this.#nodes.wordAt(leaf) + NEXT];
-      assert(next === (leaves[i + 1] ?? NO_BLOCK), 'a leaf names the leaf to its right');
+      assert(next === (leaves[i + 1] ?? NO_BLOCK), 'a leaf links to the next leaf');
     }
-    assert(leaves.at(-1) === this.#last, 'a tree knows its last leaf');
+    assert(leaves.at(-1) === this.#last, 'the last leaf is up to date');
   }
 
-  /** Keys under the node are at least `least` and below `limit`; NO_KEY: unbounded. Returns how many there are. */
+  /** Checks that a subtree's keys are in [least, limit), where NO_KEY means unbounded, and returns their number. */
   #checkNode(node: Block, level: number, bounds: KeyBounds, leaves: Block[]): number {
     const words = this.#nodes.words(node);
     const at = this.#nodes.wordAt(node);
@@ -187,7 +186,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
       const limit = i === count - 1 ? bounds.limit : (words[at + SEPARATORS + i + 1] as KeyId);
       if (i > 0) assert(this.find(this.#records.name(least)) === least, 'a separator is a key of the tree');
       const under = this.#checkNode(words[at + FIRST + i] as Block, level - 1, { least, limit }, leaves);
-      assert(under === words[at + SIZES + i], 'a node knows how many keys lie under each child');
+      assert(under === words[at + SIZES + i], 'the subtree sizes of a node are correct');
       size += under;
     }
     return size;
@@ -199,7 +198,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     assert(limit === NO_KEY || records.compareKeys(id, limit) < 0, 'a key is before the separator after it');
   }
 
-  /** No key of the tree is the same, or follows: keys often come in their order. */
+  /** Reports whether `name` is greater than every key. This is a fast path, since keys often arrive in order. */
   #isPast(name: string): boolean {
     const words = this.#nodes.words(this.#last);
     const at = this.#nodes.wordAt(this.#last);
@@ -207,7 +206,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return count === 0 || this.#records.compare(name, words[at + FIRST + count - 1] as KeyId) > 0;
   }
 
-  /** `name` undefined: the key is the last one. */
+  /** Inserts a key. An undefined `name` means that it is the greatest key. */
   #add(name: string | undefined, id: KeyId): void {
     this.#size++;
     const right = this.#insert(this.#root, this.#height, name, id);
@@ -227,7 +226,9 @@ export class KeyTree implements Imaged<TreeNumbers> {
     words[at + SEPARATORS + 1] = this.#separator;
   }
 
-  /** Returns the new right neighbour, whose first key is then `#separator`, when the node had to be split. */
+  /**
+   * Inserts into a subtree. If the node splits, returns its new right sibling and sets `#separator` to the first key.
+   */
   #insert(node: Block, level: number, name: string | undefined, id: KeyId): Block {
     if (level === 0) return this.#insertIntoLeaf(node, name, id);
     const words = this.#nodes.words(node);
@@ -251,7 +252,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
       words[at + COUNT] = count + 1;
       return NO_BLOCK;
     }
-    // Keys that come in order leave full leaves behind them.
+    // When appending, keep the old leaf full.
     const kept = name === undefined ? count : count >>> 1;
     const right = this.#makeLeaf();
     const rightWords = this.#nodes.words(right);
@@ -273,7 +274,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return right;
   }
 
-  /** Makes `child`, which has `size` keys and begins with `#separator`, the one at `i` > 0. */
+  /** Inserts `child`, which has `size` keys starting with `#separator`, at index `i` > 0. */
   #insertChild(node: Block, i: number, child: Block, size: number): Block {
     const words = this.#nodes.words(node);
     const at = this.#nodes.wordAt(node);
@@ -306,7 +307,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     const count = words[at + COUNT] as number;
     if (level === 0) {
       const i = this.#lowerBound(words, at, name);
-      assert(i < count && words[at + FIRST + i] === id, 'what is deleted is in the tree');
+      assert(i < count && words[at + FIRST + i] === id, 'the deleted key must be in the tree');
       removeWord(words, at + FIRST, count, i);
       words[at + COUNT] = count - 1;
       return;
@@ -315,14 +316,14 @@ export class KeyTree implements Imaged<TreeNumbers> {
     const child = words[at + FIRST + i] as Block;
     this.#remove(child, level - 1, name, id);
     words[at + SIZES + i] = (words[at + SIZES + i] as number) - 1;
-    // A leaf may be empty now: it is joined, and has a first key after that.
+    // An empty leaf has no first key, so its separator is replaced after the merge.
     if (this.#countOf(child) > 0) this.#separate(node, level, i, id);
     if (this.#countOf(child) >= MIN_FANOUT || count === 1) return;
     this.#join(node, level, i === count - 1 ? i - 1 : i);
     if (i < (words[at + COUNT] as number)) this.#separate(node, level, i, id);
   }
 
-  /** The separator before the child `i` is no longer `gone`. */
+  /** Replaces the separator of child `i` if it is the deleted key `gone`. */
   #separate(node: Block, level: number, i: number, gone: KeyId): void {
     const words = this.#nodes.words(node);
     const at = this.#nodes.wordAt(node);
@@ -330,7 +331,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     words[at + SEPARATORS + i] = this.#firstOf(words[at + FIRST + i] as Block, level - 1);
   }
 
-  /** Makes one node of the children `i` and `i + 1`, or two of even size when one cannot hold them. */
+  /** Merges children `i` and `i + 1`, or redistributes them evenly if they do not fit in one node. */
   #join(parent: Block, level: number, i: number): void {
     const words = this.#nodes.words(parent);
     const at = this.#nodes.wordAt(parent);
@@ -394,7 +395,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return this.#nodes.words(node)[this.#nodes.wordAt(node) + COUNT] as number;
   }
 
-  /** How many keys lie under the node. */
+  /** Returns the number of keys in the node's subtree. */
   #sizeOf(node: Block, level: number): number {
     const count = this.#countOf(node);
     if (level === 0) return count;
@@ -422,7 +423,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return node;
   }
 
-  /** The index of the leaf's first key that is not smaller. */
+  /** Returns the index of the leaf's first key >= `name`. */
   #lowerBound(words: Uint32Array, at: number, name: string): number {
     let low = 0;
     let high = words[at + COUNT] as number;
@@ -434,7 +435,7 @@ export class KeyTree implements Imaged<TreeNumbers> {
     return low;
   }
 
-  /** The index of the child under which the name belongs. */
+  /** Returns the index of the child whose range contains `name`. */
   #childOf(words: Uint32Array, at: number, name: string): number {
     let low = 1;
     let high = words[at + COUNT] as number;

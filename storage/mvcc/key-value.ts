@@ -1,8 +1,8 @@
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 
 /**
- * mvccpb.KeyValue by hand: key=1 create_revision=2 mod_revision=3 version=4 value=5 lease=6, in this order and without
- * zero fields, exactly the bytes that etcd's encoder writes (HashKV depends on them).
+ * A hand-written codec for mvccpb.KeyValue: key=1 create_revision=2 mod_revision=3 version=4 value=5 lease=6, in this
+ * order and without zero fields. HashKV requires exactly the bytes that etcd's encoder writes.
  */
 
 const TWO_32 = 4294967296;
@@ -13,7 +13,7 @@ const VERSION = 0x20;
 const VALUE = 0x2a;
 const LEASE = 0x30;
 
-/** The bytes that a KeyValue of these fields takes. */
+/** Returns the encoded size of a KeyValue with these fields. */
 export function keyValueSize(
   key: string,
   createRevision: number,
@@ -29,7 +29,7 @@ export function keyValueSize(
   return size;
 }
 
-/** Writes the KeyValue into `target` from `offset`; returns where it ends. */
+/** Writes the KeyValue into `target` at `offset` and returns the end offset. */
 export function writeKeyValue(
   target: Uint8Array,
   offset: number,
@@ -58,14 +58,14 @@ export function writeKeyValue(
   return lease === 0n ? at : writeLease(target, at, lease);
 }
 
-/** The KeyValue of a tombstone: its key, and in an event also the revision of the delete (0: none). */
+/** Encodes a tombstone: its key and, for an event, the revision of the delete (0 to omit it). */
 export function encodeTombstone(key: string, modRevision: number): Uint8Array {
   const bytes = new Uint8Array(keyValueSize(key, 0, modRevision, 0, EMPTY_BYTES, 0n));
   writeKeyValue(bytes, 0, key, 0, modRevision, 0, EMPTY_BYTES, 0n);
   return bytes;
 }
 
-/** Where the fields of an encoded KeyValue are; absent ones are zeros and empty ranges. */
+/** The parsed fields of an encoded KeyValue. Absent fields are zero or empty ranges. */
 export interface KeyValueFields {
   keyStart: number;
   keyEnd: number;
@@ -79,7 +79,7 @@ export interface KeyValueFields {
   lease: bigint;
 }
 
-/** Reads what `writeKeyValue` wrote; `undefined` for bytes that are nothing of the kind. */
+/** Parses the output of `writeKeyValue`, or returns undefined if it is malformed. */
 export function parseKeyValue(bytes: Uint8Array): KeyValueFields | undefined {
   const fields: KeyValueFields = {
     keyStart: 0,
@@ -111,13 +111,13 @@ export function parseKeyValue(bytes: Uint8Array): KeyValueFields | undefined {
   return reader.at === end ? fields : undefined;
 }
 
-/** The value inside an encoded KeyValue, a view. */
+/** Returns a view of the value in an encoded KeyValue. */
 export function valueBytes(bytes: Uint8Array): Uint8Array {
   const fields = parseKeyValue(bytes);
   return fields === undefined ? EMPTY_BYTES : bytes.subarray(fields.valueStart, fields.valueEnd);
 }
 
-/** The encoded KeyValue without its value. */
+/** Returns the encoded KeyValue without its value. */
 export function withoutValue(bytes: Uint8Array): Uint8Array {
   const fields = parseKeyValue(bytes);
   if (fields === undefined || fields.valueEnd === 0) return bytes;
@@ -150,7 +150,7 @@ function writeNumberField(target: Uint8Array, offset: number, tag: number, value
   return writeVarint(target, offset + 1, value);
 }
 
-/** For safe integers, 0 included. */
+/** Returns the varint size of a non-negative safe integer. */
 function varintSize(value: number): number {
   let size = 1;
   let rest = value;
@@ -213,7 +213,7 @@ function readVarint(reader: Reader): number {
     if (byte < 0x80) return value;
     scale *= 128;
   }
-  // Ran off the end: the caller sees that the position is not the length.
+  // Truncated input. Move past the end so that the caller detects it.
   reader.at = reader.end + 1;
   return 0;
 }

@@ -5,8 +5,8 @@ import { KeyTree } from './key-tree.ts';
 import { RevisionLists } from './revision-lists.ts';
 
 /**
- * The keys that exist (`live`), and those that do not but did at a revision that can still be read (`dead`). A dead key
- * has revisions, the last of them a tombstone.
+ * The keys that exist (`live`), and the deleted keys that existed at a revision that is still readable (`dead`). A dead
+ * key's last revision is a tombstone.
  */
 export class Keys {
   readonly records = new KeyRecords();
@@ -15,7 +15,7 @@ export class Keys {
   readonly dead = new KeyTree(this.records);
   readonly #hints = new KeyHints(this.records);
 
-  /** The live or dead key of that name; NO_KEY. */
+  /** Returns the live or dead key with this name, or NO_KEY. */
   find(name: string): KeyId {
     const hash = hashOf(name);
     const hinted = this.#hints.find(name, hash);
@@ -26,13 +26,13 @@ export class Keys {
     return id;
   }
 
-  /** The live key of that name; NO_KEY. */
+  /** Returns the live key with this name, or NO_KEY. */
   findLive(name: string): KeyId {
     const id = this.find(name);
     return id !== NO_KEY && this.records.exists(id) ? id : NO_KEY;
   }
 
-  /** A live key that is not known yet. Its newest revision and its value must follow. */
+  /** Adds a new key to `live`. The caller must then set its newest revision and value. */
   create(name: string): KeyId {
     const id = this.records.create(name);
     this.live.insert(name, id);
@@ -40,24 +40,24 @@ export class Keys {
     return id;
   }
 
-  /** All that a checkpoint keeps of keys, in an order that stays. */
+  /** The structures that a checkpoint stores. Their order must not change. */
   get parts(): readonly Imaged<unknown>[] {
     return [this.records, this.lists, this.live, this.dead, this.#hints] as readonly Imaged<unknown>[];
   }
 
-  /** A live key is dead from now on; its value must have been released. */
+  /** Moves a key from `live` to `dead`. Its value must already be released. */
   markDeleted(name: string, id: KeyId): void {
     this.live.delete(name, id);
     this.dead.insert(name, id);
   }
 
-  /** The opposite of `markDeleted`. */
+  /** Moves a key from `dead` to `live`. */
   recreate(name: string, id: KeyId): void {
     this.dead.delete(name, id);
     this.live.insert(name, id);
   }
 
-  /** A dead key goes, and all that was known of it. */
+  /** Removes a dead key and its history. */
   forget(id: KeyId): void {
     this.dead.delete(this.records.name(id), id);
     this.lists.drop(this.records.older(id));

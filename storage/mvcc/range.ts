@@ -9,15 +9,14 @@ import type { Keys } from './keys.ts';
 import type { RevisionList, RevisionLists } from './revision-lists.ts';
 import type { Store } from './store.ts';
 
-/** A revision in the backend: `main` of the transaction, `sub` its place inside it. */
+/** A revision in the backend: `main` identifies the transaction, and `sub` the change within it. */
 export interface RevisionPair {
   readonly main: number;
   readonly sub: number;
 }
 
 /**
- * What a Range found. `kvs` are encoded KeyValues, `revision` is that of the header: the store's, not the one asked
- * for.
+ * The result of a Range. `kvs` are encoded KeyValues. `revision` is the store's, for the header, not the requested one.
  */
 export interface RangeResult {
   readonly type: 'ready';
@@ -27,7 +26,7 @@ export interface RangeResult {
   readonly revision: Revision;
 }
 
-/** A Range of which some values are only in the backend. */
+/** A Range that needs values from the backend. */
 export interface RangeFetch {
   readonly type: 'fetch';
   readonly revisions: readonly RevisionPair[];
@@ -37,14 +36,15 @@ export interface RangeFetch {
 
 export type RangeAnswer = { readonly type: 'error'; readonly error: StoreError } | RangeResult | RangeFetch;
 
-/** A key as it was: its newest version, or an older one by its revision. */
+/** A version of a key: the key id for its newest version, or the revision of an older one. */
 type Found = KeyId | RevisionPair;
 
 /**
- * Reads [key, rangeEnd) as of `revision` (0 or less: newest). `rangeEnd` empty: one key; a single zero byte: every key
- * from `key` on. Filters, then sorts, then cuts at `limit`; `count` ignores filters and limit, and nothing is walked
- * for it. Errors: COMPACTED below the compact revision, FUTURE_REVISION above the current one. Source: etcd v3 API,
- * RangeRequest; order of the steps as in etcd's executeRange.
+ * Reads [key, rangeEnd) as of `revision` (0 or less: newest). An empty `rangeEnd` means the single key, and one zero
+ * byte means every key from `key` on. Filters, sorts, then applies `limit`. `count` ignores filters and limit (see
+ * `countAt`).
+ * Errors: COMPACTED below the compact revision, FUTURE_REVISION above the current one.
+ * Source: etcd v3 API, RangeRequest; the steps are in the order of etcd's executeRange.
  */
 export function planRange(store: Store, request: RangeRequest): RangeAnswer {
   const current = store.readRevision;
@@ -56,7 +56,7 @@ export function planRange(store: Store, request: RangeRequest): RangeAnswer {
   if (request.countOnly) return { type: 'ready', kvs: [], more: false, count, revision: current as Revision };
   const found = single ?? gather(store, request, at, count);
   const wanted = found.filter((entry): entry is RevisionPair => typeof entry !== 'number');
-  // The views are taken now: a write that follows before `finish` must not be seen.
+  // Take the views now, so that a write before `finish` is not visible.
   const views = found.map((entry) => (typeof entry === 'number' ? store.view(entry) : undefined));
   const finish = (values: readonly Uint8Array[]): RangeResult => {
     let next = 0;
@@ -66,7 +66,7 @@ export function planRange(store: Store, request: RangeRequest): RangeAnswer {
   return wanted.length === 0 ? finish([]) : { type: 'fetch', revisions: wanted, finish };
 }
 
-/** COMPACTED, FUTURE_REVISION or nothing; the compact revision itself can still be read. */
+/** Returns COMPACTED or FUTURE_REVISION if `revision` is not readable. The compact revision itself is readable. */
 export function revisionError(store: Store, revision: number, current: number): StoreError | undefined {
   if (revision > current) return new StoreError('FUTURE_REVISION');
   if (revision > 0 && revision < store.compactRevision) {
@@ -75,13 +75,13 @@ export function revisionError(store: Store, revision: number, current: number): 
   return undefined;
 }
 
-/** The end of a range as the ordered map takes it: exclusive, undefined when there is none. */
+/** Returns the exclusive end of a range, or undefined if it is unbounded. */
 export function endOf(key: string, rangeEnd: string): string | undefined {
   if (rangeEnd === '') return `${key}\0`;
   return rangeEnd === '\0' ? undefined : rangeEnd;
 }
 
-/** The live keys of a range in key order, at most `limit` of them (0: all). */
+/** Returns up to `limit` (0: all) live keys of a range, in key order. */
 export function liveKeys({ keys }: Store, key: string, rangeEnd: string, limit: number): KeyId[] {
   if (rangeEnd === '') {
     const id = keys.findLive(key);
@@ -91,14 +91,14 @@ export function liveKeys({ keys }: Store, key: string, rangeEnd: string, limit: 
   return taken(keys.live.cursor(key), limit === 0 ? count : Math.min(count, limit));
 }
 
-/** The next `count` keys, which must be there. */
+/** Returns the next `count` keys, which must exist. */
 function taken(cursor: KeyCursor, count: number): KeyId[] {
   const found: KeyId[] = [];
   for (let i = 0; i < count; i++, cursor.next()) found.push(cursor.id);
   return found;
 }
 
-/** The revision in `list` that was in force at `main`; undefined when the key did not exist then. */
+/** Returns the revision in `list` that was current at `main`, or undefined if the key did not exist then. */
 export function versionAt(lists: RevisionLists, list: RevisionList, main: number): RevisionPair | undefined {
   const i = lists.lastAt(list, main);
   if (i < 0 || lists.isTombstone(list, i)) return undefined;
@@ -106,8 +106,8 @@ export function versionAt(lists: RevisionLists, list: RevisionList, main: number
 }
 
 /**
- * How many keys of a range of several existed at revision `at` (undefined: now). At an old revision it is today's count
- * with the changes since taken back, or a walk over the range, whichever is shorter.
+ * Returns the number of keys in a range at revision `at` (undefined: now). For an old revision it either undoes the
+ * later changes from the current count or walks the range, whichever is shorter.
  */
 export function countAt(store: Store, key: string, rangeEnd: string, at: number | undefined): number {
   const { keys, changes } = store;
@@ -125,7 +125,7 @@ export function countAt(store: Store, key: string, rangeEnd: string, at: number 
   return count;
 }
 
-/** The key lies in [from, end); `end` undefined: it does not lie before `from`. */
+/** Reports whether the key is in [from, end). An undefined `end` means no upper bound. */
 export function isWithin(records: KeyRecords, id: KeyId, from: string, end: string | undefined): boolean {
   return records.compare(from, id) <= 0 && (end === undefined || records.compare(end, id) > 0);
 }
@@ -142,8 +142,8 @@ function gather(store: Store, request: RangeRequest, at: number | undefined, cou
 }
 
 /**
- * True when `limit` may cut while gathering: the answer is a prefix of the keys in order, or at the newest revision of
- * their reverse. A sort target without an order sorts only what the limit has left, as in etcd.
+ * Reports whether `limit` can be applied while gathering, because the result is a prefix of the keys in ascending order
+ * or, at the newest revision, descending order. As in etcd, a sort target without an order sorts after the limit.
  */
 function isPlain(request: RangeRequest): boolean {
   if (hasFilter(request)) return false;
@@ -169,13 +169,13 @@ function oneKey({ keys }: Store, key: string, at: number | undefined): readonly 
   return version === undefined ? [] : [version];
 }
 
-/** The key as it was at `at`. */
+/** Returns the version of a key at revision `at`. */
 function versionOf({ records, lists }: Keys, id: KeyId, at: number): Found | undefined {
   if (records.exists(id) && records.modRevision(id) <= at) return id;
   return versionAt(lists, records.older(id), at);
 }
 
-/** The keys of [from, end) that existed at `at`, in order, at most `limit` of them (0: all). */
+/** Returns up to `limit` (0: all) keys of [from, end) that existed at `at`, in order. */
 function walkAt({ keys }: Store, from: string, end: string | undefined, at: number, limit: number): Found[] {
   const { records } = keys;
   let living = keys.live.count(from, end);
@@ -201,14 +201,14 @@ function walkAt({ keys }: Store, from: string, end: string | undefined, at: numb
   return found;
 }
 
-/** The last `limit` live keys of the range, in ascending order. */
+/** Returns the last `limit` live keys of the range, in ascending order. */
 function lastKeys({ keys }: Store, key: string, rangeEnd: string, limit: number): KeyId[] {
   const end = endOf(key, rangeEnd);
   const stop = end === undefined ? keys.live.size : keys.live.rank(end);
   return taken(keys.live.cursorAt(stop - limit), limit);
 }
 
-/** Filters, sorts and cuts what was found; `kvs` are in key order. */
+/** Filters, sorts and limits `kvs`, which are in key order. */
 function select(
   kvs: readonly Uint8Array[],
   request: RangeRequest,
@@ -236,7 +236,7 @@ interface Sortable {
   readonly fields: KeyValueFields;
 }
 
-/** A sort target without an order sorts ascending; ties stay in key order. */
+/** Sorts by the request's target, ascending by default. Ties stay in key order. */
 function sorted(kvs: readonly Uint8Array[], request: RangeRequest): readonly Uint8Array[] {
   const sign = request.sortOrder === SortOrder.DESCEND ? -1 : 1;
   const items = kvs.map((kv): Sortable => ({ kv, fields: fieldsOf(kv) }));

@@ -6,12 +6,10 @@ import { decodeRevisionKey, encodeRevisionKey } from './revision-key.ts';
 import { NO_REVISIONS } from './revision-lists.ts';
 import type { Store } from './store.ts';
 
-/**
- * Rebuilds a store from its rows, which come in revision order. The store must be empty, its compact revision known.
- */
+/** Rebuilds a store from its rows, in revision order. The store must be empty and have its compact revision set. */
 export class StoreRestore {
   readonly #store: Store;
-  /** Row keys that the compact revision has made useless. */
+  /** The keys of rows that are already compacted. */
   readonly #owed: Uint8Array[] = [];
   #previousMain = 0;
   #previousSub = -1;
@@ -21,13 +19,13 @@ export class StoreRestore {
     this.#store = store;
   }
 
-  /** False when the row is none of ours or comes out of order: the backend is corrupt. */
+  /** Restores a row. Returns false if it is malformed or out of order, which means that the backend is corrupt. */
   row(key: Uint8Array, value: Uint8Array): boolean {
     const at = decodeRevisionKey(key);
     const fields = parseKeyValue(value);
     if (at === undefined || fields === undefined || !this.#follows(at.main, at.sub)) return false;
     this.#store.revision = Math.max(this.#store.revision, at.main);
-    // A snapshot restored with a raised revision has one row without a key.
+    // A snapshot restored with a bumped revision has one placeholder row without a key.
     if (fields.keyEnd === 0) return true;
     const name = byteStringAt(value, fields.keyStart, fields.keyEnd);
     if (at.tombstone) this.#tombstone(name, at.main, at.sub);
@@ -35,7 +33,7 @@ export class StoreRestore {
     return true;
   }
 
-  /** Row keys that are owed to compaction. */
+  /** Returns the keys of the rows that compaction must still delete. */
   finish(): readonly Uint8Array[] {
     this.#store.revision = Math.max(this.#store.revision, this.#store.compactRevision);
     return this.#owed;
@@ -78,7 +76,7 @@ export class StoreRestore {
     store.changes.append(main, sub, 'delete', id);
   }
 
-  /** The key, which is dead from now on. */
+  /** Marks a key as dead, creating it if necessary, and returns its id. */
   #dead(key: string): KeyId {
     const store = this.#store;
     const { keys } = store;
@@ -92,9 +90,7 @@ export class StoreRestore {
     return id;
   }
 
-  /**
-   * What a key was before a change at `main` is owed to compaction when the change is not above the compact revision.
-   */
+  /** Queues a key's older revisions for deletion if the change at `main` is at or below the compact revision. */
   #owe(id: KeyId, main: number): void {
     const { compactRevision, keys } = this.#store;
     const { records, lists } = keys;

@@ -6,7 +6,7 @@ const TWO_32 = 4294967296;
 const TOMBSTONE = 0x74;
 const SEPARATOR = 0x5f;
 
-/** The row key of a revision. `main` and `sub` are safe integers. */
+/** Encodes the row key of a revision. `main` and `sub` must be safe integers. */
 export function encodeRevisionKey(main: number, sub: number, tombstone: boolean): Uint8Array {
   const key = allocateBytes(tombstone ? 17 : 16);
   writeUint64(key, 0, main);
@@ -15,7 +15,7 @@ export function encodeRevisionKey(main: number, sub: number, tombstone: boolean)
   return key;
 }
 
-/** What a row key says; `undefined` for bytes that are no row key. */
+/** Decodes a row key, or returns undefined if it is malformed. */
 export function decodeRevisionKey(
   key: Uint8Array,
 ): { readonly main: number; readonly sub: number; readonly tombstone: boolean } | undefined {
@@ -24,7 +24,7 @@ export function decodeRevisionKey(
   return { main: readUint64(key, 0), sub: readUint64(key, 8), tombstone: key.length === 17 };
 }
 
-/** The same row key as etcd's database has it: main, '_', sub, and 't' for a tombstone. */
+/** Converts a row key to etcd's form: main, '_', sub, and 't' for a tombstone. */
 export function etcdRevisionKey(key: Uint8Array): Uint8Array {
   const longer = new Uint8Array(key.length + 1);
   longer.set(key.subarray(0, 8));

@@ -3,23 +3,18 @@ import type { Image, Imaged } from './image.ts';
 
 /** Revisions of one key, ascending. */
 export type RevisionList = Block;
-/** The list without a revision. */
+/** The empty list. */
 export const NO_REVISIONS: RevisionList = NO_BLOCK;
 
-/** A revision is two numbers of 64 bits: main, then sub * 2, plus 1 when it is a tombstone. */
+/** A revision is two 64-bit numbers: main, then sub * 2, plus 1 for a tombstone. */
 const UNIT_BYTES = 16;
-/**
- * What stands before them: how many units the block has, how many revisions at the front are gone, how many there are.
- */
+/** Word offsets in the list header: block size in units, revisions dropped from the front, and length. */
 const UNITS = 0;
 const GONE = 1;
 const LENGTH = 2;
 const HEAD_UNITS = 1;
 
-/**
- * The revisions of keys before their newest ones. A list that changes may be another one afterwards: the old name is
- * then none any more.
- */
+/** The older revisions of each key. Modifying a list may move it and invalidate the previous handle. */
 export class RevisionLists implements Imaged<ArenaNumbers> {
   readonly #arena = new Arena(UNIT_BYTES);
 
@@ -39,7 +34,7 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
     return this.#detail(list, index) % 2 === 1;
   }
 
-  /** The index of the last revision with main <= `main`; -1 when there is none. */
+  /** Returns the index of the last revision at or below `main`, or -1. */
   lastAt(list: RevisionList, main: number): number {
     let low = 0;
     let high = this.length(list);
@@ -51,9 +46,9 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
     return low - 1;
   }
 
-  /** The list with one more revision at its end. */
+  /** Appends a revision and returns the list's new handle. */
   appended(list: RevisionList, main: number, sub: number, tombstone: boolean): RevisionList {
-    const longer = list === NO_REVISIONS ? this.#make(1) : this.#withRoom(list);
+    const longer = list === NO_REVISIONS ? this.#make(1) : this.#withSpareCapacity(list);
     const length = this.length(longer);
     this.#arena.setWord(longer, LENGTH, length + 1);
     const place = this.#placeOf(longer, length);
@@ -63,7 +58,7 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
     return longer;
   }
 
-  /** The list without its first `count` revisions. */
+  /** Removes the first `count` revisions and returns the list's new handle. */
   withoutFirst(list: RevisionList, count: number): RevisionList {
     if (count === 0) return list;
     const words = this.#arena.words(list);
@@ -78,7 +73,7 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
     return left * 4 < (words[head + UNITS] as number) ? this.#moved(list, left) : list;
   }
 
-  /** The list is not wanted any more. */
+  /** Frees a list. */
   drop(list: RevisionList): void {
     if (list === NO_REVISIONS) return;
     this.#arena.give(list, this.#arena.word(list, UNITS));
@@ -96,13 +91,13 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
     return this.#arena.floats(list)[this.#placeOf(list, index) + 1] as number;
   }
 
-  /** Where the revision's first number is. */
+  /** Returns the float index of a revision's first number. */
   #placeOf(list: RevisionList, index: number): number {
     const head = this.#arena.wordAt(list);
     return head / 2 + 2 * (HEAD_UNITS + (this.#arena.words(list)[head + GONE] as number) + index);
   }
 
-  /** A list without revisions that has room for `length` of them. */
+  /** Allocates an empty list with capacity for `length` revisions. */
   #make(length: number): RevisionList {
     const units = sizeFor(HEAD_UNITS + length);
     const list = this.#arena.take(units);
@@ -114,7 +109,7 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
     return list;
   }
 
-  #withRoom(list: RevisionList): RevisionList {
+  #withSpareCapacity(list: RevisionList): RevisionList {
     const words = this.#arena.words(list);
     const head = this.#arena.wordAt(list);
     const length = words[head + LENGTH] as number;
@@ -122,11 +117,11 @@ export class RevisionLists implements Imaged<ArenaNumbers> {
     return taken < (words[head + UNITS] as number) ? list : this.#moved(list, 2 * length + 1);
   }
 
-  /** The same revisions in a block that has room for `room` of them. */
-  #moved(list: RevisionList, room: number): RevisionList {
+  /** Moves a list to a new block with the given capacity. */
+  #moved(list: RevisionList, capacity: number): RevisionList {
     const length = this.length(list);
     const place = this.#placeOf(list, 0);
-    const moved = this.#make(room);
+    const moved = this.#make(capacity);
     this.#arena.setWord(moved, LENGTH, length);
     this.#arena
       .floats(moved)

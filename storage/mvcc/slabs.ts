@@ -3,35 +3,35 @@ import { allocateBytes } from '../../base/bytes.ts';
 import { IdList } from './id-list.ts';
 import { MVCC_LIMITS as LIMITS } from './limits.ts';
 
-/** Where things lie in slabs, by their owners. */
+/** Records where each owner's bytes are stored. */
 export interface Places {
-  /** Number of the slab; 0: in none. */
+  /** Returns the number of the owner's slab, or 0 if it has none. */
   slab(owner: number): number;
   offset(owner: number): number;
   length(owner: number): number;
   place(owner: number, slab: number, offset: number, length: number): void;
 }
 
-/** Bytes that lie elsewhere until they are wanted. */
+/** Bytes that are loaded on demand. */
 export interface StoredBytes {
   readonly sizeBytes: number;
-  /** Errors: those of reading them, which is a failure of the disk. */
+  /** Loads the bytes if necessary. Throws if the disk read fails. */
   readonly bytes: Uint8Array;
-  /** They are not wanted any more. */
+  /** Releases the bytes. */
   drop(): void;
 }
 
-/** A piece of memory that is only ever appended to, so that views of it stay what they are. */
+/** An append-only buffer. Views of it never change. */
 class Slab {
   readonly number: number;
   readonly sizeBytes: number;
   readonly #content: Uint8Array | StoredBytes;
   used = 0;
   liveBytes = 0;
-  /** In the order in which they came; an owner that has moved on may still be named. */
+  /** Owners in insertion order. The list may include owners whose bytes have since moved. */
   readonly #owners: IdList;
 
-  /** `full`: what a slab is of which all bytes are used. */
+  /** `full` describes a restored slab, all of whose bytes are used. */
   constructor(number: number, content: Uint8Array | StoredBytes, full?: Omit<SlabImage, 'number'>) {
     this.number = number;
     this.#content = content;
@@ -50,7 +50,7 @@ class Slab {
     return this.#owners.all;
   }
 
-  /** The next bytes are `owner`'s. */
+  /** Assigns the next `length` bytes to `owner`. */
   add(owner: number, length: number): void {
     this.#owners.add(owner);
     this.used += length;
@@ -62,7 +62,7 @@ class Slab {
   }
 }
 
-/** A slab as a checkpoint keeps it. */
+/** The metadata of a slab in a checkpoint. */
 export interface SlabImage {
   readonly number: number;
   readonly liveBytes: number;
@@ -70,15 +70,15 @@ export interface SlabImage {
 }
 
 /**
- * Packs many small byte sequences into few large pieces of memory. Space is never written twice: what dies is counted,
- * and when more than `maxDeadShare` is dead the emptiest slabs are evacuated and dropped; a view that a caller still
- * holds keeps its slab alive.
+ * Packs many small byte sequences into a few large buffers. Space is never overwritten. Released bytes are counted as
+ * dead, and above `maxDeadShare` the emptiest slabs are evacuated and dropped. A view that a caller still holds keeps
+ * its slab alive.
  */
 export class Slabs {
   readonly #places: Places;
-  /** By number. */
+  /** Indexed by slab number. */
   readonly #slabs: (Slab | undefined)[] = [undefined];
-  /** Numbers of slabs that are gone. */
+  /** The numbers of dropped slabs, available for reuse. */
   readonly #gone: number[] = [];
   #current: Slab | undefined;
   #usedBytes = 0;
@@ -94,12 +94,12 @@ export class Slabs {
     return this.#liveBytes;
   }
 
-  /** Bytes taken, the dead ones included. */
+  /** Allocated bytes, including dead ones. */
   get usedBytes(): number {
     return this.#usedBytes;
   }
 
-  /** Gives `owner` room for `length` bytes, which the caller writes to what is returned, at the owner's offset. */
+  /** Allocates `length` bytes for `owner`. The caller writes them into the returned buffer at the owner's offset. */
   place(owner: number, length: number): Uint8Array {
     const slab = this.#slabFor(length);
     this.#places.place(owner, slab.number, slab.used, length);
@@ -109,7 +109,7 @@ export class Slabs {
     return slab.bytes;
   }
 
-  /** What a checkpoint keeps, and the bytes of each. */
+  /** Yields the metadata and bytes of each slab for a checkpoint. */
   *images(): Generator<{ readonly slab: SlabImage; readonly bytes: Uint8Array }> {
     for (const slab of this.#slabs) {
       if (slab === undefined || slab.liveBytes === 0) continue;
@@ -118,11 +118,11 @@ export class Slabs {
     }
   }
 
-  /** Takes a slab as it was; its owners must be where they say. False when there can be none. */
+  /** Restores a slab, whose owners must already refer to it. Returns false if the image is invalid. */
   restore({ number, liveBytes, owners }: SlabImage, content: StoredBytes): boolean {
     if (number === 0 || number > LIMITS.maxSlabs || liveBytes > content.sizeBytes) return false;
     if (this.#slabs[number] !== undefined) return false;
-    // Numbers without a slab may be those of slabs that are still to come.
+    // Gaps in the numbering may be filled by slabs that are restored later.
     while (this.#slabs.length <= number) this.#slabs.push(undefined);
     this.#slabs[number] = new Slab(number, content, { liveBytes, owners });
     this.#usedBytes += content.sizeBytes;
@@ -130,18 +130,18 @@ export class Slabs {
     return true;
   }
 
-  /** The last slab was restored. */
+  /** Called after the last slab is restored. */
   endRestore(): void {
     for (const [number, slab] of this.#slabs.entries()) if (number > 0 && slab === undefined) this.#gone.push(number);
   }
 
-  /** The bytes of `owner`: a view that stays valid whatever happens to the owner. */
+  /** Returns a view of the owner's bytes that stays valid even after they are released or moved. */
   view(owner: number): Uint8Array {
     const offset = this.#places.offset(owner);
     return this.#slabOf(owner).bytes.subarray(offset, offset + this.#places.length(owner));
   }
 
-  /** The owner's bytes are no longer wanted. */
+  /** Releases the owner's bytes. */
   release(owner: number): void {
     const slab = this.#slabOf(owner);
     const length = this.#places.length(owner);
@@ -152,14 +152,14 @@ export class Slabs {
     if (this.#usedBytes - this.#liveBytes > this.#reclaimAt) this.#reclaim();
   }
 
-  /** Goes through all owners. Asserts that bytes are counted right, and that no two owners share any. */
+  /** Asserts that the byte counts are correct and that no two owners overlap. */
   check(): void {
     let usedBytes = 0;
     let liveBytes = 0;
     for (const [number, slab] of this.#slabs.entries()) {
       if (slab === undefined) continue;
-      assert(slab.number === number && !this.#gone.includes(number), 'a slab lies under its number');
-      assert(this.#liveBytesIn(slab) === slab.liveBytes, 'a slab knows how many of its bytes are live');
+      assert(slab.number === number && !this.#gone.includes(number), 'a slab is stored under its number');
+      assert(this.#liveBytesIn(slab) === slab.liveBytes, 'the live byte count of a slab is correct');
       usedBytes += slab.used;
       liveBytes += slab.liveBytes;
     }
@@ -178,13 +178,13 @@ export class Slabs {
       end = places.offset(owner) + places.length(owner);
       liveBytes += places.length(owner);
     }
-    assert(end <= slab.used && slab.used <= slab.sizeBytes, 'what is live lies in the used part of a slab');
+    assert(end <= slab.used && slab.used <= slab.sizeBytes, 'live bytes are within the used part of a slab');
     return liveBytes;
   }
 
   #slabOf(owner: number): Slab {
     const slab = this.#slabs[this.#places.slab(owner)];
-    assert(slab !== undefined, 'what is asked for has been placed');
+    assert(slab !== undefined, 'the owner must have a slab');
     return slab;
   }
 
@@ -218,7 +218,7 @@ export class Slabs {
       if (victim === undefined) break;
       this.#evacuate(victim);
     }
-    // Look again when a little more has died, not at every release.
+    // Raise the threshold, so that this does not run on every release.
     const dead = this.#usedBytes - this.#liveBytes;
     this.#reclaimAt = Math.max(tolerated, dead) + LIMITS.minSlabBytes;
   }

@@ -8,7 +8,7 @@ import { Keys } from './keys.ts';
 import { encodeRevisionKey } from './revision-key.ts';
 import { Slabs } from './slabs.ts';
 
-/** A row of the `revision` keyspace, to be put: an operation on the backend. */
+/** A backend put in the `revision` keyspace. */
 export interface RevisionRow {
   readonly op: 'put';
   readonly space: 'revision';
@@ -16,28 +16,26 @@ export interface RevisionRow {
   readonly value: Uint8Array;
 }
 
-/** Where rows go, in the order in which they must be written. */
+/** Receives rows in the order in which they must be written. */
 export interface RowSink {
   push(row: RevisionRow): unknown;
 }
 
-/**
- * One change of a write. `kv` and `prevKv` are encoded KeyValues; `prevKv` is what the key was before the whole write.
- */
+/** One change of a write. `kv` and `prevKv` are encoded KeyValues; `prevKv` is the value before the whole write. */
 export interface Change {
   readonly key: string;
   readonly event: { readonly type: number; readonly kv: Uint8Array; readonly prevKv: Uint8Array | undefined };
 }
 
-/** Is told which keys are attached to which lease. */
+/** Notified when a key is attached to or detached from a lease. */
 export interface LeaseLinks {
   attach(lease: bigint, key: string): void;
   detach(lease: bigint, key: string): void;
 }
 
 /**
- * The multi-version store: what every key is, and which revisions it had.
- * Invariants: revisions only grow; every revision above the compact revision is in `changes`.
+ * The multi-version store: each key's current value and revision history. Invariants: revisions only increase, and
+ * every revision above the compact revision is in `changes`.
  */
 export class Store {
   readonly keys = new Keys();
@@ -48,7 +46,7 @@ export class Store {
   readonly #write: Write;
   /** The newest revision of finished writes; an empty store is at 1. */
   revision = 1;
-  /** Everything below is gone; 0: nothing ever was compacted. */
+  /** History below this revision is gone. 0 if the store was never compacted. */
   compactRevision = 0;
 
   constructor(links: LeaseLinks) {
@@ -56,46 +54,43 @@ export class Store {
     this.#write = new Write(this);
   }
 
-  /** Starts a write; nothing else may be started before its `end`. */
+  /** Starts a write. It must `end` before the next one starts. */
   write(rows: RowSink): Write {
     this.#write.begin(rows);
     return this.#write;
   }
 
-  /** The revision that a read sees now: inside a write that has changed something, that write's own. */
+  /** The revision that a read sees. Inside a write that has made changes, it is that write's revision. */
   get readRevision(): number {
     return this.#write.changed ? this.revision + 1 : this.revision;
   }
 
-  /** The newest encoded KeyValue of a live key, a view that stays valid. */
+  /** Returns the newest encoded KeyValue of a live key, as a view that stays valid. */
   view(id: KeyId): Uint8Array {
     return this.slabs.view(id);
   }
 
-  /**
-   * Looks at everything, and asserts the invariants of keys, values and changes. For tests and the simulator: it costs
-   * O(n log n).
-   */
+  /** Asserts the invariants of all keys, values and changes in O(n log n). Used by tests and the simulator. */
   check(): void {
     assert(!this.#write.changed, 'a store is checked between writes');
-    assert(this.compactRevision <= this.revision, 'nothing is compacted that is still to come');
+    assert(this.compactRevision <= this.revision, 'the compact revision must not exceed the current revision');
     this.slabs.check();
     checkKeys(this.keys, this.slabs, this.changes, this);
   }
 
-  /** The value of a live key is no longer wanted, its newest revision is an older one. */
+  /** Releases a live key's value and moves its newest revision to the list of older ones. */
   supersede(id: KeyId): void {
     const { records, lists } = this.keys;
     this.slabs.release(id);
     records.setOlder(id, lists.appended(records.older(id), records.modRevision(id), records.modSub(id), false));
   }
 
-  /** `id` hangs on `lease` already; only for restoring. */
+  /** Registers a key whose record already has `lease`. Used only during a restore. */
   attach(lease: bigint, id: KeyId): void {
     this.#links.attach(lease, this.keys.records.name(id));
   }
 
-  /** From now on the key `name` hangs on `lease`, or on none. */
+  /** Attaches a key to `lease` (0n: none), detaching it from its previous lease. */
   link(name: string, id: KeyId, lease: bigint): void {
     const { records } = this.keys;
     if (lease === 0n && !records.hasLease(id)) return;
@@ -107,7 +102,7 @@ export class Store {
   }
 }
 
-/** One revision in the making: its changes are numbered by `sub`. Reads of the store see them at once. */
+/** A revision being written. Its changes are numbered by `sub` and are immediately visible to reads. */
 export class Write {
   readonly #store: Store;
   #open = false;
@@ -115,10 +110,10 @@ export class Write {
   #sub = 0;
   #rows: RowSink = [];
   #changes: Change[] = [];
-  /** What keys were before this write; made when a key is changed for the second time. */
+  /** Values before this write, by key. Built only when a key changes for the second time. */
   #before: Map<string, Uint8Array | undefined> | undefined;
 
-  /** Only Store makes writes. */
+  /** Only Store creates writes. */
   constructor(store: Store) {
     this.#store = store;
   }
@@ -137,12 +132,12 @@ export class Write {
     return this.#sub > 0;
   }
 
-  /** The revision that this write's changes get. */
+  /** The revision of this write's changes. */
   get main(): number {
     return this.#main;
   }
 
-  /** `value` is copied. */
+  /** Puts a key. `value` is copied. */
   put(key: string, value: Uint8Array, lease: bigint): void {
     const store = this.#store;
     const { keys, changes } = store;
@@ -189,7 +184,7 @@ export class Write {
     this.#record(key, EventType.DELETE, encodeTombstone(key, main), prevKv, again);
   }
 
-  /** Finishes the revision; with no change there is none. */
+  /** Finishes the write and returns its changes. Without changes, the revision does not advance. */
   end(): readonly Change[] {
     assert(this.#open, 'a write that ends has begun');
     if (this.changed) this.#store.revision = this.#main;
@@ -202,7 +197,7 @@ export class Write {
     this.#rows.push({ op: 'put', space: 'revision', key, value });
   }
 
-  /** The key was changed before in this write. */
+  /** Reports whether this write has already changed the key. */
   #isChanged(id: KeyId): boolean {
     if (this.#sub === 0) return false;
     const { records, lists } = this.#store.keys;
@@ -228,12 +223,12 @@ export class Write {
     return target.subarray(start, end);
   }
 
-  /** `again`: the key changed before in this write, so its watchers' previous value is what it was before the write. */
+  /** Records an event. If this write already changed the key (`again`), `prevKv` is the value before the write. */
   #record(key: string, type: number, kv: Uint8Array, prevKv: Uint8Array | undefined, again: boolean): void {
     const before = again ? this.#beforeWrite(key) : prevKv;
     const change = { key, event: { type, kv, prevKv: before } };
     if (this.#sub === 0)
-      this.#changes = [change]; // most writes change one key: the first push reserves room for seventeen
+      this.#changes = [change]; // most writes change one key, and a first push would allocate 17 slots
     else this.#changes.push(change);
     this.#before?.set(key, before);
     this.#sub++;

@@ -19,22 +19,22 @@ import { valueBytes } from './key-value.ts';
 import { endOf, liveKeys, planRange, type RangeFetch, type RangeResult, type RevisionPair } from './range.ts';
 import type { Store, Write } from './store.ts';
 
-/** What a transaction needs to know of leases. */
+/** The lease lookup that a transaction needs. */
 export interface LeaseView {
   has(id: bigint): boolean;
 }
 
-/** A transaction that has chosen its branch, nested ones too: all compares see the state before it. */
+/** The branches that a transaction takes, including nested ones. All compares see the state before the transaction. */
 export interface TxnPath {
   readonly succeeded: boolean;
   readonly ops: readonly RequestOp[];
-  /** By the place of the operation; only for nested transactions. */
+  /** The paths of nested transactions, by operation index. */
   readonly nested: ReadonlyMap<number, TxnPath>;
-  /** By the place of the operation: ranges at a revision of their own, read before anything is written. */
+  /** Ranges at an explicit revision, by operation index. They are read before any write. */
   readonly reads: ReadonlyMap<number, RangeResult | RangeFetch>;
 }
 
-/** Chooses the branches; reads what must be read before anything is written. Call `checkTxn` before using it. */
+/** Chooses the branches and performs the reads that must precede any write. Call `checkTxn` before running the path. */
 export function choosePath(store: Store, request: TxnRequest): TxnPath {
   const succeeded = request.compare.every((compare) => holds(store, compare));
   const ops = succeeded ? request.success : request.failure;
@@ -58,9 +58,9 @@ const NO_PATHS: ReadonlyMap<number, TxnPath> = new Map();
 const NO_READS: ReadonlyMap<number, RangeResult | RangeFetch> = new Map();
 
 /**
- * Everything that can fail, before anything is written: a revision that cannot be read, a lease that does not exist, a
- * key that must exist and does not. Source: etcd's checkTxn; in addition a put that keeps the value or lease of a key
- * that the same transaction deletes before is KEY_NOT_FOUND, where etcd stops.
+ * Checks everything that can fail before anything is written: an unreadable revision, a missing lease, or a missing
+ * required key. In addition to etcd's checks, a put that keeps the value or lease of a key that the transaction has
+ * already deleted fails with KEY_NOT_FOUND, where etcd panics. Source: etcd's checkTxn.
  */
 export function checkTxn(store: Store, leases: LeaseView, path: TxnPath): StoreError | undefined {
   return checkOps(store, leases, path, new KeyRanges());
@@ -89,7 +89,7 @@ function checkRevision(store: Store, revision: number): StoreError | undefined {
     : undefined;
 }
 
-/** What can be wrong with a put in this state. `deletes`: ranges deleted before it in the same transaction. */
+/** Validates a put against the current state. `deletes` are the ranges deleted earlier in the same transaction. */
 export function checkPut(store: Store, leases: LeaseView, put: PutRequest, deletes: KeyRanges): StoreError | undefined {
   if (put.key === '') return new StoreError('KEY_EMPTY');
   if (put.ignoreValue || put.ignoreLease) {
@@ -98,7 +98,7 @@ export function checkPut(store: Store, leases: LeaseView, put: PutRequest, delet
   return checkLease(leases, put);
 }
 
-/** LEASE_NOT_FOUND unless the put names no lease or one that exists. */
+/** Returns LEASE_NOT_FOUND if the put refers to a lease that does not exist. */
 export function checkLease(leases: LeaseView, { lease }: PutRequest): StoreError | undefined {
   return lease !== 0n && !leases.has(lease) ? new StoreError('LEASE_NOT_FOUND') : undefined;
 }
@@ -107,7 +107,7 @@ function addDelete(deletes: KeyRanges, { key, rangeEnd }: DeleteRangeRequest): v
   deletes.add(key, endOf(key, rangeEnd));
 }
 
-/** The values that the path's reads still lack, in the order in which `runTxn` wants them. */
+/** Returns the revisions that the path's reads must fetch, in the order that `runTxn` expects. */
 export function missingOf(path: TxnPath): RevisionPair[] {
   const missing: RevisionPair[] = [];
   for (let i = 0; i < path.ops.length; i++) {
@@ -119,7 +119,7 @@ export function missingOf(path: TxnPath): RevisionPair[] {
   return missing;
 }
 
-/** Runs a checked path. `write` undefined: the path only reads. `values`: those of `missingOf`. */
+/** Runs a checked path. `write` is undefined for a read-only path. `values` are those that `missingOf` listed. */
 export function runTxn(
   store: Store,
   write: Write | undefined,
@@ -156,7 +156,7 @@ function runPath(
   return { header: header(0), succeeded: path.succeeded, responses };
 }
 
-/** A transaction that only reads, answered like a Range: in one step or in two. */
+/** The plan of a read-only transaction. Like a Range, it may need a fetch from the backend. */
 export type TxnPlan =
   | { readonly type: 'error'; readonly error: StoreError }
   | { readonly type: 'ready'; readonly response: TxnResponse }
@@ -174,7 +174,7 @@ export function planTxn(store: Store, leases: LeaseView, request: TxnRequest): T
   if (error !== undefined) return { type: 'error', error };
   const revisions = missingOf(path);
   if (revisions.length === 0) return { type: 'ready', response: runTxn(store, undefined, path, []) };
-  // All is read now, with nothing in the place of what is fetched: a write that comes before `finish` must not be seen.
+  // Read everything now, with placeholders for fetched values, so that a write before `finish` is not visible.
   const revision = store.readRevision;
   const { responses, ...rest } = runTxn(
     store,
@@ -195,7 +195,7 @@ export function planTxn(store: Store, leases: LeaseView, request: TxnRequest): T
   return { type: 'fetch', revisions, finish };
 }
 
-/** Runs a put that `checkPut` has passed; returns what it is to answer with of the key as it was. */
+/** Runs a put that passed `checkPut`. Returns the previous KeyValue if the request asks for it. */
 export function runPut(store: Store, write: Write, put: PutRequest): Uint8Array | undefined {
   let value = put.value;
   let lease = put.lease;
@@ -219,7 +219,7 @@ export function runDeleteRange(store: Store, write: Write, request: DeleteRangeR
   return { header: header(store.readRevision), deleted: ids.length, prevKvs };
 }
 
-/** A header that says only the revision; the member fills the rest. */
+/** Returns a header with only the revision. The member fills in the rest. */
 export function header(revision: number): ResponseHeader {
   return { clusterId: 0n, memberId: 0n, revision, raftTerm: 0 };
 }
@@ -235,7 +235,7 @@ function readRange(
   fetched: { readonly values: readonly Uint8Array[]; next: number },
 ): RangeResponse {
   const plan = read ?? planRange(store, request);
-  // Checked before: the only error left would be a revision that cannot be read.
+  // Unreachable in practice: `checkTxn` has already rejected unreadable revisions.
   if (plan.type === 'error') return { header: header(store.readRevision), kvs: [], more: false, count: 0 };
   if (plan.type === 'ready') return rangeResponse(plan, store.readRevision);
   const values = fetched.values.slice(fetched.next, fetched.next + plan.revisions.length);
@@ -247,12 +247,12 @@ function nestedAt(path: TxnPath, i: number): TxnPath {
   return path.nested.get(i) ?? { succeeded: false, ops: [], nested: NO_PATHS, reads: NO_READS };
 }
 
-/** True when nothing in it can write, so that it needs no log entry: every operation of both branches is a Range. */
+/** Reports whether every operation of both branches is a Range, so that the transaction needs no log entry. */
 export function isReadOnlyTxn(request: TxnRequest): boolean {
   return everyRange(request, () => true);
 }
 
-/** True for a read-only transaction that may be answered from this member as it is. */
+/** Reports whether the transaction is read-only and may be served from this member's local state. */
 export function isSerializableTxn(request: TxnRequest): boolean {
   return everyRange(request, (range) => range.serializable);
 }

@@ -8,7 +8,7 @@ import { IncomingBackend } from './incoming-backend.ts';
 
 const CURRENT_NAME = 'CURRENT';
 
-/** What `CURRENT` says: the backend in force, and its form. */
+/** The contents of `CURRENT`: the number and form of the current backend. */
 interface Pointer {
   readonly number: number;
   readonly form: BackendForm;
@@ -20,20 +20,20 @@ const POINTER = /^([1-9]\d{0,14})( checked| ordered| packed| apart)?\n?$/;
 const COPY_ROWS = { limit: 4096, maxBytes: 1024 * 1024 } as const;
 
 export interface BackendDirectoryOptions {
-  /** Of a new backend, and of one that is copied. The newest unless given. */
+  /** The form of a new or upgraded backend. Defaults to the newest. */
   readonly form?: BackendForm;
-  /** Told of damage when it is read, which only checksums can tell. */
+  /** Called when a read detects corruption. */
   readonly onDamage?: (error: DiskError) => void;
-  /** Leaves a backend of before there were checksums as it is, so that an older version can go on with it. */
+  /** Leaves a backend without checksums unchanged, so that an older version can still open it. */
   readonly keepsForm?: boolean;
 }
 
 /**
- * The directory in which the backend lives, as one of two numbered neighbours: `CURRENT` names the one in force. A
- * snapshot is loaded beside them, gets the next number, and comes into force with one atomic write of `CURRENT`, so a crash at any
- * step leaves the whole old state or the whole new one. What is not in force is removed at the next start. A backend of
- * before there were checksums is copied in the same way, once, when it is opened, unless it is to be kept; one with
- * checksums stays in its form.
+ * The directory that holds the backend. Backends are numbered, and `CURRENT` names the current one. A snapshot is
+ * loaded next to it, gets the next number, and becomes current with one atomic write of `CURRENT`, so a crash at any
+ * step leaves either the whole old state or the whole new one. The other backend is removed at the next start. A
+ * backend without checksums is upgraded by the same kind of copy when it is opened, unless `keepsForm` is set. One with
+ * checksums keeps its form.
  */
 export class BackendDirectory {
   readonly #disk: Disk;
@@ -41,15 +41,15 @@ export class BackendDirectory {
   readonly #store: FormedStore;
   #number: number;
   #backend: Backend;
-  /** Is being filled with what the backend in force holds. */
+  /** The copy of the current backend that is being filled. */
   #copy: Backend | undefined;
-  /** The backend that was replaced last, until it is gone. */
+  /** The most recently replaced backend, until it is removed. */
   #former: { readonly backend: Backend; readonly number: number } | undefined;
-  /** Settles when the former backend is gone; undefined while it is still to be used. */
+  /** Settles when the former backend is removed. Undefined until its retirement starts. */
   #retired: Promise<void> | undefined;
   #turn: Promise<unknown> = Promise.resolve();
   #isClosed = false;
-  /** Of the backend in force, and of those that replace it. */
+  /** The form of the current backend and of its replacements. */
   readonly form: BackendForm;
 
   private constructor(disk: Disk, dir: string, store: FormedStore, current: Pointer & { readonly backend: Backend }) {
@@ -62,8 +62,8 @@ export class BackendDirectory {
   }
 
   /**
-   * Opens the backend in force, an empty one in a new directory. Errors: DiskError; CORRUPT when it or the pointer to
-   * it is damaged.
+   * Opens the current backend, creating an empty one in a new directory.
+   * Errors: DiskError; CORRUPT if the backend or `CURRENT` is damaged.
    */
   static async open(
     disk: Disk,
@@ -76,8 +76,8 @@ export class BackendDirectory {
     const stays = found !== undefined && (found.form !== 'plain' || keepsForm);
     const stores = (of: BackendForm): FormedStore => formedStore(store, of, onDamage);
     let pointer = found ?? (await writePointer(disk, dir, { number: 1, form }));
-    // A process that was killed in the middle of an install may have left a pointer that is not durable yet: it must
-    // be, before the backend that it does not name goes.
+    // A process killed during an install may have left a pointer that is not durable yet. Sync it before removing the
+    // backend that it no longer names.
     await disk.syncDirectory(dir);
     if (pointer.number > 1) await store.remove(pathOf(dir, pointer.number - 1));
     await store.remove(pathOf(dir, pointer.number + 1));
@@ -94,8 +94,8 @@ export class BackendDirectory {
   }
 
   /**
-   * Puts the backend in force out of the way, where nothing ever reads or removes it, so that the next `open` begins
-   * with an empty one; it must not be open. Returns the path that it has now.
+   * Moves the current backend, which must be closed, to a path where it is never read or removed, so that the next
+   * `open` starts empty. Returns the new path.
    */
   static async setAside(disk: Disk, dir: string, store: BackendStore): Promise<string> {
     const pointer = await readPointer(disk, dir).catch(() => undefined);
@@ -103,14 +103,14 @@ export class BackendDirectory {
     const aside = join(dir, `damaged-${1 + names.filter((name) => name.startsWith('damaged-')).length}`);
     if (pointer !== undefined) {
       await store.rename(pathOf(dir, pointer.number), aside);
-      // RocksDB may refuse the path of a database that it could not close until this process ends.
+      // RocksDB may reject the path of a database that it failed to close until this process exits.
       await writePointer(disk, dir, { number: pointer.number + 1, form: pointer.form });
     } else if (await disk.exists(join(dir, CURRENT_NAME))) await disk.remove(join(dir, CURRENT_NAME));
     return aside;
   }
 
   /**
-   * An empty backend for a snapshot that `replaceDamaged` puts in place of one that cannot be opened. `form`: as for
+   * Creates an empty backend for a snapshot that will replace a damaged one (`replaceDamaged`). `form` is as for
    * `open`.
    */
   static async beginReplacement(
@@ -127,7 +127,7 @@ export class BackendDirectory {
     );
   }
 
-  /** Sets the backend in force aside, and puts `incoming` in its place. Returns the path that the former has now. */
+  /** Sets the current backend aside and replaces it with `incoming`. Returns the new path of the old backend. */
   static async replaceDamaged(
     disk: Disk,
     dir: string,
@@ -141,20 +141,20 @@ export class BackendDirectory {
     return aside;
   }
 
-  /** The backend in force. */
+  /** The current backend. */
   get backend(): Backend {
     return this.#backend;
   }
 
-  /** An empty backend for the rows of a snapshot. The one before it must be installed or abandoned. */
+  /** Creates an empty backend for a snapshot's rows. The previous one must have been installed or abandoned. */
   beginIncoming(): Promise<IncomingBackend> {
     return IncomingBackend.open(this.#dir, this.#store);
   }
 
   /**
-   * Replaces the whole state by that of a snapshot: durable when this resolves. The former backend is closed (views
-   * included), and removed afterwards. Nothing may be written to it meanwhile. Errors: DiskError, after which the member
-   * must stop: the next start finds out which state is in force.
+   * Durably replaces the whole state with a snapshot. The former backend and its views are closed, and it is removed
+   * afterwards; it must not be written during the call.
+   * Errors: DiskError, after which the member must stop. The next start determines which state is current.
    */
   install(incoming: IncomingBackend): Promise<Backend> {
     return this.#inTurn(async () => {
@@ -177,8 +177,8 @@ export class BackendDirectory {
   }
 
   /**
-   * Opens an empty backend beside the one in force, for a copy of what that one holds; undefined while the one before it
-   * is still there: somebody may read that for long.
+   * Opens an empty backend for a copy of the current one. Returns undefined while the former backend still exists,
+   * which a long read can prolong.
    */
   beginCopy(): Promise<Backend | undefined> {
     return this.#inTurn(async () => {
@@ -191,14 +191,15 @@ export class BackendDirectory {
   }
 
   /**
-   * Puts the copy in force, durably: it holds all that the present backend does, to which nothing is written any more.
-   * That one stays open until `retireFormer`. False, with the present one in force, when it was abandoned or cannot be
-   * pointed to. Errors: DiskError, after which the member must stop, as with `install`.
+   * Durably makes the copy current. It must be complete, and the current backend must receive no more writes; it stays
+   * open until `retireFormer`. Returns false, leaving the current backend in place, if the copy was abandoned or
+   * `CURRENT` could not be updated.
+   * Errors: DiskError, after which the member must stop, as with `install`.
    */
   adoptCopy(copy: Backend): Promise<boolean> {
     return this.#inTurn(async () => {
       if (this.#copy !== copy || !(await this.#isDurable(copy))) return false;
-      this.#copy = undefined; // from here on it may be in force: nobody removes it
+      this.#copy = undefined; // it may become current now, so it must not be removed
       const former = { backend: this.#backend, number: this.#number };
       const number = former.number + 1;
       try {
@@ -217,7 +218,7 @@ export class BackendDirectory {
     });
   }
 
-  /** Closes and removes the backend that was replaced, when nobody reads it any more. */
+  /** Closes and removes the replaced backend once its last view is closed. */
   retireFormer(): void {
     const former = this.#former;
     if (former === undefined || this.#retired !== undefined) return;
@@ -227,12 +228,12 @@ export class BackendDirectory {
     });
   }
 
-  /** Removes the copy unless it is in force. */
+  /** Removes the copy unless it has become current. */
   abandonCopy(copy: Backend): Promise<void> {
     return this.#inTurn(() => this.#abandon(copy));
   }
 
-  /** After an installation that is under way: the backend that it opens is closed, too. */
+  /** Closes the backend after any running installation, so that the backend that it opens is closed too. */
   close(): Promise<void> {
     return this.#inTurn(async () => {
       this.#isClosed = true;
@@ -252,22 +253,23 @@ export class BackendDirectory {
     }
   }
 
-  /** It may be there because it could not be written: then it cannot be closed well, either. */
+  /** Removes the copy. Errors are ignored, because a copy that failed to write may also fail to close. */
   async #abandon(copy: Backend | undefined): Promise<void> {
     if (copy === undefined || this.#copy !== copy) return;
     this.#copy = undefined;
     await copy.close().catch(() => undefined);
-    await this.#store.remove(pathOf(this.#dir, this.#number + 1)).catch(() => undefined); // the next one's start does
+    // Otherwise beginCopy removes it.
+    await this.#store.remove(pathOf(this.#dir, this.#number + 1)).catch(() => undefined);
   }
 
-  /** One after the other: a snapshot and a copy take the same number. */
+  /** Serializes operations, because a snapshot and a copy use the same next number. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(work);
     this.#turn = done.catch(() => undefined);
     return done;
   }
 
-  /** What is left of it the next start removes. */
+  /** Removes a former backend. Errors are ignored: the next start removes any leftovers. */
   async #retire({ backend, number }: { readonly backend: Backend; readonly number: number }): Promise<void> {
     try {
       await backend.unread();
@@ -276,7 +278,7 @@ export class BackendDirectory {
     } catch {}
   }
 
-  /** Its views are closed. */
+  /** Removes the former backend now, closing its views. */
   async #endFormer(): Promise<void> {
     await this.#former?.backend.close();
     this.retireFormer();
@@ -293,7 +295,7 @@ export class BackendDirectory {
   }
 }
 
-/** Undefined in a new directory. Errors: DiskError CORRUPT. */
+/** Reads `CURRENT`, or returns undefined in a new directory. Errors: DiskError CORRUPT. */
 async function readPointer(disk: Disk, dir: string): Promise<Pointer | undefined> {
   const path = join(dir, CURRENT_NAME);
   if (!(await disk.exists(path))) return undefined;
@@ -309,7 +311,7 @@ async function writePointer(disk: Disk, dir: string, pointer: Pointer): Promise<
   return pointer;
 }
 
-/** Copies every row of a backend into its next neighbour, which is durable when this resolves. */
+/** Durably copies every row of a backend into the one with the next number. */
 async function copyRows(
   disk: Disk,
   dir: string,

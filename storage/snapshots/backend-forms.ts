@@ -4,9 +4,12 @@ import { checkedStore } from '../backend/checked.ts';
 import { packedStore } from '../backend/packed.ts';
 
 /**
- * What a backend's rows look like on disk, in the order in which versions came to it: as they are; with checksums
- * behind their values (storage/backend/checked.ts); with revisions before the other keyspaces, too; with revisions in
- * packs (storage/backend/packed.ts); and with these apart from the other keyspaces.
+ * The on-disk forms of a backend, oldest first. Each adds to the previous one:
+ * - `plain`: unmodified rows
+ * - `checked`: a checksum after each value (storage/backend/checked.ts)
+ * - `ordered`: revisions sort before the other keyspaces
+ * - `packed`: revisions are stored in packs (storage/backend/packed.ts)
+ * - `apart`: revisions have their own column family
  */
 export type BackendForm = 'plain' | 'checked' | 'ordered' | 'packed' | 'apart';
 

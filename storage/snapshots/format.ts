@@ -6,14 +6,16 @@ import { keyspaceOf, PREFIX_OF } from '../backend/keyspaces.ts';
 import { SNAPSHOT_LIMITS } from './limits.ts';
 
 /**
- * The form of a snapshot, on disk and on the wire (integers little endian):
+ * The snapshot format, on disk and on the wire. Integers are little endian.
  *
- *   header   magic 8 | version 4 | cluster id 8 | index 8 | term 8 | auto-leave 4 | four counts 4x4 | member ids 8 each | crc32c 4
- *   block    size of the rows 4 | number of rows 4 | crc32c 4 | rows: keyspace prefix 1 | key size 4 | value size 4 | key | value
+ *   header   magic 8 | version 4 | cluster id 8 | index 8 | term 8 | auto-leave 4 | four counts 4x4 |
+ *            member ids 8 each | crc32c 4
+ *   block    size of the rows 4 | number of rows 4 | crc32c 4 | rows
+ *   row      keyspace prefix 1 | key size 4 | value size 4 | key | value
  *   trailer  0 4 | 0 4 | crc32c 4 | number of all rows 8
  *
- * Each block's checksum goes on from the one before, the header's being the first: blocks that are missing, doubled or
- * out of order do not verify, and the trailer's checksum is that of the whole.
+ * The checksums are chained, starting with the header's. Missing, duplicated or reordered blocks therefore fail
+ * verification, and the trailer's checksum covers the whole snapshot.
  */
 export const SNAPSHOT_FORMAT_VERSION = 1;
 
@@ -25,13 +27,13 @@ export const BLOCK_HEADER_BYTES = 12;
 export const TRAILER_BYTES = BLOCK_HEADER_BYTES + 8;
 const ROW_HEADER_BYTES = 9;
 
-/** What a snapshot says about itself. */
+/** The decoded header of a snapshot. */
 export interface SnapshotHeader {
   readonly clusterId: bigint;
   readonly meta: SnapshotMeta;
 }
 
-/** The header's bytes, and the checksum from which the first block goes on. */
+/** Encodes a header. Returns its bytes and the checksum that seeds the first block. */
 export function encodeHeader(header: SnapshotHeader): { readonly bytes: Buffer; readonly checksum: number } {
   const lists = listsOf(header.meta.conf);
   const members = lists.flat();
@@ -50,7 +52,7 @@ export function encodeHeader(header: SnapshotHeader): { readonly bytes: Buffer; 
 }
 
 /**
- * Size of the whole header that begins with `prefix` (HEADER_PREFIX_BYTES of it); an error text when it is none.
+ * Returns the size of the header that starts with `prefix` (HEADER_PREFIX_BYTES long), or an error if it is invalid.
  */
 export function headerBytes(prefix: Buffer): number | { readonly code: 'CORRUPT' | 'FORMAT'; readonly detail: string } {
   if (prefix.length < HEADER_PREFIX_BYTES || !prefix.subarray(0, MAGIC.length).equals(MAGIC)) {
@@ -65,7 +67,7 @@ export function headerBytes(prefix: Buffer): number | { readonly code: 'CORRUPT'
   return HEADER_PREFIX_BYTES + 8 * members + 4;
 }
 
-/** The header in `bytes`, whose size headerBytes gave; undefined when its checksum is wrong. */
+/** Decodes a header of the size that `headerBytes` returned. Returns undefined if its checksum is wrong. */
 export function decodeHeader(
   bytes: Buffer,
 ): { readonly header: SnapshotHeader; readonly checksum: number } | undefined {
@@ -87,7 +89,7 @@ export function sizeOfRow(row: { readonly key: Uint8Array; readonly value: Uint8
   return ROW_HEADER_BYTES + row.key.length + row.value.length;
 }
 
-/** A block of rows, and the checksum from which the next one goes on. */
+/** Encodes a block of rows. Returns its bytes and the checksum that seeds the next block. */
 export function encodeBlock(
   rows: readonly Put[],
   previous: number,
@@ -117,12 +119,12 @@ export function encodeTrailer(rows: number, previous: number): Buffer {
   return bytes;
 }
 
-/** Of a block or the trailer: the sizes at the head of `header`, then the body. */
+/** Returns the checksum of a block or the trailer: the two sizes at the start of `header`, then the body. */
 export function blockChecksum(header: Buffer, body: Buffer, previous: number): number {
   return crc32c(body, crc32c(header.subarray(0, 8), previous));
 }
 
-/** The rows of a block that verified; undefined when they make no sense all the same. */
+/** Decodes the rows of a verified block, or returns undefined if they are malformed. */
 export function decodeRows(body: Buffer, count: number): readonly Put[] | undefined {
   const rows: Put[] = [];
   let at = 0;

@@ -6,8 +6,8 @@ import type { SnapshotTarget } from './sink.ts';
 const INCOMING_NAME = 'incoming';
 
 /**
- * The backend that a snapshot is loaded into while it arrives, beside the numbered ones of a BackendDirectory. One at a
- * time; what is left of it after a crash is removed when the directory is opened.
+ * The backend that an incoming snapshot is loaded into, next to the numbered ones of a BackendDirectory. There is at
+ * most one. Leftovers from a crash are removed when the directory is opened.
  */
 export class IncomingBackend implements SnapshotTarget {
   readonly form: BackendForm;
@@ -36,17 +36,17 @@ export class IncomingBackend implements SnapshotTarget {
     return this.#backend.write(rows);
   }
 
-  /** What cannot be removed now goes before the next one, or at the next start. */
+  /** Closes and removes the backend. On failure it is removed before the next snapshot or at the next start. */
   async abandon(): Promise<void> {
     await this.#backend.close().catch(() => undefined);
     await this.#store.remove(this.#path).catch(() => undefined);
   }
 
-  /** Gives it its place, where it is durable when this resolves; it is not open any more. Errors: DiskError. */
+  /** Syncs and closes the backend and durably moves it to `path`. Errors: DiskError. */
   async moveTo(path: string): Promise<void> {
     await this.#backend.sync();
     await this.#backend.close();
-    await this.#store.remove(path); // an installation that failed may have left something
+    await this.#store.remove(path); // a failed installation may have left files
     await this.#store.rename(this.#path, path);
   }
 }

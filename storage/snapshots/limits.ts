@@ -1,12 +1,12 @@
-/** Bounds of member-to-member snapshots. */
+/** Limits on snapshots between members. */
 export const SNAPSHOT_LIMITS = {
   /**
    * Rows are collected up to this size, then checksummed as one block; a row larger than that is a block of its own.
    */
   blockBytes: 1024 * 1024,
-  /** A block that claims to be larger than this is refused: it is damaged, or not from a member. */
+  /** A block that claims to be larger is rejected as damaged. */
   maxBlockBytes: 256 * 1024 * 1024,
-  /** The sender checks what it reads in pieces of this size: 4 bytes of memory for each. */
+  /** The sender verifies its file in pieces of this size, keeping a 4-byte checksum of each in memory. */
   pieceBytes: 64 * 1024,
   /** Rows read from the backend at a time. */
   scanRows: 4096,

@@ -15,12 +15,12 @@ import { SnapshotError, type SnapshotErrorCode } from './snapshot-error.ts';
 type Rows = readonly BackendOp[];
 
 /**
- * Reads a snapshot while it arrives, in pieces of any size. Each block is checked before its rows are given out; they
- * may be used only when `finish` has returned, for only the trailer says that nothing is missing.
+ * Parses a snapshot incrementally, from pieces of any size. Each block is verified before its rows are returned, but
+ * the rows must not be served until `finish` returns, because only the trailer proves that nothing is missing.
  */
 export class SnapshotParser {
   readonly #name: string;
-  /** What came and is not read yet, and how much of it the next step needs. */
+  /** Received bytes that are not parsed yet. */
   #pieces: Uint8Array[] = [];
   #heldBytes = 0;
   #neededBytes = HEADER_PREFIX_BYTES;
@@ -30,19 +30,19 @@ export class SnapshotParser {
   #rows = 0;
   #isWhole = false;
 
-  /** `name`: of the snapshot, in errors. */
+  /** `name` identifies the snapshot in errors. */
   constructor(name: string) {
     this.#name = name;
   }
 
-  /** Undefined until it has come. */
+  /** The header, or undefined until it has been received. */
   get header(): SnapshotHeader | undefined {
     return this.#header;
   }
 
-  /** The rows of every block that is complete now. Errors: SnapshotError CORRUPT or FORMAT. */
+  /** Adds bytes and returns the rows of each block that they complete. Errors: SnapshotError CORRUPT or FORMAT. */
   push(data: Uint8Array): readonly Rows[] {
-    if (this.#isWhole && data.length > 0) this.#fail(`something follows the end at byte ${this.#readBytes}`);
+    if (this.#isWhole && data.length > 0) this.#fail(`unexpected data after the end at byte ${this.#readBytes}`);
     this.#pieces.push(data);
     this.#heldBytes += data.length;
     const blocks: Rows[] = [];
@@ -53,11 +53,11 @@ export class SnapshotParser {
       this.#heldBytes -= usedBytes;
       this.#pieces = [held.subarray(usedBytes)];
     }
-    if (this.#isWhole && this.#heldBytes > 0) this.#fail(`something follows the end at byte ${this.#readBytes}`);
+    if (this.#isWhole && this.#heldBytes > 0) this.#fail(`unexpected data after the end at byte ${this.#readBytes}`);
     return blocks;
   }
 
-  /** Everything has come. Errors: SnapshotError CORRUPT. */
+  /** Checks that the snapshot is complete. Called after the last piece. Errors: SnapshotError CORRUPT. */
   finish(): { readonly header: SnapshotHeader; readonly rows: number; readonly sizeBytes: number } {
     const header = this.#header;
     if (!this.#isWhole || header === undefined)
@@ -65,7 +65,7 @@ export class SnapshotParser {
     return { header, rows: this.#rows, sizeBytes: this.#readBytes };
   }
 
-  /** Returns how many bytes were read: none when more are needed. */
+  /** Parses the header and returns the bytes consumed, or 0 if more are needed. */
   #takeHeader(held: Buffer): number {
     const size = headerBytes(held);
     if (typeof size !== 'number') return this.#fail(size.detail, size.code);
@@ -95,7 +95,7 @@ export class SnapshotParser {
 
   #rowsOf(body: Buffer, count: number): Rows {
     const rows = decodeRows(body, count);
-    if (rows === undefined) return this.#fail(`the rows at byte ${this.#readBytes} make no sense`);
+    if (rows === undefined) return this.#fail(`the rows at byte ${this.#readBytes} are malformed`);
     this.#rows += rows.length;
     return rows;
   }

@@ -3,9 +3,7 @@ import { SNAPSHOT_LIMITS } from './limits.ts';
 
 const { pieceBytes } = SNAPSHOT_LIMITS;
 
-/**
- * CRC-32C of every piece of a file, taken while it is written, so that any part of it can be checked when it is read.
- */
+/** The CRC-32C of each piece of a file, computed while it is written, so that any part can be verified when read. */
 export class PieceChecksums {
   readonly #checksums: number[] = [];
   #sizeBytes = 0;
@@ -14,7 +12,7 @@ export class PieceChecksums {
     return this.#sizeBytes;
   }
 
-  /** The next bytes of the file. */
+  /** Adds the next bytes of the file. */
   add(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length; ) {
       const piece = Math.floor(this.#sizeBytes / pieceBytes);
@@ -25,18 +23,18 @@ export class PieceChecksums {
     }
   }
 
-  /** Where the piece that `to` lies in, or ends, does so. */
+  /** Rounds `to` up to a piece boundary. */
   endAround(to: number): number {
     return Math.ceil(to / pieceBytes) * pieceBytes;
   }
 
-  /** The whole pieces that hold [from, to). */
+  /** Returns the range of whole pieces that contains [from, to). */
   around(from: number, to: number): { readonly start: number; readonly end: number } {
     const start = Math.floor(from / pieceBytes) * pieceBytes;
     return { start, end: Math.max(start, Math.min(this.#sizeBytes, this.endAround(to))) };
   }
 
-  /** Whether these are the bytes that were written from `start` on; `start` and their end are those of pieces. */
+  /** Reports whether `bytes` match the checksums from `start` on. Both ends must be piece boundaries. */
   fits(start: number, bytes: Uint8Array): boolean {
     for (let at = 0; at < bytes.length; at += pieceBytes) {
       const piece = bytes.subarray(at, at + pieceBytes);

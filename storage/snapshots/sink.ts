@@ -4,14 +4,14 @@ import { encodeHeader } from './format.ts';
 import { SnapshotParser } from './parser.ts';
 import { SnapshotError } from './snapshot-error.ts';
 
-/** What the rows of a snapshot go into while it arrives. Nobody uses it before the snapshot is known to be whole. */
+/** Receives the rows of an incoming snapshot. It is not used until the whole snapshot is verified. */
 export interface SnapshotTarget {
   write(rows: readonly BackendOp[]): Promise<void>;
   /** Removes what was written. */
   abandon(): Promise<void>;
 }
 
-/** A snapshot that has arrived whole and was checked to the last byte. */
+/** A completely received and verified snapshot. */
 export interface ReceivedSnapshot<T> {
   readonly meta: SnapshotMeta;
   readonly rows: number;
@@ -25,11 +25,11 @@ interface Incoming<T> {
   readonly target: T;
 }
 
-const NAME = 'the snapshot that arrives';
+const NAME = 'the incoming snapshot';
 
 /**
- * Takes the chunks of an incoming snapshot, and puts its rows into a target as they come. One snapshot at a time:
- * offset 0 starts anew, whatever came before. Calls must not overlap.
+ * Receives the chunks of a snapshot and writes its rows to a target as they arrive. It handles one snapshot at a time:
+ * offset 0 discards any previous one. Calls must not overlap.
  */
 export class SnapshotSink<T extends SnapshotTarget> {
   readonly #clusterId: bigint;
@@ -37,7 +37,7 @@ export class SnapshotSink<T extends SnapshotTarget> {
   #incoming: Incoming<T> | undefined;
   #nextOffset = 0;
 
-  /** A snapshot of another cluster than `clusterId` is refused. */
+  /** Snapshots from a cluster other than `clusterId` are rejected. */
   constructor(options: { readonly clusterId: bigint; readonly begin: () => Promise<T> }) {
     this.#clusterId = options.clusterId;
     this.#begin = options.begin;
@@ -54,8 +54,9 @@ export class SnapshotSink<T extends SnapshotTarget> {
   }
 
   /**
-   * Takes a chunk. Errors: SnapshotError OUT_OF_ORDER when it is not the next one of the same snapshot; CORRUPT, FORMAT
-   * or WRONG_CLUSTER when the snapshot must not be used: it is given up; what the target throws.
+   * Processes a chunk.
+   * Errors: SnapshotError OUT_OF_ORDER if it is not the next chunk of the same snapshot; CORRUPT, FORMAT, WRONG_CLUSTER
+   * or the target's error, after which the snapshot is abandoned.
    */
   async write(chunk: {
     readonly meta: SnapshotMeta;
@@ -75,10 +76,10 @@ export class SnapshotSink<T extends SnapshotTarget> {
     this.#nextOffset += chunk.data.length;
   }
 
-  /** The last chunk was taken: checks the whole. Errors: as `write`; OUT_OF_ORDER when nothing has come. */
+  /** Verifies the snapshot after its last chunk. Errors: as for `write`; OUT_OF_ORDER if no chunk was received. */
   async finish(): Promise<ReceivedSnapshot<T>> {
     const incoming = this.#incoming;
-    if (incoming === undefined) throw new SnapshotError('OUT_OF_ORDER', NAME, 'no chunk has come');
+    if (incoming === undefined) throw new SnapshotError('OUT_OF_ORDER', NAME, 'no chunk was received');
     const { header, rows, sizeBytes } = await this.#orAbandon(async () => {
       this.#assertExpected(incoming);
       return incoming.parser.finish();
@@ -87,7 +88,7 @@ export class SnapshotSink<T extends SnapshotTarget> {
     return { meta: header.meta, rows, sizeBytes, target: incoming.target };
   }
 
-  /** Removes what has come so far. */
+  /** Discards the partially received snapshot. */
   async abandon(): Promise<void> {
     const target = this.#incoming?.target;
     this.#forget();
@@ -113,7 +114,7 @@ export class SnapshotSink<T extends SnapshotTarget> {
     }
   }
 
-  /** Before the header is there nothing can be said. */
+  /** Checks the header, once it is received, against the cluster id and the announced position. */
   #assertExpected({ parser, meta: announced }: Incoming<T>): void {
     if (parser.header === undefined) return;
     const { clusterId, meta } = parser.header;

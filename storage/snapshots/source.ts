@@ -14,20 +14,21 @@ import { SnapshotError } from './snapshot-error.ts';
 export interface SnapshotSource {
   readonly meta: SnapshotMeta;
   /**
-   * Up to `maxBytes` from `offset`, once they have been written; the same bytes whenever they are asked for. `done`: they
-   * are the last. Errors: SnapshotError CORRUPT when the file is not any more what was written; DiskError, also when it
-   * could not be written.
+   * Returns up to `maxBytes` from `offset`, waiting until they are written. Repeated reads return the same bytes.
+   * `done` marks the last bytes.
+   * Errors: SnapshotError CORRUPT if the file has changed since it was written; DiskError if reading or writing it
+   * failed.
    */
   read(offset: number, maxBytes: number): Promise<{ readonly data: Uint8Array; readonly done: boolean }>;
-  /** Removes it, now or at the next start; reads that wait fail with DiskError CLOSED. */
+  /** Removes the file, now or at the next start. Pending reads fail with DiskError CLOSED. */
   close(): Promise<void>;
 }
 
 /**
- * Begins to write the snapshot at `header.meta` to a file in `dir`; followers read it while that goes on. `view` must
- * have been taken when exactly `header.meta.index` was applied, and is closed when it has been read. The file makes any
- * offset readable again, for as many followers as ask; what is read is compared with the checksums of what was written.
- * It is of no use after the end of this process, so nothing is synced.
+ * Starts writing the snapshot at `header.meta` to a file in `dir`; followers can read it while it is written. `view`
+ * must have been taken when exactly `header.meta.index` was applied, and is closed once it has been read. The file lets
+ * any number of followers read any offset, and reads are verified against the checksums of the written data. It is
+ * useless after this process exits, so it is never synced.
  */
 export async function openSnapshotSource(
   disk: Disk,
@@ -61,12 +62,12 @@ class FileSource implements SnapshotSource {
   readonly #parts: SourceParts;
   readonly #pieces = new PieceChecksums();
   readonly #written: Promise<void>;
-  /** The file has so much of `#pieces`. */
+  /** How many of the bytes in `#pieces` are in the file. */
   #writtenBytes = 0;
   #isWhole = false;
   #failure: unknown;
   #waiting: (() => void)[] = [];
-  /** Reads that are under way. */
+  /** Reads in progress. */
   readonly #reads = new Set<Promise<unknown>>();
 
   constructor(header: SnapshotHeader, parts: SourceParts) {
@@ -95,7 +96,7 @@ class FileSource implements SnapshotSource {
     await Promise.allSettled([reading.close(), removeFile(disk, path)]);
   }
 
-  /** Resolves when the file has `sizeBytes`, or all that it will have. */
+  /** Resolves when the file has `sizeBytes` or is complete. */
   async #reached(sizeBytes: number): Promise<void> {
     while (this.#failure === undefined && !this.#isWhole && this.#writtenBytes < sizeBytes)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
@@ -107,7 +108,7 @@ class FileSource implements SnapshotSource {
     try {
       for await (const bytes of snapshotOf(view, header)) {
         if (this.#failure !== undefined) break;
-        this.#pieces.add(bytes); // before the disk has it
+        this.#pieces.add(bytes); // checksum the bytes before they reach the disk
         await writing.write(this.#writtenBytes, [bytes]);
         this.#writtenBytes += bytes.length;
         this.#wake();

@@ -5,16 +5,18 @@ import type { Prologue } from './prologue.ts';
 import { encodeRecords, sizeOfRecords, type WalRecords } from './records.ts';
 
 /**
- * A frame is one append on disk, all of it or nothing. Its header (16 B, little endian):
- *   size of the body | bytes of this file that were durable when the frame was written | checksum of the body | crc32c of these 12 bytes
- * The body's is CRC-32 (CRC-32C in segments of version 1): there is much of it, and it is written at once. A header is
- * looked for at many places. Both checksums start from a seed made of the segment's salt and the frame's offset, so
- * that the bytes of another file, or of another place, are never taken for a frame. The body is padded with zeros to
- * eight bytes; the padding is checksummed too.
+ * A frame stores one append atomically. Its header has 16 bytes, little endian:
+ *
+ *   body size | bytes of this file that were durable when the frame was written | body checksum | CRC-32C of the above
+ *
+ * The body is large and checksummed in one call, so it uses native CRC-32 (CRC-32C in version 1 segments), whereas
+ * headers are probed at many offsets. Both checksums are seeded with the segment's salt and the frame's offset, so
+ * bytes from another file or offset are never mistaken for a frame. The body is padded with zeros to a multiple of
+ * eight bytes, and the checksum covers the padding.
  */
 export const FRAME_HEADER_BYTES = 16;
 
-/** What a header that is valid at its place says. */
+/** A decoded frame header. */
 export interface FrameHeader {
   readonly bodyBytes: number;
   readonly durableBytes: number;
@@ -24,14 +26,14 @@ export interface FrameHeader {
 /** Frames start at multiples of this. */
 export const FRAME_ALIGNMENT = 8;
 
-/** Bytes of the frame around these records. */
+/** Returns the size of the frame that holds `records`. */
 export function sizeOfFrame(records: WalRecords): number {
   return FRAME_HEADER_BYTES + padded(sizeOfRecords(records));
 }
 
 /**
- * Writes the frame of `records` at `at` in `buffer`, for the place `offset` in the segment. `durableBytes`: how much of
- * the segment is known to be on disk. Returns its size.
+ * Encodes a frame into `buffer` at `at`, to be written at `offset` in the segment, and returns its size. `durableBytes`
+ * is the length of the segment that is known to be durable.
  */
 export function encodeFrame(
   buffer: Buffer,
@@ -51,19 +53,20 @@ export function encodeFrame(
   return FRAME_HEADER_BYTES + padded(size);
 }
 
-/** The header at `offset` of a segment's bytes, undefined when none is valid there. */
+/** Returns the frame header at `offset`, or undefined if there is no valid one. */
 export function frameHeaderAt(segment: Buffer, offset: number, prologue: Prologue): FrameHeader | undefined {
   if (offset + FRAME_HEADER_BYTES > segment.length) return undefined;
   const bodyBytes = segment.readUInt32LE(offset);
   const durableBytes = segment.readUInt32LE(offset + 4);
-  // No frame is empty, and none was written before what it calls durable: spares most of the checksums when searching.
+  // A frame is never empty and never claims durability past its own offset. Checking this first avoids most checksums
+  // during a search.
   if (bodyBytes === 0 || durableBytes > offset) return undefined;
   const checksum = crc32c(segment.subarray(offset, offset + 12), seedOf(prologue, offset));
   if (checksum !== segment.readUInt32LE(offset + 12)) return undefined;
   return { bodyBytes, durableBytes, bodyChecksum: segment.readUInt32LE(offset + 8) };
 }
 
-/** The body that belongs to a valid header, undefined when it is cut short or its checksum is wrong. */
+/** Returns the body of a valid header, or undefined if it is truncated or fails its checksum. */
 export function frameBodyAt(
   segment: Buffer,
   offset: number,
@@ -78,7 +81,7 @@ export function frameBodyAt(
   return segment.subarray(start, start + header.bodyBytes);
 }
 
-/** Bytes of the whole frame that a header announces. */
+/** Returns the size of the whole frame that a header describes. */
 export function frameBytes(header: FrameHeader): number {
   return FRAME_HEADER_BYTES + padded(header.bodyBytes);
 }
@@ -87,7 +90,7 @@ function padded(sizeBytes: number): number {
   return Math.ceil(sizeBytes / FRAME_ALIGNMENT) * FRAME_ALIGNMENT;
 }
 
-/** Distinct for every offset of a segment: the multiplier is odd. */
+/** Returns a checksum seed that is distinct for every offset in a segment, because the multiplier is odd. */
 function seedOf({ salt }: Prologue, offset: number): number {
   return (salt ^ Math.imul(offset, 0x9e3779b1)) >>> 0;
 }

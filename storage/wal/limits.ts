@@ -1,19 +1,16 @@
 import { assert } from '../../base/assert.ts';
 
-/** Bounds of the log's files. */
+/** The limits of the WAL. */
 export const WAL_LIMITS = {
-  /** A segment is closed when the next append would pass this; one append alone may be larger than a segment. */
+  /** A segment is sealed when the next append would exceed this size. A single append may be larger. */
   segmentBytes: 64 * 1024 * 1024,
   /** Space is reserved ahead of the writer in steps of this size, so that a small store has small files. */
   allocateStepBytes: 4 * 1024 * 1024,
-  /** One append() with all of its entries; larger ones are refused with TOO_LARGE and nothing of them is written. */
+  /** Maximum size of one append(), including its entries. A larger one fails with TOO_LARGE and has no effect. */
   maxAppendBytes: 256 * 1024 * 1024,
-  /** Appends written together and served by one fdatasync. */
+  /** Maximum size of the appends that share one write and one fdatasync. */
   maxBatchBytes: 16 * 1024 * 1024,
-  /**
-   * Bytes of appends that wait for the disk; an append beyond them is refused with QUEUE_FULL and nothing of it is
-   * written.
-   */
+  /** Maximum size of queued appends. An append beyond it fails with QUEUE_FULL and has no effect. */
   maxQueuedBytes: 512 * 1024 * 1024,
   maxQueuedAppends: 65_536,
 } as const;

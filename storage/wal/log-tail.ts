@@ -1,13 +1,13 @@
 import type { Entry, SnapshotMeta } from '../../raft/types.ts';
 
 /**
- * Where the log ends and which terms it is made of, without its entries: enough to follow, at the writing end, what a
- * replay of the same records will come to (replay.ts).
+ * The last index and the terms of the log, without its entries. This lets the writer predict the result of replaying
+ * the same records (replay.ts).
  */
 export class LogTail {
   #snapshotIndex: number;
   #lastIndex: number;
-  /** Ascending; a run ends where the next begins. All behind `#snapshotIndex`. */
+  /** Runs of entries with equal terms after `#snapshotIndex`, in ascending order. A run ends where the next starts. */
   #runs: { readonly from: number; readonly term: number }[] = [];
 
   constructor(snapshotIndex: number, entries: readonly Entry[]) {
@@ -21,8 +21,7 @@ export class LogTail {
   }
 
   /**
-   * Whether these may be appended after `snapshot`: each follows the one before, the first follows or replaces what is
-   * there.
+   * Reports whether `entries` may be appended after `snapshot`: they must be consecutive and leave no gap in the log.
    */
   accepts(entries: readonly Entry[], snapshot: SnapshotMeta | undefined): boolean {
     let last = Math.max(this.#lastIndex, snapshot?.index ?? 0);

@@ -12,14 +12,14 @@ import { corrupt, WalError } from './wal-error.ts';
 
 const ZEROS = new Uint8Array(64 * 1024);
 
-/** Whether `dir` has a log; false when the directory does not exist. */
+/** Reports whether `dir` contains a log. Returns false if the directory does not exist. */
 export async function walExists(disk: Disk, dir: string): Promise<boolean> {
   return (await disk.exists(dir)) && (await sequencesIn(disk, dir)).length > 0;
 }
 
 /**
- * Makes a new log in `dir` (made if need be) for the member that `metadata` describes; openWal gives those bytes back.
- * Durable when it resolves; a crash before leaves no log. Errors: EXISTS, DiskError.
+ * Creates a log in `dir`, creating the directory if necessary. `metadata` identifies the member and is returned by
+ * openWal. The log is durable when this resolves; an earlier crash leaves no log. Errors: EXISTS, DiskError.
  */
 export async function createWal(disk: Disk, dir: string, metadata: Uint8Array, options: WalOptions = {}): Promise<Wal> {
   if (await walExists(disk, dir)) throw new WalError('EXISTS', `${dir} has a log already`, { file: dir });
@@ -38,8 +38,8 @@ export async function createWal(disk: Disk, dir: string, metadata: Uint8Array, o
 }
 
 /**
- * Reads the log in `dir`, zeroes a torn tail, and goes on at its end. Errors: NOT_FOUND; CORRUPT when something that
- * was durable is damaged or missing (nothing is changed then); FORMAT; DiskError.
+ * Reads the log in `dir`, zeroes a torn tail, and opens it for appending.
+ * Errors: NOT_FOUND; CORRUPT, with nothing changed, if durable data is damaged or missing; FORMAT; DiskError.
  */
 export async function openWal(
   disk: Disk,
@@ -48,8 +48,8 @@ export async function openWal(
 ): Promise<{ wal: Wal; content: WalContent }> {
   const sequences = (await disk.exists(dir)) ? await sequencesIn(disk, dir) : [];
   if (sequences.length === 0) throw new WalError('NOT_FOUND', `${dir} has no log`, { file: dir });
-  // A process that was killed between renaming a segment and syncing the directory leaves a name that the next power
-  // cut would take back, with everything that is acknowledged from that segment in between.
+  // If a process was killed between renaming a segment and syncing the directory, a later power failure could undo the
+  // rename and lose everything acknowledged from that segment since.
   await disk.syncDirectory(dir);
   const { replay, sealed, last } = await replaySegments(disk, dir, sequences);
   const { metadata, hardState, snapshot, entries } = replay;
@@ -94,14 +94,13 @@ async function replaySegments(
 }
 
 /**
- * A torn tail is given up for good, with whatever was in it: only when the disk says twice that it is torn. A bit that
- * flipped on the way from the disk looks the same, and what it hides may have been acknowledged. Errors: CORRUPT, with
- * nothing changed.
+ * Rereads a segment before its torn tail is discarded for good. A bit that flipped during the read looks like a torn
+ * write but may hide acknowledged data. Errors: CORRUPT, with nothing changed, if the two reads differ.
  */
 async function assertSame(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
   const again = await disk.readFile(path);
   if (compareBytes(bytes, again) === 0) return;
-  const advice = 'Nothing was changed: start again, on another disk if it stays so.';
+  const advice = 'Nothing was changed: start again, and replace the disk if the error persists.';
   throw new WalError('CORRUPT', `${path}: two reads of it differ, this disk cannot be trusted. ${advice}`, {
     file: path,
   });
@@ -113,14 +112,14 @@ async function sequencesIn(disk: Disk, dir: string): Promise<readonly number[]> 
 }
 
 /**
- * Opens the last segment for writing. It is synced first: what was read may have been written by a process that was
- * killed before its own sync, and from now on it counts as durable.
+ * Opens the last segment for writing and syncs it. Its contents count as durable from now on, but may have been written
+ * by a process that was killed before it synced them.
  */
 async function reopen(disk: Disk, last: LastSegment, options: SegmentOptions): Promise<Segment> {
   const { content, path, maxIndex } = last;
   const { prologue, endBytes, tornEndBytes } = content;
   const file = await disk.open(path, 'write', { durableWrites: true });
-  // A torn write must not come alive again once the log has grown up to it.
+  // Zero the torn write, so that it cannot become valid again when the log grows up to it.
   for (let at = endBytes; at < tornEndBytes; at += ZEROS.length) {
     await file.write(at, [ZEROS.subarray(0, Math.min(ZEROS.length, tornEndBytes - at))]);
   }
@@ -128,7 +127,7 @@ async function reopen(disk: Disk, last: LastSegment, options: SegmentOptions): P
   return new Segment(file, { path, prologue, endBytes, maxIndex, allocatedBytes: await file.size(), options });
 }
 
-/** The last segment was complete when the process ended, before its successor was there. */
+/** Starts a new segment if the previous process sealed the last one but exited before creating its successor. */
 async function startAfter(
   disk: Disk,
   dir: string,

@@ -2,8 +2,7 @@ import { crc32c } from '../../base/crc32c.ts';
 import { corrupt, WalError } from './wal-error.ts';
 
 /**
- * The version of the segments that this program makes; it reads all from the first on, and goes on in one as it was
- * begun.
+ * The version of new segments. All earlier versions can be read, and an existing segment is continued in its version.
  */
 export const WAL_FORMAT_VERSION = 2;
 
@@ -12,15 +11,15 @@ export const PROLOGUE_BYTES = 64;
 const MAGIC = Buffer.from('KEELWAL\n', 'latin1');
 const CHECKSUM_AT = 32;
 
-/** What the first bytes of a segment say. */
+/** The decoded first bytes of a segment. */
 export interface Prologue {
-  /** 1: the bodies of frames have CRC-32C; 2: CRC-32. */
+  /** Frame bodies use CRC-32C in version 1 and CRC-32 in version 2. */
   readonly version: number;
-  /** Segments are numbered from 1 without a hole. */
+  /** Segments are numbered consecutively from 1. */
   readonly sequence: number;
   /** Mixed into every checksum of this segment. */
   readonly salt: number;
-  /** Index of the log's last entry before this segment: what its first entry follows, or replaces. */
+  /** The log's last index before this segment. The segment's first entry follows or replaces that entry. */
   readonly lastIndex: number;
 }
 
@@ -34,7 +33,7 @@ export function encodePrologue(buffer: Buffer, prologue: Prologue): void {
   buffer.writeUInt32LE(checksumOf(buffer), CHECKSUM_AT);
 }
 
-/** Reads the prologue of the segment that `file` should be. Errors: FORMAT, CORRUPT. */
+/** Decodes the prologue of `file`, which must be segment number `sequence`. Errors: FORMAT, CORRUPT. */
 export function decodePrologue(segment: Buffer, file: string, sequence: number): Prologue {
   const isWhole = segment.length >= PROLOGUE_BYTES && segment.subarray(0, MAGIC.length).equals(MAGIC);
   if (!isWhole) throw corrupt(file, 0, 'this is not a segment of the log');
@@ -47,7 +46,7 @@ export function decodePrologue(segment: Buffer, file: string, sequence: number):
   return { version, sequence, salt: segment.readUInt32LE(12), lastIndex: Number(segment.readBigUInt64LE(24)) };
 }
 
-/** Everything but the checksum itself, the zeros behind it included. */
+/** Returns the checksum of the prologue, including its trailing zeros and excluding the checksum field. */
 function checksumOf(segment: Buffer): number {
   return crc32c(segment.subarray(CHECKSUM_AT + 4, PROLOGUE_BYTES), crc32c(segment.subarray(0, CHECKSUM_AT)));
 }
@@ -57,12 +56,12 @@ function unknownVersion(file: string, version: number): WalError {
   return new WalError('FORMAT', `${file}: the log has format version ${version}, ${advice}`, { file, offset: 8 });
 }
 
-/** `0000000000000001.wal`: hexadecimal, so that names sort as numbers do. */
+/** Returns a name like `0000000000000001.wal`: fixed-width hexadecimal, so that names sort numerically. */
 export function segmentName(sequence: number): string {
   return `${sequence.toString(16).padStart(16, '0')}.wal`;
 }
 
-/** The sequence in a segment's name; undefined for other files. */
+/** Returns the sequence number in a segment's name, or undefined for other files. */
 export function sequenceOf(name: string): number | undefined {
   const match = /^([0-9a-f]{16})\.wal$/.exec(name);
   return match?.[1] === undefined ? undefined : Number.parseInt(match[1], 16);

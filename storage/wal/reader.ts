@@ -3,27 +3,27 @@ import { decodePrologue, PROLOGUE_BYTES, type Prologue } from './prologue.ts';
 import { decodeRecords, type WalRecord } from './records.ts';
 import { corrupt } from './wal-error.ts';
 
-/** What a segment's bytes say. */
+/** The decoded contents of a segment. */
 export interface SegmentContent {
   readonly prologue: Prologue;
   readonly records: readonly WalRecord[];
-  /** Where the next frame goes. */
+  /** The offset of the next frame. */
   readonly endBytes: number;
-  /** The segment's head is its only frame. */
+  /** Whether the head is the segment's only frame. */
   readonly isFresh: boolean;
-  /** The segment is complete and has, or is about to get, a successor. */
+  /** Whether the segment is complete and has, or is about to get, a successor. */
   readonly isSealed: boolean;
-  /** Where the last byte behind `endBytes` that is not zero ends: a torn tail to be zeroed; 0 = none. */
+  /** The end of the non-zero bytes after `endBytes`, which are a torn tail to be zeroed; 0 if there are none. */
   readonly tornEndBytes: number;
 }
 
 /**
- * Reads a segment. `isLast`: it may end in a write that a crash has torn; every other one is complete, or it is
- * refused.
+ * Decodes a segment. Only the last segment (`isLast`) may end in a torn write; any other must be sealed.
  *
- * A damaged frame at the end is a torn write unless something proves that it was durable once: a later frame whose
- * header says so. (Frames that were written together may reach the disk in any order, so a valid frame behind a damaged
- * one proves nothing by itself.) Errors: CORRUPT, FORMAT.
+ * A damaged frame at the end counts as a torn write unless the header of a later frame proves that it was durable.
+ * Frames written together may reach the disk in any order, so a valid frame after a damaged one proves nothing by
+ * itself.
+ * Errors: CORRUPT, FORMAT.
  */
 export function readSegment(bytes: Buffer, file: string, place: { sequence: number; isLast: boolean }): SegmentContent {
   const prologue = decodePrologue(bytes, file, place.sequence);
@@ -53,7 +53,7 @@ function readFrames(
     if (header === undefined || body === undefined)
       return { records, endBytes: at, isSealed: false, isFresh: frames === 1 };
     const decoded = decodeRecords(body);
-    if (decoded === undefined) throw corrupt(file, at, 'a record with a good checksum has no known meaning');
+    if (decoded === undefined) throw corrupt(file, at, 'a record with a valid checksum cannot be decoded');
     for (const record of decoded) records.push(record);
     at += frameBytes(header);
     if (decoded.at(-1)?.type === 'seal') return { records, endBytes: at, isSealed: true, isFresh: false };
@@ -62,7 +62,7 @@ function readFrames(
 
 const ZEROS = Buffer.alloc(64 * 1024);
 
-/** Where the last byte that is not zero ends, 0 when there is none from `from` on. */
+/** Returns the offset after the last non-zero byte, or 0 if there is none from `from` on. */
 function endOfContent(bytes: Buffer, from: number): number {
   let end = bytes.length;
   while (end > from) {
@@ -74,7 +74,7 @@ function endOfContent(bytes: Buffer, from: number): number {
   return end > from ? end : 0;
 }
 
-/** The offset of a frame that says that more than `from` bytes were durable; undefined when there is none. */
+/** Returns the offset of a frame that records more than `from` durable bytes, or undefined if there is none. */
 function proofOfDurability(bytes: Buffer, range: { from: number; to: number; prologue: Prologue }): number | undefined {
   for (let at = range.from; at < range.to; at += FRAME_ALIGNMENT) {
     const header = frameHeaderAt(bytes, at, range.prologue);

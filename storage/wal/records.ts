@@ -2,7 +2,7 @@ import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { writeUint32 } from '../../base/little-endian.ts';
 import type { ConfState, Entry, HardState, SnapshotMeta } from '../../raft/types.ts';
 
-/** What one append writes, all of it or nothing. */
+/** The records that one append writes atomically. */
 export interface WalRecords {
   readonly metadata?: Uint8Array;
   readonly snapshot?: SnapshotMeta | undefined;
@@ -10,11 +10,11 @@ export interface WalRecords {
   readonly hardState?: HardState | undefined;
   /** The last record of a segment that has a successor. */
   readonly seal?: boolean;
-  /** Nothing but the frame around it, whose header says how far the file is durable. */
+  /** An empty record. It exists for its frame header, which records how much of the file is durable. */
   readonly mark?: boolean;
 }
 
-/** What a decoded record is. */
+/** A decoded record. */
 export type WalRecord =
   | { readonly type: 'metadata'; readonly data: Uint8Array }
   | { readonly type: 'hard-state'; readonly state: HardState }
@@ -23,7 +23,7 @@ export type WalRecord =
   | { readonly type: 'seal' }
   | { readonly type: 'mark' };
 
-/** Record types on disk. Never reuse a number: a new meaning is a new one and a new format version. */
+/** Record types on disk. Never reuse a number: a new meaning needs a new number and a new format version. */
 const TYPE = { metadata: 1, hardState: 2, entry: 3, confEntry: 4, snapshot: 5, seal: 6, mark: 7 } as const;
 
 /** Type (1 B), three zero bytes, payload size (4 B LE). */
@@ -32,7 +32,7 @@ const HARD_STATE_BYTES = 24;
 const ENTRY_PREFIX_BYTES = 16;
 const SNAPSHOT_PREFIX_BYTES = 16 + 4 + 4 * 4;
 
-/** Bytes that `encodeRecords` writes for them. */
+/** Returns the number of bytes that `encodeRecords` writes for `records`. */
 export function sizeOfRecords(records: WalRecords): number {
   let size = 0;
   if (records.metadata !== undefined) size += HEADER_BYTES + records.metadata.length;
@@ -44,7 +44,7 @@ export function sizeOfRecords(records: WalRecords): number {
   return size;
 }
 
-/** Writes the records into `buffer` from `start`; returns the offset behind them. */
+/** Writes the records into `buffer` at `start` and returns the end offset. */
 export function encodeRecords(buffer: Buffer, start: number, records: WalRecords): number {
   let at = start;
   if (records.metadata !== undefined) {
@@ -52,7 +52,7 @@ export function encodeRecords(buffer: Buffer, start: number, records: WalRecords
     buffer.set(records.metadata, at);
     at += records.metadata.length;
   }
-  // The snapshot first: entries of the same append follow it. The hard state last: its commit may name them.
+  // The snapshot comes first because the entries follow it. The hard state comes last because it may commit them.
   if (records.snapshot !== undefined) at = writeSnapshot(buffer, at, records.snapshot);
   for (const entry of records.entries ?? []) at = writeEntry(buffer, at, entry);
   if (records.hardState !== undefined) at = writeHardState(buffer, at, records.hardState);
@@ -100,7 +100,7 @@ function listsOf(conf: ConfState): readonly (readonly MemberId[])[] {
   return [conf.voters, conf.votersOutgoing, conf.learners, conf.learnersNext];
 }
 
-/** A safe integer as 64 bits LE; two halves are several times faster than a BigInt. */
+/** Writes a safe integer as 64 bits LE. Two 32-bit halves are several times faster than a BigInt. */
 function writeInteger(buffer: Buffer, at: number, value: number): number {
   return writeUint32(buffer, writeUint32(buffer, at, value), Math.floor(value / 0x1_0000_0000));
 }
@@ -110,8 +110,8 @@ function readInteger(buffer: Buffer, at: number): number {
 }
 
 /**
- * The records of a frame whose checksum was right; undefined when they make no sense all the same (another program's
- * bytes). Metadata is a copy; the data of entries lie in `body`: of a log that is read back few of them are wanted.
+ * Decodes the records of a verified frame, or returns undefined if they are malformed (written by another program).
+ * Metadata is copied. Entry data is a view of `body`, because most entries of a replayed log are discarded.
  */
 export function decodeRecords(body: Buffer): readonly WalRecord[] | undefined {
   const records: WalRecord[] = [];

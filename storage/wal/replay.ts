@@ -4,16 +4,16 @@ import type { Entry, HardState, SnapshotMeta } from '../../raft/types.ts';
 import type { SegmentContent } from './reader.ts';
 import { corrupt } from './wal-error.ts';
 
-/** Before the first vote. */
+/** The hard state before the first vote. */
 export const NO_STATE: HardState = { term: 0 as Term, vote: NO_MEMBER, commit: 0 as Index };
-/** Before the first snapshot: an empty state machine without members. */
+/** The position before the first snapshot: an empty state machine without members. */
 export const NO_SNAPSHOT: SnapshotMeta = {
   index: 0 as Index,
   term: 0 as Term,
   conf: { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
 };
 
-/** The log that its records describe, in the order in which they were written: later ones win. */
+/** Rebuilds the log from its records in write order. Later records override earlier ones. */
 export class Replay {
   #metadata: Uint8Array = EMPTY_BYTES;
   #hardState = NO_STATE;
@@ -22,7 +22,7 @@ export class Replay {
   #base = 0;
   #entries: Entry[] = [];
   #isFirst = true;
-  /** Entries from here on lie in the segment that is being taken up. */
+  /** The first index whose entry comes from the segment being replayed. */
   #firstNew = 1;
 
   get metadata(): Uint8Array {
@@ -33,7 +33,7 @@ export class Replay {
     return this.#snapshot;
   }
 
-  /** Entries behind the snapshot. */
+  /** The entries after the snapshot. */
   get entries(): readonly Entry[] {
     return this.#entries;
   }
@@ -42,13 +42,13 @@ export class Replay {
     return this.#base + this.#entries.length;
   }
 
-  /** A state machine that has the snapshot has committed it, whatever the last hard state knew. */
+  /** The last hard state, with its commit index raised to the snapshot's, since a snapshot is always committed. */
   get hardState(): HardState {
     const { commit } = this.#hardState;
     return commit >= this.#snapshot.index ? this.#hardState : { ...this.#hardState, commit: this.#snapshot.index };
   }
 
-  /** Takes up the next segment; returns the highest index of an entry in it. Errors: CORRUPT. */
+  /** Replays the next segment and returns the highest entry index in it. Errors: CORRUPT. */
   add(segment: SegmentContent, file: string): number {
     if (this.#isFirst) this.#base = segment.prologue.lastIndex;
     else if (this.lastIndex !== segment.prologue.lastIndex) {
@@ -73,9 +73,7 @@ export class Replay {
     return maxIndex;
   }
 
-  /**
-   * To be called after the last segment. Errors: CORRUPT when entries that should follow the snapshot are not there.
-   */
+  /** Called after the last segment. Errors: CORRUPT if entries directly after the snapshot are missing. */
   finish(file: string): void {
     if (this.#base > this.#snapshot.index) {
       const what = `the newest snapshot is at index ${this.#snapshot.index}, the entries begin at ${this.#base + 1}`;
@@ -83,13 +81,13 @@ export class Replay {
     }
   }
 
-  /** An entry at or below the last one replaces it and everything behind it, as the leader that sent it says. */
+  /** Appends an entry. One at or below the last index replaces the log from there on, as its leader requires. */
   #addEntry(entry: Entry, file: string): void {
     if (entry.index > this.lastIndex + 1) {
       throw corrupt(file, 0, `entry ${entry.index} does not follow ${this.lastIndex}`);
     }
     if (entry.index <= this.#base) {
-      if (entry.index <= this.#snapshot.index) return; // the snapshot has it
+      if (entry.index <= this.#snapshot.index) return; // covered by the snapshot
       this.#base = entry.index - 1;
     }
     this.#entries.length = entry.index - 1 - this.#base;
@@ -97,11 +95,11 @@ export class Replay {
     if (entry.index < this.#firstNew) this.#firstNew = entry.index;
   }
 
-  /** Entries that the snapshot covers go; those behind it stay only if the log agrees with it (Raft paper §7). */
+  /** Discards the entries that the snapshot covers. Later ones are kept only if the log matches it (Raft paper §7). */
   #addSnapshot(meta: SnapshotMeta): void {
     if (meta.index < this.#snapshot.index) return;
     this.#snapshot = meta;
-    // Repeated at the head of the oldest segment: a newer one follows, or finish() fails.
+    // This marker is a repeat in the head of the oldest segment. A newer one must follow, or finish() fails.
     if (meta.index < this.#base) return;
     const last = this.#entries[meta.index - this.#base - 1];
     const agrees = meta.index === this.#base || last?.term === meta.term;
@@ -110,8 +108,7 @@ export class Replay {
   }
 
   /**
-   * Little that is left of a segment's entries is copied, all to one place: it must not keep the whole segment in
-   * memory.
+   * If few of a segment's entries survive, copies them into one buffer so that they do not retain the whole segment.
    */
   #keepEntries(segmentBytes: number): void {
     const start = Math.max(0, this.#firstNew - 1 - this.#base);

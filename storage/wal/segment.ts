@@ -6,25 +6,25 @@ import { encodeFrame, sizeOfFrame } from './frame.ts';
 import { encodePrologue, PROLOGUE_BYTES, type Prologue, segmentName } from './prologue.ts';
 import type { WalRecords } from './records.ts';
 
-/** The file that will be the next segment; never read, so a crash may leave anything in it. */
+/** The file that becomes the next segment. It is never read, so its contents after a crash do not matter. */
 export const NEXT_SEGMENT_NAME = 'next.tmp';
 
 /** Kept free in every segment for the seal. */
 export const SEAL_BYTES = sizeOfFrame({ seal: true });
 
-/** Sizes of a log's files, in bytes, and what its segments share. */
+/** File sizes in bytes, and the state that a log's segments share. */
 export interface SegmentOptions {
   readonly segmentBytes: number;
   readonly allocateStepBytes: number;
-  /** Of the segments that are made. */
+  /** The format version of new segments. */
   readonly version: number;
   readonly scratch: Scratch;
 }
 
-/** Batches up to this size are assembled in a buffer that is used again. */
+/** Batches up to this size are assembled in a reused buffer. */
 const MAX_SCRATCH_BYTES = 1024 * 1024;
 
-/** The buffer in which a log assembles what it writes; its content is done with when the write is. */
+/** The buffer in which writes are assembled. It can be reused once a write has completed. */
 export class Scratch {
   #buffer = Buffer.alloc(0);
 
@@ -35,7 +35,7 @@ export class Scratch {
   }
 }
 
-/** A file with its space reserved, not yet part of the log. */
+/** Creates and preallocates a file that is not part of the log yet. */
 export async function prepareSegmentFile(disk: Disk, directory: string, options: SegmentOptions): Promise<DiskFile> {
   const path = join(directory, NEXT_SEGMENT_NAME);
   if (await disk.exists(path)) await disk.remove(path);
@@ -46,8 +46,8 @@ export async function prepareSegmentFile(disk: Disk, directory: string, options:
 }
 
 /**
- * The prologue after this segment. Its salt follows from the whole history, so that no segment ever had the same in its
- * place.
+ * Returns the next segment's prologue. Its salt derives from the whole history, so it differs from that of any earlier
+ * segment with the same number.
  */
 export function successorOf(
   prologue: Prologue,
@@ -62,8 +62,8 @@ export function successorOf(
 }
 
 /**
- * Makes the prepared file the log's newest segment. `head` repeats what older segments say and must outlive them. When
- * this resolves the segment is durable under its name: a segment that is there is whole up to the end of its head.
+ * Makes the prepared file the newest segment. `head` repeats the state in older segments that must outlive them. The
+ * file is renamed only after its head is durable, and the rename is durable when this resolves.
  */
 export async function startSegment(
   disk: Disk,
@@ -85,8 +85,8 @@ export async function startSegment(
 }
 
 /**
- * The segment that is written to. Invariants: `durableBytes` <= `endBytes` <= what is allocated; everything behind
- * `endBytes` is zero; one write or sync at a time (the group commit sees to it), while space is reserved beside them.
+ * The segment being written. Invariants: `durableBytes` <= `endBytes` <= the allocated size, and all bytes after
+ * `endBytes` are zero. Group commit ensures one write or sync at a time; preallocation runs concurrently.
  */
 export class Segment {
   readonly path: string;
@@ -129,14 +129,14 @@ export class Segment {
     return this.#durableBytes === this.#endBytes;
   }
 
-  /** Whether a frame of this size may still be written here; a segment that has nothing but its head takes any. */
+  /** Reports whether a frame of this size fits. A segment with only its head (`isFirst`) accepts any size. */
   hasRoomFor(frameBytes: number, isFirst: boolean): boolean {
     return isFirst || this.#endBytes + frameBytes + SEAL_BYTES <= this.#options.segmentBytes;
   }
 
   /**
-   * Writes one frame for each of `appends`, in order, with a single write. Not durable before sync(), unless `durable`
-   * asks for it and nothing before it waits for one: then it is when this resolves.
+   * Writes one frame per append, in order, with a single write. If `durable` is set and all earlier writes are durable,
+   * the frames are durable when this resolves. Otherwise they need a sync().
    */
   write(appends: readonly WalRecords[], { durable = false, mayBlock = false }: WriteOptions = {}): Promise<void> {
     const isSynced = durable && this.isDurable;
@@ -171,7 +171,7 @@ export class Segment {
     await this.#file.close();
   }
 
-  /** The writer caught up with the reserved space: it must wait for more. */
+  /** Waits for more space when the writer has caught up with the preallocation. */
   async #reserve(neededBytes: number): Promise<void> {
     if (neededBytes <= this.#allocatedBytes) return;
     await this.#growing;
@@ -179,8 +179,8 @@ export class Segment {
   }
 
   /**
-   * Reserves the next step in the background before it is needed. A failure (no space) is met again by the write that
-   * needs it.
+   * Preallocates the next step in the background. A failure is ignored here and recurs in the write that needs the
+   * space.
    */
   #growAhead(): void {
     const { segmentBytes, allocateStepBytes } = this.#options;

@@ -18,20 +18,20 @@ import {
 import type { Wal } from './wal.ts';
 import { WalError } from './wal-error.ts';
 
-/** How a log is kept. */
+/** Options of a WAL. */
 export interface WalOptions {
   readonly segmentBytes?: number;
   readonly allocateStepBytes?: number;
-  /** Of the segments that are made; the newest unless given. An older program reads only what it knows. */
+  /** The format version of new segments; defaults to the newest. Older programs cannot read newer versions. */
   readonly version?: number;
-  /** Told after each durable write or fdatasync how long it took and how many appends it served. */
+  /** Called after each durable write or fdatasync with its duration and the number of appends that it covered. */
   readonly observer?: WalObserver;
 }
 
 export interface WalObserver {
   readonly clock: Clock;
   synced(durationMs: number, appends: number): void;
-  /** A round of writing, sync included, begins; and is over, or has failed. */
+  /** Called when a write round, including its sync, begins; `ended` is called when it completes or fails. */
   began?(): void;
   ended?(): void;
 }
@@ -42,20 +42,20 @@ export interface SealedSegment {
   readonly maxIndex: number;
 }
 
-/** What the writer goes on from. */
+/** The state from which the writer resumes. */
 export interface WalState {
   readonly metadata: Uint8Array;
   readonly hardState: HardState;
   readonly snapshot: SnapshotMeta;
   readonly entries: readonly Entry[];
   readonly sealed: readonly SealedSegment[];
-  /** Whether the last segment has nothing but its head. */
+  /** Whether the last segment contains only its head. */
   readonly isFresh: boolean;
 }
 
 interface Pending {
   readonly records: WalRecords;
-  /** Frame included; 0: only waits for the sync. */
+  /** The size including the frame; 0 if this only waits for a sync. */
   readonly frameBytes: number;
   readonly sync: boolean;
   /** The log's last index once this is written. */
@@ -65,12 +65,12 @@ interface Pending {
 }
 
 /**
- * The log over a row of segments. One loop writes: it takes everything that waits, writes it at once and lets one
- * fdatasync serve all of it; what arrives meanwhile is the next round.
+ * A WAL stored as a sequence of segments. A single loop takes all queued appends, writes them together and covers them
+ * with one fdatasync. Appends that arrive meanwhile form the next round.
  *
- * Invariants: appends reach the file in call order; a segment gets a successor only when it is durable to its last
- * byte; after a failure of the disk nothing is written any more, because the kernel may have dropped what it could not
- * write and a second fsync would not say so.
+ * Invariants: appends reach the file in call order, and a segment gets a successor only when it is fully durable. After
+ * a disk failure nothing more is written, because the kernel may have dropped the dirty pages and a second fsync would
+ * not report it.
  */
 export class SegmentedWal implements Wal {
   readonly #disk: Disk;
@@ -90,14 +90,14 @@ export class SegmentedWal implements Wal {
   #failure: WalError | undefined;
   #closing: Promise<void> | undefined;
 
-  /** A commit that no caller waits for: it is written with the next append. */
+  /** A commit index update that no caller waits for. It is written with the next append. */
   #deferred: HardState | undefined;
 
-  /** What has been written so far, and must stand at the head of the next segment. */
+  /** The latest written state, which the head of the next segment must repeat. */
   #hardState: HardState;
   #snapshot: SnapshotMeta;
   #lastIndex: number;
-  /** Whether nothing but its head is in the current segment. */
+  /** Whether the current segment contains only its head. */
   #isFresh: boolean;
 
   constructor(disk: Disk, directory: string, segment: Segment, state: WalState, options: WalOptions) {
@@ -139,7 +139,7 @@ export class SegmentedWal implements Wal {
     return this.#closing;
   }
 
-  /** Why an append is not taken; undefined when it is. */
+  /** Returns the reason to reject an append, if any. */
   #refusal(records: WalRecords, bodyBytes: number): WalError | undefined {
     if (this.#failure !== undefined) return this.#failure;
     if (this.#closing !== undefined) return new WalError('CLOSED', 'the log is closed');
@@ -174,7 +174,7 @@ export class SegmentedWal implements Wal {
   }
 
   async #drain(): Promise<void> {
-    await Promise.resolve(); // appends of the same turn of the event loop share the first round
+    await Promise.resolve(); // batch the appends of the same event loop turn
     while (this.#queue.length > 0 && this.#failure === undefined) {
       const batch = this.#takeBatch();
       try {
@@ -218,7 +218,7 @@ export class SegmentedWal implements Wal {
     this.#prepareNext();
   }
 
-  /** The first of `batch` that go into the current segment. */
+  /** Returns the prefix of `batch` that fits in the current segment. */
   #fitting(batch: readonly Pending[]): readonly Pending[] {
     let bytes = 0;
     let isFirst = this.#isFresh;
@@ -237,7 +237,7 @@ export class SegmentedWal implements Wal {
     if (appends.length === 0) return;
     const waiting = syncsOf(batch);
     const startMs = this.#observer?.clock.nowMs() ?? 0;
-    // One client that writes one thing after the other: nobody else would use the time.
+    // A single entry suggests one sequential client, so blocking the event loop delays no other work.
     const mayBlock = appends.length === 1 && appends[0]?.entries?.length === 1;
     await this.#segment.write(appends, { durable: waiting > 0, mayBlock });
     if (waiting > 0 && this.#segment.isDurable) this.#observer?.synced(this.#observer.clock.nowMs() - startMs, waiting);
@@ -258,10 +258,7 @@ export class SegmentedWal implements Wal {
     this.#observer?.synced(this.#observer.clock.nowMs() - startMs, appends);
   }
 
-  /**
-   * Ends the current segment and goes on in a new one, whose head repeats everything that older ones may be deleted
-   * with.
-   */
+  /** Seals the current segment and starts a new one, whose head repeats the state so that older ones can be deleted. */
   async #roll(): Promise<void> {
     const old = this.#segment;
     await old.write([{ seal: true }]);
@@ -276,11 +273,11 @@ export class SegmentedWal implements Wal {
     await old.close();
   }
 
-  /** Makes the next segment's file in the background once this one is half full. */
+  /** Creates the next segment's file in the background once the current one is half full. */
   #prepareNext(): void {
     if (this.#next !== undefined || this.#segment.endBytes < this.#options.segmentBytes / 2) return;
     this.#next = prepareSegmentFile(this.#disk, this.#directory, this.#options);
-    this.#next.catch(() => undefined); // met again by the roll that needs the file
+    this.#next.catch(() => undefined); // the roll that needs the file tries again
   }
 
   async #takeNext(): Promise<DiskFile> {
@@ -289,7 +286,7 @@ export class SegmentedWal implements Wal {
     try {
       if (prepared !== undefined) return await prepared;
     } catch {
-      // There was no space a while ago; there may be now.
+      // The disk may have been full then, so try again.
     }
     return prepareSegmentFile(this.#disk, this.#directory, this.#options);
   }
@@ -304,12 +301,12 @@ export class SegmentedWal implements Wal {
     for (const pending of [...batch, ...waiting]) pending.reject(error);
   }
 
-  /** Oldest first, and each deletion durable before the next, so that what a crash leaves has no hole. */
+  /** Deletes segments oldest first, syncing each deletion before the next, so that a crash leaves no gap. */
   async #release(index: number): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#closing !== undefined) throw new WalError('CLOSED', 'the log is closed');
     if (this.#sealed.length === 0) return;
-    await this.#enqueue({}, { frameBytes: 0, sync: true }); // the marker must outlive what it stands for
+    await this.#enqueue({}, { frameBytes: 0, sync: true }); // the snapshot marker must be durable first
     const upTo = Math.min(index, this.#snapshot.index);
     for (let oldest = this.#sealed[0]; oldest !== undefined && oldest.maxIndex <= upTo; oldest = this.#sealed[0]) {
       await this.#disk.remove(join(this.#directory, segmentName(oldest.sequence)));
@@ -319,8 +316,8 @@ export class SegmentedWal implements Wal {
   }
 
   /**
-   * A last mark proves that all before it was durable: damage found at the next start is then never taken for a torn
-   * write.
+   * Writes a final mark, which proves that all earlier frames are durable. Damage found at the next start then cannot
+   * be mistaken for a torn write.
    */
   async #close(): Promise<void> {
     await this.#releasing;
@@ -341,14 +338,14 @@ export class SegmentedWal implements Wal {
 
 const NONE: readonly Pending[] = [];
 
-/** How many of the appends wait until they are durable. */
+/** Returns the number of appends that requested a sync. */
 function syncsOf(batch: readonly Pending[]): number {
   let count = 0;
   for (const { sync } of batch) if (sync) count++;
   return count;
 }
 
-/** The sizes of `options` with the defaults of limits.ts. */
+/** Returns `options` with the defaults from limits.ts filled in. */
 export function segmentOptions(options: WalOptions): SegmentOptions {
   const segmentBytes = options.segmentBytes ?? WAL_LIMITS.segmentBytes;
   const allocateStepBytes = Math.min(options.allocateStepBytes ?? WAL_LIMITS.allocateStepBytes, segmentBytes);

@@ -7,17 +7,15 @@ export type WalErrorCode =
   | 'CORRUPT'
   /** Written by a version of the format that this program does not know. */
   | 'FORMAT'
-  /** An append does not follow the last one: a programmer's error. */
+  /** An append does not follow the previous one. This is a programming error. */
   | 'GAP'
   | 'TOO_LARGE'
   | 'QUEUE_FULL'
-  /** A write or sync failed earlier (`cause`): what is on the disk is unknown, the member must stop. */
+  /** An earlier write or sync failed (`cause`). The state of the disk is unknown, so the member must stop. */
   | 'FAILED'
   | 'CLOSED';
 
-/**
- * A failure of the log. With CORRUPT and FORMAT, `file` and `offset` (bytes) say where; the message says what to do.
- */
+/** A WAL failure. For CORRUPT and FORMAT, `file` and the byte `offset` give the location, and the message a remedy. */
 export class WalError extends Error {
   override readonly name = 'WalError';
   readonly code: WalErrorCode;
@@ -32,7 +30,7 @@ export class WalError extends Error {
   }
 }
 
-/** The log's durable part is damaged: refuse to start on it. */
+/** Returns the error for damage to durable data. The member must not start from such a log. */
 export function corrupt(file: string, offset: number, what: string): WalError {
   const advice =
     'This log must not be used: rebuild this member from the others (keelson cluster rebuild), under a new id.';

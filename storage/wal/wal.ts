@@ -1,7 +1,7 @@
 import type { Index } from '../../base/brand.ts';
 import type { Entry, HardState, SnapshotMeta } from '../../raft/types.ts';
 
-/** What the log's files hold, after repair of a torn tail. */
+/** The contents of the log, after repairing a torn tail. */
 export interface WalContent {
   /** Cluster and member id and format version, as written by `create`. */
   readonly metadata: Uint8Array;
@@ -13,16 +13,12 @@ export interface WalContent {
   readonly repairedBytes: number;
 }
 
-/**
- * Bounds: segment size, record size, queue; see limits.ts. Errors are DiskError and WalError ('CORRUPT' names file,
- * offset and what to do).
- */
+/** The write-ahead log. See limits.ts for its limits. Methods fail with DiskError or WalError. */
 export interface Wal {
   /**
-   * Appends in call order. With `sync` the promise resolves when this and everything before it is on the disk: one
-   * fdatasync serves every append that waits (group commit). A failed sync fails this and every later append: the
-   * member must stop. A hard state alone and without `sync` (a commit that moved) costs no write: it lies in the log
-   * with the next append, or after `close`.
+   * Appends in call order. With `sync`, resolves when this and all earlier appends are durable; one fdatasync covers
+   * all queued appends (group commit). A failed sync fails this and every later append, and the member must stop. A
+   * hard state alone without `sync` (a commit index update) is deferred until the next append or `close`.
    */
   append(
     records: {
@@ -32,10 +28,7 @@ export interface Wal {
     },
     options: { readonly sync: boolean },
   ): Promise<void>;
-  /**
-   * Frees the segments that hold nothing but entries at or below `index`; the snapshot marker for it must have been
-   * appended.
-   */
+  /** Deletes the segments whose entries are all at or below `index`. Its snapshot marker must already be appended. */
   releaseTo(index: Index): Promise<void>;
   close(): Promise<void>;
 }

@@ -149,7 +149,7 @@ test('users and roles are restored unless they are to be left out; what is none 
   );
   assert.equal(
     refused.stderr,
-    `keelson: ${join(folder.path, 'bad.db')}: the row 726f6f74 of the bucket "authUsers" is none that etcd writes\n`,
+    `keelson: ${join(folder.path, 'bad.db')}: the row 726f6f74 of the bucket "authUsers" is not a valid etcd row\n`,
   );
   assert.deepEqual(await readdir(join(folder.path, 'bad')), []);
 });
@@ -160,7 +160,7 @@ test('a file that is no whole snapshot is named as what it is, by both commands'
     ['empty.db', Buffer.alloc(0), /: the file is empty$/],
     ['packed.db.gz', gzipSync(bytes), /: the file is packed with gzip: unpack it first \(gunzip\)$/],
     ['cut.db', bytes.subarray(0, 9000), /: the file is cut short: it has 2 of \d+ pages$/],
-    ['foreign.db', Buffer.from('apiVersion: v1\n'.repeat(500)), /: this is no snapshot or database of etcd's /],
+    ['foreign.db', Buffer.from('apiVersion: v1\n'.repeat(500)), /: this is not an etcd snapshot or database /],
   ];
   for (const [name, content, message] of files) {
     const path = join(folder.path, name);

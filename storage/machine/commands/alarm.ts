@@ -6,8 +6,8 @@ import { alarmGoneRow, alarmRow } from '../rows.ts';
 import type { Effect, State } from '../state.ts';
 
 /**
- * Raises or clears an alarm. Raising one that is active changes nothing, clearing one that is not has no outcome to
- * show: as in etcd. Errors: UNKNOWN for a type that is none.
+ * Raises or clears an alarm. As in etcd, raising an active alarm changes nothing, and clearing an inactive one returns
+ * an empty list. Errors: UNKNOWN for an invalid type.
  */
 export function applyAlarm({ alarms, rows }: State, change: AlarmChange): Effect {
   const { memberID, alarm, active, automatic } = change;

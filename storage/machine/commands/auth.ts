@@ -7,8 +7,9 @@ import type { AuthFact } from '../machine.ts';
 import type { Effect, State } from '../state.ts';
 
 /**
- * Errors: those of AuthStore; for `authenticate` AUTH_NOT_ENABLED, AUTH_FAILED, AUTH_OLD_REVISION; UNKNOWN for a change
- * of no kind.
+ * Applies an auth command.
+ * Errors: those of AuthStore; AUTH_NOT_ENABLED, AUTH_FAILED and AUTH_OLD_REVISION for `authenticate`; UNKNOWN for an
+ * empty change.
  */
 export function applyAuth(state: State, { change }: AuthChange): Effect {
   if (change === undefined) return failed(new StoreError('UNKNOWN', 'no change of users and roles'));
@@ -47,7 +48,7 @@ export function applyAuth(state: State, { change }: AuthChange): Effect {
   }
 }
 
-/** The password was checked by the proposer: that it still is the user's is what the revision tells. */
+/** Applies a login. The proposer checked the password; an unchanged auth revision proves that it is still current. */
 function applyAuthenticate(auth: AuthStore, { user: name, authRevision, tokenDigest }: Authenticate): Effect {
   if (!auth.enabled) return failed(new StoreError('AUTH_NOT_ENABLED'));
   if (authRevision !== auth.revision) return failed(new StoreError('AUTH_OLD_REVISION'));

@@ -2,16 +2,16 @@ import type { ClusterFormat } from '../../../proto/gen/command.ts';
 import { clusterFormatRow } from '../rows.ts';
 import type { Effect, State } from '../state.ts';
 
-/** The format that first knew the hash of the state. */
+/** The first cluster format that includes the state hash. */
 export const STATE_HASH_FORMAT = 2;
 
-/** All members understand this format now. It never falls; what lies below the present one changes nothing. */
+/** Records that all members understand `format`. The cluster format never decreases, so a lower one is ignored. */
 export function applyClusterFormat(state: State, { format }: ClusterFormat): Effect {
   const before = state.clusterFormat;
   if (format > before) {
     state.clusterFormat = format;
     state.rows.push(clusterFormatRow(format));
-    // What older versions applied was never hashed: all members begin here.
+    // Older versions hashed nothing, so all members start the hash at this entry.
     if (before < STATE_HASH_FORMAT && format >= STATE_HASH_FORMAT) state.stateHash.begin();
   }
   return { outcome: { type: 'none' } };

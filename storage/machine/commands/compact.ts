@@ -5,7 +5,7 @@ import { compactRow } from '../rows.ts';
 import type { Effect, State } from '../state.ts';
 
 /**
- * From now on nothing below the revision can be read; the rows go later, in steps (storage/mvcc/compaction.ts).
+ * Makes history below the revision unreadable. Its rows are deleted later, in steps (storage/mvcc/compaction.ts).
  * Errors: COMPACTED at or below the compact revision, FUTURE_REVISION above the current one.
  */
 export function applyCompact({ store, rows }: State, { revision }: CompactionRequest): Effect {
@@ -18,7 +18,7 @@ export function applyCompact({ store, rows }: State, { revision }: CompactionReq
   return { outcome: { type: 'compact', response: { header: header(store.revision) } } };
 }
 
-/** A store that never was compacted takes revision 0, which changes nothing, as etcd does. */
+/** Validates a compaction. As in etcd, a store that was never compacted accepts revision 0 as a no-op. */
 function checkCompact(store: State['store'], revision: number): StoreError | undefined {
   const compactRevision = store.compactRevision;
   if (revision < 0 || (compactRevision > 0 && revision <= compactRevision)) {

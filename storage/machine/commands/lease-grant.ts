@@ -4,8 +4,8 @@ import { leaseRow } from '../rows.ts';
 import type { Effect, State } from '../state.ts';
 
 /**
- * The proposer has chosen the id and raised the TTL to the minimum. Errors: LEASE_NOT_FOUND (id 0),
- * LEASE_TTL_TOO_LARGE, LEASE_EXISTS.
+ * Grants a lease. The proposer has already chosen the id and raised the TTL to the minimum.
+ * Errors: LEASE_NOT_FOUND (id 0), LEASE_TTL_TOO_LARGE, LEASE_EXISTS.
  */
 export function applyLeaseGrant({ lessor, store, rows }: State, { ID, TTL }: LeaseGrantRequest): Effect {
   const error = lessor.grant(ID, TTL);

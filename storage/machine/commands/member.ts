@@ -6,7 +6,7 @@ import type { ConfChange } from '../../../raft/types.ts';
 import { confRow, memberGoneRows, memberRow } from '../rows.ts';
 import type { Effect, State } from '../state.ts';
 
-/** Commands that change the records of members but not the voters. */
+/** Commands that change a member's record but not the Raft configuration. */
 export type RecordCommand = Extract<CommandBody, { case: 'memberUpdate' | 'memberAttributes' }>;
 
 /** Errors: MEMBER_NOT_FOUND, PEER_URL_EXISTS. */
@@ -23,9 +23,10 @@ export function applyMemberRecord(state: State, command: RecordCommand): Effect 
 }
 
 /**
- * A conf entry: consensus changes, and the member record that the change's context brings along (none when a joint
- * configuration is left). Both or neither. Errors: those of the record's check; UNKNOWN when record and change do not
- * belong together; NOT_ENOUGH_STARTED_MEMBERS when consensus refuses the change.
+ * Applies a conf entry atomically: the Raft configuration, and the member record in the change's context (there is none
+ * when leaving a joint configuration).
+ * Errors: those of the record's validation; UNKNOWN if the record does not match the change; NOT_ENOUGH_STARTED_MEMBERS
+ * if Raft rejects the change.
  */
 export function applyConfChange(state: State, change: ConfChange, command: CommandBody | undefined): Effect {
   const error = command === undefined ? undefined : checkCommand(state, change, command);

@@ -4,9 +4,9 @@ import { checkLease, checkPut, runPut } from '../../mvcc/txn.ts';
 import type { Outcome } from '../machine.ts';
 import type { Effect, State } from '../state.ts';
 
-/** Errors: KEY_EMPTY, KEY_NOT_FOUND (what should be kept is not there), LEASE_NOT_FOUND. */
+/** Errors: KEY_EMPTY, KEY_NOT_FOUND (ignoreValue or ignoreLease on a missing key), LEASE_NOT_FOUND. */
 export function applyPut({ store, lessor, rows }: State, request: PutRequest): Effect {
-  // A put alone looks for its lease first, one in a transaction last, as in etcd.
+  // As in etcd, a plain put checks its lease first, and a put in a transaction checks it last.
   const error = checkLease(lessor, request) ?? checkPut(store, lessor, request, NO_DELETES);
   if (error !== undefined) return { outcome: { type: 'error', error } };
   const write = store.write(rows);
@@ -14,8 +14,8 @@ export function applyPut({ store, lessor, rows }: State, request: PutRequest): E
   return { outcome: prevKv === undefined ? DONE : { type: 'put', prevKv }, events: write.end() };
 }
 
-/** What nearly every put comes to, on every member. */
+/** The outcome of a put without `prevKv`, shared because it is by far the most common. */
 const DONE: Outcome = { type: 'put', prevKv: undefined };
 
-/** A put alone deletes nothing before it. */
+/** A plain put has no preceding deletes. */
 const NO_DELETES = new KeyRanges();

@@ -4,12 +4,14 @@ import type { ActiveAlarm } from '../alarms.ts';
 import { alarmGoneRow, alarmRow } from '../rows.ts';
 import type { Effect, State } from '../state.ts';
 
-/** Which member has wrong data is not known: the alarm is for all. Source: etcd, memberID 0 of compact hash checks. */
+/**
+ * The member id of a cluster-wide alarm, raised when the corrupt member is unknown. Source: etcd's compact hash check.
+ */
 export const NOBODY_KNOWN = 0n;
 
 /**
- * Every member remembers its hash here. Votes that disagreed without a majority, when their round ends, are an alarm
- * for all.
+ * Starts a round: every member records its hash at this entry. If the previous round had conflicting votes and no
+ * majority, raises a cluster-wide alarm.
  */
 export function applyStateHashMark(state: State, index: number): Effect {
   const { stateHash } = state;
@@ -20,10 +22,9 @@ export function applyStateHashMark(state: State, index: number): Effect {
 }
 
 /**
- * Counts a member's hash at the last mark. Once a majority of the voters has the same one, a member that differs has
- * diverged: it gets a CORRUPT alarm, whether it follows or leads, and a member that agrees again loses its alarm. So no
- * single member, the leader included, can accuse a healthy majority. A vote for another mark is too late and counts for
- * nothing.
+ * Counts a member's hash at the last mark; votes for other marks are ignored. Once a majority of voters agree, each
+ * member with a different hash gets a CORRUPT alarm, and each member that agrees has its alarm cleared. No single
+ * member, not even the leader, can therefore accuse a healthy majority.
  */
 export function applyStateHashVote(state: State, { memberID, mark, hash }: StateHashVote): Effect {
   const { stateHash, membership } = state;
@@ -40,7 +41,7 @@ export function applyStateHashVote(state: State, { memberID, mark, hash }: State
   return { ...effectOf(changed), ...(isWrong && { diverged: { mark, own: stateHash.own, majority } }) };
 }
 
-/** The hash that more than half of the voters had; undefined when there is none yet. */
+/** Returns the hash that a majority of the voters reported, or undefined if there is none yet. */
 function majorityOf({ stateHash, membership }: State): number | undefined {
   const { voters } = membership.conf;
   const counts = new Map<number, number>();
@@ -62,7 +63,7 @@ function raise({ alarms, rows }: State, memberID: bigint): ActiveAlarm[] {
   return [raised];
 }
 
-/** An alarm that a client raised is left to clients. */
+/** Clears an automatic CORRUPT alarm. An alarm that a client raised must be cleared by a client. */
 function clear({ alarms, rows }: State, memberID: bigint): ActiveAlarm[] {
   const active = alarms.get(memberID, AlarmType.CORRUPT);
   if (active === undefined || !active.automatic) return [];

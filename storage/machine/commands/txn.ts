@@ -5,7 +5,7 @@ import { checkTxn, choosePath, missingOf, runTxn } from '../../mvcc/txn.ts';
 import type { Effect, State } from '../state.ts';
 
 /**
- * All of the chosen branch in one revision, or nothing at all. `values`: those of `txnNeeds`.
+ * Applies the chosen branch atomically, in one revision. `values` are those that `txnNeeds` requested.
  * Errors: COMPACTED, FUTURE_REVISION, KEY_EMPTY, KEY_NOT_FOUND, LEASE_NOT_FOUND.
  */
 export function applyTxn(state: State, request: TxnRequest, values: readonly Uint8Array[]): Effect {
@@ -19,7 +19,7 @@ export function applyTxn(state: State, request: TxnRequest, values: readonly Uin
   return { outcome: { type: 'txn', response }, events: write.end() };
 }
 
-/** Old values that the transaction is going to read. */
+/** Returns the old revisions that the transaction will read. */
 export function txnNeeds({ store, lessor }: State, request: TxnRequest): readonly RevisionPair[] {
   if (!request.success.some(readsThePast) && !request.failure.some(readsThePast)) return [];
   const path = choosePath(store, request);

@@ -14,13 +14,13 @@ import {
 } from '../../../proto/gen/etcd.ts';
 import { AuthStore } from '../../../storage/auth/auth-store.ts';
 import {
+  checkAuthenticated,
   checkDeleteRange,
   checkKeys,
   checkLeaseKeys,
   checkPut,
   checkRange,
   checkRoot,
-  checkSomebody,
   checkTxn,
   checkWatch,
   NOBODY,
@@ -129,7 +129,7 @@ const TABLE: readonly (readonly [string, string, Ask, string | undefined])[] = [
   ['watches no key, which is the first', 'reader', (r) => checkWatch(r, EMPTY_WATCH_CREATE_REQUEST), DENIED],
   ['revokes a lease of their own keys', 'writer', (r) => checkLeaseKeys(r, 'write', leases, 1n), OK],
   ['revokes a lease with a key of others', 'writer', (r) => checkLeaseKeys(r, 'write', leases, 2n), DENIED],
-  ['has a name', 'nothing', checkSomebody, OK],
+  ['has a name', 'nothing', checkAuthenticated, OK],
   ['is not root', 'reader', checkRoot, DENIED],
   ['does not exist', 'ghost', (r) => checkRange(r, { key: 'r', rangeEnd: '' }), DENIED],
   ['does not exist and administers', 'ghost', checkRoot, 'AUTH_USER_NOT_FOUND'],

@@ -176,7 +176,7 @@ test('what etcd never writes is refused, naming the row', async () => {
   for (const [what, name, key, value] of REFUSED) {
     const buckets = [...(name === 'key' ? [] : [{ name: 'key', rows: [] }]), { name, rows: [{ key, value }] }];
     const sorted = buckets.sort((a, b) => (a.name < b.name ? -1 : 1));
-    const message = `the row ${Buffer.from(key).toString('hex')} of the bucket "${name}" is none that etcd writes`;
+    const message = `the row ${Buffer.from(key).toString('hex')} of the bucket "${name}" is not a valid etcd row`;
     await assert.rejects(
       async () => imported(await reading(sorted)),
       { name: 'EtcdFileError', code: 'CORRUPT', message },

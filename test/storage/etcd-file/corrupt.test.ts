@@ -36,14 +36,18 @@ const TABLE: readonly (readonly [string, (bytes: Buffer) => unknown, RegExp])[] 
   [
     'both magic numbers',
     both((b, meta) => b.writeUInt32LE(1, meta)),
-    /^this is no snapshot or database.*no magic number/,
+    /^this is not an etcd snapshot or database.*no magic number/,
   ],
   [
     'both versions',
     both((b, meta) => b.writeUInt32LE(3, meta + 4)),
-    /^this is no snapshot or database.*format version 3/,
+    /^this is not an etcd snapshot or database.*format version 3/,
   ],
-  ['both checksums', both((b, meta) => b.writeUInt8(1, meta + 63)), /^this is no snapshot or database.*wrong checksum/],
+  [
+    'both checksums',
+    both((b, meta) => b.writeUInt8(1, meta + 63)),
+    /^this is not an etcd snapshot or database.*wrong checksum/,
+  ],
   ['a page that names another', (b) => b.writeUInt32LE(9, page(3)), /^page 3: it says that it is page 9$/],
   ['a leaf that is a meta page', (b) => b.writeUInt16LE(4, page(2) + 8), /^page 2: it should be a branch or a leaf/],
   ['too many elements', (b) => b.writeUInt16LE(60_000, page(2) + 10), /^page 2: 60000 elements do not fit/],
@@ -57,13 +61,13 @@ const TABLE: readonly (readonly [string, (bytes: Buffer) => unknown, RegExp])[] 
   [
     'a key outside of its page',
     (b) => b.writeUInt32LE(5000, element(2, 3) + 4),
-    /^page 2: element 3 lies outside of it$/,
+    /^page 2: element 3 is outside the page$/,
   ],
-  ['a key inside the header', (b) => b.writeUInt32LE(4, element(2, 3) + 4), /^page 2: element 3 lies outside of it$/],
+  ['a key inside the header', (b) => b.writeUInt32LE(4, element(2, 3) + 4), /^page 2: element 3 is outside the page$/],
   [
     'an endless value',
     (b) => b.writeUInt32LE(0xfffffff0, element(2, 3) + 12),
-    /^page 2: element 3 lies outside of it$/,
+    /^page 2: element 3 is outside the page$/,
   ],
   [
     'keys out of order',
