@@ -41,6 +41,8 @@ export async function startControllerManager(
     user: 'system:kube-controller-manager',
     flags: [
       '--use-service-account-credentials',
+      // Enabled by default in Kubernetes 1.36, which Keelson follows, but not in 1.34.
+      '--feature-gates=DeploymentReplicaSetTerminatingReplicas=true',
       // It makes this folder.
       `--flex-volume-plugin-dir=${join(folder, 'plugins')}`,
       `--service-account-private-key-file=${pki('sa.key')}`,

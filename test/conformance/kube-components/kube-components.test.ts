@@ -99,6 +99,8 @@ function componentsSuite(contentType: ContentType): void {
     await ok('uncordon', 'node-1');
     await ok('scale', 'deployment', 'web', '--replicas=3');
     await becomes('pdb web', '.status.disruptionsAllowed', '0');
+    // A Pod that is already terminating may always be evicted.
+    await becomes('pods -l app=web', '.items[*].metadata.labels.app', 'web web web');
     const pod = await field('pods -l app=web', '.items[0].metadata.name');
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod, namespace: 'default' } };
     const path = `/api/v1/namespaces/default/pods/${pod}/eviction`;
