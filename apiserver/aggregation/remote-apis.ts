@@ -94,7 +94,7 @@ export class RemoteApis {
 
   #follow(cache: ResourceCache): void {
     const before = this.#apis;
-    const all = cache.list().map((one) => [one.name, one.object() as APIService] as const);
+    const all = cache.listReadable().map((one) => [one.name, one.object() as APIService] as const);
     this.#apis = new Map(all.filter(([, api]) => isRemote(api)));
     if (before.size === 0 && this.#apis.size === 0) return;
     this.#generation++;

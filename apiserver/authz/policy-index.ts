@@ -49,7 +49,7 @@ export class PolicyIndex {
     await Promise.all([clusterRoles.ready(), clusterRoleBindings.ready(), roles.ready(), roleBindings.ready()]);
     for (const cache of [clusterRoleBindings, roleBindings]) {
       this.#unsubscribe.push(cache.subscribe((events) => this.#follow(events)));
-      for (const object of cache.list()) this.#put(bindingOf(object));
+      for (const object of cache.listReadable()) this.#put(bindingOf(object));
     }
   }
 

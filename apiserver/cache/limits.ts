@@ -30,6 +30,8 @@ export const CACHE_LIMITS = {
   maxBackoffMs: 2_000,
   /** How long a read waits for a cache that is being filled. */
   readyTimeoutMs: 30_000,
+  /** Keys in one read when a cache is compared with the store after a broken watch. */
+  comparedKeysPerPage: 10_000,
   /** Objects in one chunk of the order index; a full one is split. */
   orderChunk: 512,
 } as const;

@@ -1,3 +1,4 @@
+import type { ApiError } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 
 /**
@@ -41,11 +42,19 @@ export interface ResourceCache {
   readonly revision: number;
   /** Number of objects, of all namespaces. */
   readonly size: number;
+  /** Returns the last readable state of an object. Call `checkReadable` before concluding that it does not exist. */
   get(namespace: string, name: string): CachedObject | undefined;
-  /** In key order (namespace, name); of one namespace or of all. */
+  /** Errors: ApiError 500 if the named object is unreadable or, without a name, any of the namespace ('': of all). */
+  checkReadable(namespace: string, name?: string): void;
+  /** Returns the objects of one namespace or of all, in key order. Errors: ApiError 500 if one is unreadable. */
   list(namespace?: string): readonly CachedObject[];
   /**
-   * `limit` objects of them from the path `start` on (below the namespace, or with it when it is ''), and how many come
+   * The same, but an unreadable object has its last readable state or is missing. Only for callers to which a missing
+   * object does no harm.
+   */
+  listReadable(namespace?: string): readonly CachedObject[];
+  /**
+   * Like `list`: `limit` objects from the path `start` on (below the namespace, or with it when it is ''), and how many come
    * after.
    */
   page(namespace: string, start: string, limit: number): ObjectsPage;
@@ -67,9 +76,10 @@ export interface ResourceCache {
    * `onEvents` is called in revision order, synchronously, after the cache holds the change. When the store has
    * compacted the changes in between, only the differences can be reported: changes are missing in them, and an object
    * that was deleted and created anew looks modified. Subscribers that only follow the state get these differences.
-   * Subscribers that pass on every change give `onGap`, which is called instead, and must end.
+   * Subscribers that pass on every change give `onGap`, which is called instead, and must end. It is also called when
+   * an object becomes unreadable or readable. It gets a reason if the subscriber's revisions are no longer valid.
    */
-  subscribe(onEvents: (events: readonly CacheEvent[]) => void, onGap?: () => void): () => void;
+  subscribe(onEvents: (events: readonly CacheEvent[]) => void, onGap?: (reason?: ApiError) => void): () => void;
   /** Aborted by close(): the resource is gone or has changed its shape, and watchers must end. */
   readonly closed: AbortSignal;
   close(): void;

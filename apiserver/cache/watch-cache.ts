@@ -11,12 +11,14 @@ import {
   tooLargeResourceVersion,
   WATCH_EXPIRED,
 } from '../store/store-failure.ts';
-import { Entry } from './entry.ts';
+import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
+import { CachedState } from './cached-state.ts';
 import type { FreshRevision } from './fresh-revision.ts';
 import { History } from './history.ts';
 import { CACHE_LIMITS } from './limits.ts';
-import { SortedObjects } from './sorted-objects.ts';
-import { type Change, type FeedTarget, readStoreHistory, StoreFeed, type StoreSource } from './store-feed.ts';
+import { type FeedTarget, type Snapshot, StoreFeed } from './store-feed.ts';
+import { readStoreHistory } from './store-history.ts';
+import type { Change, Place, StoreSource } from './store-source.ts';
 import type { CachedObject, CacheEvent, ObjectsPage, ResourceCache } from './types.ts';
 
 export interface WatchCacheOptions {
@@ -33,7 +35,7 @@ export interface WatchCacheOptions {
 
 interface Subscriber {
   readonly onEvents: (events: readonly CacheEvent[]) => void;
-  readonly onGap: (() => void) | undefined;
+  readonly onGap: ((reason?: ApiError) => void) | undefined;
 }
 
 interface Waiter {
@@ -42,15 +44,19 @@ interface Waiter {
   readonly fail: () => void;
 }
 
+const HISTORY_CHANGED = 'The history of the store has changed, for example by a restore. List the objects again.';
+
 /** The watch cache over one store watch. See ResourceCache. */
 export class WatchCache implements ResourceCache, FeedTarget {
   readonly #options: WatchCacheOptions;
-  readonly #objects = new SortedObjects<Entry>();
+  readonly #state = new CachedState();
   readonly #subscribers = new Set<Subscriber>();
   readonly #feed: StoreFeed;
   #history = new History(0);
   #waiters: Waiter[] = [];
   #revision = 0;
+  /** Older revisions that clients know may belong to another history of the store. */
+  #historyStart = 0;
   #filled = false;
   /** Set from a question for progress on until it may be repeated. */
   #progressTimer: (() => void) | undefined;
@@ -74,13 +80,19 @@ export class WatchCache implements ResourceCache, FeedTarget {
     return this.#revision;
   }
 
-  /** It holds the state of some revision. */
-  get isFilled(): boolean {
-    return this.#filled;
+  /** Reports whether the cache holds the state of some revision of the store's current history. */
+  get isSynchronized(): boolean {
+    return this.#feed.isSynchronized;
+  }
+
+  /** The keys whose values cannot be read. Of those that cannot be decrypted, only the first is known. */
+  get unreadable(): readonly Unreadable[] {
+    const { undecryptable } = this.#feed;
+    return [...this.#state.unreadable.values(), ...(undecryptable === undefined ? [] : [undecryptable])];
   }
 
   get size(): number {
-    return this.#objects.size;
+    return this.#state.objects.size;
   }
 
   async ready(): Promise<void> {
@@ -91,16 +103,26 @@ export class WatchCache implements ResourceCache, FeedTarget {
   }
 
   get(namespace: string, name: string): CachedObject | undefined {
-    return this.#objects.get(namespace === '' ? name : `${namespace}/${name}`);
+    return this.#state.objects.get(namespace === '' ? name : `${namespace}/${name}`);
+  }
+
+  checkReadable(namespace: string, name?: string): void {
+    this.#state.checkReadable(namespace, name);
   }
 
   list(namespace = ''): readonly CachedObject[] {
-    return this.#objects.scan(namespace === '' ? '' : `${namespace}/`);
+    this.checkReadable(namespace);
+    return this.listReadable(namespace);
+  }
+
+  listReadable(namespace = ''): readonly CachedObject[] {
+    return this.#state.objects.scan(namespace === '' ? '' : `${namespace}/`);
   }
 
   page(namespace: string, start: string, limit: number): ObjectsPage {
+    this.checkReadable(namespace);
     const prefix = namespace === '' ? '' : `${namespace}/`;
-    const { items, remaining } = this.#objects.page(prefix, prefix + start, limit);
+    const { items, remaining } = this.#state.objects.page(prefix, prefix + start, limit);
     return { objects: items, remaining };
   }
 
@@ -113,8 +135,11 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   async waitFresh(): Promise<void> {
     await this.ready();
+    const before = this.#revision;
     const target = await this.#options.fresh.get();
-    if (this.#revision >= target) return;
+    // The store went back in time although the watch did not break, as happens behind a proxy.
+    if (target < Math.min(before, this.#revision)) this.#feed.restart();
+    if (this.#revision >= target && this.#feed.isSynchronized) return;
     this.#askProgress();
     if (!(await this.#wait(target, CACHE_LIMITS.freshTimeoutMs))) {
       throw this.#refusal ?? serverTimeout({ verb: 'list', resource: this.#options.call.resource });
@@ -129,20 +154,21 @@ export class WatchCache implements ResourceCache, FeedTarget {
     revision: number,
     signal: AbortSignal,
   ): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }> {
+    if (revision < this.#historyStart) throw expired(HISTORY_CHANGED);
     const upTo = this.#history.start;
     const { call, source, clock } = this.#options;
-    const changes = await readStoreHistory({ source, clock }, { from: revision + 1, upTo }, signal).catch(
+    const events = await readStoreHistory({ source, clock }, { from: revision + 1, upTo }, signal).catch(
       (error: unknown) => {
-        // History is not encrypted anew: it ends where the keys were changed.
-        if (error instanceof TransformError) return undefined;
+        // Old revisions are never rewritten, so the usable history ends at the last unreadable one.
+        if (error instanceof TransformError || error instanceof UnreadableValue) return undefined;
         throw storeFailure(error, { verb: 'watch', resource: call.resource, write: false });
       },
     );
-    if (changes === undefined) throw expired(WATCH_EXPIRED);
-    return { events: changes.map(eventOf), upTo };
+    if (events === undefined) throw expired(WATCH_EXPIRED);
+    return { events, upTo };
   }
 
-  subscribe(onEvents: (events: readonly CacheEvent[]) => void, onGap?: () => void): () => void {
+  subscribe(onEvents: (events: readonly CacheEvent[]) => void, onGap?: (reason?: ApiError) => void): () => void {
     const subscriber: Subscriber = { onEvents, onGap };
     this.#subscribers.add(subscriber);
     return () => this.#subscribers.delete(subscriber);
@@ -160,29 +186,37 @@ export class WatchCache implements ResourceCache, FeedTarget {
     for (const waiter of this.#waiters.splice(0)) waiter.done();
   }
 
-  /** FeedTarget: the whole state as of `revision`. */
-  refill(entries: readonly Entry[], revision: number): void {
+  /** FeedTarget: the whole state as of a revision. */
+  refill({ entries, revision, isNewHistory }: Snapshot): void {
     const isGap = this.#filled;
-    const differences = isGap ? this.#differences(entries, revision) : [];
-    if (!isGap) for (const entry of entries) this.#objects.set(keyOf(entry), entry);
+    const differences = this.#state.replace(entries, revision);
     // The changes in the gap are unknown: no watch may resume from before its end.
     this.#history = new History(revision);
     this.#filled = true;
-    if (isGap) this.#tell(({ onEvents, onGap }) => (onGap === undefined ? onEvents(differences) : onGap()));
-    this.#advance(revision);
+    this.#revision = revision;
+    if (isNewHistory) this.#historyStart = revision;
+    const reason = isNewHistory ? expired(HISTORY_CHANGED) : undefined;
+    if (isGap) this.#tell(({ onEvents, onGap }) => (onGap === undefined ? onEvents(differences) : onGap(reason)));
     this.#heard();
   }
 
   /** FeedTarget: what happened, in revision order. */
   apply(changes: readonly Change[]): void {
     const events: CacheEvent[] = [];
+    let isGap = false;
     for (const change of changes) {
-      const event = this.#toEvent(change);
+      const unreadable = this.#state.unreadable.size;
+      const event = this.#state.apply(change);
       if (event !== undefined) events.push(event);
+      isGap ||= event === undefined ? change.entry !== undefined : this.#state.unreadable.size < unreadable;
     }
-    this.#emit(events);
-    const last = changes.at(-1);
-    if (last !== undefined) this.#advance(last.revision);
+    const revision = changes.at(-1)?.revision ?? this.#revision;
+    if (isGap) {
+      // An unreadable state cannot be passed on, so the events around it are no complete history.
+      this.#history = new History(revision);
+      this.#tell(({ onEvents, onGap }) => (onGap === undefined ? onEvents(events) : onGap()));
+    } else this.#emit(events);
+    this.#advance(revision);
     this.#heard();
   }
 
@@ -193,39 +227,27 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#progressAnswered();
   }
 
-  /** FeedTarget: the state in the store cannot be told. */
-  unreadable(error: TransformError | ApiError): void {
+  /** FeedTarget. */
+  resume(): void {
+    this.#advance(this.#revision);
+  }
+
+  /** FeedTarget. */
+  stall(error: TransformError | ApiError): void {
     const why =
       error instanceof TransformError ? error.message : `failed to list ${this.#options.kind}: ${error.message}`;
     this.#refusal = reinitializing(why);
     for (const waiter of this.#waiters.splice(0)) waiter.fail();
   }
 
-  #toEvent(change: Change): CacheEvent | undefined {
-    const key = change.place.namespace === '' ? change.place.name : `${change.place.namespace}/${change.place.name}`;
-    const previous = this.#objects.get(key);
-    if (change.entry === undefined) {
-      if (previous === undefined) return undefined;
-      this.#objects.delete(key);
-      return { type: 'DELETED', object: previous.at(change.revision), previous, resourceVersion: change.revision };
-    }
-    this.#objects.set(key, change.entry);
-    return { type: previous ? 'MODIFIED' : 'ADDED', object: change.entry, previous, resourceVersion: change.revision };
+  /** FeedTarget. */
+  get keyCount(): number {
+    return this.#state.keyCount;
   }
 
-  /** After a gap that the store has compacted. The deletions carry `revision`: theirs is lost. */
-  #differences(entries: readonly Entry[], revision: number): readonly CacheEvent[] {
-    const now = new Map(entries.map((entry) => [keyOf(entry), entry]));
-    const gone = this.#objects.scan('').filter((old) => !now.has(keyOf(old)));
-    const changed = entries.filter(
-      (entry) => this.#objects.get(keyOf(entry))?.resourceVersion !== entry.resourceVersion,
-    );
-    changed.sort((a, b) => a.resourceVersion - b.resourceVersion);
-    const changes: Change[] = [
-      ...changed.map((entry) => ({ place: entry, entry, previous: undefined, revision: entry.resourceVersion })),
-      ...gone.map((entry) => ({ place: entry, entry: undefined, previous: undefined, revision })),
-    ];
-    return changes.map((change) => this.#toEvent(change)).filter((event) => event !== undefined);
+  /** FeedTarget. */
+  revisionAt(place: Place): number | undefined {
+    return this.#state.revisionAt(place);
   }
 
   #emit(events: readonly CacheEvent[]): void {
@@ -247,7 +269,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   #advance(revision: number): void {
     if (revision > this.#revision) this.#revision = revision;
-    if (this.#waiters.length === 0) return;
+    if (this.#waiters.length === 0 || !this.#feed.isSynchronized) return;
     const reached = this.#waiters.filter((waiter) => waiter.revision <= this.#revision);
     this.#waiters = this.#waiters.filter((waiter) => waiter.revision > this.#revision);
     for (const waiter of reached) waiter.done();
@@ -318,17 +340,4 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#answered = true;
     if (this.#askAgain && this.#waiters.length > 0) this.#askProgress();
   }
-}
-
-const keyOf = (entry: CachedObject): string =>
-  entry.namespace === '' ? entry.name : `${entry.namespace}/${entry.name}`;
-
-/** An event of the store's history, where the previous state comes with the change. */
-function eventOf(change: Change): CacheEvent {
-  const { entry, previous, revision } = change;
-  if (entry !== undefined) {
-    return { type: previous ? 'MODIFIED' : 'ADDED', object: entry, previous, resourceVersion: revision };
-  }
-  const last = previous ?? new Entry(change.place, revision, Buffer.from('{"kind":"","apiVersion":"","metadata":{}}'));
-  return { type: 'DELETED', object: last.at(revision), previous, resourceVersion: revision };
 }

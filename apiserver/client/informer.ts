@@ -38,7 +38,10 @@ export interface Informer<T extends Stored> {
 export interface EncodedObjects {
   /** Resolves when the initial state has been loaded. That state produces no events. */
   ready(): Promise<void>;
+  /** Errors: ApiError 500 if one of the objects is unreadable. */
   list(namespace?: string): readonly EncodedObject[];
+  /** The same, but an unreadable object has its last readable state or is missing. */
+  listReadable(namespace?: string): readonly EncodedObject[];
   /** Returns a function that unsubscribes. */
   subscribe(onEvents: (events: readonly EncodedEvent[]) => void): () => void;
   /** Aborted when the view is no longer updated, for example because its CRD was deleted. */

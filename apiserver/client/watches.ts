@@ -86,7 +86,7 @@ export function relatedByName<T extends Stored>(
         const stop = cache.subscribe((events) =>
           addAll(events.flatMap(({ object, previous }) => (previous === undefined ? [object] : [previous, object]))),
         );
-        addAll(cache.list(), always);
+        addAll(cache.listReadable(), always);
         return stop;
       },
     };

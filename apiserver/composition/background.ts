@@ -11,6 +11,7 @@ import type { Fairness } from '../filters/fairness/fairness.ts';
 import { followFlowControl } from '../filters/fairness/follow.ts';
 import { keepCompacting } from '../store/compactor.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
+import { keepReporting } from '../store/unreadable-report.ts';
 import { type Aggregation, followApiServices } from './aggregation.ts';
 import type { Authorization } from './authorization.ts';
 import { controllersOf, type ServicePools } from './controllers.ts';
@@ -88,6 +89,14 @@ export function startBackground(parts: BackgroundParts, port: number, signal: Ab
     await service();
   };
   compact(settings, services, signal);
+  void keepReporting({
+    kv: settings.kv,
+    clock: settings.storeClock ?? settings.clock,
+    identity: `${settings.identity}-${port}`,
+    unreadable: () => storage.caches.unreadable(),
+    signal,
+    onFailure: services.onError,
+  });
   return {
     ready: start(),
     close: async () => {

@@ -9,6 +9,7 @@ import { Catalog } from '../registry/catalog.ts';
 import { StoreRegistry } from '../registry/store-registry.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
 import { ObjectStore } from '../store/object-store.ts';
+import { exportUnreadable } from './unreadable-metrics.ts';
 
 /** From the store to the objects. The catalog is still empty. */
 export interface Storage {
@@ -40,7 +41,8 @@ export function buildStorage(parts: StorageParts): Storage {
     ...(transformerOf === undefined ? {} : { transformerOf }),
     answered: (operation, resource, seconds, hasFailed) => requests.answered(operation, resource, seconds, hasFailed),
   });
-  const caches = new CachePool({ store, catalog, clock, random, onError });
+  const onUnreadable = exportUnreadable(metrics, () => caches);
+  const caches: CachePool = new CachePool({ store, catalog, clock, random, onError, onUnreadable });
   return { catalog, store, caches, registry: new StoreRegistry({ store, caches, admission, clock, random }) };
 }
 

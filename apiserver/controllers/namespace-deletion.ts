@@ -29,6 +29,7 @@ export function namespaceDeletion(
       if (namespace.spec.finalizers?.includes(FINALIZER) !== true) return;
       const { resources = [], stale = [] } = remote?.discover() ?? {};
       const remains = await Promise.all([
+        definitionsReadable(),
         ...contentOf().map((definition) => deleteContent(definition, name)),
         ...resources.map((resource) => deleteRemoteContent(resource, name)),
       ]);
@@ -49,6 +50,20 @@ export function namespaceDeletion(
       if (fits && !byPath.has(definition.storagePath)) byPath.set(definition.storagePath, definition);
     }
     return [...byPath.values()];
+  }
+
+  /** The objects of a CRD that cannot be read are not served, but the namespace may hold some. */
+  async function definitionsReadable(): Promise<Remains> {
+    const resource = 'customresourcedefinitions.apiextensions.k8s.io';
+    try {
+      const crds = catalog.lookup('apiextensions.k8s.io', 'v1', 'customresourcedefinitions');
+      const cache = crds && registry.cache(crds);
+      await cache?.ready();
+      cache?.checkReadable('');
+      return { resource, objects: [], error: undefined };
+    } catch (error) {
+      return { resource, objects: [], error };
+    }
   }
 
   async function deleteContent(definition: ResourceDefinition, namespace: string): Promise<Remains> {

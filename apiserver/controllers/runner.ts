@@ -89,19 +89,28 @@ class Workbench implements Tools {
   }
 
   get<T extends Stored>(shape: Shape<T>, namespace: string, name: string): T | undefined {
-    return this.#cache(shape).get(namespace, name);
+    const informer = this.#cache(shape);
+    informer.cache.checkReadable(namespace, name);
+    return informer.get(namespace, name);
   }
 
   list<T extends Stored>(shape: Shape<T>, namespace?: string): readonly T[] {
-    return this.#cache(shape).list(namespace);
+    return this.#complete(shape, namespace).list(namespace);
   }
 
   controlledBy<T extends Stored>(shape: Shape<T>, owner: Stored): readonly T[] {
-    return this.#cache(shape).controlledBy(owner.metadata.uid ?? '');
+    return this.#complete(shape, owner.metadata.namespace).controlledBy(owner.metadata.uid ?? '');
   }
 
   orphans<T extends Stored>(shape: Shape<T>, namespace: string): readonly T[] {
-    return this.#cache(shape).orphans(namespace);
+    return this.#complete(shape, namespace).orphans(namespace);
+  }
+
+  /** A controller must not act on a list from which an unreadable object is missing. Errors: ApiError 500. */
+  #complete<T extends Stored>(shape: Shape<T>, namespace = ''): SharedCache<T> {
+    const informer = this.#cache(shape);
+    informer.cache.checkReadable(namespace);
+    return informer;
   }
 
   async fresh(...shapes: readonly Shape<Stored>[]): Promise<void> {

@@ -40,7 +40,7 @@ export class SharedCache<T extends Stored> implements Informer<T> {
 
   /** In the order of namespaces and names; of one namespace or of all. */
   list(namespace?: string): readonly T[] {
-    return this.cache.list(namespace).map((object) => as<T>(object));
+    return this.cache.listReadable(namespace).map((object) => as<T>(object));
   }
 
   /** The objects whose controlling owner has this uid. */
@@ -66,7 +66,7 @@ export class SharedCache<T extends Stored> implements Informer<T> {
   #index(): boolean {
     if (this.#isIndexed || this.cache.revision === 0) return false;
     this.#isIndexed = true;
-    for (const object of this.cache.list()) this.#add(object);
+    for (const object of this.cache.listReadable()) this.#add(object);
     return true;
   }
 

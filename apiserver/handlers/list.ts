@@ -65,13 +65,13 @@ export async function freshen(cache: ResourceCache, atLeast: 'now' | number): Pr
 /** The chosen objects of a cache as it is now, in order. */
 export function chosen(cache: ResourceCache, selection: Selection): readonly CachedObject[] {
   const { namespace, name, everything } = selection;
-  const all = cache.list(namespace);
-  if (everything) return all;
+  if (everything) return cache.list(namespace);
   if (name !== undefined && namespace !== '') {
+    cache.checkReadable(namespace, name);
     const one = cache.get(namespace, name);
     return one !== undefined && selection.matches(one) ? [one] : [];
   }
-  return all.filter((object) => selection.matches(object));
+  return cache.list(namespace).filter((object) => selection.matches(object));
 }
 
 function pageOfCache(cache: ResourceCache, selection: Selection, limit: number): Page {

@@ -6,6 +6,7 @@ import { readJson } from '../scheme/exact-json.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { listMeta, objectMeta, status } from '../scheme/meta-v1.ts';
 import { encodeMessage } from '../scheme/protobuf-encode.ts';
+import { noteRawTexts, rawPathsOf } from '../scheme/raw-extension.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { kind, list, message } from '../scheme/shapes.ts';
 import type { ListMeta, ObjectForm } from './forms.ts';
@@ -33,7 +34,9 @@ const anyList: Schema = kind('', { ...META, kind: 'List' }, '', {
 
 /** One JSON document of the given shape, or a Status. */
 export function documentInProtobuf(json: Buffer, schema: Schema): Buffer {
-  const object = readJson(json.toString('utf8')) as KubeObject;
+  const text = json.toString('utf8');
+  const object = readJson(text) as KubeObject;
+  noteRawTexts(object, text);
   return viewOf(encodeEnvelope(object, object.kind === 'Status' && object.apiVersion === 'v1' ? status : schema));
 }
 
@@ -45,6 +48,7 @@ export async function listInProtobuf(
   { schema, clock }: { readonly schema: Schema; readonly clock: Clock },
 ): Promise<Buffer> {
   const head = readJson(`${form.listHead(meta)}${form.listTail}`) as KubeObject;
+  const rawPaths = rawPathsOf({ apiVersion: head.apiVersion, kind: schema.groupVersionKinds?.[0]?.kind });
   const items: Uint8Array[] = [];
   const item = new Writer(1024);
   for (const [index, object] of objects.entries()) {
@@ -52,7 +56,9 @@ export async function listInProtobuf(
     const { before, bytes, start, end, after } = form.item(object);
     const json = `${before.toString('utf8')}${bytes.toString('utf8', start, end)}${after.toString('utf8')}`;
     item.reset();
-    encodeMessage(readJson(json) as JsonObject, schema, item);
+    const decoded = readJson(json) as JsonObject;
+    noteRawTexts(decoded, json, rawPaths);
+    encodeMessage(decoded, schema, item);
     items.push(item.finish());
   }
   const whole = encodeEnvelopeOf(head, (writer) => {

@@ -70,7 +70,7 @@ export class Watcher {
       this.#options.onBegun?.();
       unsubscribe = cache.subscribe(
         (events) => this.#take(events),
-        () => this.#gap(),
+        (reason) => this.#gap(reason),
       );
       await this.#catchUp(stop);
       await this.#bookmarks(stop, deadlineMs);
@@ -139,10 +139,11 @@ export class Watcher {
 
   /**
    * Events are lost: the watch ends, and the client must start again from its own position. As in kube-apiserver's
-   * cacher.
+   * cacher. With a `reason`, that position is no longer valid and the client must list again.
    */
-  #gap(): void {
+  #gap(reason: ApiError | undefined): void {
     this.#live = false;
+    if (reason !== undefined) this.#sink.write(errorLine(this.#options.form, reason.toStatus()));
     this.#finish();
   }
 

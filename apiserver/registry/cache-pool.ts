@@ -2,10 +2,12 @@ import { FreshRevision } from '../cache/fresh-revision.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
 import type { Clock } from '../clock.ts';
+import type { GroupResource } from '../errors.ts';
 import type { Random } from '../random.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import { parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
+import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import type { Catalog } from './catalog.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { groupResource } from './object-meta.ts';
@@ -31,6 +33,7 @@ export class CachePool {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #onError: (what: string, error: unknown) => void;
+  readonly #onUnreadable: ((resource: GroupResource) => void) | undefined;
   readonly #pooled = new Map<string, Pooled>();
   readonly #fresh: FreshRevision;
   readonly #unsubscribe: () => void;
@@ -42,12 +45,15 @@ export class CachePool {
     readonly clock: Clock;
     readonly random: Random;
     readonly onError: (what: string, error: unknown) => void;
+    /** Called for each value that a cache cannot decode. */
+    readonly onUnreadable?: (resource: GroupResource) => void;
   }) {
     this.#store = options.store;
     this.#catalog = options.catalog;
     this.#clock = options.clock;
     this.#random = options.random;
     this.#onError = options.onError;
+    this.#onUnreadable = options.onUnreadable;
     // One read of the store's revision serves the waiting readers of all resources.
     this.#fresh = new FreshRevision(() =>
       this.#store.currentRevision({ resource: { group: '', resource: 'revisions' } }),
@@ -65,10 +71,10 @@ export class CachePool {
     return cache;
   }
 
-  /** The cache of a resource, if a client has begun to read it and it is filled. */
+  /** The cache of a resource, if it has been started and holds a state of the store's current history. */
   warm(definition: ResourceDefinition): ResourceCache | undefined {
     const cache = this.#pooled.get(placeOf(definition))?.cache;
-    return cache?.isFilled ? cache : undefined;
+    return cache?.isSynchronized ? cache : undefined;
   }
 
   /** How many objects each started cache holds: for metrics. */
@@ -76,6 +82,14 @@ export class CachePool {
     return [...this.#pooled.values()]
       .filter(({ cached }) => cached.converter === undefined || cached.version === cached.storageVersion)
       .map(({ cached, cache }) => ({ definition: cached, objects: cache.size }));
+  }
+
+  /** Returns the unreadable objects of all started caches, each once. */
+  unreadable(): readonly (Unreadable & { readonly resource: GroupResource })[] {
+    const found = [...this.#pooled.values()].flatMap(({ cached, cache }) =>
+      cache.unreadable.map(({ key, reason }) => [key, { key, reason, resource: groupResource(cached) }] as const),
+    );
+    return [...new Map(found).values()];
   }
 
   close(): void {
@@ -91,8 +105,14 @@ export class CachePool {
         kv: this.#store.kv,
         prefix: resourcePrefix(this.#store.prefix, storage),
         placeOf: (path) => parseObjectPath(storage, path),
-        toServed: (value, revision, key) =>
-          servedBytes(storage, this.#store.reveal(groupResource(storage), key, value), revision),
+        toServed: (value, revision, key) => {
+          try {
+            return servedBytes(storage, this.#store.reveal(groupResource(storage), key, value), revision);
+          } catch (error) {
+            if (error instanceof UnreadableValue) this.#onUnreadable?.(groupResource(storage));
+            throw error;
+          }
+        },
       },
       fresh: this.#fresh,
       call: { resource: groupResource(storage) },

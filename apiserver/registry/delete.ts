@@ -7,6 +7,7 @@ import { checkDeletePreconditions, planDeletion, validateDeleteOptions } from '.
 import { REGISTRY_LIMITS } from './limits.ts';
 import { groupResource, metaOf, staleConflict } from './object-meta.ts';
 import type { DeleteOptions } from './registry.ts';
+import { lossOnRewrite } from './rewrite.ts';
 import { bytesForStore } from './stored-form.ts';
 import { type Attempt, type RegistryParts, storeCallOf, type WriteTarget } from './write-target.ts';
 
@@ -42,7 +43,8 @@ async function tryDelete(
 ): Promise<Attempt<Deleted>> {
   const { definition, namespace, name } = target;
   const { strategy } = definition;
-  const old = await parts.reads.decode(definition, stored);
+  const base = await parts.reads.decodeForWrite(definition, stored);
+  const old = base.object;
   checkDeletePreconditions(definition, old, options);
   const change = { operation: 'DELETE', old, deletion: options } as const;
   await admitMutation(parts, target, change);
@@ -51,6 +53,8 @@ async function tryDelete(
   if (step.type === 'pending') return { done: true, object: old, gone: false };
   const { object } = step;
   const gone = step.type === 'remove';
+  const loss = gone ? undefined : lossOnRewrite(definition, object, base);
+  if (loss !== undefined) throw loss;
   if (options.dryRun === true) return { done: true, object, gone };
   const key = parts.reads.keyOf(definition, namespace, name);
   if (gone) {

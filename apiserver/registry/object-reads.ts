@@ -6,11 +6,13 @@ import type { KubeObject } from '../scheme/json.ts';
 import { eachWithConversions, withConversions } from '../scheme/remote-conversion.ts';
 import { objectKey, parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore, StoredValue } from '../store/object-store.ts';
+import { UnreadableValue, unreadableObject } from '../store/unreadable.ts';
 import type { CachePool } from './cache-pool.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 import { groupResource } from './object-meta.ts';
-import { objectFromStore, servedBytes } from './stored-form.ts';
+import { decodeStored, isComplete, servedBytes } from './stored-form.ts';
+import type { StoredObject } from './stored-object.ts';
 
 export interface ObjectPage {
   readonly objects: readonly CachedObject[];
@@ -48,7 +50,9 @@ export class ObjectReads {
       const cache = this.#underWay < REGISTRY_LIMITS.sharedReads ? undefined : this.#caches.warm(definition);
       if (cache === undefined || !(await isFresh(cache)))
         return await this.#getFromStore(definition, namespace, name, signal);
-      const object = cache.get(definition.scope === 'Namespaced' ? namespace : '', name);
+      const place = definition.scope === 'Namespaced' ? namespace : '';
+      cache.checkReadable(place, name);
+      const object = cache.get(place, name);
       if (object === undefined) throw notFound(groupResource(definition), name);
       return object;
     } finally {
@@ -66,7 +70,7 @@ export class ObjectReads {
     const { value } = await this.#store.get(this.keyOf(definition, namespace, name), call);
     if (value === undefined) throw notFound(groupResource(definition), name);
     const bytes = await withConversions(() =>
-      servedBytes(this.#caches.cachedAs(definition), value.value, value.revision),
+      readable(value.key, () => servedBytes(this.#caches.cachedAs(definition), value.value, value.revision)),
     );
     return new Entry({ namespace, name }, value.revision, bytes);
   }
@@ -109,7 +113,11 @@ export class ObjectReads {
     const cached = this.#caches.cachedAs(definition);
     const objects = await eachWithConversions(page.items, ({ key, value, revision: written }) => {
       const place = parseObjectPath(cached, key.slice(root.length));
-      return new Entry(place, written, servedBytes(cached, value, written));
+      return new Entry(
+        place,
+        written,
+        readable(key, () => servedBytes(cached, value, written)),
+      );
     });
     const last = page.items.at(-1)?.key.slice(prefix.length);
     const next = page.more && last !== undefined ? `${last}\0` : undefined;
@@ -128,24 +136,39 @@ export class ObjectReads {
   }
 
   /**
-   * The object as the watch cache has it: the store may have a newer one. Undefined when the cache does not have it.
+   * Returns the object as the watch cache has it; the store may have a newer one. Undefined if the cache does not have
+   * it, or has only a part of it.
    */
   cached(definition: ResourceDefinition, namespace: string, name: string): StoredValue | undefined {
     const place = definition.scope === 'Namespaced' ? namespace : '';
     const object = this.#caches.warm(definition)?.get(place, name);
-    if (object === undefined) return undefined;
+    if (object === undefined || !isComplete(object.bytes)) return undefined;
     const key = this.keyOf(definition, namespace, name);
     return { key, value: object.bytes, revision: object.resourceVersion, isStale: false };
   }
 
-  /** A stored value as an object of the definition's version; the caller owns it. */
-  decode(definition: ResourceDefinition, stored: StoredValue): Promise<KubeObject> {
+  /** Returns a stored value as an object of the definition's version. The caller owns it. */
+  async decode(definition: ResourceDefinition, stored: StoredValue): Promise<KubeObject> {
+    return (await this.decodeForWrite(definition, stored)).object;
+  }
+
+  /** The same, with the stored fields that a write would lose. */
+  decodeForWrite(definition: ResourceDefinition, stored: StoredValue): Promise<StoredObject> {
     const storage = this.#caches.storageOf(definition);
-    return withConversions(() => objectFromStore(definition, storage, stored.value, stored.revision));
+    return withConversions(() => readable(stored.key, () => decodeStored(definition, storage, stored)));
   }
 
   keyOf(definition: ResourceDefinition, namespace: string, name: string): string {
     return objectKey(this.#store.prefix, definition, definition.scope === 'Namespaced' ? namespace : '', name);
+  }
+}
+
+/** Runs `read` on the value at `key`. Errors: ApiError 500 that names the key. */
+function readable<T>(key: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw error instanceof UnreadableValue ? unreadableObject({ key, reason: error.message }) : error;
   }
 }
 

@@ -1,23 +1,17 @@
 import type { CachedObject } from '../cache/types.ts';
-import { apiVersionOf, applySchemaDefaults, decodeBody } from '../scheme/decode.ts';
+import { apiVersionOf, applySchemaDefaults } from '../scheme/decode.ts';
 import { applyDefaults, copyJson } from '../scheme/defaults.ts';
 import { readJson } from '../scheme/exact-json.ts';
-import type { Json, KubeObject } from '../scheme/json.ts';
+import type { KubeObject } from '../scheme/json.ts';
 import { prune } from '../scheme/prune.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
-import { parseWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { findProperty } from '../store/json-bytes.ts';
-import {
-  encodeServed,
-  encodeStored,
-  isStoredForm,
-  replaceApiVersion,
-  spliceResourceVersion,
-} from '../store/served-bytes.ts';
+import { encodeServed, encodeStored, replaceApiVersion, spliceResourceVersion } from '../store/served-bytes.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { metaOf } from './object-meta.ts';
+import { isCurrentForm, readStoredObject, type StoredObject } from './stored-object.ts';
 
-/** Between what lies in the store and what a version of a resource shows. */
+/** Conversions between stored values and the versions of a resource. */
 
 /** The apiVersion objects are stored under. */
 export const storedApiVersion = (definition: ResourceDefinition): string =>
@@ -27,29 +21,25 @@ export const storedApiVersion = (definition: ResourceDefinition): string =>
 const cachedApiVersion = (definition: ResourceDefinition): string =>
   definition.converter === undefined ? storedApiVersion(definition) : apiVersionOf(definition);
 
-/** The prefix of protobuf values in kube-apiserver's store. */
-const PROTOBUF_MAGIC = Buffer.from('k8s\0');
+/** Served bytes that lack fields of the stored value. */
+const partial = new WeakSet<Buffer>();
 
 /**
- * Stored bytes to served bytes in the storage version. Built-ins in our own form are only spliced; custom resources are
- * pruned and defaulted anew, because their schema may have changed since they were written. `storage` is the definition
- * of the storage version.
+ * Converts stored bytes to served bytes in the storage version. A built-in object in Keelson's own form is only
+ * spliced. A custom resource is pruned and defaulted again, because its schema may have changed since it was written.
+ * `storage` is the definition of the storage version. Errors: UnreadableValue.
  */
 export function servedBytes(storage: ResourceDefinition, value: Buffer, revision: number): Buffer {
-  if (storage.builtIn && isStoredForm(value)) return spliceResourceVersion(value, revision);
-  const object = toVersion(storage, parseStored(storage, value), apiVersionOf(storage));
-  return spliceResourceVersion(encodeStored(refresh(storage, object)), revision);
+  if (isCurrentForm(storage, value)) return spliceResourceVersion(value, revision);
+  const { object, unknown } = readStoredObject(storage, value);
+  const current = refresh(storage, toVersion(storage, object, apiVersionOf(storage)));
+  const served = spliceResourceVersion(encodeStored(current), revision);
+  if (unknown.length > 0) partial.add(served);
+  return served;
 }
 
-const STORED = { objectOf: (value: Json): Json => value, learns: true } as const;
-
-/** Errors: ApiError for what cannot be read. */
-function parseStored(storage: ResourceDefinition, value: Buffer): KubeObject {
-  const isProtobuf = value.subarray(0, PROTOBUF_MAGIC.length).equals(PROTOBUF_MAGIC);
-  return isProtobuf
-    ? decodeBody(value, 'protobuf', storage).object
-    : (parseWithFieldSets(value.toString('utf8'), readJson, STORED) as KubeObject);
-}
+/** Reports whether a result of `servedBytes` has all fields of the stored value, so that an update may start from it. */
+export const isComplete = (served: Buffer): boolean => !partial.has(served);
 
 /** Brings an object of `definition`'s version up to its present schema. Mutates and returns. */
 function refresh(definition: ResourceDefinition, object: KubeObject): KubeObject {
@@ -70,20 +60,27 @@ export function applyAllDefaults(
 }
 
 /**
- * A stored value as an object of `definition`'s version, with resourceVersion. The caller owns it. `storage`: the
- * definition of the version it is stored in.
+ * Returns a stored value as an object of `definition`'s version, with its resourceVersion. The caller owns it. `storage`
+ * is the definition of the storage version. Errors: UnreadableValue.
  */
-export function objectFromStore(
+export function decodeStored(
+  definition: ResourceDefinition,
+  storage: ResourceDefinition,
+  { value, revision }: { readonly value: Buffer; readonly revision: number },
+): StoredObject {
+  const { object: stored, unknown } = readStoredObject(storage, value);
+  const object = refresh(definition, toVersion(definition, stored, apiVersionOf(definition)));
+  metaOf(object).resourceVersion = String(revision);
+  return { object, unknown };
+}
+
+/** The same for a caller that does not write the object back. */
+export const objectFromStore = (
   definition: ResourceDefinition,
   storage: ResourceDefinition,
   value: Buffer,
   revision: number,
-): KubeObject {
-  // The object may be from before the storage version changed: what it says of itself counts, not the definition.
-  const object = refresh(definition, toVersion(definition, parseStored(storage, value), apiVersionOf(definition)));
-  metaOf(object).resourceVersion = String(revision);
-  return object;
-}
+): KubeObject => decodeStored(definition, storage, { value, revision }).object;
 
 /** The bytes to store of an object in `definition`'s version, which is not changed. */
 export function bytesForStore(definition: ResourceDefinition, object: KubeObject): Buffer {

@@ -1,5 +1,6 @@
 import { ApiError, notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import { inheritRawTexts } from '../scheme/raw-extension.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
 import type { StoredValue } from '../store/object-store.ts';
 import { admitMutation, admitValidation, nothingToUndo, type Undo } from './admit.ts';
@@ -22,6 +23,7 @@ import {
   takeNamespace,
 } from './object-meta.ts';
 import { recordManagers } from './record-managers.ts';
+import { lossOnRewrite } from './rewrite.ts';
 import { applyAllDefaults, asRead, bytesForStore, isInStorageVersion, rememberWritten } from './stored-form.ts';
 import { validateChanged } from './validation.ts';
 import {
@@ -146,7 +148,8 @@ async function writeChanged(
 ): Promise<WriteAttempt> {
   const { definition, namespace, name, options } = target;
   const { strategy } = definition;
-  const old = await parts.reads.decode(definition, stored);
+  const base = await parts.reads.decodeForWrite(definition, stored);
+  const old = base.object;
   const changed = await change(copyObject(old));
   const next = options.ownsObject === true ? changed : copyObject(changed);
   takeNamespace(definition, next, namespace);
@@ -157,6 +160,9 @@ async function writeChanged(
   metaOf(next).resourceVersion = String(stored.revision);
   const undo = await prepareUpdate(parts, target, { next, old, claim });
   const isRemoved = goesWithUpdate(definition, next, old);
+  inheritRawTexts(next, old);
+  const loss = isRemoved ? undefined : lossOnRewrite(definition, next, base);
+  if (options.dryRun === true && loss !== undefined && !isUnchanged(next, old)) throw loss;
   if (options.dryRun === true) return { done: true, object: next };
   // Nothing changed: no write, no event, the same resourceVersion. Controllers rely on it to come to rest.
   if (!isRemoved && isUnchanged(next, old)) {
@@ -174,6 +180,10 @@ async function writeChanged(
     if (result.done) await strategy.released?.(next);
     else await undo();
     return result.done ? { done: true, object: next } : result;
+  }
+  if (loss !== undefined) {
+    await undo();
+    throw loss;
   }
   const bytes = await withConversions(() => bytesForStore(definition, next));
   const ttlSeconds = strategy.ttlSeconds?.(next) ?? 0;

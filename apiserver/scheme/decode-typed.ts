@@ -146,6 +146,8 @@ const pathText = (path: readonly (string | number)[]): string =>
 
 /** True for values that Kubernetes' encoder leaves out (omitempty). Objects of fixed shape stay, even when empty. */
 export function isNothing(value: Json, property: Schema): boolean {
+  // Raw JSON is opaque: `default: []` of a CRD's schema is a value.
+  if (property.proto?.type === 'raw-json' && property.proto.repeated !== true) return false;
   if (isArray(value)) return value.length === 0 && property.proto?.type !== 'json-schema-or-array';
   if (isObject(value)) return property.proto?.type === 'map' && Object.keys(value).length === 0;
   if (property.proto?.type === 'bytes') return value === '';

@@ -10,6 +10,7 @@ import { isKnownKind } from './known-kinds.ts';
 import { objectMeta } from './meta-v1.ts';
 import { ProtobufError } from './protobuf-error.ts';
 import { prune } from './prune.ts';
+import { noteRawTexts, rawPathsOf } from './raw-extension.ts';
 import type { Schema } from './schema.ts';
 import { parseWithFieldSets } from './shared-field-sets.ts';
 import { fillUnset } from './unset.ts';
@@ -42,7 +43,9 @@ export interface Decoded {
 export function decodeBody(bytes: Uint8Array, mediaType: MediaType, wanted: WantedKind): Decoded {
   if (mediaType === 'protobuf') return { object: decodeProtobufBody(bytes, wanted), faults: [] };
   const parsed = parseBody(bytes, mediaType, wanted.kind);
-  return conform(parsed.value, wanted, { faults: parsed.faults });
+  const decoded = conform(parsed.value, wanted, { faults: parsed.faults });
+  if (mediaType === 'json' && rawPathsOf(decoded.object) !== undefined) noteRawTexts(decoded.object, utf8Text(bytes));
+  return decoded;
 }
 
 /** Clients send back the field sets that they were given. */

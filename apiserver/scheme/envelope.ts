@@ -22,13 +22,17 @@ const field = (number: number): number => (number << 3) | 2;
 
 /**
  * Opens the envelope and decodes what is in it by the shape that `schemaFor` names; apiVersion and kind are not put
- * into the object. Errors: ProtobufError.
+ * into the object. Fields that the shape does not have are added to `unknown`. Errors: ProtobufError.
  */
-export function decodeEnvelope(bytes: Uint8Array, schemaFor: (apiVersion: string, kind: string) => Schema): Enveloped {
+export function decodeEnvelope(
+  bytes: Uint8Array,
+  schemaFor: (apiVersion: string, kind: string) => Schema,
+  unknown?: string[],
+): Enveloped {
   if (!isEnvelope(bytes)) throw new ProtobufError('provided data does not appear to be a protobuf message');
   const { apiVersion, kind, raw, contentEncoding } = openUnknown(bytes.subarray(MAGIC.length));
   if (contentEncoding !== '') throw new ProtobufError(`content encoding ${contentEncoding} is not supported`);
-  return { object: decodeMessage(raw, schemaFor(apiVersion, kind)), apiVersion, kind };
+  return { object: decodeMessage(raw, schemaFor(apiVersion, kind), unknown), apiVersion, kind };
 }
 
 /** An object in Kubernetes' protobuf form, in its envelope. */

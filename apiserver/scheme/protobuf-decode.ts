@@ -1,42 +1,77 @@
+import { utf8Text } from '../../base/bytes.ts';
 import { Reader, WireError } from '../../proto/reader.ts';
 import { isNothing } from './decode-typed.ts';
 import { wholeNumber } from './exact-json.ts';
-import type { Json, JsonObject } from './json.ts';
+import { type Json, type JsonObject, setOwn } from './json.ts';
 import { parseJson, TextError } from './json-text.ts';
 import { ProtobufError } from './protobuf-error.ts';
 import { type PlannedField, planOf } from './protobuf-plan.ts';
+import { isRawExtension, keepRawText } from './raw-extension.ts';
 import { type ProtoField, type Schema, shapeOf } from './schema.ts';
+import { hasSpace, isRetiredField } from './unknown-fields.ts';
 import { fillUnset } from './unset.ts';
 
 const VARINT = 0;
 const FIXED64 = 1;
 const DELIMITED = 2;
 
-/** Decodes one message of Kubernetes' protobuf form into the JSON form of its shape. Errors: ProtobufError. */
-export function decodeMessage(bytes: Uint8Array, schema: Schema): JsonObject {
+/**
+ * Decodes one message of Kubernetes' protobuf form into the JSON form of its shape. Fields that the shape does not have
+ * are skipped and added to `unknown`, as `PodSpec.#44`. Errors: ProtobufError.
+ */
+export function decodeMessage(bytes: Uint8Array, schema: Schema, unknown: string[] = []): JsonObject {
   try {
-    return message(new Reader(bytes), schema);
+    return message(new MessageReader(bytes, unknown), schema);
   } catch (error) {
-    if (error instanceof WireError || error instanceof TextError) throw new ProtobufError(error.message);
+    if (error instanceof WireError) throw new ProtobufError(error.message);
+    if (error instanceof TextError) throw new ProtobufError('proto: a field with embedded JSON is malformed');
     throw error;
   }
 }
 
-const EMPTY: ReadonlySet<number> = new Set();
+class MessageReader extends Reader {
+  readonly #unknown: string[];
 
-function message(reader: Reader, schema: Schema): JsonObject {
+  constructor(bytes: Uint8Array, unknown: string[]) {
+    super(bytes);
+    this.#unknown = unknown;
+  }
+
+  /** Kubernetes accepts and stores strings that are not UTF-8, and serves them in JSON with replacement characters. */
+  override text(): string {
+    return utf8Text(this.bytes());
+  }
+
+  /** Skips a field that `schema` does not have. Errors: WireError if it is one of `known` with another wire type. */
+  skipUnknown(tag: number, schema: Schema, known: ReadonlySet<number>): void {
+    const { name = '' } = schema;
+    const number = tag >>> 3;
+    if (isRetiredField(schema, number) && ((tag & 7) === VARINT || (tag & 7) === DELIMITED)) {
+      const isEmpty = (tag & 7) === VARINT ? this.int64Big() === 0n : this.bytes().length === 0;
+      if (isEmpty) return;
+    } else this.skip(tag, name, known);
+    const field = `${name.slice(name.lastIndexOf('.') + 1)}.#${number}`;
+    if (hasSpace(this.#unknown) && !this.#unknown.includes(field)) this.#unknown.push(field);
+  }
+}
+
+const EMPTY: ReadonlySet<number> = new Set();
+/** Stands for the small messages around quantities, times, map entries and the like. */
+const WRAPPER: Schema = { name: 'value' };
+
+function message(reader: MessageReader, schema: Schema): JsonObject {
   const object: JsonObject = {};
   readFields(reader, schema, object);
   fillUnset(object, schema);
   return object;
 }
 
-function readFields(reader: Reader, schema: Schema, object: JsonObject): void {
+function readFields(reader: MessageReader, schema: Schema, object: JsonObject): void {
   const plan = planOf(schema);
   for (let tag = reader.tag(); tag !== 0; tag = reader.tag()) {
     const field = plan.byNumber.get(tag >>> 3);
     if (field === undefined || (tag & 7) !== wireTypeOf(field.proto)) {
-      reader.skip(tag, schema.name ?? '', plan.numbers);
+      reader.skipUnknown(tag, schema, plan.numbers);
       continue;
     }
     if (field.embedded) {
@@ -60,7 +95,7 @@ function append(object: JsonObject, name: string, item: Json): void {
   else object[name] = [item];
 }
 
-function mapEntry(reader: Reader, field: PlannedField, object: JsonObject): void {
+function mapEntry(reader: MessageReader, field: PlannedField, object: JsonObject): void {
   const of = field.schema.additionalProperties as Schema;
   const proto = of.proto as ProtoField;
   let key = '';
@@ -72,21 +107,20 @@ function mapEntry(reader: Reader, field: PlannedField, object: JsonObject): void
     return true;
   });
   const entries = (object[field.name] ??= {}) as JsonObject;
-  if (key === '__proto__') throw new ProtobufError('the field name "__proto__" is not allowed');
   if (entry === undefined) entry = proto.type === 'message' ? {} : proto.type === 'string-list' ? [] : '';
-  entries[key] = entry;
+  setOwn(entries, key, entry);
 }
 
 /** Reads the message that comes next; `read` is given each tag and returns false for fields that it does not know. */
-function nested(reader: Reader, read: (tag: number) => boolean): void {
+function nested(reader: MessageReader, read: (tag: number) => boolean): void {
   const outer = reader.enter();
   for (let tag = reader.tag(); tag !== 0; tag = reader.tag()) {
-    if (!read(tag)) reader.skip(tag, '', EMPTY);
+    if (!read(tag)) reader.skipUnknown(tag, WRAPPER, EMPTY);
   }
   reader.leave(outer);
 }
 
-function value(reader: Reader, proto: ProtoField, schema: Schema): Json {
+function value(reader: MessageReader, proto: ProtoField, schema: Schema): Json {
   switch (proto.type) {
     case 'string':
       return reader.text();
@@ -110,7 +144,7 @@ function value(reader: Reader, proto: ProtoField, schema: Schema): Json {
     case 'micro-time':
       return timestamp(reader, proto.type === 'micro-time');
     case 'raw-json':
-      return rawJson(reader);
+      return rawJson(reader, schema);
     case 'string-list':
       return stringList(reader);
     case 'int-or-string':
@@ -146,8 +180,8 @@ const MAX_SECONDS = 253402300799;
 const MIN_SECONDS = -62135596800;
 
 /** Timestamp: seconds = 1, nanos = 2. The empty message is the moment never set. */
-function timestamp(reader: Reader, micro: boolean): Json {
-  let seconds = 0;
+function timestamp(reader: MessageReader, micro: boolean): Json {
+  let seconds: number | undefined;
   let nanos = 0;
   nested(reader, (tag) => {
     if (tag === FIRST_VARINT) seconds = reader.int64();
@@ -155,7 +189,8 @@ function timestamp(reader: Reader, micro: boolean): Json {
     else return false;
     return true;
   });
-  if (seconds === 0 && nanos === 0) return null;
+  if (seconds === undefined && nanos === 0) return null;
+  seconds ??= 0;
   if (seconds > MAX_SECONDS || seconds < MIN_SECONDS) throw new ProtobufError('timestamp is out of range');
   const whole = new Date(seconds * 1000).toISOString().slice(0, 19);
   if (!micro) return `${whole}Z`;
@@ -164,17 +199,20 @@ function timestamp(reader: Reader, micro: boolean): Json {
 }
 
 /** RawExtension, JSON and FieldsV1: raw = 1, JSON text. */
-function rawJson(reader: Reader): Json {
+function rawJson(reader: MessageReader, schema: Schema): Json {
   let raw = '';
   nested(reader, (tag) => {
     if (tag !== FIRST) return false;
     raw = reader.text();
     return true;
   });
-  return raw === '' ? null : parseJson(raw).value;
+  if (raw === '') return null;
+  const { value: parsed } = parseJson(raw);
+  if (isRawExtension(schema)) keepRawText(parsed, raw);
+  return parsed;
 }
 
-function stringList(reader: Reader): Json {
+function stringList(reader: MessageReader): Json {
   const items: string[] = [];
   nested(reader, (tag) => {
     if (tag !== FIRST) return false;
@@ -185,7 +223,7 @@ function stringList(reader: Reader): Json {
 }
 
 /** type = 1 (0: integer, 1: text), intVal = 2, strVal = 3. */
-function intOrString(reader: Reader): Json {
+function intOrString(reader: MessageReader): Json {
   let isText = false;
   let number = 0;
   let text = '';
@@ -199,7 +237,7 @@ function intOrString(reader: Reader): Json {
   return isText ? text : number;
 }
 
-function singleText(reader: Reader): Json {
+function singleText(reader: MessageReader): Json {
   let text = '';
   nested(reader, (tag) => {
     if (tag !== FIRST) return false;
@@ -210,7 +248,7 @@ function singleText(reader: Reader): Json {
 }
 
 /** duration = 1, nanoseconds; in JSON as Go writes durations. */
-function duration(reader: Reader): Json {
+function duration(reader: MessageReader): Json {
   let nanoseconds = 0;
   nested(reader, (tag) => {
     if (tag !== FIRST_VARINT) return false;
@@ -224,7 +262,7 @@ function duration(reader: Reader): Json {
  * JSONSchemaPropsOrBool {allows = 1, schema = 2}, …OrArray {schema = 1, jSONSchemas = 2}, …OrStringArray {schema = 1,
  * property = 2}.
  */
-function union(reader: Reader, type: ProtoField['type'], schema: Schema): Json {
+function union(reader: MessageReader, type: ProtoField['type'], schema: Schema): Json {
   let found: Json = null;
   const list: Json[] = [];
   const props = (): Json => value(reader, { number: 0, type: 'message' }, schema);

@@ -2,6 +2,7 @@ import type { Writer } from '../../proto/writer.ts';
 import { writeJson } from './exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
 import { planOf } from './protobuf-plan.ts';
+import { isRawExtension, rawText } from './raw-extension.ts';
 import { type ProtoField, type Schema, shapeOf } from './schema.ts';
 
 const VARINT = 0;
@@ -103,7 +104,7 @@ function writeNested(value: Json, proto: ProtoField, schema: Schema, writer: Wri
       writeTime(String(value), proto.type === 'micro-time', writer);
       return;
     case 'raw-json':
-      writer.text(FIRST, writeJson(value));
+      writer.text(FIRST, isRawExtension(schema) ? rawText(value) : writeJson(value));
       return;
     case 'string-list':
       for (const item of isArray(value) ? value : []) writer.text(FIRST, String(item));

@@ -41,7 +41,7 @@ export function planOf(lazy: Schema): Plan {
   for (const [number, properties] of embedded)
     ordered.push({
       name: '',
-      schema: { properties },
+      schema: { ...(schema.name === undefined ? {} : { name: `${schema.name}#${number}` }), properties },
       proto: { number, type: 'message', always: true },
       embedded: true,
     });

@@ -20,6 +20,11 @@ export const STORE_LIMITS = {
    * --etcd-compaction-interval.
    */
   compactionIntervalMs: 300_000,
+  /** How often a server updates its report of unreadable objects, and how long the report outlives the server. */
+  reportIntervalMs: 1_000,
+  reportTtlSeconds: 10,
+  /** Unreadable objects that a report names; the rest are only counted. */
+  reportedObjects: 20,
   /** Longest continue token that is decoded; longer is 400. */
   maxContinueChars: 4_096,
 } as const;

@@ -1,4 +1,5 @@
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
+import { rawPathsOf, writeWithRawTexts } from '../scheme/raw-extension.ts';
 import { writeWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { findProperty, liesAt, type Span, skipValue } from './json-bytes.ts';
 
@@ -15,7 +16,7 @@ const VERSION_FIELD = '"resourceVersion":"';
 export function encodeStored(object: KubeObject): Buffer {
   const { kind, apiVersion, metadata, ...rest } = object;
   const { resourceVersion: _, selfLink: __, ...kept } = (metadata ?? {}) as JsonObject;
-  return Buffer.from(writeWithFieldSets({ kind, apiVersion, metadata: kept, ...rest }));
+  return encode({ kind, apiVersion, metadata: kept, ...rest });
 }
 
 /** The served form of a decoded object, which carries its resourceVersion. */
@@ -23,12 +24,12 @@ export function encodeServed(object: KubeObject): Buffer {
   const { kind, apiVersion, metadata, ...rest } = object;
   const { resourceVersion, ...kept } = (metadata ?? {}) as JsonObject;
   const version = resourceVersion === undefined ? {} : { resourceVersion };
-  return Buffer.from(writeWithFieldSets({ kind, apiVersion, metadata: { ...version, ...kept }, ...rest }));
+  return encode({ kind, apiVersion, metadata: { ...version, ...kept }, ...rest });
 }
 
-/** True for bytes in the stored form; what another server wrote may be laid out differently. */
-export function isStoredForm(bytes: Buffer): boolean {
-  return metadataAt(bytes) >= 0;
+function encode(object: JsonObject): Buffer {
+  const paths = rawPathsOf(object);
+  return Buffer.from(paths === undefined ? writeWithFieldSets(object) : writeWithRawTexts(object, paths));
 }
 
 /** Stored bytes to served bytes. */

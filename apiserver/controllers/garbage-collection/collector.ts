@@ -14,7 +14,7 @@ import {
   type Ownership,
   ownershipOf,
 } from './ownership.ts';
-import { FollowedResources, type ObjectListener } from './resources.ts';
+import { FollowedResources, namespaceIn, type ObjectListener } from './resources.ts';
 
 /**
  * Deletes objects whose owners are gone, and ends deletions that wait for dependents (`foreground`) or leave them behind (`orphan`).
@@ -99,6 +99,10 @@ class GarbageCollector implements ObjectListener {
     for (const dependent of this.#dependents.of(uid)) this.#queue.add(dependent.key);
   }
 
+  reloaded(): void {
+    this.#owners.forget();
+  }
+
   kindsChanged(): void {
     for (const key of this.#unknown) this.#queue.add(key);
     this.#unknown.clear();
@@ -171,7 +175,7 @@ class GarbageCollector implements ObjectListener {
   /** Frees all dependents of an object, then the object. */
   async #orphan(key: string, { uid }: Ownership): Promise<void> {
     // A dependent that was created a moment ago must be freed as well: it would be deleted with its owner.
-    await this.#resources.waitFresh();
+    await this.#resources.waitComplete(namespaceIn(key));
     await forEachBounded([...this.#dependents.of(uid)], CONTROLLER_LIMITS.deletionConcurrency, (dependent) =>
       unless(this.#removeOwners(dependent.key, dependent.uid, [uid]), isNotFound),
     );
@@ -180,7 +184,7 @@ class GarbageCollector implements ObjectListener {
 
   /** Lets an object go whose blocking dependents are gone; else sees to it that they go. */
   async #finishForeground(key: string, { uid }: Ownership): Promise<void> {
-    if (!this.#dependents.isBlocked(uid)) await this.#resources.waitFresh();
+    if (!this.#dependents.isBlocked(uid)) await this.#resources.waitComplete(namespaceIn(key));
     if (!this.#dependents.isBlocked(uid)) return this.#removeFinalizer(key, uid, FOREGROUND_FINALIZER);
     for (const dependent of this.#dependents.of(uid))
       if (!this.#waiting.has(dependent.uid)) this.#queue.add(dependent.key);

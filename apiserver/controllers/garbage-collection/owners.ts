@@ -41,6 +41,11 @@ export class Owners {
     this.#remember(uid, false);
   }
 
+  /** Forgets which owners are gone, so that the store is asked again. */
+  forget(): void {
+    this.#absent.clear();
+  }
+
   /** True when the caches hold the owner. */
   isSeen(owner: OwnerReference, dependent: string): boolean {
     const place = this.#placeOf(owner, dependent);
@@ -58,7 +63,9 @@ export class Owners {
     if (this.#absent.has(owner.uid)) return 'absent';
     if (place === undefined) throw new UnknownKind(`${owner.apiVersion} ${owner.kind}`);
     const { definition, namespace } = place;
-    const cached = this.#resources.cacheOf(definition)?.get(namespace, owner.name);
+    const cache = this.#resources.cacheOf(definition);
+    cache?.checkReadable(namespace, owner.name);
+    const cached = cache?.get(namespace, owner.name);
     if (cached !== undefined) {
       const { uid, deletion } = ownershipOf(cached.bytes);
       if (uid === owner.uid) return deletion === 'foreground' ? 'waiting' : 'solid';
@@ -93,7 +100,7 @@ export class Owners {
     const namespaces = this.#resources.kind('v1', 'Namespace');
     const cache = this.#resources.cacheOf(definition);
     if (definition.scope === 'Cluster' || namespaces === undefined || cache === undefined) return false;
-    return (this.#resources.cacheOf(namespaces)?.list() ?? []).some((other) => {
+    return (this.#resources.cacheOf(namespaces)?.listReadable() ?? []).some((other) => {
       const found = other.name === namespace ? undefined : cache.get(other.name, name);
       return found !== undefined && servedUid(found.bytes) === uid;
     });

@@ -1,4 +1,7 @@
+import { CRD_STORAGE_PATH } from '../../api/apiextensions/custom-resource-definition.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../cache/types.ts';
+import { isNotFound, unless } from '../../client/calls.ts';
+import { ApiError, serviceUnavailable } from '../../errors.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import { apiVersionOf } from '../../scheme/decode.ts';
 import type { ControllerServices } from '../controller.ts';
@@ -12,12 +15,16 @@ export interface FollowedResource {
   readonly cache: ResourceCache;
 }
 
+type Followed = FollowedResource & { readonly stop: () => void };
+
 /** What is told of the objects of all resources. */
 export interface ObjectListener {
   /** An object is there, or has changed. */
   observe(key: string, object: CachedObject): void;
   /** The object with this uid is gone for good. */
   vanished(key: string, uid: string): void;
+  /** A cache has missed changes. After a restore of the store, deleted objects may exist again. */
+  reloaded(): void;
   /** The catalog has changed: a kind may be known that was not. */
   kindsChanged(): void;
 }
@@ -35,14 +42,27 @@ export function namespaceIn(key: string): string {
 /** Events have no dependents and are nobody's. Source: garbagecollector DefaultIgnoredResources. */
 const IGNORED: ReadonlySet<string> = new Set(['events']);
 
+const isApiError = (error: unknown): boolean => error instanceof ApiError;
+
+function isReadable(cache: ResourceCache, namespace: string, name: string): boolean {
+  try {
+    cache.checkReadable(namespace, name);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** Follows the objects of every stored resource, custom resources included, as the catalog changes. */
 export class FollowedResources {
   readonly #services: ControllerServices;
   readonly #listener: ObjectListener;
-  readonly #followed = new Map<string, FollowedResource & { readonly stop: () => void }>();
+  readonly #followed = new Map<string, Followed>();
   readonly #openings: WorkQueue;
   #unsubscribe: (() => void) | undefined;
   #kinds: { readonly generation: number; readonly byName: ReadonlyMap<string, ResourceDefinition> } | undefined;
+  /** Settles when the first attempt to open each resource has ended. */
+  #opened: Promise<unknown> | undefined;
   #closed = false;
 
   constructor(services: ControllerServices, listener: ObjectListener) {
@@ -55,9 +75,10 @@ export class FollowedResources {
     });
   }
 
-  /** Resolves when every object known now has been told. Errors: ApiError when a cache cannot be filled. */
+  /** Resolves when every object known now has been reported. A resource that cannot be read is retried later. */
   async start(): Promise<void> {
-    await Promise.all([...this.#wanted().keys()].map((path) => this.#open(path)));
+    this.#opened = Promise.all([...this.#wanted().keys()].map((path) => unless(this.#open(path), isApiError)));
+    await this.#opened;
     this.#unsubscribe = this.#services.catalog.onChange(() => this.#follow());
     this.#follow();
   }
@@ -96,9 +117,22 @@ export class FollowedResources {
     return this.#kinds.byName.get(`${apiVersion} ${kind}`);
   }
 
-  /** Resolves when the caches hold everything that was committed when this was called. Errors: ApiError after some time. */
-  async waitFresh(): Promise<void> {
-    await Promise.all([...this.#followed.values()].map(({ cache }) => cache.waitFresh()));
+  /**
+   * Resolves when every possible dependent of an owner in `namespace` ('': a cluster-scoped owner) has been observed as
+   * it was when this was called. Errors: ApiError if an object is unreadable or a cache does not catch up in time.
+   */
+  async waitComplete(namespace: string): Promise<void> {
+    await this.#opened;
+    await Promise.all(
+      [...this.#wanted()].map(async ([path, definition]) => {
+        const cache = this.#followed.get(path)?.cache;
+        if (cache === undefined) throw serviceUnavailable(`the objects of ${path} have not been read yet`);
+        await cache.waitFresh();
+        if (definition.scope === 'Namespaced') cache.checkReadable(namespace);
+        // An unreadable CRD hides all of its objects.
+        else if (namespace === '' || path === CRD_STORAGE_PATH) cache.checkReadable('');
+      }),
+    );
   }
 
   /** One definition of each stored resource that can be deleted, by storage path. */
@@ -115,8 +149,7 @@ export class FollowedResources {
   #follow(): void {
     const wanted = this.#wanted();
     for (const [path, { definition, cache }] of this.#followed) {
-      if (!wanted.has(path)) this.#drop(path);
-      else if (cache.closed.aborted) this.#openings.add(path);
+      if (!wanted.has(path) || cache.closed.aborted) this.#openings.add(path);
       else if (wanted.get(path) !== definition) this.#redefine(path, wanted.get(path) as ResourceDefinition);
     }
     for (const path of wanted.keys()) if (!this.#followed.has(path)) this.#openings.add(path);
@@ -128,41 +161,58 @@ export class FollowedResources {
     if (resource !== undefined) this.#followed.set(path, { ...resource, definition });
   }
 
-  /** The resource is no longer served, which happens when all its objects are gone. */
-  #drop(path: string): void {
-    const resource = this.#followed.get(path);
-    if (resource === undefined) return;
-    resource.stop();
+  /**
+   * The resource is no longer served. Its last objects have usually been deleted, but a CRD can also stop serving
+   * objects that still exist, so the store decides.
+   */
+  async #drop(path: string, { definition, cache, stop }: Followed): Promise<void> {
+    stop();
+    for (const { namespace, name, bytes } of cache.listReadable()) {
+      const live = await unless(this.#services.registry.get(definition, namespace, name), isNotFound);
+      const uid = servedUid(bytes);
+      if (live?.metadata?.uid !== uid) this.#listener.vanished(keyOf(definition, namespace, name), uid);
+    }
     this.#followed.delete(path);
-    for (const { namespace, name, bytes } of resource.cache.list())
-      this.#listener.vanished(keyOf(resource.definition, namespace, name), servedUid(bytes));
+    // The resource may have come back meanwhile.
+    if (this.#wanted().has(path)) this.#openings.add(path);
   }
 
   async #open(path: string): Promise<void> {
     const definition = this.#wanted().get(path);
     const before = this.#followed.get(path);
-    if (definition === undefined || (before !== undefined && !before.cache.closed.aborted)) return;
+    if (definition === undefined) return before && this.#drop(path, before);
+    if (before !== undefined && !before.cache.closed.aborted) return;
     const cache = this.#services.registry.cache(definition);
     await cache.ready();
     if (this.#closed || cache.closed.aborted) return;
     before?.stop();
-    const stop = cache.subscribe((events) => {
-      for (const event of events) this.#take(definition, event);
-    });
+    const stops = [
+      cache.subscribe(
+        () => undefined,
+        () => this.#listener.reloaded(),
+      ),
+      cache.subscribe((events) => {
+        for (const event of events) this.#take(definition, event);
+      }),
+    ];
+    const stop = (): void => {
+      for (const end of stops) end();
+    };
     this.#followed.set(path, { definition, cache, stop });
     await this.#compare(definition, before?.cache, cache);
   }
 
   /** Tells what is in a new cache, and what is no longer there of an old one. */
   async #compare(definition: ResourceDefinition, old: ResourceCache | undefined, now: ResourceCache): Promise<void> {
-    for (const [index, object] of now.list().entries()) {
+    for (const [index, object] of now.listReadable().entries()) {
       if (index % CONTROLLER_LIMITS.objectsPerTurn === CONTROLLER_LIMITS.objectsPerTurn - 1)
         await this.#services.clock.turn();
       const { namespace, name } = object;
       // What has changed meanwhile was told by its event.
       if (now.get(namespace, name) === object) this.#listener.observe(keyOf(definition, namespace, name), object);
     }
-    for (const { namespace, name, bytes } of old?.list() ?? []) {
+    for (const { namespace, name, bytes } of old?.listReadable() ?? []) {
+      if (!isReadable(now, namespace, name)) continue;
       const successor = now.get(namespace, name);
       const uid = servedUid(bytes);
       if (successor === undefined || servedUid(successor.bytes) !== uid)

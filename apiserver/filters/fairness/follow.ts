@@ -21,8 +21,8 @@ export async function followFlowControl(
   await Promise.all(caches.map((cache) => cache.ready()));
   const take = (): void =>
     fairness.configure(
-      caches[0].list().map((schema) => schema.object() as unknown as FlowSchema),
-      caches[1].list().map((level) => level.object() as unknown as PriorityLevelConfiguration),
+      caches[0].listReadable().map((schema) => schema.object() as unknown as FlowSchema),
+      caches[1].listReadable().map((level) => level.object() as unknown as PriorityLevelConfiguration),
     );
   const ends = caches.map((cache) => cache.subscribe(take));
   take();

@@ -21,6 +21,7 @@ import { MemoryKv } from '../kit/memory-kv.ts';
 const stored = (name: string, more = '') =>
   Buffer.from(`{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"${name}","namespace":"ns"}${more}}`);
 const key = (name: string) => `/registry/configmaps/ns/${name}`;
+const namesOf = (objects: readonly { readonly name: string }[]) => objects.map(({ name }) => name);
 
 describe('the order index', () => {
   it('is a sorted map', () => {
@@ -293,19 +294,67 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     });
   });
 
-  it('leaves out what cannot be read, and goes on', async () => {
+  it('fails the lists that an unreadable object belongs to, until it is repaired or deleted', async () => {
     const kv = new MemoryKv();
     kv.put1(key('bad'), Buffer.from('{'));
     kv.put1(key('good'), stored('good'));
+    kv.put1(key('worse'), stored('worse'));
     const cache = start(kv);
     await cache.ready();
+    const seen: string[] = [];
+    cache.subscribe((events) => seen.push(...events.map(({ type, object }) => `${type} ${object.name}`)));
     kv.put1(key('worse'), Buffer.from('k8s\0rubbish'));
     await cache.waitFresh();
-    assert.deepEqual(
-      cache.list().map((o) => o.name),
-      ['good'],
-    );
+    const failure = { code: 500, message: /"\/registry\/configmaps\/ns\/bad" cannot be read/ };
+    for (const read of [() => cache.list(), () => cache.list('ns'), () => cache.page('ns', '', 1)])
+      assert.throws(read, failure);
+    assert.deepEqual(cache.list('other'), []);
+    assert.deepEqual(namesOf(cache.listReadable()), ['good', 'worse']);
+    kv.put1(key('bad'), stored('bad'));
+    kv.delete1(key('worse'));
+    await cache.waitFresh();
+    assert.deepEqual(namesOf(cache.list()), ['bad', 'good']);
+    assert.deepEqual(seen, ['ADDED bad', 'DELETED worse']);
   });
+
+  /** Each history follows a backup with the objects a and b. `x=1` writes, `-x` deletes, `.` writes another key. */
+  const histories = [
+    ['the revision went back', 'a=1 c=1 -b', ''],
+    ['the revision has passed the cached one', 'c=1', 'd=1 . . e=1'],
+    ['one revision wrote another value', 'a=1', 'a=2'],
+    ['another object was deleted', '-a', '-b'],
+    ['only the new history changed the resource', '. . .', 'a=1 . . .'],
+  ] as const;
+  for (const [name, lost, following] of histories) {
+    it(`reloads after a restore: ${name}`, async () => {
+      const kv = new MemoryKv();
+      const write = (steps: string): void => {
+        for (const [, minus, object = '', value] of steps.matchAll(/(-?)([a-z.])(?:=(\d))?/g)) {
+          if (minus === '-') kv.delete1(key(object));
+          else kv.put1(object === '.' ? 'other' : key(object), stored(object, `,"data":{"v":"${value}"}`));
+        }
+      };
+      write('a=0 b=0');
+      const backup = kv.revision;
+      const cache = start(kv);
+      write(lost);
+      await cache.waitFresh();
+      const gaps: (number | undefined)[] = [];
+      cache.subscribe(
+        () => undefined,
+        (reason) => gaps.push(reason?.code),
+      );
+      kv.restore(backup);
+      write(following);
+      const fresh = start(kv);
+      await Promise.all([cache.waitFresh(), fresh.waitFresh()]);
+      const texts = (of: typeof cache) => of.list().map(({ bytes }) => bytes.toString());
+      assert.deepEqual(texts(cache), texts(fresh));
+      assert.equal(cache.revision, kv.revision);
+      assert.deepEqual(gaps, [410]);
+      await assert.rejects(cache.storeHistory(backup - 1, new AbortController().signal), { code: 410 });
+    });
+  }
 
   it('tells once why it is cut off, and is back within the wait of a read', async () => {
     const [kv, clock, catalog] = [new MemoryKv(), new ManualClock(0), new Catalog()];

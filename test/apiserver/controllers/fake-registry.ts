@@ -43,6 +43,10 @@ export class FakeCache implements ResourceCache {
   list(namespace?: string): readonly CachedObject[] {
     return [...this.#objects.values()].filter((object) => namespace === undefined || object.namespace === namespace);
   }
+  listReadable(namespace?: string): readonly CachedObject[] {
+    return this.list(namespace);
+  }
+  checkReadable(): void {}
   page(namespace: string): { readonly objects: readonly CachedObject[]; readonly remaining: number } {
     return { objects: this.list(namespace === '' ? undefined : namespace), remaining: 0 };
   }

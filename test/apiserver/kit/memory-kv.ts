@@ -119,6 +119,16 @@ export class MemoryKv implements KvClient {
     return { header: this.header() };
   }
 
+  /** Goes back to an earlier revision, as a restore without a revision bump does. Watches break. */
+  restore(revision: number): void {
+    const state = this.#stateAt(revision);
+    this.#live.clear();
+    for (const [key, value] of state) this.#live.set(key, value);
+    this.#history.length = this.#history.findLastIndex((change) => change.revision <= revision) + 1;
+    this.#revision = revision;
+    this.breakWatches(new StoreError('TIMEOUT_CONNECTION_LOST'));
+  }
+
   leaseOf(key: string): bigint {
     return this.#live.get(key)?.lease ?? 0n;
   }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { findProperty } from '../../../apiserver/store/json-bytes.ts';
-import { isStoredForm } from '../../../apiserver/store/served-bytes.ts';
 
 it('a property is found behind texts of any length, wherever they have escapes', () => {
   for (const escaped of ['"', '\\', '\\"', '\\\\', '"}', 'é'])
@@ -15,11 +14,4 @@ it('a property is found behind texts of any length, wherever they have escapes',
           end: bytes.length - 1,
         });
       }
-});
-
-it('bytes that end early, or have their fields in another order, are not in the stored form', () => {
-  const head = '{"kind":"Pod","apiVersion":"v1","metadata":{';
-  assert.equal(isStoredForm(Buffer.from(`${head}}}`)), true);
-  for (let end = 0; end < head.length; end++) assert.equal(isStoredForm(Buffer.from(head.slice(0, end))), false);
-  assert.equal(isStoredForm(Buffer.from('{"apiVersion":"v1","kind":"Pod","metadata":{}}')), false);
 });

@@ -7,7 +7,6 @@ import { LeasePool } from '../../../apiserver/store/lease-pool.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
 import {
   encodeStored,
-  isStoredForm,
   labelsIn,
   metadataSpan,
   replaceApiVersion,
@@ -62,7 +61,6 @@ describe('bytes of objects', () => {
   };
   const stored = encodeStored(object);
   it('are stored without a version and served with one', () => {
-    assert.ok(isStoredForm(stored));
     assert.ok(!stored.includes('resourceVersion'));
     const served = spliceResourceVersion(stored, 77);
     const expected = structuredClone(object);
@@ -81,10 +79,6 @@ describe('bytes of objects', () => {
     assert.equal(JSON.parse(served.subarray(start, end).toString()).name, 'x');
     assert.deepEqual({ ...labelsIn(served) }, object.metadata.labels);
     assert.deepEqual({ ...labelsIn(encodeStored({ apiVersion: 'v1', kind: 'X', metadata: { name: 'a' } })) }, {});
-  });
-  it('are not taken for the stored form when laid out otherwise', () => {
-    assert.ok(!isStoredForm(Buffer.from('{"apiVersion":"v1","kind":"X","metadata":{}}')));
-    assert.ok(!isStoredForm(Buffer.from('k8s\0abc')));
   });
   it('let properties be found among nested and quoted values', () => {
     const bytes = Buffer.from('{"a":"x\\\\\\"}","b":[{"c":1},"]"],"d":-1.5,"e":{}}');

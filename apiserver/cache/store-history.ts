@@ -1,0 +1,83 @@
+import { StoreError } from '../../base/store-error.ts';
+import { decodeKeyValue, type Event, EventType, type KeyValue, type WatchResponse } from '../../proto/gen/etcd.ts';
+import { type Clock, every } from '../clock.ts';
+import { eachWithConversions } from '../scheme/remote-conversion.ts';
+import { valueBuffer } from '../store/object-store.ts';
+import { Entry } from './entry.ts';
+import { CACHE_LIMITS } from './limits.ts';
+import { knowsProgress } from './store-progress.ts';
+import { placeOfKey, type StoreSource, watchOf } from './store-source.ts';
+import type { CacheEvent } from './types.ts';
+
+/**
+ * Returns the events of [from, upTo] from the store's own history. Undefined if the store has compacted `from`, if
+ * there are more than the limit, or if the store cannot report where they end. Errors: StoreError, and those of
+ * `source.toServed`.
+ */
+export async function readStoreHistory(
+  { source, clock }: { readonly source: StoreSource; readonly clock: Clock },
+  { from, upTo }: { readonly from: number; readonly upTo: number },
+  signal: AbortSignal,
+): Promise<readonly CacheEvent[] | undefined> {
+  if (from > upTo) return [];
+  if (!(await knowsProgress(source.kv, signal))) return undefined;
+  const stream = source.kv.watch({ requireLeader: true });
+  const close = (): void => stream.close();
+  let isLate = false;
+  const cancelDeadline = clock.after(CACHE_LIMITS.storeHistoryTimeoutMs, () => {
+    isLate = true;
+    close();
+  });
+  signal.addEventListener('abort', close, { once: true });
+  // A watch that is still catching up answers no request for progress: ask until it does.
+  const stopAsking = every(clock, CACHE_LIMITS.progressIntervalMs, () => stream.requestProgress());
+  const events: CacheEvent[] = [];
+  let created = false;
+  try {
+    stream.create(watchOf(source.prefix, from, true));
+    stream.requestProgress();
+    for (;;) {
+      const responses = await stream.next();
+      if (responses === undefined) {
+        if (isLate || signal.aborted) throw new StoreError('DEADLINE_EXCEEDED');
+        throw new StoreError('WATCH_CANCELED', 'the watch ended');
+      }
+      for (const response of responses) {
+        if (response.compactRevision > 0) return undefined;
+        if (response.canceled) throw new StoreError('WATCH_CANCELED', response.cancelReason);
+        for (const event of await eachWithConversions(response.events, (one) => eventOf(source, one, upTo)))
+          if (event !== undefined) events.push(event);
+        if (events.length > CACHE_LIMITS.maxStoreHistoryEvents) return undefined;
+        created ||= response.created;
+        // Progress that is reported before the watch exists says nothing about it.
+        if (created && reportedUpTo(response) >= upTo) return events;
+      }
+    }
+  } finally {
+    stopAsking();
+    cancelDeadline();
+    signal.removeEventListener('abort', close);
+    stream.close();
+  }
+}
+
+/** Returns the revision up to which the watch has delivered everything, including `response`. */
+function reportedUpTo(response: WatchResponse): number {
+  const last = response.events.at(-1);
+  if (last?.kv !== undefined) return decodeKeyValue(last.kv).modRevision;
+  return response.created ? 0 : (response.header?.revision ?? 0);
+}
+
+function eventOf(source: StoreSource, event: Event, upTo: number): CacheEvent | undefined {
+  const kv = event.kv === undefined ? undefined : decodeKeyValue(event.kv);
+  if (kv === undefined || kv.modRevision > upTo) return undefined;
+  const place = placeOfKey(source, kv.key);
+  const read = (state: KeyValue): Entry =>
+    new Entry(place, state.modRevision, source.toServed(valueBuffer(state), state.modRevision, kv.key));
+  const previous = event.prevKv === undefined ? undefined : read(decodeKeyValue(event.prevKv));
+  const resourceVersion = kv.modRevision;
+  if (event.type === EventType.PUT)
+    return { type: previous ? 'MODIFIED' : 'ADDED', object: read(kv), previous, resourceVersion };
+  const last = previous ?? new Entry(place, resourceVersion, Buffer.from('{"kind":"","apiVersion":"","metadata":{}}'));
+  return { type: 'DELETED', object: last.at(resourceVersion), previous, resourceVersion };
+}

@@ -1,0 +1,46 @@
+import { prefixEnd } from '../../base/bytes.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import type { WatchCreateRequest } from '../../proto/gen/etcd.ts';
+import type { Unreadable } from '../store/unreadable.ts';
+import type { Entry } from './entry.ts';
+
+export interface Place {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** The keys of a resource, and how its values are read. */
+export interface StoreSource {
+  readonly kv: KvClient;
+  /** Byte string of the key prefix, with a slash at the end. */
+  readonly prefix: string;
+  readonly placeOf: (path: string) => Place;
+  /** Converts stored bytes to served bytes. Errors: UnreadableValue; TransformError if they cannot be decrypted. */
+  readonly toServed: (value: Buffer, revision: number, key: string) => Buffer;
+}
+
+/** A key of the resource whose value cannot be decoded. */
+export interface UnreadableEntry extends Unreadable, Place {
+  readonly resourceVersion: number;
+}
+
+/** One change of one key. */
+export interface Change {
+  readonly place: Place;
+  /** Undefined: the key was deleted. */
+  readonly entry: Entry | UnreadableEntry | undefined;
+  readonly revision: number;
+}
+
+export const placeOfKey = (source: StoreSource, key: string): Place => source.placeOf(key.slice(source.prefix.length));
+
+export const watchOf = (prefix: string, startRevision: number, prevKv: boolean): WatchCreateRequest => ({
+  key: prefix,
+  rangeEnd: prefixEnd(prefix),
+  startRevision,
+  progressNotify: true,
+  filters: [],
+  prevKv,
+  watchId: 0,
+  fragment: false,
+});

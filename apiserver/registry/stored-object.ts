@@ -1,0 +1,127 @@
+import { isMislabelledCrd } from '../api/stored-versions/apiextensions.ts';
+import type { StoredVersion } from '../api/stored-versions/stored-version.ts';
+import { STORED_VERSIONS } from '../api/stored-versions/table.ts';
+import { apiVersionOf } from '../scheme/decode.ts';
+import { decodeTyped, TypeMismatch } from '../scheme/decode-typed.ts';
+import { decodeEnvelope, isEnvelope } from '../scheme/envelope.ts';
+import { readJson } from '../scheme/exact-json.ts';
+import { isObject, type Json, type KubeObject, ownOf } from '../scheme/json.ts';
+import { objectMeta } from '../scheme/meta-v1.ts';
+import { ProtobufError } from '../scheme/protobuf-error.ts';
+import { noteRawTexts } from '../scheme/raw-extension.ts';
+import { parseWithFieldSets } from '../scheme/shared-field-sets.ts';
+import { unknownFields } from '../scheme/unknown-fields.ts';
+import { findProperty, liesAt, skipValue } from '../store/json-bytes.ts';
+import { UnreadableValue } from '../store/unreadable.ts';
+import type { ResourceDefinition } from './definition.ts';
+
+/** A decoded value of the store. */
+export interface StoredObject {
+  /** A built-in kind is in its current storage version; a custom resource is in the version in which it was stored. */
+  readonly object: KubeObject;
+  /** Stored fields that this server does not know. Writing the object back would lose them. */
+  readonly unknown: readonly string[];
+}
+
+/**
+ * Decodes what Keelson or a kube-apiserver stored, in JSON or protobuf. `storage` is the definition of the storage
+ * version. Errors: UnreadableValue.
+ */
+export function readStoredObject(storage: ResourceDefinition, value: Buffer): StoredObject {
+  try {
+    if (isEnvelope(value)) return readProtobuf(storage, value);
+    const object = parseObject(value);
+    if (!storage.builtIn) return readCustom(storage, object);
+    if (isCurrentForm(storage, value)) return { object, unknown: unknownFields(object, storage.schema) };
+    const apiVersion = isMislabelledCrd(object) ? 'apiextensions.k8s.io/v1beta1' : object.apiVersion;
+    const version = storedVersion(storage, apiVersion, object.kind);
+    const schema = version.schema ?? storage.schema;
+    const unknown = unknownFields(object, schema);
+    decodeTyped(object, schema, []);
+    return { object: upgraded(storage, version, object), unknown };
+  } catch (error) {
+    if (error instanceof ProtobufError) throw new UnreadableValue(`invalid protobuf: ${error.message}`);
+    if (!(error instanceof TypeMismatch)) throw error;
+    const field = /Go struct field (\S+)/.exec(error.message)?.[1];
+    throw new UnreadableValue(`${field ?? 'a field'} has an invalid value`);
+  }
+}
+
+/**
+ * Reports whether a value is a built-in object as Keelson writes it today, which can be served without decoding. The
+ * JSON of a kube-apiserver never is: it ends with a line break.
+ */
+export function isCurrentForm(storage: ResourceDefinition, value: Buffer): boolean {
+  if (!storage.builtIn || !liesAt(value, headOf(storage), 0)) return false;
+  if (value.at(-1) !== CLOSE_OBJECT || skipValue(value, 0) !== value.length) return false;
+  if (storage.kind !== 'CustomResourceDefinition') return true;
+  const spec = findProperty(value, 0, 'spec');
+  return spec === undefined || findProperty(value, spec.start, 'version') === undefined;
+}
+
+const CLOSE_OBJECT = 0x7d;
+const heads = new WeakMap<ResourceDefinition, string>();
+
+function headOf(storage: ResourceDefinition): string {
+  let head = heads.get(storage);
+  if (head === undefined) {
+    head = `{"kind":"${storage.kind}","apiVersion":"${apiVersionOf(storage)}","metadata":{`;
+    heads.set(storage, head);
+  }
+  return head;
+}
+
+const FROM_STORE = { objectOf: (value: Json): Json => value, learns: true } as const;
+
+function parseObject(value: Buffer): KubeObject {
+  const text = value.toString('utf8');
+  let parsed: Json;
+  try {
+    parsed = parseWithFieldSets(text, readJson, FROM_STORE);
+  } catch {
+    throw new UnreadableValue('the value is neither JSON nor protobuf');
+  }
+  if (!isObject(parsed) || !isObject(parsed['metadata'])) throw new UnreadableValue('the value has no metadata');
+  noteRawTexts(parsed, text);
+  return parsed;
+}
+
+function readProtobuf(storage: ResourceDefinition, value: Buffer): StoredObject {
+  if (!storage.builtIn) throw new UnreadableValue('a custom resource is stored as protobuf');
+  const unknown: string[] = [];
+  const schemaOf = (apiVersion: string, kind: string) =>
+    storedVersion(storage, apiVersion, kind).schema ?? storage.schema;
+  const { object, apiVersion, kind } = decodeEnvelope(value, schemaOf, unknown);
+  return { object: upgraded(storage, storedVersion(storage, apiVersion, kind), object), unknown };
+}
+
+/** The CRD's schema decides which other fields a custom resource keeps, as it does in a kube-apiserver. */
+function readCustom({ group }: ResourceDefinition, object: KubeObject): StoredObject {
+  const { apiVersion, kind, metadata } = object;
+  if (typeof kind !== 'string' || typeof apiVersion !== 'string' || !apiVersion.startsWith(`${group}/`))
+    throw new UnreadableValue(`the value is not an object of the group ${group}`);
+  return { object, unknown: unknownFields(metadata, objectMeta).map((path) => `metadata.${path}`) };
+}
+
+const CURRENT: StoredVersion = {};
+
+/** A value without apiVersion or kind has those of its resource. Errors: UnreadableValue. */
+function storedVersion(storage: ResourceDefinition, apiVersion?: Json, kind?: Json): StoredVersion {
+  const [foundVersion, foundKind] = [String(apiVersion || apiVersionOf(storage)), String(kind || storage.kind)];
+  if (foundKind !== storage.kind) throw new UnreadableValue(`the kind is ${quoted(foundKind)}, not "${storage.kind}"`);
+  if (foundVersion === apiVersionOf(storage)) return CURRENT;
+  const version = ownOf(STORED_VERSIONS, foundVersion)?.[storage.kind];
+  if (version === undefined) throw new UnreadableValue(`unknown version ${quoted(foundVersion)} of ${storage.kind}`);
+  return version;
+}
+
+const quoted = (name: string): string => JSON.stringify(name.slice(0, 100));
+
+function upgraded(storage: ResourceDefinition, version: StoredVersion, decoded: KubeObject): KubeObject {
+  const object = version.upgrade?.(decoded) ?? decoded;
+  object.apiVersion = apiVersionOf(storage);
+  object.kind = storage.kind;
+  // Drops what the conversion left empty, and adds the fields that the current version always has.
+  if (version !== CURRENT) decodeTyped(object, storage.schema, []);
+  return object;
+}

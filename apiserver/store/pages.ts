@@ -1,0 +1,28 @@
+import { prefixEnd } from '../../base/bytes.ts';
+import type { CallOptions, KvClient } from '../../client/kv-client.ts';
+import { decodeKeyValue, type KeyValue, type RangeRequest } from '../../proto/gen/etcd.ts';
+import { STORE_LIMITS } from './limits.ts';
+import { rangeOf } from './object-store.ts';
+
+/**
+ * Reads all keys with a prefix in order, a page at a time, as of one revision: the wanted one, or the current one.
+ * Values are not decrypted. Errors: StoreError.
+ */
+export async function* pagesUnder(
+  kv: Pick<KvClient, 'range'>,
+  prefix: string,
+  wanted: Partial<Pick<RangeRequest, 'revision' | 'keysOnly' | 'limit'>> = {},
+  call: CallOptions = { timeoutMs: STORE_LIMITS.callTimeoutMs },
+): AsyncGenerator<{ readonly values: readonly KeyValue[]; readonly revision: number }> {
+  const rangeEnd = prefixEnd(prefix);
+  let revision = wanted.revision ?? 0;
+  for (let key = prefix; ; ) {
+    const page = await kv.range(rangeOf({ limit: STORE_LIMITS.pageObjects, ...wanted, key, rangeEnd, revision }), call);
+    if (revision === 0) revision = page.header?.revision ?? 0;
+    const values = page.kvs.map((bytes) => decodeKeyValue(bytes));
+    yield { values, revision };
+    const last = values.at(-1);
+    if (!page.more || last === undefined) return;
+    key = `${last.key}\0`;
+  }
+}

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { KINDS } from '../../../apiserver/api/kinds.ts';
+import { STORED_VERSIONS } from '../../../apiserver/api/stored-versions/table.ts';
+import { readStoredObject } from '../../../apiserver/registry/stored-object.ts';
+import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
+import { kubernetesBytes, noKubernetesData } from './data.ts';
+
+/** Kubernetes' own samples set every field of every version, in JSON and in protobuf. */
+describe('older storage versions', { skip: noKubernetesData }, () => {
+  /** Kubernetes 1.36 has no samples of these. */
+  const WITHOUT_SAMPLE = /^api(extensions|registration)|v2beta2$|^networking.*v1alpha1$|v1alpha3$/;
+  for (const [apiVersion, kinds] of Object.entries(STORED_VERSIONS)) {
+    if (WITHOUT_SAMPLE.test(apiVersion)) continue;
+    for (const kind of Object.keys(kinds)) {
+      it(`${apiVersion} ${kind} is understood completely in both encodings`, () => {
+        const storage = KINDS.find((one) => one.kind === kind && one.version === one.storageVersion);
+        assert.ok(storage);
+        const [json, protobuf] = ['json', 'pb'].map((extension) =>
+          readStoredObject(storage, kubernetesBytes('golden', `${apiVersion.replace('/', '.')}.${kind}.${extension}`)),
+        );
+        assert.deepEqual([json?.unknown, protobuf?.unknown], [[], []]);
+        assert.deepEqual(JSON.parse(writeJson(protobuf?.object)), JSON.parse(writeJson(json?.object)));
+      });
+    }
+  }
+});
