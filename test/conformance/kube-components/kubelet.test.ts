@@ -95,7 +95,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     assert.equal(await ok('logs', 'job/once'), 'done\n');
     await ok('run', 'bad', '--image=tool', '--restart=Never', '--command', '--', 'false');
     await becomes('pod bad', '.status.containerStatuses[0].state.terminated.exitCode', '1');
-    assert.equal(await field('pod bad', '.status.phase'), 'Failed');
+    await becomes('pod bad', '.status.phase', 'Failed');
   });
 
   test('answers logs, exec and port-forward', { timeout: 90_000 }, async () => {
