@@ -1,13 +1,16 @@
 import { Command, Option } from 'commander';
 import { versionDocument } from '../../apiserver/version.ts';
 import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
+import { DIRECTORY_FORMAT } from '../../member/start/metadata.ts';
 import { VERSION } from '../version.ts';
 
 /** `keelson version`: of this program, and of the APIs that it speaks. */
 export function versionCommand(): Command {
   return new Command('version')
     .summary('print the versions of this program and of the APIs it speaks')
-    .description('Prints the version of this program, and the releases of etcd and Kubernetes whose APIs it speaks.')
+    .description(
+      'Prints the version of this program, the etcd and Kubernetes releases whose APIs it serves, and the format of new data directories.',
+    )
     .option('--json', 'print JSON')
     .addOption(new Option('--kubernetes', 'print what `kube-apiserver --version` prints').hideHelp())
     .allowExcessArguments(false)
@@ -22,11 +25,12 @@ export function versionCommand(): Command {
         etcd: ETCD_SERVER_VERSION,
         kubernetes: String(gitVersion),
         node: process.version,
+        dataFormat: DIRECTORY_FORMAT,
       };
       process.stdout.write(
         json === true
           ? `${JSON.stringify(versions)}\n`
-          : `Keelson: ${versions.keelson}\netcd API: ${versions.etcd}\nKubernetes API: ${versions.kubernetes}\nNode: ${versions.node}\n`,
+          : `Keelson: ${versions.keelson}\netcd API: ${versions.etcd}\nKubernetes API: ${versions.kubernetes}\nNode: ${versions.node}\nData format: ${versions.dataFormat}\n`,
       );
     });
 }

@@ -128,6 +128,7 @@ it('--help has examples and --version is a version', async () => {
   assert.match((await keelson(['--version'])).out, /^\d+\.\d+\.\d+\n$/);
   const versions = JSON.parse((await keelson(['version', '--json'])).out) as Readonly<Record<string, string>>;
   assert.equal(versions['node'], process.version);
+  assert.equal(versions['dataFormat'], 5);
   assert.match((await keelson(['version'])).out, /^Keelson: .*\netcd API: \d.*\nKubernetes API: v1\./);
 });
 
