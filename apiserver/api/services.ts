@@ -36,4 +36,6 @@ export type CustomResourceDefinitionRules = Pick<
   KindFacts<CustomResourceDefinition>,
   'validate' | 'validateUpdate' | 'prepareForUpdate' | 'prepareForCreate' | 'warnings'
 > &
-  Pick<DeletionRules<CustomResourceDefinition>, 'beginDeletion'>;
+  Pick<DeletionRules<CustomResourceDefinition>, 'beginDeletion'> & {
+    readonly validateStatus?: KindFacts<CustomResourceDefinition>['validate'];
+  };

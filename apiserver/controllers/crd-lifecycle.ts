@@ -4,6 +4,7 @@ import type { Change, Informers } from '../client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
 import { type Key, keyOf, related } from '../client/watches.ts';
 import { isTrue, setCondition } from '../crd/conditions.ts';
+import { reportConformance } from '../crd/conformance.ts';
 import { storageDefinitionOf } from '../crd/definitions-of.ts';
 import { CLEANUP_CONCURRENCY, SETTLE_CONCURRENCY } from '../crd/limits.ts';
 import { acceptedNames, settleNames } from '../crd/names.ts';
@@ -22,7 +23,7 @@ const CLEANUP_RETRY_MS = 1_000;
 /**
  * Gives new CRDs their names and establishes them; deletes the objects of CRDs that are being deleted and lets those
  * go. One CRD of a group at a time, so that two of them never get the same name.
- * Source: apiextensions naming, establishing and finalizer controllers.
+ * Source: apiextensions naming, establishing, approval and finalizer controllers.
  */
 export function crdLifecycle({
   registry,
@@ -56,8 +57,11 @@ export function crdLifecycle({
     const crd = tools.get(customResourceDefinition, '', name);
     if (crd === undefined) return;
     if (crd.metadata.deletionTimestamp !== undefined) return cleanUp(name, tools);
-    const give = (draft: CustomResourceDefinition): boolean =>
-      settleNames(draft, othersOf(draft, tools), timestamp(tools.clock.wallMs()));
+    const give = (draft: CustomResourceDefinition): boolean => {
+      const now = timestamp(tools.clock.wallMs());
+      const reported = reportConformance(draft, now);
+      return settleNames(draft, othersOf(draft, tools), now) || reported;
+    };
     if (!give(copyJson(crd as JsonObject) as CustomResourceDefinition)) return;
     // The cache may be behind our own last write; names must be settled on what is stored.
     await tools.fresh(customResourceDefinition);

@@ -103,5 +103,10 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
 /** Of each version, what its schema is made of: the schema itself and the names that label it. */
 function schemaTexts(crd: CustomResourceDefinition): ReadonlyMap<string, string> {
   const { kind } = acceptedNames(crd);
-  return new Map((crd.spec.versions ?? []).map(({ name, schema }) => [name, writeJson([kind, schema])]));
+  return new Map(
+    (crd.spec.versions ?? []).map(({ name, schema }) => [
+      name,
+      writeJson([kind, schema, crd.spec.preserveUnknownFields]),
+    ]),
+  );
 }

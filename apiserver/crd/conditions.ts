@@ -1,6 +1,11 @@
 import type { CustomResourceDefinition, CustomResourceDefinitionCondition } from '../api/apiextensions/crd-schema.ts';
 
-export type ConditionType = 'Established' | 'NamesAccepted' | 'NonStructuralSchema' | 'Terminating';
+export type ConditionType =
+  | 'Established'
+  | 'NamesAccepted'
+  | 'NonStructuralSchema'
+  | 'Terminating'
+  | 'KubernetesAPIApprovalPolicyConformant';
 
 /** One condition of a CRD's status. */
 export interface Condition {
@@ -18,7 +23,7 @@ export const conditionOf = (
 export const isTrue = (crd: CustomResourceDefinition, type: ConditionType): boolean =>
   conditionOf(crd, type)?.status === 'True';
 
-/** Sets a condition in place; its transition time moves only when its status does. Answers whether anything changed. */
+/** Sets a condition in place; its transition time moves only when its status does. Reports whether anything changed. */
 export function setCondition(crd: CustomResourceDefinition, condition: Condition, now: string): boolean {
   const { type, status, reason, message } = condition;
   const conditions = crd.status.conditions ?? [];

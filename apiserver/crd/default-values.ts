@@ -1,57 +1,111 @@
 import type { JSONSchemaProps } from '../api/apiextensions/crd-schema.ts';
-import { type FieldError, fieldInvalid, fieldRequired } from '../errors.ts';
+import { type FieldError, fieldInvalid } from '../errors.ts';
 import { copyJson } from '../scheme/defaults.ts';
-import { isObject, type Json } from '../scheme/json.ts';
-import { prune } from '../scheme/prune.ts';
-import { validateSchema } from '../scheme/validate.ts';
+import { embeddedErrors, undecodableEmbedded } from '../scheme/embedded.ts';
+import { withSortedKeys } from '../scheme/go-text.ts';
+import type { Json } from '../scheme/json.ts';
+import { pruneValue } from '../scheme/prune.ts';
+import type { Schema } from '../scheme/schema.ts';
+import { valueErrors } from '../scheme/validate.ts';
+import { below, NO_FIELD } from '../scheme/value-rules.ts';
 import { evaluateRules } from './rule-evaluation.ts';
 import { ruleTree } from './rule-tree.ts';
 import { schemaOf } from './schema-of.ts';
+import { childrenOf } from './schema-tree.ts';
 
 /**
- * Defaults must be what their own schema allows: known fields and valid values. Source: apiextensions
+ * Validates the defaults of a structural schema against their own schemas. Source: apiextensions
  * schema/defaulting/validation.go.
  */
-export function defaultErrors(schema: JSONSchemaProps, path: string): readonly FieldError[] {
-  const errors: FieldError[] = [];
-  if (isObject(schema.default))
-    for (const name of ['apiVersion', 'kind'])
-      if (schema.default[name] === undefined) errors.push(fieldRequired(`${path}.default.${name}`, ''));
-  return errors.length > 0 ? errors : errorsBelow(schema, path);
+export function defaultErrors(
+  root: JSONSchemaProps,
+  path: string,
+  { allowsUnknownFields }: { readonly allowsUnknownFields: boolean },
+): readonly FieldError[] {
+  return defaultsIn(root, path).flatMap((found) => [
+    ...(!allowsUnknownFields && hasUnknownFields(found)
+      ? [fieldInvalid(found.path, withSortedKeys(found.value), 'must not have unknown fields')]
+      : []),
+    ...contentErrors(found),
+  ]);
 }
 
-function errorsBelow(schema: JSONSchemaProps, path: string): readonly FieldError[] {
-  const errors: FieldError[] = [];
-  const { default: value, items, additionalProperties: values, properties = {} } = schema;
-  if (value !== undefined) checkDefault(value, schema, `${path}.default`, errors);
-  if (items !== undefined && !Array.isArray(items)) errors.push(...errorsBelow(items, `${path}.items`));
-  if (typeof values === 'object') errors.push(...errorsBelow(values, `${path}.additionalProperties`));
-  for (const [name, child] of Object.entries(properties))
-    errors.push(...errorsBelow(child, `${path}.properties[${name}]`));
-  return errors;
+/** Reports whether a default has a field that its schema would prune. */
+export const hasUnprunedDefaults = (root: JSONSchemaProps): boolean => defaultsIn(root, '').some(hasUnknownFields);
+
+interface Default {
+  readonly value: Json;
+  readonly props: JSONSchemaProps;
+  readonly schema: Schema;
+  readonly path: string;
+  /** For a default in apiVersion, kind or metadata: returns the smallest resource that has the value at its place. */
+  readonly inResource: ((value: Json) => Json) | undefined;
 }
 
-function checkDefault(value: Json, props: JSONSchemaProps, path: string, errors: FieldError[]): void {
-  // The default is wrapped in an object, because prune and validateSchema start at objects.
-  const frame = { default: copyJson(value) };
-  const schema = { type: 'object', properties: { default: schemaOf(props) } } as const;
-  if (prune(frame, schema).length > 0) {
-    errors.push(fieldInvalid(path, value, 'must not have unknown fields'));
-    return;
-  }
-  // Defaults that are numbers or texts are judged by nothing else, and lists may hold an item twice.
-  if (props['x-kubernetes-int-or-string'] === true) return;
-  const found = validateSchema({ default: copyJson(value) }, schema).filter(
-    ({ type }) => type !== 'FieldValueDuplicate',
-  );
-  for (const { field, message, ...error } of found) {
-    const below = field.replace(/^(<nil>|default)/, '').replace(/^\[/, '.[');
-    // The value itself has no name in messages.
-    errors.push({ ...error, field: path + below, message: message.replace(/\bdefault(?=[[.]| in body|$)/, '') });
-  }
-  if (found.length > 0) return;
-  const tree = ruleTree(props, false);
-  if (tree === undefined) return;
-  for (const error of evaluateRules(tree, copyJson(value), undefined))
-    errors.push({ ...error, field: error.field === '<nil>' ? path : `${path}.${error.field}` });
+/** kube-apiserver does not look below additionalProperties. */
+function defaultsIn(root: JSONSchemaProps, rootPath: string): readonly Default[] {
+  const found: Default[] = [];
+  const visit = (props: JSONSchemaProps, path: string, around: Default['inResource']): void => {
+    const isResource = props === root || props['x-kubernetes-embedded-resource'] === true;
+    const inResource = isResource ? undefined : around;
+    const { default: value } = props;
+    if (value !== undefined && value !== null) {
+      const schema = { ...schemaOf(props), embeddedResource: isResource };
+      found.push({ value, props, schema, path: `${path}.default`, inResource });
+    }
+    for (const { schema, keyword, name = '', step } of childrenOf(props)) {
+      if (keyword === 'items') visit(schema, path + step, inResource && ((item) => inResource([item])));
+      else if (keyword !== 'properties') continue;
+      else if (isResource && ['apiVersion', 'kind', 'metadata'].includes(name))
+        visit(schema, path + step, (field) => ({ apiVersion: 'validation/v1', kind: 'Validation', [name]: field }));
+      else visit(schema, path + step, inResource && ((field) => inResource({ [name]: field })));
+    }
+  };
+  visit(root, rootPath, undefined);
+  return found;
+}
+
+const hasUnknownFields = ({ value, schema, inResource }: Default): boolean =>
+  inResource === undefined && pruneValue(copyJson(value), schema).length > 0;
+
+/** Returns the errors of the first check that fails: embedded objects, the schema, CEL rules. */
+function contentErrors(found: Default): readonly FieldError[] {
+  const { value, props, schema, path } = found;
+  const metadata = metadataErrors(found);
+  if (metadata.length > 0) return metadata;
+  const errors = valueErrors(value, withoutIntOrString(schema));
+  if (errors.length > 0) return errors.map((error) => below(path, error));
+  const tree = ruleTree(props, schema.embeddedResource === true);
+  if (tree === undefined) return [];
+  // A default must pass both as an unchanged value and as a new one.
+  const onUpdate = evaluateRules(tree, value, { old: value, ratchets: false });
+  return (onUpdate.length > 0 ? onUpdate : evaluateRules(tree, value)).map((error) => inside(path, error));
+}
+
+function metadataErrors({ value, schema, path, inResource }: Default): readonly FieldError[] {
+  const check = (object: Json, shape: Schema): readonly FieldError[] => {
+    const undecodable = undecodableEmbedded(object, shape, []);
+    return undecodable === undefined ? embeddedErrors(object, shape) : [undecodable];
+  };
+  if (inResource === undefined) return check(copyJson(value), schema).map((error) => inside(path, error));
+  const texts = check(inResource(copyJson(value)), { embeddedResource: true }).map((e) => `${e.field}: ${e.message}`);
+  const all = texts.length === 1 ? texts.join('') : `[${texts.join(', ')}]`;
+  return texts.length === 0 ? [] : [fieldInvalid(path, withSortedKeys(value), `must result in valid metadata: ${all}`)];
+}
+
+const inside = (path: string, { field, ...error }: FieldError): FieldError => ({
+  ...error,
+  field: field === NO_FIELD ? path : `${path}${field.startsWith('[') ? '' : '.'}${field}`,
+});
+
+/** kube-apiserver does not check that the default of an int-or-string is an integer or a string. */
+function withoutIntOrString({ intOrString: _, ...schema }: Schema): Schema {
+  const { properties, items, additionalProperties: values } = schema;
+  const entries = Object.entries(properties ?? {}).map(([name, one]) => [name, withoutIntOrString(one)] as const);
+  return {
+    ...schema,
+    properties: Object.fromEntries(entries),
+    ...(items === undefined ? {} : { items: withoutIntOrString(items) }),
+    ...(typeof values === 'object' ? { additionalProperties: withoutIntOrString(values) } : {}),
+  };
 }

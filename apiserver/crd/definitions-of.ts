@@ -1,22 +1,16 @@
-import type {
-  CustomResourceDefinition,
-  CustomResourceDefinitionVersion,
-  JSONSchemaProps,
-} from '../api/apiextensions/crd-schema.ts';
-import { nameColumn } from '../api/columns.ts';
-import { defineResource, type ResourceDefinition, type Strategy, type Subresource } from '../registry/definition.ts';
-import { applyDefaults, copyJson } from '../scheme/defaults.ts';
-import { isObject, type KubeObject } from '../scheme/json.ts';
+import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../api/apiextensions/crd-schema.ts';
+import { defineResource, type ResourceDefinition } from '../registry/definition.ts';
+import { goText } from '../scheme/go-text.ts';
+import type { KubeObject } from '../scheme/json.ts';
 import { convertRemotely, type RemoteConverter } from '../scheme/remote-conversion.ts';
 import { compareVersions } from '../scheme/version-order.ts';
-import { columnOf } from './columns.ts';
+import { columnsOf } from './columns.ts';
 import { isTrue } from './conditions.ts';
-import { JsonPathError, parseJsonPath } from './json-path.ts';
+import { compileJsonPath } from './json-path.ts';
 import { acceptedNames } from './names.ts';
-import { evaluateRules } from './rule-evaluation.ts';
-import { type RuleNode, ruleTree } from './rule-tree.ts';
-import { scaleErrors, scaleSubresource } from './scale.ts';
-import { hasRules, rootSchemaOf, schemaOf } from './schema-of.ts';
+import { strategyOf, subresourcesOf } from './object-strategy.ts';
+import { publishedSchema } from './published-schema.ts';
+import { rootSchemaOf } from './schema-of.ts';
 
 /**
  * The versions of a CRD that are served: none before it is established. A CRD that is being deleted takes no new
@@ -52,9 +46,7 @@ function definitionOf(
   const { plural } = crd.spec.names;
   const names = acceptedNames(crd);
   const singular = names.singular === '' ? names.kind.toLowerCase() : names.singular;
-  const { name, schema, subresources, additionalPrinterColumns = [] } = version;
-  const hasStatus = subresources?.status !== undefined;
-  const scaled = subresources?.scale && scaleSubresource(subresources.scale);
+  const { name, schema, additionalPrinterColumns = [] } = version;
   const warning = deprecation(crd, version, names.kind);
   return defineResource({
     group,
@@ -72,6 +64,8 @@ function definitionOf(
     schema: {
       name: `${group.split('.').reverse().join('.')}.${name}.${names.kind}`,
       ...rootSchemaOf(schema?.openAPIV3Schema),
+      ...(crd.spec.preserveUnknownFields ? { keepsAllFields: true, preserveUnknownFields: true } : {}),
+      published: (dialect) => publishedSchema(schema?.openAPIV3Schema, dialect, crd.spec),
       groupVersionKinds: [{ group, version: name, kind: names.kind }],
     },
     storageVersion: storageVersionOf(crd)?.name ?? '',
@@ -83,11 +77,8 @@ function definitionOf(
     },
     ...(converter === undefined ? {} : { converter }),
     storagePath: `${group}/${plural}`,
-    subresources: [...(hasStatus ? [STATUS] : []), ...(scaled === undefined ? [] : [scaled])],
-    columns: [
-      nameColumn,
-      ...(additionalPrinterColumns.length > 0 ? additionalPrinterColumns.map(columnOf) : [columnOf(AGE)]),
-    ],
+    subresources: subresourcesOf(version),
+    columns: columnsOf(additionalPrinterColumns),
     fieldSelectors: selectableFields(version),
     strategy: strategyOf(version),
     builtIn: false,
@@ -96,14 +87,6 @@ function definitionOf(
     ...(warning === undefined ? {} : { deprecationWarning: warning }),
   });
 }
-
-/** The column of a definition that names none. */
-const AGE = {
-  name: 'Age',
-  type: 'date',
-  description: 'How long ago the object was made.',
-  jsonPath: '.metadata.creationTimestamp',
-};
 
 /** True for an object with nothing but apiVersion and kind: there is nothing to convert. */
 const isEmptyObject = (object: KubeObject): boolean =>
@@ -123,78 +106,12 @@ function deprecation(
   return `${group}/${name} ${kind} is deprecated${best === undefined ? '' : `; use ${group}/${best.name} ${kind}`}`;
 }
 
-/** Everything but metadata counts as desired state, except the status where it is a subresource. */
-function strategyOf({ schema, subresources }: CustomResourceDefinitionVersion): Strategy {
-  const props = schema?.openAPIV3Schema;
-  const hasStatus = subresources?.status !== undefined;
-  const scale = subresources?.scale;
-  const status = schemaOf(props?.properties?.['status']);
-  return {
-    allowUnconditionalUpdate: false,
-    ...(scale === undefined ? {} : { validate: (object) => scaleErrors(object, scale) }),
-    ...(hasRules(props) ? { rules: rulesOf(props) } : {}),
-    generationOf: (object) => {
-      const { metadata: _m, apiVersion: _v, kind: _k, ...content } = object;
-      if (hasStatus) delete content['status'];
-      return content;
-    },
-    ...(hasStatus
-      ? {
-          prepareForCreate: (object: KubeObject) => {
-            // A client's status does not count; the schema's default does.
-            if (status.default === undefined) delete object['status'];
-            else object['status'] = copyJson(status.default);
-            if (isObject(object['status'])) applyDefaults(object['status'], status);
-          },
-          prepareForUpdate: (object: KubeObject, old: KubeObject) => {
-            if (old['status'] === undefined) delete object['status'];
-            else object['status'] = old['status'];
-          },
-        }
-      : {}),
-  };
-}
-
-/** The rules in CEL, compiled with the first object. */
-function rulesOf(props: JSONSchemaProps | undefined): NonNullable<Strategy['rules']> {
-  let tree: RuleNode | undefined;
-  return (object, old) => {
-    tree ??= ruleTree(props, true);
-    return tree === undefined ? [] : evaluateRules(tree, object, old);
-  };
-}
-
-/** PUT and PATCH of /status: everything is the old object's but status and managedFields. */
-const STATUS: Subresource = {
-  name: 'status',
-  verbs: ['get', 'patch', 'update'],
-  resetFields: ['apiVersion', 'kind', 'metadata', 'spec'],
-  prepareForUpdate: (next, old) => {
-    const status = next['status'];
-    const managedFields = next.metadata?.managedFields;
-    for (const name of Object.keys(next)) delete next[name];
-    Object.assign(next, old);
-    const metadata = { ...old.metadata };
-    if (managedFields === undefined) delete metadata.managedFields;
-    else metadata.managedFields = managedFields;
-    next.metadata = metadata;
-    if (status === undefined) delete next['status'];
-    else next['status'] = status;
-  },
-};
-
-function selectableFields(version: CustomResourceDefinitionVersion): Record<string, (object: KubeObject) => string> {
-  const fields: Record<string, (object: KubeObject) => string> = {};
-  for (const { jsonPath } of version.selectableFields ?? []) {
-    try {
-      const path = parseJsonPath(jsonPath);
-      fields[jsonPath.replace(/^\./, '')] = (object) => {
-        const value = path.find(object)[0];
-        return value === undefined || value === null || typeof value === 'object' ? '' : String(value);
-      };
-    } catch (error) {
-      if (!(error instanceof JsonPathError)) throw error;
-    }
-  }
-  return fields;
+function selectableFields({
+  selectableFields = [],
+}: CustomResourceDefinitionVersion): ResourceDefinition['fieldSelectors'] {
+  const entries = selectableFields.map(({ jsonPath }) => {
+    const find = compileJsonPath(jsonPath);
+    return [jsonPath.slice(1), (object: KubeObject) => goText(find?.(object)[0] ?? '')] as const;
+  });
+  return Object.fromEntries(entries);
 }

@@ -1,120 +1,113 @@
 import { isArray, isObject, type Json } from '../scheme/json.ts';
+import { type Filter, JsonPathError, type Path, parsePath, type Slice, type Step } from './json-path-parser.ts';
+import { MAX_JSON_PATH_LENGTH, MAX_JSON_PATH_VALUES } from './limits.ts';
 
-/** A JSONPath that cannot be read; the message says where. */
-export class JsonPathError extends Error {
-  override readonly name = 'JsonPathError';
-}
-
-type Step =
-  | { readonly type: 'field'; readonly name: string }
-  | { readonly type: 'index'; readonly index: number }
-  | { readonly type: 'all' }
-  | { readonly type: 'filter'; readonly path: readonly Step[]; readonly operator: string; readonly value: Json };
-
-/** A compiled simple JSONPath, as printer columns and selectable fields use it. */
-export interface JsonPath {
-  /** All values found, in order. */
-  find(value: Json): readonly Json[];
-  /** The names from the root when the path is nothing but names. */
-  readonly names: readonly string[] | undefined;
-}
+/** Returns the values that a path selects, in order; none if the path does not fit the value. */
+export type JsonPath = (value: Json) => readonly Json[];
 
 /**
- * Reads `.spec.replicas`, `.status.conditions[?(@.type=="Ready")].status`, `.metadata.annotations['a\.b']`,
- * `.spec.items[0].x`, `[*]`. Errors: JsonPathError. Source: Kubernetes JSONPath (the simple subset that CRDs accept).
+ * Compiles a path such as `.status.conditions[?(@.type=="Ready")].status`, `.spec.items[-1:]` or `..name`. Returns
+ * undefined if it cannot be parsed. Source: client-go util/jsonpath.
  */
-export function parseJsonPath(text: string): JsonPath {
-  if (!text.startsWith('.') && !text.startsWith('['))
-    throw new JsonPathError('must be a simple json path starting with .');
-  const steps = parseSteps(text);
-  const names = steps.map((step) => (step.type === 'field' ? step.name : undefined));
-  return {
-    find: (value) => follow([value], steps),
-    names: names.every((name): name is string => name !== undefined) ? names : undefined,
-  };
+export function compileJsonPath(text: string): JsonPath | undefined {
+  const path = text.length > MAX_JSON_PATH_LENGTH ? undefined : attempt(() => parsePath(text));
+  return path && ((value) => attempt(() => follow([value], path, { left: MAX_JSON_PATH_VALUES })) ?? []);
 }
 
-const STEP =
-  /\.\.|\.((?:[\p{L}\p{N}_\-/:@$]|\\.)+)|\[\s*'((?:[^'\\]|\\.)*)'\s*\]|\[\s*"((?:[^"\\]|\\.)*)"\s*\]|\[\s*(-?\d+)\s*\]|\[\s*\*\s*\]|\.\*|\[\?\(\s*@((?:[^=!<>\])]|\](?!\s*$))*?)\s*(==|!=|<=|>=|<|>)\s*("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^)\s]+)\s*\)\]|\[\?\(\s*@([^=!<>)]+)\)\]/uy;
-
-function parseSteps(text: string): readonly Step[] {
-  const steps: Step[] = [];
-  STEP.lastIndex = 0;
-  for (let at = 0; at < text.length; at = STEP.lastIndex) {
-    STEP.lastIndex = at;
-    const match = STEP.exec(text);
-    if (match === null || match[0] === '..')
-      throw new JsonPathError(`unexpected ${JSON.stringify(text.slice(at, at + 20))}`);
-    const end = STEP.lastIndex;
-    steps.push(stepOf(match));
-    STEP.lastIndex = end; // filters parse their own path with the same expression
+function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof JsonPathError) return undefined;
+    throw error;
   }
-  return steps;
 }
 
-const unescaped = (text: string): string => text.replace(/\\(.)/gu, '$1');
-
-function stepOf(match: RegExpExecArray): Step {
-  const [, name, single, double, index, path, operator, value, existing] = match;
-  const field = name ?? single ?? double;
-  if (field !== undefined) return { type: 'field', name: unescaped(field) };
-  if (index !== undefined) return { type: 'index', index: Number(index) };
-  if (existing !== undefined)
-    return { type: 'filter', path: parseSteps(existing.trim()), operator: 'exists', value: null };
-  if (path === undefined) return { type: 'all' };
-  return { type: 'filter', path: parseSteps(path.trim()), operator: operator ?? '==', value: literal(value ?? '') };
+/** Unions and `..` multiply the values at each step, so their number is limited. */
+interface Budget {
+  left: number;
 }
 
-function literal(text: string): Json {
-  const quote = text[0];
-  if (quote === '"' || quote === "'") return unescaped(text.slice(1, -1));
-  if (text === 'true' || text === 'false') return text === 'true';
-  const number = Number(text);
-  if (text === '' || Number.isNaN(number)) throw new JsonPathError(`unexpected ${JSON.stringify(text)}`);
-  return number;
-}
-
-function follow(values: readonly Json[], steps: readonly Step[]): readonly Json[] {
+function follow(values: readonly Json[], path: Path, budget: Budget): readonly Json[] {
   let current = values;
-  for (const step of steps) current = current.flatMap((value) => take(value, step));
+  for (const step of path) {
+    if (step.type === 'union') {
+      const before = current;
+      current = step.paths.flatMap((one) => follow(before, one, budget));
+    } else current = current.flatMap((value) => spend(take(value, step, budget), budget));
+  }
   return current;
 }
 
-function take(value: Json, step: Step): readonly Json[] {
+function spend(values: readonly Json[], budget: Budget): readonly Json[] {
+  budget.left -= 1 + values.length;
+  if (budget.left < 0) throw new JsonPathError('too many values');
+  return values;
+}
+
+function take(value: Json, step: Exclude<Step, { type: 'union' }>, budget: Budget): readonly Json[] {
   switch (step.type) {
-    case 'field': {
-      const found = isObject(value) && Object.hasOwn(value, step.name) ? value[step.name] : undefined;
-      return found === undefined ? [] : [found];
-    }
-    case 'index': {
-      const found = isArray(value) ? value.at(step.index) : undefined;
-      return found === undefined ? [] : [found];
-    }
-    case 'all':
-      if (isArray(value)) return value;
-      return isObject(value) ? Object.values(value).filter((item): item is Json => item !== undefined) : [];
+    case 'field':
+      return isObject(value) && Object.hasOwn(value, step.name) ? [value[step.name] ?? null] : [];
+    case 'wildcard':
+      return childrenOf(value);
+    case 'descendants':
+      return descendants(value, [], budget);
+    case 'literal':
+      return [step.value];
+    case 'identifier':
+      throw new JsonPathError('unrecognized identifier');
+    case 'slice':
+      return value === null ? [] : slice(asList(value), step);
     case 'filter':
-      return isArray(value)
-        ? value.filter((item) => passes(follow([item], step.path)[0], step.operator, step.value))
-        : [];
+      return asList(value).filter((item) => passes(item, step, budget));
   }
 }
 
-function passes(left: Json | undefined, operator: string, right: Json): boolean {
-  if (operator === 'exists') return left !== undefined;
-  if (left === undefined || left === null || right === null || typeof left !== typeof right) return false;
-  switch (operator) {
-    case '==':
-      return left === right;
-    case '!=':
-      return left !== right;
-    case '<':
-      return left < right;
-    case '<=':
-      return left <= right;
-    case '>':
-      return left > right;
-    default:
-      return left >= right;
-  }
+function asList(value: Json): readonly Json[] {
+  if (!isArray(value)) throw new JsonPathError('not an array');
+  return value;
+}
+
+function childrenOf(value: Json): readonly Json[] {
+  if (isArray(value)) return value;
+  return isObject(value) ? Object.values(value).filter((item) => item !== undefined) : [];
+}
+
+/** Adds the value and everything inside it that has content of its own, as Go counts it: non-empty strings too. */
+function descendants(value: Json, found: Json[], budget: Budget): Json[] {
+  const children = spend(childrenOf(value), budget);
+  if (children.length > 0 || (typeof value === 'string' && value !== '')) found.push(value);
+  for (const child of children) descendants(child, found, budget);
+  return found;
+}
+
+function slice(list: readonly Json[], { start, end = list.length, stride }: Slice): readonly Json[] {
+  const from = start < 0 ? start + list.length : start;
+  const to = end < 0 ? end + list.length : end;
+  if (from === to) return [];
+  if (from < 0 || from > to || to > list.length || stride <= 0) throw new JsonPathError('array index out of bounds');
+  return list.slice(from, to).filter((_, i) => i % stride === 0);
+}
+
+function passes(item: Json, { left, operator, right }: Filter, budget: Budget): boolean {
+  const lefts = follow([item], left, budget);
+  if (operator === '') return lefts.length > 0;
+  const rights = follow([item], right, budget);
+  const [a, b] = [lefts[0], rights[0]];
+  if (a === undefined || b === undefined) return false;
+  if (lefts.length > 1 || rights.length > 1) throw new JsonPathError('can only compare one element at a time');
+  const kind = kindOf(a, left);
+  if (a === null || b === null || kind === 'object' || kind !== kindOf(b, right))
+    throw new JsonPathError('incompatible types for comparison');
+  if (operator === '==' || operator === '!=') return (a === b) === (operator === '==');
+  if (kind === 'boolean' || !/^[<>]=?$/.test(operator)) throw new JsonPathError(`cannot compare with ${operator}`);
+  return a === b ? operator.endsWith('=') : a < b === operator.startsWith('<');
+}
+
+function kindOf(value: Json, path: Path): string {
+  if (typeof value === 'bigint') return 'integer';
+  if (typeof value !== 'number') return typeof value;
+  const last = path.at(-1);
+  return Number.isInteger(value) && !(last?.type === 'literal' && last.isFloat) ? 'integer' : 'float';
 }

@@ -2,10 +2,14 @@
 
 /** Versions of one CRD. */
 export const MAX_VERSIONS = 100;
-/** Nesting of a schema; deeper ones are refused. */
+/** Nesting of a schema; deeper ones are rejected. */
 export const MAX_SCHEMA_DEPTH = 128;
 /** selectableFields of a version. Source: apiextensions MaxSelectableFields. */
 export const MAX_SELECTABLE_FIELDS = 8;
+/** Characters of a printer column's JSONPath; a longer one counts as unparsable. */
+export const MAX_JSON_PATH_LENGTH = 1024;
+/** Values that a JSONPath may visit in one object; beyond that it selects nothing. */
+export const MAX_JSON_PATH_VALUES = 100_000;
 /** CRDs that are named, established or cleaned up at once, each of another group. */
 export const SETTLE_CONCURRENCY = 8;
 /** Objects deleted at once when a CRD goes. */

@@ -1,5 +1,6 @@
 import type { CustomResourceDefinition, CustomResourceDefinitionNames } from '../api/apiextensions/crd-schema.ts';
 import { type Condition, conditionOf, isTrue, setCondition } from './conditions.ts';
+import { caBundleProblem } from './conversion-rules.ts';
 
 /** The names of a custom resource; those that are not set are empty. */
 interface Names {
@@ -74,28 +75,17 @@ function setConditions(
       : { type: 'NamesAccepted', status: 'False', ...conflict };
   const changed = setCondition(crd, accepted, now);
   if (isTrue(crd, 'Established')) return changed;
-  if (conflict === undefined) {
-    return (
-      setCondition(
-        crd,
-        {
-          type: 'Established',
-          status: 'True',
-          reason: 'InitialNamesAccepted',
-          message: 'the initial names have been accepted',
-        },
-        now,
-      ) || changed
-    );
-  }
-  if (conditionOf(crd, 'Established') !== undefined) return changed;
-  return (
-    setCondition(
-      crd,
-      { type: 'Established', status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' },
-      now,
-    ) || changed
-  );
+  if (conflict !== undefined && conditionOf(crd, 'Established') !== undefined) return changed;
+  return setCondition(crd, { type: 'Established', ...establishment(crd, accepted) }, now) || changed;
+}
+
+/** Source: apiextensions establishing controller. */
+function establishment({ spec }: CustomResourceDefinition, accepted: Condition): Omit<Condition, 'type'> {
+  if (accepted.status !== 'True')
+    return { status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' };
+  if (caBundleProblem(spec.conversion) !== undefined)
+    return { status: 'False', reason: 'InvalidCABundle', message: 'The conversion webhook CABundle is invalid' };
+  return { status: 'True', reason: 'InitialNamesAccepted', message: 'the initial names have been accepted' };
 }
 
 function withoutEmpty(names: Names): CustomResourceDefinitionNames {

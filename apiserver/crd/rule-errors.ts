@@ -2,8 +2,9 @@ import type { JSONSchemaProps, ValidationRule } from '../api/apiextensions/crd-s
 import { CEL_LIMITS } from '../cel/limits.ts';
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../errors.ts';
 import type { JsonObject } from '../scheme/json.ts';
-import { fieldPathIn } from './field-path.ts';
+import { findField } from './field-path.ts';
 import { type Rule, type RuleNode, ruleTree } from './rule-tree.ts';
+import { isSet, someSchema } from './schema-tree.ts';
 
 /** Validates the x-kubernetes-validations of a CRD. Source: apiextensions apis/apiextensions/validation. */
 
@@ -22,7 +23,7 @@ export function ruleFormErrors(schema: JSONSchemaProps, path: string): readonly 
       errors.push(fieldInvalid(`${at}.message`, message, 'must be non-empty if specified'));
     else if (hasBreaks(message.trim()))
       errors.push(fieldInvalid(`${at}.message`, message, 'must not contain line breaks'));
-    else if (hasBreaks(text) && message === '')
+    else if (hasBreaks(text) && message.trim() === '')
       errors.push(fieldRequired(`${at}.message`, 'message must be specified if rule contains line breaks'));
     if (expression !== '' && expression.trim() === '')
       errors.push(fieldRequired(`${at}.messageExpression`, 'messageExpression must be non-empty if specified'));
@@ -32,7 +33,7 @@ export function ruleFormErrors(schema: JSONSchemaProps, path: string): readonly 
     if (fieldPath.trim() === '')
       errors.push(fieldInvalid(`${at}.fieldPath`, fieldPath, 'must be non-empty if specified'));
     if (hasBreaks(fieldPath)) errors.push(fieldInvalid(`${at}.fieldPath`, fieldPath, 'must not contain line breaks'));
-    if (fieldPathIn(schema, fieldPath) === undefined)
+    if (findField(schema, fieldPath, { allowsBrackets: true }).problem !== undefined)
       errors.push(fieldInvalid(`${at}.fieldPath`, fieldPath, 'must be a valid path'));
     return errors;
   });
@@ -40,13 +41,22 @@ export function ruleFormErrors(schema: JSONSchemaProps, path: string): readonly 
 
 const hasBreaks = (text: string): boolean => /[\n\r]/.test(text);
 
-/** Compiles every rule, and refuses those that may cost too much. */
-export function ruleErrors(schema: JSONSchemaProps, path: string): readonly FieldError[] {
+/** Which rules are checked, and how. */
+interface RuleChecks {
+  /** Paths of the schemas with other errors. Their rules are skipped. */
+  readonly broken: ReadonlySet<string>;
+  /** False: only the total cost is limited. */
+  readonly limitsEachRule: boolean;
+}
+
+/** Compiles every rule, and rejects those that may cost too much. */
+export function ruleErrors(schema: JSONSchemaProps, path: string, checks: RuleChecks): readonly FieldError[] {
+  if (!someSchema(schema, (one) => isSet(one, WORD))) return [];
   const untyped = untypedRules(schema, path);
   if (untyped.length > 0) return untyped;
   const tree = ruleTree(schema, true);
   if (tree === undefined) return [];
-  const total: Total = { cost: 0, expensive: [], errors: [] };
+  const total: Total = { ...checks, cost: 0, expensive: [], errors: [] };
   visit(tree, path, 1, undefined, total);
   if (total.cost <= CEL_LIMITS.schemaEstimate) return total.errors;
   const byCost = [...total.expensive].sort((a, b) => b.cost - a.cost).slice(0, 4);
@@ -75,7 +85,7 @@ function untypedRules(schema: JSONSchemaProps, path: string): readonly FieldErro
   ];
 }
 
-interface Total {
+interface Total extends RuleChecks {
   cost: number;
   readonly expensive: { readonly at: string; readonly cost: number }[];
   readonly errors: FieldError[];
@@ -93,6 +103,7 @@ function visit(node: RuleNode, path: string, times: number | undefined, loose: s
   for (const [name, child] of node.properties) visit(child, `${path}.properties[${name}]`, times, loose, total);
   const ordered = schema.listType === 'map' ? loose : (loose ?? path);
   if (node.items !== undefined) visit(node.items, `${path}.items`, inside(schema.maxItems), ordered, total);
+  if (total.broken.has(path)) return;
   const count = times ?? Math.floor(CEL_LIMITS.requestBytes / ((type.minBytes ?? 0) + 1));
   for (const [i, rule] of node.rules.entries()) checkRule(rule, node, `${path}.${WORD}[${i}]`, count, loose, total);
 }
@@ -126,7 +137,7 @@ function checkRule(
 function spend(total: Total, at: string, cost: number, name: string): void {
   total.cost += cost;
   if (cost >= CEL_LIMITS.schemaEstimate / 100) total.expensive.push({ at, cost });
-  if (cost > CEL_LIMITS.ruleEstimate)
+  if (total.limitsEachRule && cost > CEL_LIMITS.ruleEstimate)
     total.errors.push(fieldForbidden(at, tooExpensive(name, cost, CEL_LIMITS.ruleEstimate)));
 }
 

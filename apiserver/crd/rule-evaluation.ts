@@ -6,23 +6,28 @@ import { Optional, type Value, valueFrom } from '../cel/values.ts';
 import type { FieldError, FieldErrorType } from '../errors.ts';
 import { sameJson } from '../patch/json-patch.ts';
 import { writeJson } from '../scheme/exact-json.ts';
-import { isArray, isObject, type Json } from '../scheme/json.ts';
+import { isArray, isObject, type Json, ownOf } from '../scheme/json.ts';
 import type { Rule, RuleNode } from './rule-tree.ts';
 
 /**
- * Runs the rules of a CRD on an object. A value that broke a rule before and has not changed is accepted, as by
- * kube-apiserver. All rules of an object together have a budget; when it is used up, the object is refused. Source:
+ * Runs the rules of a CRD on an object. With `ratchets`, a value that has not changed since `old` may fail a rule that
+ * does not use oldSelf. All rules of an object share one budget; when it is used up, the object is rejected. Source:
  * apiextensions schema/cel/validation.go.
  */
-export function evaluateRules(tree: RuleNode, object: Json, old: Json | undefined): readonly FieldError[] {
-  const run: Evaluation = { budget: new Budget(CEL_LIMITS.objectCost), errors: [], over: false };
-  visit(tree, { value: object, old, path: '', unchanged: () => old !== undefined && sameJson(object, old) }, run);
+export function evaluateRules(
+  tree: RuleNode,
+  object: Json,
+  { old, ratchets = true }: { readonly old?: Json | undefined; readonly ratchets?: boolean } = {},
+): readonly FieldError[] {
+  const run: Evaluation = { budget: new Budget(CEL_LIMITS.objectCost), errors: [], over: false, ratchets };
+  visit(tree, { value: object, old, path: '', unchanged: once(() => old !== undefined && sameJson(object, old)) }, run);
   return run.errors;
 }
 
 interface Evaluation {
   readonly budget: Budget;
   readonly errors: FieldError[];
+  readonly ratchets: boolean;
   /** No further rule is run. */
   over: boolean;
 }
@@ -45,7 +50,7 @@ function visit(node: RuleNode, place: Place, run: Evaluation): void {
   }
   const below = (child: RuleNode, next: Json | undefined, before: Json | undefined, at: string): void => {
     if (next === undefined) return;
-    const unchanged = before === undefined ? place.unchanged : () => sameJson(next, before);
+    const unchanged = before === undefined ? place.unchanged : once(() => sameJson(next, before));
     visit(child, { value: next, old: before, path: at, unchanged }, run);
   };
   if (isArray(value) && node.items !== undefined) {
@@ -55,9 +60,15 @@ function visit(node: RuleNode, place: Place, run: Evaluation): void {
   if (!isObject(value)) return;
   const before = isObject(old) ? old : {};
   for (const [name, child] of node.properties)
-    below(child, value[name], before[name], path === '' ? name : `${path}.${name}`);
+    below(child, ownOf(value, name), ownOf(before, name), path === '' ? name : `${path}.${name}`);
   if (node.values === undefined) return;
-  for (const [key, item] of Object.entries(value)) below(node.values, item, before[key], `${path}[${key}]`);
+  for (const [key, item] of Object.entries(value)) below(node.values, item, ownOf(before, key), `${path}[${key}]`);
+}
+
+/** Every item of a list asks whether the list has changed, so the answer is kept. */
+function once(compute: () => boolean): () => boolean {
+  let known: boolean | undefined;
+  return () => (known ??= compute());
 }
 
 /** Finds the old item that belongs to an item: only lists of type `map` have keys for it. */
@@ -107,7 +118,7 @@ function evaluate(rule: Rule, node: RuleNode, place: Place, run: Evaluation): Fi
       );
     return fail(`${error.message} evaluating rule: ${text}`);
   }
-  if (!usesOld && place.unchanged()) return undefined;
+  if (run.ratchets && !usesOld && place.unchanged()) return undefined;
   return failure(rule, place, messageOf(rule, variables, run));
 }
 

@@ -4,7 +4,7 @@ import { compileExpression, type Program } from '../cel/program.ts';
 import { asSelf, escapedName, typeOfSchema } from '../cel/schema-types.ts';
 import { optionalOf, type Type, typeText } from '../cel/types.ts';
 import type { Schema } from '../scheme/schema.ts';
-import { fieldPathIn } from './field-path.ts';
+import { findField } from './field-path.ts';
 import { schemaOf } from './schema-of.ts';
 
 /** One of x-kubernetes-validations, compiled. */
@@ -61,7 +61,7 @@ function treeOf(props: JSONSchemaProps | undefined, schema: Schema, type: Type |
 function compileRule(source: ValidationRule, props: JSONSchemaProps, type: Type): Rule {
   const oldSelf = source.optionalOldSelf ? optionalOf(type) : type;
   const environment = { variables: { self: type, oldSelf } };
-  const fieldPath = fieldPathIn(props, source.fieldPath ?? '');
+  const fieldPath = findField(props, source.fieldPath ?? '', { allowsBrackets: true }).path || undefined;
   const rule = compiled(source.rule, environment, 'bool', '', 'cel expression must evaluate to a bool');
   const { messageExpression: expression = '' } = source;
   const why = 'messageExpression must evaluate to a string';

@@ -1,74 +1,106 @@
 import type { CustomResourceSubresourceScale } from '../api/apiextensions/crd-schema.ts';
-import { scale, scaleOf } from '../api/autoscaling/scale.ts';
-import { type FieldError, fieldInvalid, internalError } from '../errors.ts';
+import { type Scale, scale, scaleOf } from '../api/autoscaling/scale.ts';
+import { badRequest, type FieldError, fieldInvalid, internalError } from '../errors.ts';
 import type { Subresource } from '../registry/definition.ts';
-import { writeJson } from '../scheme/exact-json.ts';
-import { at, isObject, type Json, type JsonObject, textAt } from '../scheme/json.ts';
-import { parseJsonPath } from './json-path.ts';
+import { copyJson } from '../scheme/defaults.ts';
+import { goText } from '../scheme/go-text.ts';
+import { at, isArray, isObject, type Json, type JsonObject, ownOf, setOwn, textAt } from '../scheme/json.ts';
 
-/**
- * `/scale` of a version whose CRD names the fields with the replicas. Source: apiextensions registry/customresource.
- */
+/** A patch sees this number in place of absent replicas, so that one which does not set them can be rejected. */
+const UNSET = -(2 ** 31);
+const MOST = 2 ** 31 - 1;
+
+/** Returns `/scale` of a version whose CRD names the fields with the replicas. Source: apiextensions ScaleREST. */
 export function scaleSubresource(paths: CustomResourceSubresourceScale): Subresource {
   const { specReplicasPath, statusReplicasPath, labelSelectorPath = '' } = paths;
-  const [spec, status] = [namesIn(specReplicasPath), namesIn(statusReplicasPath)];
-  const selector = namesIn(labelSelectorPath);
-  // The functions are given custom resources: all that they share with a Scale is their metadata.
-  const numberAt = (object: unknown, path: readonly string[]): number | undefined => {
-    const found = at(object as JsonObject, ...path);
+  const quotedPath = JSON.stringify(specReplicasPath);
+  // The functions are given custom resources, which share only their metadata with a Scale.
+  const numberAt = (object: unknown, path: string): number | undefined => {
+    const found = at(object as JsonObject, ...namesIn(path));
     return typeof found === 'number' ? found : undefined;
   };
-  return scaleOf(scale, {
-    replicas: (object) => {
-      const found = numberAt(object, spec);
-      if (found === undefined)
-        throw internalError(`the spec replicas field ${JSON.stringify(specReplicasPath)} does not exist`);
-      return found;
-    },
-    setReplicas: (object, replicas) => setAt(object as JsonObject, spec, replicas),
-    observed: (object) => numberAt(object, status),
-    selector: (object) => (selector.length === 0 ? '' : textAt(object as JsonObject, ...selector)),
+  const { view, ...subresource } = scaleOf(scale, {
+    replicas: (object) => numberAt(object, specReplicasPath) ?? UNSET,
+    setReplicas: (object, replicas) => setAt(object as JsonObject, namesIn(specReplicasPath), replicas),
+    observed: (object) => numberAt(object, statusReplicasPath),
+    selector: (object) => textAt(object as JsonObject, ...namesIn(labelSelectorPath)),
   });
+  return {
+    ...subresource,
+    validateUpdate: (next) => scaleErrors(next, paths),
+    view: {
+      ...view,
+      checkReadable: (parent) => {
+        if (numberAt(parent, specReplicasPath) === undefined)
+          throw internalError(`the spec replicas field ${quotedPath} does not exist`);
+      },
+      // Unlike with built-in kinds, the Scale is not validated: the custom resource is.
+      write: (parent, body) => {
+        const { spec, metadata } = body as Scale;
+        if (spec.replicas === UNSET) throw badRequest(`the spec replicas field ${quotedPath} cannot be empty`);
+        const next = copyJson(parent);
+        setAt(next, namesIn(specReplicasPath), spec.replicas ?? 0);
+        for (const name of ['uid', 'resourceVersion'] as const)
+          if (metadata[name]) next.metadata = { ...next.metadata, [name]: metadata[name] };
+        return next;
+      },
+    },
+  };
 }
 
-/** Custom resources with replicas out of range are refused. Source: apiextensions registry/customresource ValidateScaleSpec. */
-export function scaleErrors(
-  object: JsonObject,
-  { specReplicasPath: path }: CustomResourceSubresourceScale,
-): readonly FieldError[] {
-  let found: Json | undefined = object;
-  for (const name of namesIn(path)) {
-    if (found === undefined || found === null) return [];
-    if (!isObject(found)) {
-      const why = `${path} accessor error: ${writeJson(found)} is of the type ${typeNameOf(found)}, expected map[string]interface{}`;
-      return [fieldInvalid(path, 0, why)];
-    }
-    found = found[name];
-  }
+/** Validates the fields that `/scale` reads. Source: apiextensions registry/customresource ValidateScaleSpec. */
+export const scaleErrors = (object: JsonObject, paths: CustomResourceSubresourceScale): readonly FieldError[] => [
+  ...replicaErrors(object, paths.specReplicasPath),
+  ...scaleStatusErrors(object, paths),
+];
+
+/** Validates the fields that the status of `/scale` reads. */
+export function scaleStatusErrors(object: JsonObject, paths: CustomResourceSubresourceScale): readonly FieldError[] {
+  const { statusReplicasPath, labelSelectorPath: path } = paths;
+  const problem = path === undefined ? undefined : accessProblem(object, path, 'string');
+  return [
+    ...replicaErrors(object, statusReplicasPath),
+    ...(problem === undefined ? [] : [fieldInvalid(path ?? '', '', problem)]),
+  ];
+}
+
+function replicaErrors(object: JsonObject, path: string): readonly FieldError[] {
+  const problem = accessProblem(object, path, 'int64');
+  if (problem !== undefined) return [fieldInvalid(path, 0, problem)];
+  const found = at(object, ...namesIn(path));
   if (typeof found !== 'number' && typeof found !== 'bigint') return [];
   if (found < 0) return [fieldInvalid(path, found, 'should be a non-negative integer')];
   return found > MOST ? [fieldInvalid(path, found, `should be less than or equal to ${MOST}`)] : [];
 }
 
-const MOST = 2 ** 31 - 1;
-const typeNameOf = (value: Json): string =>
-  typeof value === 'boolean'
-    ? 'bool'
-    : typeof value === 'string'
-      ? 'string'
-      : Number.isInteger(value)
-        ? 'int64'
-        : 'float64';
-
-const namesIn = (path: string): readonly string[] => (path === '' ? [] : (parseJsonPath(path).names ?? []));
-
-function setAt(object: JsonObject, path: readonly string[], value: number): void {
-  let place = object;
-  for (const name of path.slice(0, -1)) {
-    const next = place[name];
-    const inner: JsonObject = isObject(next) ? next : {};
-    place[name] = inner;
-    place = inner;
+/** Returns why the value at a path cannot be read as the Go type; undefined if it can or is absent. */
+function accessProblem(object: JsonObject, path: string, wanted: string): string | undefined {
+  const mismatch = (where: string, value: Json, type: string): string =>
+    `${where} accessor error: ${value === null ? '<nil>' : goText(value)} is of the type ${goType(value)}, expected ${type}`;
+  let found: Json | undefined = object;
+  let walked = '';
+  for (const name of namesIn(path)) {
+    walked += `.${name}`;
+    if (found === undefined || found === null) return undefined;
+    if (!isObject(found)) return mismatch(walked, found, 'map[string]interface{}');
+    found = ownOf(found, name);
   }
-  place[path.at(-1) ?? ''] = value;
+  return found === undefined || goType(found) === wanted ? undefined : mismatch(path, found, wanted);
+}
+
+function goType(value: Json): string {
+  if (value === null) return '<nil>';
+  if (typeof value === 'object') return isArray(value) ? '[]interface {}' : 'map[string]interface {}';
+  if (typeof value === 'boolean') return 'bool';
+  if (typeof value === 'string') return 'string';
+  return typeof value === 'bigint' || Number.isSafeInteger(value) ? 'int64' : 'float64';
+}
+
+const namesIn = (path: string): readonly string[] => path.slice(1).split('.');
+
+function setAt(object: JsonObject, [name = '', ...rest]: readonly string[], value: number): void {
+  const inner = ownOf(object, name);
+  const next = rest.length === 0 ? value : isObject(inner) ? inner : {};
+  setOwn(object, name, next);
+  if (isObject(next)) setAt(next, rest, value);
 }

@@ -12,8 +12,8 @@ export function rootSchemaOf(props: JSONSchemaProps | undefined): Schema {
     type: 'object',
     properties: {
       ...schema.properties,
-      apiVersion: { type: 'string', description: 'Group and version of this object, like acme.io/v1.' },
-      kind: { type: 'string', description: 'Kind of this object.' },
+      apiVersion: { type: 'string', ...schema.properties?.['apiVersion'] },
+      kind: { type: 'string', ...schema.properties?.['kind'] },
       metadata:
         restricted === undefined
           ? objectMeta
@@ -89,19 +89,10 @@ export function schemaOf(props: JSONSchemaProps | undefined): Schema {
     schema['properties'] = Object.fromEntries(
       Object.entries(properties).map(([name, property]) => [name, schemaOf(property)]),
     );
-  if (items !== undefined) schema['items'] = Array.isArray(items) ? {} : schemaOf(items);
+  if (typeof items === 'object') schema['items'] = Array.isArray(items) ? {} : schemaOf(items);
   if (values !== undefined) schema['additionalProperties'] = typeof values === 'object' ? schemaOf(values) : values;
   for (const name of ['allOf', 'anyOf', 'oneOf'] as const)
     if (props[name] !== undefined) schema[name] = props[name].map(schemaOf);
   if (not !== undefined) schema['not'] = schemaOf(not);
   return Object.freeze(schema) as Schema;
-}
-
-/** Whether there is a CEL rule anywhere in JSONSchemaProps. */
-export function hasRules(props: JSONSchemaProps | undefined): boolean {
-  if (props === undefined) return false;
-  if ((props['x-kubernetes-validations'] ?? []).length > 0) return true;
-  const { properties = {}, items, additionalProperties: values, allOf = [] } = props;
-  const below = [...Object.values(properties), ...(Array.isArray(items) ? items : [items]), ...allOf];
-  return below.some(hasRules) || (typeof values === 'object' && hasRules(values));
 }

@@ -1,7 +1,11 @@
 import type { CustomResourceDefinition, CustomResourceDefinitionSpec } from '../api/apiextensions/crd-schema.ts';
 import type { CustomResourceDefinitionRules } from '../api/services.ts';
+import { goQuoted } from '../errors.ts';
+import { formatOf } from '../scheme/formats.ts';
+import type { Schema } from '../scheme/schema.ts';
 import { setCondition } from './conditions.ts';
-import { validateCrd, validateCrdUpdate } from './validation.ts';
+import { specHas } from './schema-validation.ts';
+import { validateCrd, validateCrdStatus } from './validation.ts';
 
 /** The finalizer that keeps a CRD until its objects are deleted. */
 export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
@@ -23,13 +27,26 @@ export const crdStrategy: CustomResourceDefinitionRules = {
     const added = storageVersions(next.spec).filter((version) => !stored.includes(version));
     next.status.storedVersions = [...stored, ...added];
   },
-  validate: validateCrd,
-  validateUpdate: (next, old) => [
-    ...validateCrd(next).filter(({ field }) => field !== 'metadata.name'),
-    ...validateCrdUpdate(next, old),
-  ],
+  validate: (crd) => validateCrd(crd),
+  validateUpdate: validateCrd,
+  validateStatus: validateCrdStatus,
+  warnings: (crd, old) => {
+    const known = old === undefined ? new Set() : unrecognizedFormats(old.spec);
+    const added = [...unrecognizedFormats(crd.spec)].filter((format) => !known.has(format));
+    return added.map((format) => `unrecognized format ${goQuoted(format)}`);
+  },
   beginDeletion: markTerminating,
 };
+
+/** Returns the formats that are not checked, because they are unknown or do not apply to their schema's type. */
+function unrecognizedFormats(spec: CustomResourceDefinitionSpec): ReadonlySet<string> {
+  const found = new Set<string>();
+  specHas(spec, ({ type, format }) => {
+    if (format && formatOf({ type: type || 'string', format } as Schema) === '') found.add(format);
+    return false;
+  });
+  return found;
+}
 
 const storageVersions = ({ versions }: CustomResourceDefinitionSpec): string[] =>
   (versions ?? [])

@@ -27,6 +27,7 @@ async function getView(call: ResourceCall): Promise<Reply> {
   const { namespace, name } = placeOf(call);
   const { definition, read } = viewOf(call);
   const parent = await call.deps.registry.get(call.definition, namespace, name);
+  call.subresource?.view?.checkReadable?.(parent);
   return objectReply({ ...call, definition }, 200, read(parent), output);
 }
 

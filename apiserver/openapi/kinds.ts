@@ -39,6 +39,7 @@ function customKind(definition: ResourceDefinition): Schema {
       ...rest,
     },
     groupVersionKinds: [{ group, version, kind }],
+    selectableFields: Object.keys(definition.fieldSelectors),
   };
 }
 
@@ -49,6 +50,7 @@ function publishedList(definition: ResourceDefinition, kind: Schema): Schema {
     ...generic,
     name: `${(kind.name ?? '').slice(0, -definition.kind.length)}${name}`,
     groupVersionKinds: [{ group, version, kind: name }],
+    selectableFields: kind.selectableFields ?? [],
     properties: {
       ...generic.properties,
       items: placeOf(list(2, kind, 'The objects.', { required: true })),

@@ -1,4 +1,5 @@
 import type { JsonObject } from '../scheme/json.ts';
+import { objectMeta } from '../scheme/meta-v1.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
 
 export type Dialect = 'v2' | 'v3';
@@ -14,7 +15,10 @@ export const refTo = (name: string, dialect: Dialect): JsonObject => ({ $ref: `$
 export function definitionJson(definition: Schema, dialect: Dialect, refer: Refer): JsonObject {
   // A union has no OpenAPI form: it is published with its description only, as kube-apiserver does.
   if (definition.lazy !== undefined) return { description: definition.description ?? '' };
-  const json = shapeJson(definition, dialect, refer);
+  if (definition.published !== undefined) refer(objectMeta);
+  const json = definition.published?.(dialect) ?? shapeJson(definition, dialect, refer);
+  if (definition.selectableFields?.length)
+    json['x-kubernetes-selectable-fields'] = definition.selectableFields.map((fieldPath) => ({ fieldPath }));
   if (definition.groupVersionKinds !== undefined) {
     json['x-kubernetes-group-version-kind'] = definition.groupVersionKinds.map((gvk) => ({ ...gvk }));
   }

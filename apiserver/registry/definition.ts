@@ -112,6 +112,8 @@ export interface Strategy {
 
 /** An object seen as one of another kind. Neither function changes what it is given. */
 export interface View {
+  /** Called before `read` for a GET. Errors: ApiError for a parent that can only be written through the view. */
+  readonly checkReadable?: (parent: KubeObject) => void;
   readonly read: (parent: KubeObject) => KubeObject;
   readonly write: (parent: KubeObject, body: KubeObject) => KubeObject;
 }

@@ -1,6 +1,7 @@
 import { type FieldError, fieldInvalid, fieldRequired } from '../errors.ts';
 import { decodeTyped, TypeMismatch } from './decode-typed.ts';
-import { writeJson } from './exact-json.ts';
+import { copyJson } from './defaults.ts';
+import { withSortedKeys } from './go-text.ts';
 import { isArray, isObject, type Json, type JsonObject, type KubeObject } from './json.ts';
 import { objectMeta } from './meta-v1.ts';
 import { validateObjectMeta } from './metadata.ts';
@@ -23,19 +24,30 @@ interface Embedded {
  * TypeMismatch.
  */
 export function decodeEmbedded(value: Json, schema: Schema, faults: string[]): void {
+  const error = undecodableEmbedded(value, schema, faults);
+  if (error !== undefined) throw new TypeMismatch(`${error.field}: ${error.message}`);
+}
+
+/** The same, but returns the first field that cannot be decoded as an error. */
+export function undecodableEmbedded(value: Json, schema: Schema, faults: string[]): FieldError | undefined {
   for (const { object, prefix } of embeddedIn(value, schema, '')) {
-    const metadata = object['metadata'];
-    if (metadata === undefined) continue;
+    for (const name of ['apiVersion', 'kind'])
+      if (object[name] !== undefined && typeof object[name] !== 'string')
+        return fieldInvalid(prefix + name, object[name], 'must be a string');
+    const sent = object['metadata'];
+    if (sent === undefined) continue;
+    const metadata = copyJson(sent ?? {});
     const found: string[] = [];
     try {
-      if (metadata === null) delete object['metadata'];
-      else decodeTyped(metadata, objectMeta, found);
+      decodeTyped(metadata, objectMeta, found);
     } catch (error) {
       if (!(error instanceof TypeMismatch)) throw error;
-      throw new TypeMismatch(`${prefix}metadata: Invalid value: ${writeJson(metadata)}: ${error.message}`);
+      return fieldInvalid(`${prefix}metadata`, withSortedKeys(sent), error.message);
     }
-    for (const fault of found) faults.push(fault.replace('unknown field "', `unknown field "${prefix}metadata.`));
+    object['metadata'] = metadata;
+    for (const fault of found) faults.push(fault.replace('unknown field "', () => `unknown field "${prefix}metadata.`));
   }
+  return undefined;
 }
 
 /** Validates type and metadata of embedded objects. */
@@ -77,21 +89,22 @@ function metadataErrors(object: JsonObject, prefix: string): readonly FieldError
   }));
 }
 
-function embeddedIn(value: Json, lazy: Schema, path: string): readonly Embedded[] {
-  if (lazy.proto !== undefined) return [];
+function embeddedIn(value: Json, lazy: Schema, path: string, found: Embedded[] = []): readonly Embedded[] {
+  if (lazy.proto !== undefined) return found;
   const schema = shapeOf(lazy);
   if (isArray(value)) {
     const { items } = schema;
-    return items === undefined ? [] : value.flatMap((item, i) => embeddedIn(item, items, `${path}[${i}]`));
+    if (items !== undefined) for (const [i, item] of value.entries()) embeddedIn(item, items, `${path}[${i}]`, found);
   }
-  if (!isObject(value)) return [];
-  const found: Embedded[] = schema.embeddedResource ? [{ object: value, prefix: path === '' ? '' : `${path}.` }] : [];
-  const { properties, additionalProperties } = schema;
+  if (!isObject(value)) return found;
+  const prefix = path === '' ? '' : `${path}.`;
+  if (schema.embeddedResource) found.push({ object: value, prefix });
+  const { properties, additionalProperties: values } = schema;
   for (const [name, inner] of Object.entries(value)) {
     if (typeof inner !== 'object') continue;
     const known = properties !== undefined && Object.hasOwn(properties, name) ? properties[name] : undefined;
-    const property = known ?? (typeof additionalProperties === 'object' ? additionalProperties : undefined);
-    if (property !== undefined) found.push(...embeddedIn(inner, property, path === '' ? name : `${path}.${name}`));
+    if (known !== undefined) embeddedIn(inner, known, prefix + name, found);
+    else if (typeof values === 'object') embeddedIn(inner, values, `${path}[${name}]`, found);
   }
   return found;
 }

@@ -16,18 +16,15 @@ function re2(): Library {
   return library;
 }
 
-const compiled = new Map<string, RE2JS | undefined>();
+/** By pattern: its program, or the compiler's error. */
+const compiled = new Map<string, RE2JS | string>();
 
 /** The error of an invalid pattern, in the words of Go's compiler; undefined for a valid one. */
 export function patternError(pattern: string): string | undefined {
   if (pattern.length > SCHEME_LIMITS.maxPatternLength)
     return `expression is longer than ${SCHEME_LIMITS.maxPatternLength} characters`;
-  try {
-    re2().RE2JS.compile(pattern);
-    return undefined;
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  }
+  const found = compileOnce(pattern);
+  return typeof found === 'string' ? found : undefined;
 }
 
 /** Whether some part of `text` matches. A pattern that cannot be used matches nothing; schemas with one are refused. */
@@ -43,16 +40,22 @@ export function patternParts(pattern: string, text: string, limit: number): read
   return parts;
 }
 
-/** Compiled patterns are cached; the oldest is dropped. */
 function compile(pattern: string): RE2JS | undefined {
-  if (compiled.has(pattern)) return compiled.get(pattern);
-  const expression = patternError(pattern) === undefined ? re2().RE2JS.compile(pattern) : undefined;
-  if (compiled.size >= SCHEME_LIMITS.maxCompiledPatterns) {
-    for (const oldest of compiled.keys()) {
-      compiled.delete(oldest);
-      break;
-    }
+  const found = pattern.length > SCHEME_LIMITS.maxPatternLength ? undefined : compileOnce(pattern);
+  return typeof found === 'string' ? undefined : found;
+}
+
+/** Compiled patterns are cached; the oldest is dropped. */
+function compileOnce(pattern: string): RE2JS | string {
+  let found = compiled.get(pattern);
+  if (found !== undefined) return found;
+  try {
+    found = re2().RE2JS.compile(pattern);
+  } catch (error) {
+    found = error instanceof Error ? error.message : String(error);
   }
-  compiled.set(pattern, expression);
-  return expression;
+  const [oldest] = compiled.keys();
+  if (oldest !== undefined && compiled.size >= SCHEME_LIMITS.maxCompiledPatterns) compiled.delete(oldest);
+  compiled.set(pattern, found);
+  return found;
 }

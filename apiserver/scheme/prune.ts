@@ -9,41 +9,53 @@ import { type Schema, shapeOf } from './schema.ts';
  */
 export function prune(object: JsonObject, schema: Schema): readonly string[] {
   const dropped: string[] = [];
-  pruneObject(object, schema, '', dropped, true);
+  if (schema.keepsAllFields !== true) visitObject(object, shapeOf(schema), { path: '', isResource: true }, dropped);
+  return dropped.sort();
+}
+
+/** The same for a value that is only a resource if its schema says so. */
+export function pruneValue(value: Json, schema: Schema): readonly string[] {
+  const dropped: string[] = [];
+  visit(value, schema, { path: '' }, dropped);
   return dropped.sort();
 }
 
 const RESOURCE_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 
-function pruneValue(value: Json, lazy: Schema, path: string, dropped: string[]): void {
-  const schema = shapeOf(lazy);
-  if (isArray(value)) {
-    if (schema.items === undefined) return;
-    for (let i = 0; i < value.length; i++) {
-      const item = value[i] as Json;
-      if (typeof item === 'object' && item !== null) pruneValue(item, schema.items, `${path}[${i}]`, dropped);
-    }
-  } else if (isObject(value)) pruneObject(value, schema, path, dropped, schema.embeddedResource ?? false);
+interface Place {
+  readonly path: string;
+  readonly isResource?: boolean;
+  /** The value is an item of a list that preserves unknown fields, which then applies to the item, too. */
+  readonly isPreserved?: boolean;
 }
 
-function pruneObject(object: JsonObject, lazy: Schema, path: string, dropped: string[], isResource: boolean): void {
+function visit(value: Json, lazy: Schema, place: Place, dropped: string[]): void {
   const schema = shapeOf(lazy);
-  const keepAll = schema.preserveUnknownFields === true;
-  const additional = schema.additionalProperties;
+  if (isObject(value)) visitObject(value, schema, place, dropped);
+  if (!isArray(value)) return;
+  const isPreserved = place.isPreserved === true || schema.preserveUnknownFields === true;
+  for (const [i, item] of value.entries())
+    if (typeof item === 'object')
+      visit(item, schema.items ?? ANY, { path: `${place.path}[${i}]`, isPreserved }, dropped);
+}
+
+const ANY: Schema = {};
+
+function visitObject(object: JsonObject, schema: Schema, place: Place, dropped: string[]): void {
+  const { properties, additionalProperties: additional } = schema;
+  const isResource = place.isResource === true || schema.embeddedResource === true;
+  // With `additionalProperties: false` other fields stay, so that validation rejects them.
+  const keepsOthers = place.isPreserved === true || schema.preserveUnknownFields === true || additional !== undefined;
   for (const name of Object.keys(object)) {
     if (isResource && RESOURCE_FIELDS.has(name)) continue;
-    const at = path === '' ? name : `${path}.${name}`;
-    const property = ownProperty(schema.properties, name) ?? (typeof additional === 'object' ? additional : undefined);
-    if (property !== undefined) {
-      const value = object[name];
-      if (typeof value === 'object' && value !== null) pruneValue(value, property, at, dropped);
-    } else if (!keepAll && additional !== true) {
+    const property = properties !== undefined && Object.hasOwn(properties, name) ? properties[name] : additional;
+    const value = object[name];
+    const path = place.path === '' ? name : `${place.path}.${name}`;
+    if (typeof property === 'object') {
+      if (typeof value === 'object') visit(value, property, { path }, dropped);
+    } else if (!keepsOthers) {
       delete object[name];
-      if (dropped.length < SCHEME_LIMITS.maxReportedFaults) dropped.push(at);
+      if (dropped.length < SCHEME_LIMITS.maxReportedFaults) dropped.push(path);
     }
   }
-}
-
-function ownProperty(properties: Schema['properties'], name: string): Schema | undefined {
-  return properties !== undefined && Object.hasOwn(properties, name) ? properties[name] : undefined;
 }

@@ -1,4 +1,4 @@
-import type { Json } from './json-value.ts';
+import type { Json, JsonObject } from './json-value.ts';
 
 /**
  * The one description of a shape: a structural OpenAPI v3 schema (exactly the fields a CRD may use) plus, for built-in
@@ -53,6 +53,13 @@ export interface Schema {
   readonly patchMergeKey?: string;
   /** x-kubernetes-group-version-kind, on the definitions of kinds. */
   readonly groupVersionKinds?: readonly { readonly group: string; readonly version: string; readonly kind: string }[];
+
+  /** x-kubernetes-selectable-fields, on the published definitions of custom kinds. */
+  readonly selectableFields?: readonly string[];
+  /** On the root of a custom kind whose CRD sets spec.preserveUnknownFields: nothing is pruned at any depth. */
+  readonly keepsAllFields?: boolean;
+  /** On the root of a custom kind: returns its schema for OpenAPI documents, with all keywords that the CRD has. */
+  readonly published?: (dialect: 'v2' | 'v3') => JsonObject;
 
   /**
    * The shape is only known later (recursion: JSONSchemaProps). Facts of the place (`description`, `proto`, patch

@@ -1,8 +1,9 @@
-import { type FieldError, fieldDuplicate, fieldInvalid } from '../errors.ts';
-import { writeJson } from './exact-json.ts';
+import { type FieldError, fieldInvalid } from '../errors.ts';
+import { sortedJson } from './exact-json.ts';
 import { formatOf } from './formats.ts';
-import { isArray, isObject, type Json, type JsonObject } from './json.ts';
+import { isArray, isObject, type Json, type JsonObject, ownOf } from './json.ts';
 import { SCHEME_LIMITS } from './limits.ts';
+import { keysOf } from './list-types.ts';
 import { type Schema, shapeOf } from './schema.ts';
 import {
   enumError,
@@ -19,18 +20,15 @@ import {
 
 /**
  * Validates a value against a structural schema, with kube-apiserver's texts. At most SCHEME_LIMITS.maxReportedFaults.
- * Built-in shapes inside of the schema (metadata) are judged by their own rules, not here.
+ * Built-in shapes inside of the schema (metadata) are validated elsewhere, and so are list types (`list-types.ts`).
  *
- * With `old`, the value before an update: a part that did not change and that can be found again in the old value keeps
- * its errors as forgiven, so that objects from before a schema got stricter can still be changed elsewhere (validation
- * ratcheting). Source: kube-openapi pkg/validation/validate, apiextensions apiserver/validation/ratcheting.go and
- * apiserver/schema/listtype.
+ * With `old`, the value before an update, the errors of a part that did not change are dropped, so that an object from
+ * before its schema got stricter can still be changed elsewhere (validation ratcheting). Source: kube-openapi
+ * pkg/validation/validate, apiextensions apiserver/validation/ratcheting.go.
  */
-export function validateSchema(value: Json, schema: Schema, old?: Json): readonly FieldError[] {
+export function valueErrors(value: Json, schema: Schema, old?: Json): readonly FieldError[] {
   const findings = new Findings();
   check({ value, schema, path: '', old }, findings);
-  if (old === undefined || listErrorsIn(old, schema, '').length === 0)
-    for (const error of listErrorsIn(value, schema, '')) findings.add(error);
   return findings.errors.slice(0, SCHEME_LIMITS.maxReportedFaults);
 }
 
@@ -104,9 +102,10 @@ function checkItems(value: readonly Json[], schema: Schema, { path, old }: Place
   findings.passed += 2;
   const { items } = schema;
   if (items !== undefined) {
+    const oldItem = oldItems(schema, old);
     for (const [i, item] of value.entries()) {
       if (findings.isFull) return;
-      check({ value: item, schema: items, path: `${path}[${i}]`, old: oldItem(item, schema, old) }, findings);
+      check({ value: item, schema: items, path: `${path}[${i}]`, old: oldItem(item) }, findings);
     }
   }
   for (const error of listErrors(value, schema, path)) findings.add(error);
@@ -118,8 +117,11 @@ function checkProperties(value: JsonObject, schema: Schema, { path, old }: Place
     if (findings.isFull) return;
     const property = propertyOf(schema, name);
     if (property === undefined) continue;
-    const before = isObject(old) && Object.hasOwn(old, name) ? old[name] : undefined;
-    check({ value: value[name] ?? null, schema: property, path: joined(path, name), old: before }, findings);
+    // Restrictions of apiVersion and kind always apply.
+    const isRatcheted = path !== '' || (name !== 'apiVersion' && name !== 'kind');
+    const before = isRatcheted && isObject(old) && Object.hasOwn(old, name) ? old[name] : undefined;
+    const at = property === schema.additionalProperties ? `${path}.${name}` : joined(path, name);
+    check({ value: value[name] ?? null, schema: property, path: at, old: before }, findings);
   }
   for (const error of objectErrors(value, schema, path)) findings.add(error);
 }
@@ -165,98 +167,37 @@ function checkComposed(place: Place, schema: Schema, findings: Findings): void {
 const nearest = (outcomes: readonly Findings[]): Findings =>
   outcomes.reduce((best, one) => (one.passed > best.passed ? one : best));
 
-/** The item of an old list that an item continues: only lists with keys can tell. */
-function oldItem(item: Json, schema: Schema, old: Json | undefined): Json | undefined {
-  if (schema.listType !== 'map' || !isArray(old)) return undefined;
-  const keys = keysOf(item, schema);
-  return old.find((one) => equalJson(keysOf(one, schema), keys));
+/** Returns a function that finds the old version of an item. Only the items of a map list have one. */
+function oldItems(schema: Schema, old: Json | undefined): (item: Json) => Json | undefined {
+  if (schema.listType !== 'map' || !isArray(old)) return () => undefined;
+  const keyOf = (item: Json): string => sortedJson(keysOf(item, schema));
+  // Of items with equal keys, the first one counts.
+  const byKey = new Map(old.map((item) => [keyOf(item), item] as const).reverse());
+  return (item) => byKey.get(keyOf(item));
 }
 
-/** Equal to what it was; the order in lists with keys does not count. */
+/** Reports whether a value equals its old one. The order of a map list does not count; an undeclared field does. */
 function isUnchanged({ value, schema: lazy, old }: Pick<Place, 'value' | 'schema' | 'old'>): boolean {
   const schema = shapeOf(lazy);
   if (isArray(value) && isArray(old) && schema.listType === 'map' && schema.items !== undefined) {
     const { items } = schema;
+    const oldItem = oldItems(schema, old);
     return (
       value.length === old.length &&
-      value.every((item) => isUnchanged({ value: item, schema: items, old: oldItem(item, schema, old) }))
+      value.every((item) => isUnchanged({ value: item, schema: items, old: oldItem(item) }))
     );
   }
   if (isObject(value) && isObject(old)) {
     const names = Object.keys(value);
     return (
       names.length === Object.keys(old).length &&
-      names.every((name) =>
-        isUnchanged({ value: value[name] ?? null, schema: propertyOf(schema, name) ?? {}, old: old[name] }),
-      )
+      names.every((name) => {
+        const property = propertyOf(schema, name);
+        return (
+          property !== undefined && isUnchanged({ value: value[name] ?? null, schema: property, old: ownOf(old, name) })
+        );
+      })
     );
   }
   return equalJson(value, old);
-}
-
-/** Lists that are sets or maps hold nothing twice. */
-function listErrorsIn(value: Json, lazy: Schema, path: string): readonly FieldError[] {
-  if (lazy.proto !== undefined) return [];
-  const schema = shapeOf(lazy);
-  const errors: FieldError[] = [];
-  if (isArray(value)) {
-    if (schema.listType === 'set') errors.push(...repeated(value, path));
-    if (schema.listType === 'map') errors.push(...repeatedKeys(value, schema, path));
-    if (schema.items !== undefined)
-      for (const [i, item] of value.entries())
-        if (typeof item === 'object') errors.push(...listErrorsIn(item, schema.items, `${path}[${i}]`));
-  } else if (isObject(value)) {
-    for (const name in value) {
-      const inner = value[name];
-      if (typeof inner !== 'object') continue;
-      const property = propertyOf(schema, name);
-      const isKnown = schema.properties !== undefined && Object.hasOwn(schema.properties, name);
-      if (property !== undefined)
-        errors.push(...listErrorsIn(inner, property, isKnown ? joined(path, name) : `${path}[${name}]`));
-    }
-  }
-  return errors;
-}
-
-function repeatedKeys(list: readonly Json[], schema: Schema, path: string): readonly FieldError[] {
-  const other = list.findIndex((item) => item !== null && !isObject(item));
-  if (other >= 0)
-    return [fieldInvalid(`${path}[${other}]`, list[other], 'must be an object for an array of list-type map')];
-  return repeated(
-    list.map((item) => keysOf(item, schema)),
-    path,
-  );
-}
-
-/** Each value that comes again is reported once. */
-function repeated(list: readonly Json[], path: string): readonly FieldError[] {
-  const errors: FieldError[] = [];
-  const times = new Map<string, number>();
-  for (const [i, item] of list.entries()) {
-    const text = canonical(item);
-    const seen = times.get(text) ?? 0;
-    if (seen === 1) errors.push(fieldDuplicate(`${path}[${i}]`, item));
-    times.set(text, seen + 1);
-  }
-  return errors;
-}
-
-/** The keys of a map list's item; an absent key counts with its default. */
-function keysOf(item: Json, schema: Schema): JsonObject {
-  const keys: JsonObject = {};
-  if (!isObject(item)) return keys;
-  const properties = schema.items === undefined ? undefined : shapeOf(schema.items).properties;
-  for (const name of schema.listMapKeys ?? []) {
-    const value = item[name] ?? properties?.[name]?.default;
-    if (value !== undefined) keys[name] = value;
-  }
-  return keys;
-}
-
-/** JSON with names in order: equal values are equal texts. */
-function canonical(value: Json): string {
-  if (isArray(value)) return `[${value.map(canonical).join(',')}]`;
-  if (!isObject(value)) return writeJson(value);
-  const names = Object.keys(value).sort();
-  return `{${names.map((name) => `${JSON.stringify(name)}:${canonical(value[name] ?? null)}`).join(',')}}`;
 }

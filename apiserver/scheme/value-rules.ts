@@ -7,8 +7,9 @@ import {
   fieldTooMany,
   fieldTypeInvalid,
 } from '../errors.ts';
-import { writeJson } from './exact-json.ts';
+import { sortedJson } from './exact-json.ts';
 import { formatAccepts, formatOf } from './formats.ts';
+import { goFloat, withSortedKeys } from './go-text.ts';
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
 import { matches } from './patterns.ts';
 import type { Schema } from './schema.ts';
@@ -95,9 +96,9 @@ export function numberErrors(value: number | bigint, schema: Schema, path: strin
     const factor = limit(schema.multipleOf, 'MultipleOf');
     if (factor <= 0)
       errors.push(
-        fieldInvalid(path, factor, `factor MultipleOf declared for ${path} must be positive: ${goNumber(factor)}`),
+        fieldInvalid(path, factor, `factor MultipleOf declared for ${path} must be positive: ${goFloat(factor)}`),
       );
-    else if (!isMultiple(value, factor)) refuse(`should be a multiple of ${goNumber(factor)}`);
+    else if (!isMultiple(value, factor)) refuse(`should be a multiple of ${goFloat(factor)}`);
   }
   if (schema.maximum !== undefined) {
     const maximum = limit(schema.maximum, 'Maximum boundary');
@@ -134,30 +135,28 @@ const isWhole = (value: number | bigint): boolean => typeof value === 'bigint' |
 
 function isMultiple(value: number | bigint, factor: number): boolean {
   if (typeof value === 'bigint' && Number.isInteger(factor)) return value % BigInt(factor) === 0n;
-  const quotient = Math.abs(factor < 1 ? (1 / factor) * Number(value) : Number(value) / factor);
-  const whole = Math.trunc(quotient);
-  return quotient === whole || (whole !== 0 && (quotient - whole) / (quotient + whole) < 1e-9);
+  const quotient = factor < 1 ? (1 / factor) * Number(value) : Number(value) / factor;
+  // Decimal fractions are not exact in binary: 1.15 / 0.01 is a little less than 115.
+  const nearest = Math.round(quotient);
+  return Number.isSafeInteger(nearest) && (quotient === nearest || Math.abs(quotient / nearest - 1) < 1e-9);
 }
 
 /** A bound in a message: whole beside a whole number. */
 const printed = (bound: number, value: number | bigint): string =>
-  isWhole(value) && Number.isInteger(bound) ? BigInt(bound).toString() : goNumber(bound);
-
-/** A float as Go's %v prints it: with an exponent from a million on. */
-function goNumber(value: number): string {
-  const [digits, exponent] = value.toExponential().split('e') as [string, string];
-  const power = Number(exponent);
-  if (power >= -4 && power < 6) return String(value);
-  return `${digits}e${power < 0 ? '-' : '+'}${String(Math.abs(power)).padStart(2, '0')}`;
-}
+  isWhole(value) && Number.isInteger(bound) ? BigInt(bound).toString() : goFloat(bound);
 
 /** A value that is not among those listed. Null is in no list. */
 export function enumError(value: Json, allowed: readonly Json[] | undefined, path: string): FieldError | undefined {
   if (allowed === undefined || allowed.length === 0) return undefined;
-  if (value !== null && allowed.some((one) => equalJson(one, value))) return undefined;
-  const texts = allowed.map((one) => (typeof one === 'string' ? one : writeJson(one)));
-  return fieldNotSupported(fieldAt(path), value, texts);
+  let known = enums.get(allowed);
+  if (known === undefined) enums.set(allowed, (known = new Set(allowed.map((one) => sortedJson(one)))));
+  if (value !== null && known.has(sortedJson(value))) return undefined;
+  // kube-apiserver converts a number to the type of each allowed value, which drops the fraction for an integer.
+  if (typeof value === 'number' && known.has(String(Math.trunc(value)))) return undefined;
+  const texts = allowed.map((one) => (typeof one === 'string' ? one : sortedJson(one)));
+  return fieldNotSupported(fieldAt(path), withSortedKeys(value), texts);
 }
+const enums = new WeakMap<readonly Json[], ReadonlySet<string>>();
 
 /** The sizes of a list. */
 export function listErrors(value: readonly Json[], schema: Schema, path: string): readonly FieldError[] {
@@ -186,9 +185,15 @@ export function objectErrors(value: JsonObject, schema: Schema, path: string): r
         errors.push(fieldInvalid(fieldAt(path), name, `${path}.${name} in body is a forbidden property`));
   }
   for (const name of schema.required ?? [])
-    if (value[name] === undefined) errors.push(fieldRequired(joined(path, name), ''));
+    if (!Object.hasOwn(value, name) || value[name] === undefined) errors.push(fieldRequired(joined(path, name), ''));
   return errors;
 }
+
+/** Returns the error of a value that was validated alone, with the path at which the value is. */
+export const below = (path: string, error: FieldError): FieldError => ({
+  ...error,
+  field: error.field === NO_FIELD || error.field === '' ? path : `${path}.${error.field.replace(/^\./, '')}`,
+});
 
 export const joined = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 

@@ -12,13 +12,13 @@ export const CRD_STORAGE_PATH = 'apiextensions.k8s.io/customresourcedefinitions'
  * apiextensions.k8s.io/v1.
  */
 export function customResourceDefinitions(services: BuiltInServices): ResourceDefinition {
-  const { beginDeletion, ...rules } = services.customResourceDefinitions ?? {};
+  const { beginDeletion, validateStatus = () => [], ...rules } = services.customResourceDefinitions ?? {};
   return defineKind(customResourceDefinition, {
     plural: 'customresourcedefinitions',
     shortNames: ['crd', 'crds'],
     categories: ['api-extensions'],
     scope: 'Cluster',
-    subresources: [statusOf(customResourceDefinition)],
+    subresources: [statusOf(customResourceDefinition, { validate: validateStatus })],
     generationOf: ({ spec }) => spec,
     defaults: setDefaults,
     ...rules,
@@ -29,7 +29,9 @@ export function customResourceDefinitions(services: BuiltInServices): ResourceDe
 }
 
 /** Source: apiextensions v1 defaults.go. */
-function setDefaults({ spec }: CustomResourceDefinition): void {
+function setDefaults({ spec, status }: CustomResourceDefinition): void {
+  const storage = spec.versions?.find((version) => version.storage);
+  if (storage !== undefined && !status.storedVersions?.length) status.storedVersions = [storage.name];
   spec.conversion ??= { strategy: 'None' };
   const service = spec.conversion.webhook?.clientConfig?.service;
   if (service !== undefined) service.port ??= 443;

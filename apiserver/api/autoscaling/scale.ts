@@ -1,5 +1,5 @@
 import { type FieldError, invalid } from '../../errors.ts';
-import type { ResourceDefinition, Subresource } from '../../registry/definition.ts';
+import type { ResourceDefinition, Subresource, View } from '../../registry/definition.ts';
 import { copyJson } from '../../scheme/defaults.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
 import { type ObjectMeta, objectMeta } from '../../scheme/meta-v1.ts';
@@ -52,7 +52,10 @@ export interface ScaleFacts<T> {
 }
 
 /** `/scale` of a built-in kind: its number of replicas, read and written alike for every kind that has one. */
-export function scaleOf<T extends Scalable>(_shape: Shape<T>, facts: ScaleFacts<T>): Subresource {
+export function scaleOf<T extends Scalable>(
+  _shape: Shape<T>,
+  facts: ScaleFacts<T>,
+): Subresource & { readonly view: View } {
   return {
     name: 'scale',
     verbs: ['get', 'update', 'patch'],

@@ -3,19 +3,12 @@
  * docs/internals/kubernetes-differences.md.
  */
 export const KNOWN_DIFFERENCES: Readonly<Record<string, readonly string[]>> = {
-  'apiextensions/custom-resource': [
-    'create spec.resource={"apiVersion":"v1","kind":"Pod","metadata":{"odd":1,"labels":{"a":5}}}',
-    'create kind="Other"',
-    'create apiVersion="case-parts.io/v9"',
-    'PUT /{name}/scale?dryRun=All {"apiVersion":"autoscaling/v1","kind":"Scale","metadata":{"name":"case-part"},"spec":{"replicas":9}}',
-    'PATCH /{name}/scale?dryRun=All merge {"spec":{"replicas":-1}}',
-  ],
+  'apiextensions/custom-resource': ['create kind="Other"', 'create apiVersion="case-parts.io/v9"'],
   'apiextensions/custom-resource-definition': [
     'base',
-    'create metadata.name="gadgets.case-new.io" spec.group="case-new.io" spec.versions[0].schema.openAPIV3Schema={"type":"object","properties":{"x":{"type":"string","unknownWord":1}}}',
     'create metadata.name="gadgets.case-new.io" spec.group="case-new.io" without spec.versions',
+    'create metadata.name="gadgets.case-new.io" spec.group="case-new.io" spec.versions[0].schema.openAPIV3Schema={"type":"object","properties":{"x":{"type":"string","unknownWord":1}}}',
     'create metadata.name="gadgets.case-new.io" spec.group="case-new.io" spec.versions[0].subresources={"status":{}} spec.versions[0].schema.openAPIV3Schema={"type":"object","maxProperties":5}',
-    'status status.storedVersions=[]',
   ],
   'cel/costs': ['duration(dyn(5))'],
   'cel/mistakes': [

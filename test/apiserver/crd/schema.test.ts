@@ -5,7 +5,7 @@ import { settleNames } from '../../../apiserver/crd/names.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import { applyDefaults } from '../../../apiserver/scheme/defaults.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
-import { validateSchema } from '../../../apiserver/scheme/validate.ts';
+import { valueErrors } from '../../../apiserver/scheme/validate.ts';
 import { object, SCHEMA, spec, told, widgetCrd } from './crds.ts';
 
 describe('a schema is refused', () => {
@@ -186,9 +186,9 @@ test('a bound above 2^53 is a float, and a default there is exact', () => {
   const value: JsonObject = { spec: {} };
   applyDefaults(value, schema);
   assert.deepEqual(value, { spec: { id: 9007199254740993n } });
-  assert.deepEqual(validateSchema(value, schema), []);
+  assert.deepEqual(valueErrors(value, schema), []);
   assert.match(
-    validateSchema({ spec: { id: 9123456789012345678n } }, schema)[0]?.message ?? '',
+    valueErrors({ spec: { id: 9123456789012345678n } }, schema)[0]?.message ?? '',
     /should be less than or equal to 9100000000000000000/,
   );
 });

@@ -7,7 +7,7 @@ import { crdStrategy } from '../../../apiserver/crd/strategy.ts';
 import { applyDefaults } from '../../../apiserver/scheme/defaults.ts';
 import { at, type KubeObject } from '../../../apiserver/scheme/json.ts';
 import { prune } from '../../../apiserver/scheme/prune.ts';
-import { validateSchema } from '../../../apiserver/scheme/validate.ts';
+import { valueErrors } from '../../../apiserver/scheme/validate.ts';
 import { object, widgetCrd } from './crds.ts';
 
 describe('what a CRD serves', () => {
@@ -82,8 +82,8 @@ describe('what a CRD serves', () => {
     assert.deepEqual(prune(object_, definition.schema), ['spec.extra']);
     applyDefaults(object_, definition.schema);
     assert.equal(at(object_, 'spec', 'color'), 'blue');
-    assert.deepEqual(validateSchema(object_, definition.schema), []);
-    assert.match(validateSchema({ ...object_, spec: {} }, definition.schema)[0]?.field ?? '', /spec.size/);
+    assert.deepEqual(valueErrors(object_, definition.schema), []);
+    assert.match(valueErrors({ ...object_, spec: {} }, definition.schema)[0]?.field ?? '', /spec.size/);
   });
   it('keeps status and spec apart', () => {
     const old = widget();
@@ -143,5 +143,5 @@ it('a scale subresource reads and writes where the CRD says', () => {
   assert.deepEqual([seen?.['spec'], seen?.['status']], [{ replicas: 2 }, { replicas: 1, selector: 'app=a' }]);
   const next = view?.write(widget, { metadata: { name: 'a', namespace: 'default' }, spec: { replicas: 5 } });
   assert.deepEqual(next?.['spec'], { r: 5 });
-  assert.throws(() => view?.read({ metadata: {}, spec: {} }), /spec replicas field/);
+  assert.throws(() => view?.checkReadable?.({ metadata: {}, spec: {} }), /spec replicas field/);
 });

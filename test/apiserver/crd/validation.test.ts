@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { settleNames } from '../../../apiserver/crd/names.ts';
-import { validateCrdUpdate } from '../../../apiserver/crd/validation.ts';
+import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { told, widgetCrd } from './crds.ts';
 
@@ -119,7 +119,7 @@ describe('a CRD is refused', () => {
     settleNames(old, [], 'now');
     const next = widgetCrd(undefined, { scope: 'Cluster' });
     assert.deepEqual(
-      validateCrdUpdate(next, old).map(({ field, message }) => `${field}: ${message.slice(0, 60)}`),
+      validateCrd(next, old).map(({ field, message }) => `${field}: ${message.slice(0, 60)}`),
       ['spec.scope: Invalid value: "Cluster": field is immutable'],
     );
   });

@@ -5,10 +5,11 @@ import { decodeEmbedded, embeddedErrors } from '../../../apiserver/scheme/embedd
 import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
 import { formatAccepts } from '../../../apiserver/scheme/formats.ts';
 import type { Json, JsonObject } from '../../../apiserver/scheme/json.ts';
+import { duplicateErrors } from '../../../apiserver/scheme/list-types.ts';
 import { matches, patternError } from '../../../apiserver/scheme/patterns.ts';
 import { prune } from '../../../apiserver/scheme/prune.ts';
 import type { Schema } from '../../../apiserver/scheme/schema.ts';
-import { validateSchema } from '../../../apiserver/scheme/validate.ts';
+import { valueErrors } from '../../../apiserver/scheme/validate.ts';
 
 const object = (properties: Record<string, Schema>, rest: Schema = {}): Schema => ({
   type: 'object',
@@ -212,9 +213,9 @@ test('validation says what is wrong as the real server does', () => {
     [{ not: text }, 'a', ['<nil>: Invalid value: "": "spec.x" must not validate the schema (not)']],
   ];
   for (const [schema, value, errors] of rows) {
-    const found = validateSchema({ spec: { x: value } }, spec(schema)).map(
-      (error) => `${error.field}: ${error.message}`,
-    );
+    const found = [valueErrors, duplicateErrors]
+      .flatMap((check) => check({ spec: { x: value } }, spec(schema)))
+      .map((error) => `${error.field}: ${error.message}`);
     assert.deepEqual(found, errors, writeJson(schema));
   }
 });
@@ -227,7 +228,7 @@ test('recursive schemas are walked as deep as the value goes', () => {
   const value: JsonObject = { children: [{ children: [{ extra: 1 }] }] };
   assert.deepEqual(prune(value, tree), ['children[0].children[0].extra']);
   applyDefaults(value, tree);
-  assert.deepEqual(validateSchema(value, tree), []);
+  assert.deepEqual(valueErrors(value, tree), []);
   assert.equal(JSON.stringify(value), '{"children":[{"children":[{"name":"n"}],"name":"n"}],"name":"n"}');
 });
 
@@ -265,7 +266,7 @@ test('what was wrong before a schema got stricter may stay, and nothing else', (
     [{ list: [{ name: 'a', size: 'XL' }, { name: 'b' }] }, ['list[0].size']],
   ];
   for (const [change, wrong] of rows) {
-    const found = validateSchema({ ...old, ...change }, schema, old).map(({ field }) => field);
+    const found = valueErrors({ ...old, ...change }, schema, old).map(({ field }) => field);
     assert.deepEqual(found, wrong, JSON.stringify(change));
   }
 });

@@ -1,0 +1,95 @@
+import type { CustomResourceDefinitionVersion, JSONSchemaProps } from '../api/apiextensions/crd-schema.ts';
+import { goQuoted } from '../errors.ts';
+import type { Strategy, Subresource } from '../registry/definition.ts';
+import { applyDefaults, copyJson } from '../scheme/defaults.ts';
+import { isObject, type KubeObject } from '../scheme/json.ts';
+import { evaluateRules } from './rule-evaluation.ts';
+import { type RuleNode, ruleTree } from './rule-tree.ts';
+import { scaleErrors, scaleStatusErrors, scaleSubresource } from './scale.ts';
+import { schemaOf } from './schema-of.ts';
+import { isSet, someSchema } from './schema-tree.ts';
+
+/** Returns the rules for the custom resources of a version. Source: apiextensions registry/customresource. */
+export function strategyOf({ schema, subresources }: CustomResourceDefinitionVersion): Strategy {
+  const props = schema?.openAPIV3Schema;
+  const hasStatus = subresources?.status !== undefined;
+  const hasRules = props !== undefined && someSchema(props, (one) => isSet(one, 'x-kubernetes-validations'));
+  const scale = subresources?.scale;
+  return {
+    allowUnconditionalUpdate: false,
+    warnings: finalizerWarnings,
+    ...(scale === undefined ? {} : { validate: (object) => scaleErrors(object, scale) }),
+    ...(hasRules ? { rules: rulesOf(props) } : {}),
+    // Everything but metadata is desired state, except the status where it is a subresource.
+    generationOf: (object) => {
+      const { metadata: _m, apiVersion: _v, kind: _k, ...content } = object;
+      if (hasStatus) delete content['status'];
+      return content;
+    },
+    ...(hasStatus ? ignoringStatus(props) : {}),
+  };
+}
+
+/** Returns `/status` and `/scale`, as far as the version has them. */
+export function subresourcesOf({ subresources = {} }: CustomResourceDefinitionVersion): readonly Subresource[] {
+  const { status, scale } = subresources;
+  const validateUpdate = (next: KubeObject) => (scale === undefined ? [] : scaleStatusErrors(next, scale));
+  return [...(status ? [{ ...STATUS, validateUpdate }] : []), ...(scale ? [scaleSubresource(scale)] : [])];
+}
+
+function ignoringStatus(props: JSONSchemaProps | undefined): Strategy {
+  const status = schemaOf(props?.properties?.['status']);
+  return {
+    prepareForCreate: (object) => {
+      // A client's status does not count; the schema's default does.
+      if (status.default === undefined) delete object['status'];
+      else object['status'] = copyJson(status.default);
+      if (isObject(object['status'])) applyDefaults(object['status'], status);
+    },
+    prepareForUpdate: (object, old) => {
+      if (old['status'] === undefined) delete object['status'];
+      else object['status'] = old['status'];
+    },
+  };
+}
+
+/** The CEL rules are compiled when the first object is written. */
+function rulesOf(props: JSONSchemaProps | undefined): NonNullable<Strategy['rules']> {
+  let tree: RuleNode | undefined;
+  return (object, old) => {
+    tree ??= ruleTree(props, true);
+    return tree === undefined ? [] : evaluateRules(tree, object, { old });
+  };
+}
+
+const STANDARD_FINALIZERS = ['orphan', 'foregroundDeletion', 'kubernetes'];
+
+/** Warns of each added finalizer without a domain. */
+function finalizerWarnings(object: KubeObject, old: KubeObject | undefined): readonly string[] {
+  const unqualified = (object.metadata?.finalizers ?? []).filter((name) => !name.includes('/'));
+  if (unqualified.length === 0) return [];
+  const known = new Set([...STANDARD_FINALIZERS, ...(old?.metadata?.finalizers ?? [])]);
+  return [...new Set(unqualified.filter((name) => !known.has(name)))].sort().map((name) => {
+    const advice = `prefer a domain-qualified finalizer name${name.includes('.') ? ' including a path (/)' : ''}`;
+    return `metadata.finalizers: ${goQuoted(name)}: ${advice} to avoid accidental conflicts with other finalizer writers`;
+  });
+}
+
+/** PUT and PATCH of /status: everything is the old object's but status and managedFields. */
+const STATUS: Subresource = {
+  name: 'status',
+  verbs: ['get', 'patch', 'update'],
+  resetFields: ['apiVersion', 'kind', 'metadata', 'spec'],
+  prepareForUpdate: (next, old) => {
+    const status = next['status'];
+    const managedFields = next.metadata?.managedFields;
+    for (const name of Object.keys(next)) delete next[name];
+    Object.assign(next, old);
+    const metadata = { ...old.metadata };
+    if (managedFields === undefined) delete metadata.managedFields;
+    else metadata.managedFields = managedFields;
+    next.metadata = metadata;
+    if (status === undefined) delete next['status'];
+    else next['status'] = status;
+  },
+};
