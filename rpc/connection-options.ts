@@ -19,3 +19,7 @@ export const CONNECTION_DEFAULTS: ConnectionOptions = {
   keepaliveTimeMs: RPC_LIMITS.keepaliveTimeMs,
   keepaliveTimeoutMs: RPC_LIMITS.keepaliveTimeoutMs,
 };
+
+/** The gRPC servers: `own` is rpc/grpc, `grpc-js` is the library, which needs several times the CPU for a call. */
+export const TRANSPORT_NAMES = ['own', 'grpc-js'] as const;
+export type TransportName = (typeof TRANSPORT_NAMES)[number];

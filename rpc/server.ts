@@ -5,6 +5,7 @@ import type { KvClient } from '../client/kv-client.ts';
 import type { Logger } from '../io/interfaces.ts';
 import type { RejectedConnection } from '../io/node/tls/server.ts';
 import type { TlsSource } from '../io/node/tls/source.ts';
+import type { TransportName } from './connection-options.ts';
 import { CONNECTION_DEFAULTS, type ConnectionOptions } from './connection-options.ts';
 import { ANY_ORIGIN } from './gateway/cors.ts';
 import { jsonGateway } from './gateway/gateway.ts';
@@ -17,9 +18,6 @@ import { type Listener, type ListenOptions, listen } from './listener.ts';
 import { type MemberView, REMOTE_MEMBER } from './member-view.ts';
 import { RpcMetrics } from './metrics.ts';
 import { etcdHandlers } from './services.ts';
-
-/** `own`: rpc/grpc. `grpc-js`: the library, which does the same at several times the cost. */
-export type TransportName = 'own' | 'grpc-js';
 
 export interface EtcdServerOptions {
   /** The store that is served. Stays open when the server closes. */

@@ -10,6 +10,7 @@ import { APISERVER_FLAGS } from '../flags/apiserver-flags.ts';
 import { grouped } from '../flags/apiserver-groups.ts';
 import { isLoopback } from '../flags/exposure.ts';
 import { type Flag, FlagReader, type Given } from '../flags/flag.ts';
+import { GRPC_TRANSPORT_FLAG, grpcTransportOf } from '../flags/grpc-transport.ts';
 import { logLevelOf } from '../flags/log-level.ts';
 import { assertCanListen, checkDirectory } from '../run/preflight.ts';
 import type { LocalCluster } from '../up/cluster.ts';
@@ -48,6 +49,7 @@ const UP_FLAGS: readonly Flag[] = [
     value: 'PORT',
     help: `its port; 0 picks a free one (default: ${CONSOLE_PORT}, a free one with --port 0)`,
   },
+  GRPC_TRANSPORT_FLAG,
   { name: 'log-level', value: 'LEVEL', help: 'of the files in DIR/logs', default: 'info' },
 ];
 
@@ -87,6 +89,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
   const flags = new FlagReader([...UP_FLAGS.map((flag) => ({ ...flag })), ...PASSED], given);
   await checkPassed(given);
   logLevelOf(flags.text('log-level'));
+  const memberArgs = flags.has('grpc-transport') ? [`--grpc-transport=${grpcTransportOf(flags)}`] : [];
   const dataDir = flags.directory('data-dir');
   const { planCluster, checkMembers, savePlan, assertPortsFree, keptSettings } = await import('../up/plan.ts');
   const members = flags.has('members') ? flags.integer('members', 1) : undefined;
@@ -130,6 +133,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
       plan,
       storePki,
       script: fileURLToPath(new URL('../main.js', import.meta.url)),
+      memberArgs,
       apiServerArgs: [
         `--simulated-nodes=${nodes}`,
         ...(given.has('controllers') ? [] : [`--controllers=*,${WORKLOADS}`]),

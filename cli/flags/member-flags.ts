@@ -1,5 +1,6 @@
 import { POLLING_LIMITS } from '../../io/node/polling.ts';
 import type { Flag } from './flag.ts';
+import { GRPC_TRANSPORT_FLAG } from './grpc-transport.ts';
 import { FLAGS_WITHOUT_EFFECT, RENAMED } from './member-flags-without-effect.ts';
 
 /** A group of flags with its heading. */
@@ -31,6 +32,7 @@ export const MEMBER_SECTIONS: readonly FlagSection[] = [
       bytes('max-request-bytes', 'largest request that writes', '1572864'),
       count('max-txn-ops', 'operations of a transaction', '128'),
       count('max-concurrent-streams', 'calls at once on one connection; never more than 100000', '4294967295'),
+      GRPC_TRANSPORT_FLAG,
       duration('grpc-keepalive-min-time', 'how often a client may ping', '5s'),
       duration('grpc-keepalive-interval', 'silence after which a client is pinged (etcd: 2h); 0: never', '30s'),
       duration('grpc-keepalive-timeout', 'how long a pinged client may take to answer', '20s'),

@@ -6,12 +6,13 @@ import { POLLING_LIMITS } from '../../io/node/polling.ts';
 import { type InitialMember, type MemberConfig, peerAddressOf } from '../../member/config.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import type { AutoCompaction } from '../../member/upkeep/auto-compactor.ts';
-import type { ConnectionOptions } from '../../rpc/connection-options.ts';
+import type { ConnectionOptions, TransportName } from '../../rpc/connection-options.ts';
 import { UsageError } from '../usage-error.ts';
 import { authOptions } from './auth-options.ts';
 import { browserGuardFlags, exposureNotices } from './exposure.ts';
 import { enabledFeatureGates, SERVED_GATES } from './feature-gates.ts';
 import { FlagReader, type Given, urlFault, withoutSlash } from './flag.ts';
+import { grpcTransportOf } from './grpc-transport.ts';
 import { type LogOptions, logOptions } from './log-options.ts';
 import { MEMBER_FLAGS } from './member-flags.ts';
 import type { Notice } from './member-sources.ts';
@@ -28,6 +29,7 @@ export interface MemberOptions {
   readonly hostWhitelist: readonly string[] | undefined;
   readonly servesGateway: boolean;
   readonly connections: ConnectionOptions;
+  readonly transport: TransportName;
   readonly clientTls: TlsChoice | undefined;
   /** Common names in client certificates stand for users. */
   readonly trustsCertificates: boolean;
@@ -64,6 +66,7 @@ export function memberOptions(settings: Given): MemberOptions {
     hostWhitelist: hosts.length === 0 || hosts.includes('*') ? undefined : hosts,
     servesGateway: flags.bool('enable-grpc-gateway'),
     connections: connectionOptions(flags),
+    transport: grpcTransportOf(flags),
     clientTls: clientTls(flags, clientUrls),
     trustsCertificates: flags.bool('client-cert-auth'),
     peerTls: peerTls(flags, [...urls.peer, ...urls.advertisePeer]),

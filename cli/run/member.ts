@@ -135,6 +135,7 @@ function edgeOf(
     hostWhitelist,
     servesGateway: options.servesGateway,
     connections,
+    transport: options.transport,
     ...(maxRequestBytes === undefined ? {} : { maxRequestBytes }),
     ...(clientTls === undefined ? {} : { tls: clientTls }),
     trustsCertificates: options.trustsCertificates,

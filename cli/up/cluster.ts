@@ -22,6 +22,8 @@ export interface LocalClusterOptions {
   readonly script: string;
   /** Further flags of every API server. */
   readonly apiServerArgs: readonly string[];
+  /** Additional flags of every member. */
+  readonly memberArgs: readonly string[];
   readonly environment: NodeJS.ProcessEnv;
   readonly logLevel: string;
   /** The cluster was planned a moment ago: its token is new, and no member of it has ever run. */
@@ -176,6 +178,7 @@ export class LocalCluster {
       ...['--client-cert-auth', '--trusted-ca-file', storePki.ca],
       ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
       ...['--initial-cluster', cluster, '--initial-cluster-token', plan.token, '--log-level', logLevel],
+      ...this.#options.memberArgs,
       ...guards.filter(([name]) => !environment[variableOf(name)]).map(([name, value]) => `--${name}=${value}`),
     ];
   }

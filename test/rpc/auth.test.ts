@@ -24,7 +24,8 @@ import {
   WatchService,
 } from '../../proto/gen/etcd.ts';
 import type { Method } from '../../proto/method.ts';
-import { type EtcdServer, type EtcdServerOptions, serveEtcd, type TransportName } from '../../rpc/server.ts';
+import type { TransportName } from '../../rpc/connection-options.ts';
+import { type EtcdServer, type EtcdServerOptions, serveEtcd } from '../../rpc/server.ts';
 import { Authority, pemOf } from '../kit/authority.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { CHEAP_AUTH, guard, login, PASSWORDS, watchComesTo } from '../member/auth-kit.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { after, before, suite, test } from 'node:test';
+import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EMPTY_BYTES, prefixEnd, utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
@@ -8,18 +8,19 @@ import { GrpcCode } from '../../client/status.ts';
 import { decodeKeyValue, ElectionService, EMPTY_RANGE_REQUEST, LockService } from '../../proto/gen/etcd.ts';
 import { eventually } from '../kit/process.ts';
 import { MethodClient } from './concurrency-client.ts';
+import { eachTransport } from './fake-kv.ts';
 import { type Members, startMembers } from './members.ts';
 
 const TIMEOUT = { timeout: 40_000 };
 const SOON = { timeoutMs: 10_000, everyMs: 20 };
 
-suite('locks and elections on three members', () => {
+eachTransport('locks and elections on three members', {}, (_, transport) => {
   let members: Members;
   let kv: KvClient;
   let clients: readonly MethodClient[] = [];
 
   before(async () => {
-    members = await startMembers(3);
+    members = await startMembers(3, ['--grpc-transport', transport]);
     kv = connectKvClient({ endpoints: members.urls });
     clients = members.urls.map((url) => new MethodClient(url));
   }, TIMEOUT);

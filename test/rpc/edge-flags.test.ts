@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { suite, test } from 'node:test';
 import { Registry } from 'prom-client';
+import type { TransportName } from '../../rpc/connection-options.ts';
 import { CONNECTION_DEFAULTS } from '../../rpc/connection-options.ts';
-import { type EtcdServerOptions, serveEtcd, type TransportName } from '../../rpc/server.ts';
+import { type EtcdServerOptions, serveEtcd } from '../../rpc/server.ts';
 import { fakeKv } from './fake-kv.ts';
 import { exchange } from './raw-http.ts';
 

@@ -3,8 +3,10 @@ import { Registry } from 'prom-client';
 import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { EMPTY_RANGE_RESPONSE, EMPTY_RESPONSE_HEADER, EMPTY_STATUS_RESPONSE } from '../../proto/gen/etcd.ts';
+import type { TransportName } from '../../rpc/connection-options.ts';
+import { TRANSPORT_NAMES } from '../../rpc/connection-options.ts';
 import type { MemberView } from '../../rpc/member-view.ts';
-import { type EtcdServer, serveEtcd, type TransportName } from '../../rpc/server.ts';
+import { type EtcdServer, serveEtcd } from '../../rpc/server.ts';
 
 /** A healthy store without content; what a test needs otherwise it overrides. */
 export function fakeKv(overrides: Partial<KvClient> = {}): KvClient {
@@ -78,7 +80,7 @@ export function eachTransport(
   options: { readonly skip?: boolean },
   body: (serveFake: (kv: KvClient, member?: MemberView) => Promise<FakeServer>, transport: TransportName) => void,
 ): void {
-  for (const transport of ['own', 'grpc-js'] as const) {
+  for (const transport of TRANSPORT_NAMES) {
     suite(`${name} (${transport})`, options, () => body((kv, member) => serveFake(kv, member, transport), transport));
   }
 }

@@ -12,6 +12,7 @@ import {
   SortOrder,
   SortTarget,
 } from '../../proto/gen/etcd.ts';
+import { TRANSPORT_NAMES } from '../../rpc/connection-options.ts';
 import { RealCluster } from '../member/kit.ts';
 import { type FakeServer, serveFake } from './fake-kv.ts';
 
@@ -21,8 +22,8 @@ const ALL: RangeRequest = { ...EMPTY_RANGE_REQUEST, key: 's/', rangeEnd: 's0' };
 const BIG: RangeRequest = { ...EMPTY_RANGE_REQUEST, key: 'big/', rangeEnd: 'big0' };
 
 /** RangeStream of a member, asked in its own process and over gRPC. */
-for (const where of ['here', 'over gRPC'] as const) {
-  suite(`a range in pieces, ${where}`, () => {
+for (const where of ['here', ...TRANSPORT_NAMES] as const) {
+  suite(`a range in pieces, ${where === 'here' ? where : `over gRPC (${where})`}`, () => {
     let cluster: RealCluster;
     let server: FakeServer;
     let kv: KvClient;
@@ -31,7 +32,7 @@ for (const where of ['here', 'over gRPC'] as const) {
       cluster = await RealCluster.create(1);
       await cluster.start();
       const local = cluster.client('m1');
-      server = await serveFake(local);
+      server = await serveFake(local, undefined, where === 'here' ? 'own' : where);
       kv = where === 'here' ? local : connectKvClient({ endpoints: [server.url] });
       for (let i = 0; i < KEYS; i++) await put(`s/${String(i).padStart(3, '0')}`, `v${i}`);
       const value = 'x'.repeat(300_000);

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { get } from 'node:https';
 import { connect } from 'node:net';
-import { after, before, suite, test } from 'node:test';
+import { after, before, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { Registry } from 'prom-client';
 import { connectKvClient } from '../../client/grpc-client.ts';
@@ -14,12 +14,12 @@ import { EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import { type EtcdServer, serveEtcd } from '../../rpc/server.ts';
 import { Authority, pemOf } from '../kit/authority.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
-import { fakeKv } from './fake-kv.ts';
+import { eachTransport, fakeKv } from './fake-kv.ts';
 
 const TIMEOUT = { timeout: 20_000 };
 const skip = spawnSync('openssl', ['version']).status !== 0;
 
-suite('TLS on the client port', { skip }, () => {
+eachTransport('TLS on the client port', { skip }, (_, transport) => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let identity: { readonly cert: Buffer; readonly key: Buffer };
   let ca: Buffer;
@@ -44,6 +44,7 @@ suite('TLS on the client port', { skip }, () => {
     const quiet = (): void => undefined;
     return serveEtcd({
       kv: fakeKv(),
+      transport,
       listenUrls: ['https://127.0.0.1:0'],
       tls: new TlsSource({ ...settings, requireClientCertificate }),
       logger: { info: quiet, warn: quiet, error: quiet },
@@ -81,6 +82,7 @@ suite('TLS on the client port', { skip }, () => {
     const quiet = (): void => undefined;
     const server = await serveEtcd({
       kv: fakeKv(),
+      transport,
       listenUrls: ['https://127.0.0.1:0'],
       listenHttpUrls: ['https://127.0.0.1:0'],
       listenMetricsUrls: ['https://127.0.0.1:0', 'http://127.0.0.1:0'],
@@ -132,6 +134,7 @@ suite('TLS on the client port', { skip }, () => {
     const quiet = (): void => undefined;
     const second = serveEtcd({
       kv: fakeKv(),
+      transport,
       listenUrls: [taken],
       tls: new TlsSource(settings),
       logger: { info: quiet, warn: quiet, error: quiet },

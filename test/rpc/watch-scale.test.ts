@@ -9,6 +9,7 @@ import {
   EMPTY_WATCH_CREATE_REQUEST,
   type WatchResponse,
 } from '../../proto/gen/etcd.ts';
+import { eachTransport } from './fake-kv.ts';
 import { type Members, startMembers } from './members.ts';
 
 const TIMEOUT = { timeout: 60_000 };
@@ -20,89 +21,91 @@ let members: Members;
 let writer: KvClient;
 const clients: KvClient[] = [];
 
-before(async () => {
-  members = await startMembers(1, ['--max-request-bytes', String(MAX_REQUEST_BYTES)]);
-  writer = connect();
-});
-after(async () => {
-  await Promise.all(clients.map((client) => client.close()));
-  await members.stop();
-});
+eachTransport('many watchers on a member', {}, (_, transport) => {
+  before(async () => {
+    members = await startMembers(1, ['--max-request-bytes', String(MAX_REQUEST_BYTES), '--grpc-transport', transport]);
+    writer = connect();
+  });
+  after(async () => {
+    await Promise.all(clients.map((client) => client.close()));
+    await members.stop();
+  });
 
-test('2000 watchers of one prefix on 20 streams get every event once and in order', TIMEOUT, async () => {
-  const streams = await Promise.all(Array.from({ length: 20 }, () => watching(connect(), 100)));
-  const reading = streams.map((stream) => readUntil(stream, 100 * 50));
-  const revisions = await putMany(50, 1000);
-  for (const perWatcher of await Promise.all(reading)) {
-    assert.equal(perWatcher.size, 100);
-    for (const seen of perWatcher.values()) assert.deepEqual(seen, revisions);
-  }
-  for (const stream of streams) stream.close();
-});
-
-test('streams that nobody reads cost a bounded memory; what was not read is there when it is', {
-  ...TIMEOUT,
-  skip: process.platform !== 'linux',
-}, async (t) => {
-  const late = await watching(connect(), 20);
-  const unread = await Promise.all(Array.from({ length: 4 }, () => watching(connect(), 250)));
-  const beforeBytes = await residentBytes();
-  const revisions = await putMany(100, 16 * 1024); // 1.6 GB for the watchers without readers
-  const growth = (await residentBytes()) - beforeBytes;
-  t.diagnostic(`grew by ${Math.round(growth / MIB)} MiB`);
-  assert.ok(growth < 400 * MIB, `grew by ${Math.round(growth / MIB)} MiB`);
-  for (const stream of unread) stream.close();
-  const perWatcher = await readUntil(late, 20 * 100);
-  assert.equal(perWatcher.size, 20);
-  for (const seen of perWatcher.values()) assert.deepEqual(seen, revisions);
-  late.close();
-});
-
-test(
-  'a response beyond the largest request and 512 KiB comes in fragments, one right after the other',
-  TIMEOUT,
-  async () => {
-    const keys = Array.from({ length: 30 }, (_, i) => `f/${String(i).padStart(2, '0')}`);
-    for (const key of keys) await writer.put({ ...EMPTY_PUT_REQUEST, key, value: new Uint8Array(100_000) });
-    const stream = connect().watch();
-    const range = { ...EMPTY_WATCH_CREATE_REQUEST, key: 'f/', rangeEnd: 'f0', prevKv: true };
-    stream.create({ ...range, watchId: 1, fragment: true });
-    stream.create({ ...range, watchId: 2, fragment: true });
-    stream.create({ ...range, watchId: 3 });
-    await created(stream, 3);
-    const { header } = await writer.deleteRange({ key: 'f/', rangeEnd: 'f0', prevKv: false });
-
-    const responses = await gather(stream, (all) =>
-      [1, 2, 3].every((id) => all.some((each) => each.watchId === id && !each.fragment)),
-    );
-    const whole = responses.filter(({ watchId }) => watchId === 3);
-    assert.deepEqual(
-      whole.map(({ fragment, events }) => [fragment, events.length]),
-      [[false, 30]],
-    );
-    for (const id of [1, 2]) {
-      const at = responses.findIndex(({ watchId }) => watchId === id);
-      const own = responses.filter(({ watchId }) => watchId === id);
-      assert.deepEqual(responses.slice(at, at + own.length), own, 'nothing comes between');
-      assert.deepEqual(
-        own.map(({ fragment }) => fragment),
-        own.map((_, i) => i < own.length - 1),
-      );
-      // 30 previous values of 100 kB, at most 655,360 bytes at a time.
-      assert.deepEqual(
-        own.map(({ events }) => events.length),
-        [6, 6, 6, 6, 6],
-      );
-      const seen = own.flatMap(({ events }) => events.map(({ kv }) => decodeKeyValue(kv ?? new Uint8Array(0))));
-      assert.deepEqual(
-        seen.map(({ key }) => key),
-        keys,
-      );
-      assert.ok(seen.every(({ modRevision }) => modRevision === header?.revision));
+  test('2000 watchers of one prefix on 20 streams get every event once and in order', TIMEOUT, async () => {
+    const streams = await Promise.all(Array.from({ length: 20 }, () => watching(connect(), 100)));
+    const reading = streams.map((stream) => readUntil(stream, 100 * 50));
+    const revisions = await putMany(50, 1000);
+    for (const perWatcher of await Promise.all(reading)) {
+      assert.equal(perWatcher.size, 100);
+      for (const seen of perWatcher.values()) assert.deepEqual(seen, revisions);
     }
-    stream.close();
-  },
-);
+    for (const stream of streams) stream.close();
+  });
+
+  test('streams that nobody reads cost a bounded memory; what was not read is there when it is', {
+    ...TIMEOUT,
+    skip: process.platform !== 'linux',
+  }, async (t) => {
+    const late = await watching(connect(), 20);
+    const unread = await Promise.all(Array.from({ length: 4 }, () => watching(connect(), 250)));
+    const beforeBytes = await residentBytes();
+    const revisions = await putMany(100, 16 * 1024); // 1.6 GB for the watchers without readers
+    const growth = (await residentBytes()) - beforeBytes;
+    t.diagnostic(`grew by ${Math.round(growth / MIB)} MiB`);
+    assert.ok(growth < 400 * MIB, `grew by ${Math.round(growth / MIB)} MiB`);
+    for (const stream of unread) stream.close();
+    const perWatcher = await readUntil(late, 20 * 100);
+    assert.equal(perWatcher.size, 20);
+    for (const seen of perWatcher.values()) assert.deepEqual(seen, revisions);
+    late.close();
+  });
+
+  test(
+    'a response beyond the largest request and 512 KiB comes in fragments, one right after the other',
+    TIMEOUT,
+    async () => {
+      const keys = Array.from({ length: 30 }, (_, i) => `f/${String(i).padStart(2, '0')}`);
+      for (const key of keys) await writer.put({ ...EMPTY_PUT_REQUEST, key, value: new Uint8Array(100_000) });
+      const stream = connect().watch();
+      const range = { ...EMPTY_WATCH_CREATE_REQUEST, key: 'f/', rangeEnd: 'f0', prevKv: true };
+      stream.create({ ...range, watchId: 1, fragment: true });
+      stream.create({ ...range, watchId: 2, fragment: true });
+      stream.create({ ...range, watchId: 3 });
+      await created(stream, 3);
+      const { header } = await writer.deleteRange({ key: 'f/', rangeEnd: 'f0', prevKv: false });
+
+      const responses = await gather(stream, (all) =>
+        [1, 2, 3].every((id) => all.some((each) => each.watchId === id && !each.fragment)),
+      );
+      const whole = responses.filter(({ watchId }) => watchId === 3);
+      assert.deepEqual(
+        whole.map(({ fragment, events }) => [fragment, events.length]),
+        [[false, 30]],
+      );
+      for (const id of [1, 2]) {
+        const at = responses.findIndex(({ watchId }) => watchId === id);
+        const own = responses.filter(({ watchId }) => watchId === id);
+        assert.deepEqual(responses.slice(at, at + own.length), own, 'nothing comes between');
+        assert.deepEqual(
+          own.map(({ fragment }) => fragment),
+          own.map((_, i) => i < own.length - 1),
+        );
+        // 30 previous values of 100 kB, at most 655,360 bytes at a time.
+        assert.deepEqual(
+          own.map(({ events }) => events.length),
+          [6, 6, 6, 6, 6],
+        );
+        const seen = own.flatMap(({ events }) => events.map(({ kv }) => decodeKeyValue(kv ?? new Uint8Array(0))));
+        assert.deepEqual(
+          seen.map(({ key }) => key),
+          keys,
+        );
+        assert.ok(seen.every(({ modRevision }) => modRevision === header?.revision));
+      }
+      stream.close();
+    },
+  );
+});
 
 function connect(): KvClient {
   const client = connectKvClient({ endpoints: members.urls });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { connectKvClient } from '../../../client/grpc-client.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
-import type { TransportName } from '../../../rpc/server.ts';
+import type { TransportName } from '../../../rpc/connection-options.ts';
 import { kvClientSuite } from '../../client/suite.ts';
 import { client as program, temporaryFolder } from '../../kit/cluster.ts';
 import { type RealEtcd, startRealEtcd } from '../../kit/etcd.ts';
