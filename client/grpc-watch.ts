@@ -111,7 +111,7 @@ export class GrpcWatchStream implements WatchStream {
         ? this.#early.length >= CLIENT_LIMITS.maxPendingWatchRequests
         : this.#call.queuedBytes >= CLIENT_LIMITS.maxPendingWatchBytes;
     if (isFull) {
-      this.#fail(new StoreError('TOO_MANY_REQUESTS', 'too many requests wait on one watch stream'));
+      this.#fail(new StoreError('TOO_MANY_REQUESTS', 'too many requests are queued on one watch stream'));
       this.#call?.cancel();
     } else if (this.#call === undefined) this.#early.push(request);
     else this.#call.send(encodeWatchRequest(request));

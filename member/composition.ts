@@ -29,8 +29,8 @@ import { LeaseKeeper } from './upkeep/lease-keeper.ts';
 import { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
 
 /**
- * How each part of a member is connected to the others. Every function makes one part of the context that it is given;
- * what the part needs while the member runs, it looks up there when it needs it.
+ * Connects the parts of a member. Each function creates one part of the context. Dependencies that a part needs only at
+ * run time are looked up in the context when they are used.
  */
 
 export function makeRaft({ member, opened }: MemberContext): RaftNode {
@@ -150,7 +150,7 @@ export function makePeers(context: MemberContext): Peers {
   });
 }
 
-/** Errors: StoreError, which travel back. */
+/** Handles a call from another member. A StoreError is returned to the caller. */
 function answer(context: MemberContext, from: MemberId, call: PeerQuestion): PeerResult | Promise<PeerResult> {
   const { member } = context;
   if (call.case === 'propose' || call.case === 'proposeAll')
@@ -199,8 +199,7 @@ export function makeLeases(context: MemberContext): LeaseKeeper {
     ask: (to, call, timeoutMs) => context.peers.call(to, call, timeoutMs),
     takesMany: (leader) => context.peers.revision(leader) > 1,
     soon: member.io.soon ?? queueMicrotask,
-    // Appended here or not at all, and never offered again: under another leader the lease has its full time, or has
-    // been renewed.
+    // Append locally and never retry: under a new leader the lease has its full TTL again or has been renewed.
     revoke: (ID) => {
       const data = sealCommand(freshId(member), { case: 'leaseRevoke', leaseRevoke: { ID } });
       context.driver.append({ type: 'normal', data });
@@ -248,7 +247,7 @@ export function makeDriver(context: MemberContext): Driver {
     readChunk: (wanted) =>
       context.snapshots.read(wanted).catch((error: unknown) => {
         events.fact({ type: 'snapshotFailed', reason: error instanceof Error ? error.message : String(error) });
-        return undefined; // asked again later
+        return undefined; // Raft retries the read later
       }),
     onFailure: (error) => events.onFailure(error),
   });
@@ -266,7 +265,7 @@ export function makeSlowDisk(context: MemberContext): SlowDisk {
   });
 }
 
-/** Without a pre-vote an early election could unseat a leader; where a cluster is being founded there is none. */
+/** Without pre-vote an early election could disrupt a leader, so it is then allowed only while founding a cluster. */
 export function makeStartElection(context: MemberContext): StartElection | undefined {
   const { member, opened } = context;
   const { isFounding } = opened;
@@ -342,7 +341,7 @@ export function makeReclaimer(context: MemberContext): SpaceReclaimer {
   });
 }
 
-/** Where a row of ids starts that no other member, and no other life of this one, uses: 2^32 of them. */
+/** Returns the start of a range of 2^32 ids, chosen at random so that no other member or run uses it. */
 function freshId(member: LocalMember): bigint {
   const salt = (member.id ^ (BigInt(member.io.random.uint32()) << 32n)) & 0xffff_ffff_0000_0000n;
   return salt | 1n;

@@ -4,98 +4,97 @@ import { RAFT_DEFAULTS } from '../raft/limits.ts';
 import type { WatchLimits } from '../watch/limits.ts';
 import type { AutoCompaction } from './upkeep/auto-compactor.ts';
 
-/** How a member is set up. Times in milliseconds. */
+/** The configuration of a member. Times are in milliseconds. */
 export interface MemberConfig {
   readonly name: string;
-  /** Absolute; made if need be. */
+  /** An absolute path. It is created if necessary. */
   readonly dataDir: string;
-  /** Absolute; where the log lies when it is not inside `dataDir`. */
+  /** The absolute path of the WAL, if it is outside `dataDir`. */
   readonly walDir?: string;
-  /** Each `host:port` on which other members are listened to; port 0 takes a free one. */
+  /** The `host:port` addresses on which to listen for peers. Port 0 picks a free port. */
   readonly listenPeerAddresses: readonly string[];
-  /** URLs under which others reach this member; they identify it in `initialCluster`. */
+  /** The URLs at which peers reach this member. They identify it in `initialCluster`. */
   readonly advertisePeerUrls: readonly string[];
-  /** Told to clients in the member list. */
+  /** The client URLs published in the member list. */
   readonly advertiseClientUrls: readonly string[];
-  /** Every founding member with its peer URLs, this one included; used only while the data directory is empty. */
+  /** All founding members with their peer URLs, including this one. Used only while the data directory is empty. */
   readonly initialCluster: readonly InitialMember[];
-  /** `new`: found a cluster of exactly these members. `existing`: one of the others knows this member already. */
+  /** `new` founds a cluster of exactly these members. `existing` joins a cluster that has already added this member. */
   readonly initialClusterState: 'new' | 'existing';
   readonly initialClusterToken: string;
   /**
-   * Go on alone with the data that is there: all other members are removed, what was not committed is dropped. Unsafe
-   * while others live.
+   * Continues as a single-member cluster with the existing data: removes all other members and drops uncommitted
+   * entries. Unsafe while other members are running.
    */
   readonly forceNewCluster?: boolean;
   /** The version that is reported to clients. */
   readonly serverVersion: string;
   readonly tickMs?: number;
   readonly electionTicks?: number;
-  /** Ask before an election whether it can be won; true unless given. */
+  /** Whether to run a pre-vote before an election. Defaults to true. */
   readonly preVote?: boolean;
   readonly heartbeatTicks?: number;
-  /** Bytes of live data at which writes are refused; 0: no bound. Reported in the status. */
+  /** Bytes of live data at which writes are rejected; 0 means unlimited. Reported in the status. */
   readonly quotaBytes?: number;
-  /**
-   * The newest format of commands that it understands, as of an older version: so tests can run two side by side.
-   * COMMAND_FORMAT unless given.
-   */
+  /** The newest supported command format. Defaults to COMMAND_FORMAT; tests lower it to emulate an older version. */
   readonly format?: number;
-  /** The newest format of data directories that it reads and writes, likewise. DIRECTORY_FORMAT unless given. */
+  /** The newest supported data directory format. Defaults to DIRECTORY_FORMAT; tests lower it likewise. */
   readonly directoryFormat?: number;
-  /** None: history is kept until a client compacts it. */
+  /** If unset, history is kept until a client compacts it. */
   readonly autoCompaction?: AutoCompaction;
-  /** Comparisons of what lies in the members' backends; none unless given. */
+  /** Comparisons of the members' backends. Disabled by default. */
   readonly corruptChecks?: CorruptChecks;
-  /** Refuse changes of members that would endanger the quorum; true unless given. */
+  /** Whether to reject membership changes that would endanger the quorum. Defaults to true. */
   readonly strictReconfigCheck?: boolean;
-  /** MAX_TXN_OPS unless given. */
+  /** Defaults to MAX_TXN_OPS. */
   readonly maxTxnOps?: number;
   readonly watchProgressIntervalMs?: number;
-  /** DEFAULT_AUTH unless given. */
+  /** Defaults to DEFAULT_AUTH. */
   readonly auth?: MemberAuthConfig;
-  /** Replaces parts of MEMBER_LIMITS, for tests of what happens at the bounds. */
+  /** Overrides parts of MEMBER_LIMITS, for testing the behaviour at the limits. */
   readonly limits?: Partial<MemberLimits>;
-  /** Replaces parts of WATCH_LIMITS, for the same purpose. */
+  /** Overrides parts of WATCH_LIMITS, for tests. */
   readonly watchLimits?: Partial<WatchLimits>;
-  /** Replaces parts of RAFT_DEFAULTS, for the same purpose. */
+  /** Overrides parts of RAFT_DEFAULTS, for tests. */
   readonly raftLimits?: { readonly maxMessageBytes: number };
 }
 
-/** When a member compares the rows of its backend with those of the others; reads all of them each time. 0: never. */
+/**
+ * When a member compares its backend with those of the others. Each check reads all rows. An interval of 0 disables it.
+ */
 export interface CorruptChecks {
-  /** Before it takes part. */
+  /** Whether to compare at startup, before joining consensus. */
   readonly initial: boolean;
-  /** At its current revision. */
+  /** The interval between comparisons at the current revision. */
   readonly everyMs: number;
-  /** At the compact revision, when that is another one than the last time. */
+  /** The interval between comparisons at the compact revision, which are skipped if it has not changed. */
   readonly compactedEveryMs: number;
 }
 
-/** How clients prove their names once authentication is enabled. */
+/** How clients authenticate once authentication is enabled. */
 export interface MemberAuthConfig {
   readonly tokens: TokenConfig;
-  /** bcrypt's: each one more doubles the work of hashing a password. 4 to 31. */
+  /** The bcrypt cost, 4 to 31. Each increment doubles the work of hashing a password. */
   readonly bcryptCost: number;
 }
 
 /**
- * `simple`: random, known to every member for as long as it is used. `jwt`: signed, and stored nowhere. Times in
- * milliseconds.
+ * `simple` tokens are random and known to every member while in use. `jwt` tokens are signed and not stored. Times are
+ * in milliseconds.
  */
 export type TokenConfig =
   | { readonly type: 'simple'; readonly ttlMs: number }
   | {
       readonly type: 'jwt';
-      /** A name of RFC 7518: HS256, RS256, PS256, ES256, EdDSA ... */
+      /** An algorithm name from RFC 7518: HS256, RS256, PS256, ES256, EdDSA ... */
       readonly signMethod: string;
       readonly ttlMs: number;
       readonly verifyKey: KeyObject;
-      /** Without it tokens are accepted, but come from elsewhere. */
+      /** If unset, the member verifies tokens but cannot issue them. */
       readonly signKey?: KeyObject;
     };
 
-/** The defaults of etcd. */
+/** etcd's defaults. */
 export const DEFAULT_AUTH: MemberAuthConfig = { tokens: { type: 'simple', ttlMs: 300_000 }, bcryptCost: 10 };
 
 export interface InitialMember {
@@ -103,7 +102,7 @@ export interface InitialMember {
   readonly peerUrls: readonly string[];
 }
 
-/** The bounds that a test may tighten; see limits.ts. */
+/** The limits that a test may override; see limits.ts. */
 export interface MemberLimits {
   readonly compactEveryEntries: number;
   readonly compactEveryBytes: number;
@@ -123,22 +122,24 @@ export interface MemberLimits {
   readonly clearAlarmMs: number;
   readonly minFreeDiskBytes: number;
   readonly foundingListenMs: number;
-  /** Of the log's files; storage/wal/limits.ts unless given. */
+  /** WAL file sizes. The defaults are in storage/wal/limits.ts. */
   readonly walSegmentBytes?: number;
   readonly walAllocateStepBytes?: number;
 }
 
-/** Every time that follows from the configuration, in milliseconds. */
+/** The durations derived from the configuration. */
 export interface MemberTimes {
   readonly tickMs: number;
   readonly electionMs: number;
   readonly requestTimeoutMs: number;
-  /** The least TTL of a lease, in seconds. Source: etcd server.go, minTTL = ceil(3 x election timeout / 2). */
+  /** The minimum TTL of a lease. Source: etcd server.go, minTTL = ceil(3 x election timeout / 2). */
   readonly minLeaseSeconds: number;
   readonly progressIntervalMs: number;
 }
 
-/** The defaults of etcd: 100 ms ticks, 1 s elections, progress notifications every 10 minutes. */
+/**
+ * Derives the durations, with etcd's defaults: 100 ms ticks, 1 s elections, progress notifications every 10 minutes.
+ */
 export function timesOf(config: MemberConfig, limits: MemberLimits): MemberTimes {
   const tickMs = config.tickMs ?? 100;
   const electionMs = tickMs * (config.electionTicks ?? RAFT_DEFAULTS.electionTicks);
@@ -151,7 +152,7 @@ export function timesOf(config: MemberConfig, limits: MemberLimits): MemberTimes
   };
 }
 
-/** The `host:port` of a peer URL. Errors: INTERNAL with a text for the operator. */
+/** Returns the `host:port` of a peer URL. Errors: INTERNAL with a message for the operator. */
 export function peerAddressOf(url: string): string {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
   if (parsed === undefined || (parsed.protocol !== 'http:' && parsed.protocol !== 'https:')) {

@@ -14,54 +14,54 @@ export interface DriverOptions {
   readonly wal: Wal;
   readonly clock: Clock;
   readonly tickMs: number;
-  /** Calls back when the inputs that are at hand have been taken in. */
+  /** Schedules `run` after the inputs that are already available have been processed. */
   readonly soon: (run: () => void) => void;
   readonly send: (messages: readonly Message[]) => void;
-  /** Committed entries, to be applied in order; `soon` when the log has something to write first. */
+  /** Applies committed entries in order. `when` is `soon` if a log write should be started first. */
   readonly apply: (entries: readonly Entry[], when: 'now' | 'soon') => void;
-  /** A linearizable read may be served once `index` is applied. */
+  /** Called when a linearizable read may be served once `index` is applied. */
   readonly onRead: (context: bigint, index: Index) => void;
   readonly onReadDropped: (context: bigint) => void;
   readonly onRole: (state: SoftState) => void;
-  /** Entries from `first` on are being written, maybe in place of others. */
+  /** Called when entries from `first` on are being written, possibly replacing others. */
   readonly onAppending: (first: Index) => void;
-  /** The log is on disk up to `index`. */
+  /** Called when the log is durable up to `index`. */
   readonly onPersisted: (index: Index) => void;
   readonly onTick: () => void;
-  /** Resolves when they are kept; says of a snapshot that is complete now whether it is whole. */
+  /** Stores snapshot chunks. If they complete a snapshot, resolves with the result of verifying it. */
   readonly keepChunks: (chunks: Ready['snapshotChunks']) => Promise<CheckedSnapshot | undefined>;
-  /** Puts the snapshot that was received in place of machine and backend; synced when it resolves. */
+  /** Durably replaces the machine and backend with the received snapshot. */
   readonly install: (meta: SnapshotMeta) => Promise<void>;
   readonly readChunk: (
     wanted: Ready['snapshotReads'][number],
   ) => Promise<Parameters<RaftNode['provideSnapshotChunk']>[1]>;
-  /** The log or the snapshot could not be written: the member must stop. */
+  /** Called when the log or a snapshot cannot be written. The member must stop. */
   readonly onFailure: (error: unknown) => void;
 }
 
-/** A snapshot that has come to its end. */
+/** A fully received snapshot and the result of verifying it. */
 export interface CheckedSnapshot {
   readonly meta: SnapshotMeta;
   readonly isWhole: boolean;
 }
 
 /**
- * The loop of a member: hands inputs to consensus, and does what every Ready asks, in the order that is its contract:
- * what may leave at once leaves while the log is written; what depends on the log leaves once it is on disk.
+ * The main loop of a member. It feeds inputs to Raft and processes every Ready in the required order: messages that do
+ * not depend on the log are sent while it is written, and the others once it is durable.
  */
 export class Driver {
   readonly #options: DriverOptions;
   readonly #raft: RaftNode;
   readonly #notices: CommitNotices;
-  /** Before that consensus hears nothing, and says nothing. */
+  /** Until this is set, Raft neither receives nor sends messages. */
   #isStarted = false;
   #scheduled = false;
-  /** Consensus is asked at once, whatever is under way. */
+  /** Whether the next Ready must be taken without waiting for a write in progress. */
   #isUrgent = false;
-  /** When the Ready that is on its way to the disk was taken. */
+  /** When the Ready that is being written was taken. */
   #writingSinceMs = 0;
   #cancelGathering: (() => void) | undefined;
-  /** Set while something is held back from followers. */
+  /** Set while entries are deferred for some follower. */
   #cancelDeferring: (() => void) | undefined;
   #stopped = false;
   #installing = false;
@@ -69,7 +69,7 @@ export class Driver {
   /** Readys that are being written, oldest first. */
   readonly #writing: WritingReady[] = [];
   /**
-   * Entries that wait to be applied until a commit is on disk, and those behind them; undefined when there are none.
+   * The chain of entries that must wait for a durable commit index before being applied; undefined if there are none.
    */
   #applyTail: Promise<void> | undefined;
   #cancelTick: () => void = () => undefined;
@@ -85,7 +85,7 @@ export class Driver {
     this.#electedMs = options.clock.nowMs();
   }
 
-  /** The leader as far as this member knows, and since when. */
+  /** The last known leader, and when this member learned of it. */
   get leader(): { readonly id: MemberId; readonly electedMs: number } {
     return { id: this.#role.leader, electedMs: this.#electedMs };
   }
@@ -109,7 +109,7 @@ export class Driver {
     this.schedule();
   }
 
-  /** Stops taking turns; resolves when what is on its way to the disk has arrived. */
+  /** Stops the loop and resolves when the writes in progress have finished. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#cancelTick();
@@ -122,17 +122,18 @@ export class Driver {
   step(message: Message): void {
     if (this.#stopped || !this.#isStarted) return;
     this.#raft.step(message);
-    // Entries and their answers may gather; an election or a read does not wait for the disk.
+    // Appends and their responses may be batched. Elections and reads must not wait for the disk.
     this.schedule(message.type === 'append' || message.type === 'append-response' ? 'usual' : 'urgent');
   }
 
   /**
-   * Appends as the leader, for a client of `from`; undefined when it was dropped: it is in no log and never will be.
+   * Appends a proposal as the leader, on behalf of a client of `from`. Returns undefined if it was dropped, in which
+   * case it will never be in any log.
    */
   append(proposal: ProposalData, from?: MemberId): Position | undefined {
     if (this.#stopped) return undefined;
     const { role, lastIndex, term } = this.#raft;
-    // Asked here rather than of `role`, which lags until the next Ready: as a follower, consensus would pass it on.
+    // Use Raft's role, because `this.role` lags until the next Ready. A follower would forward the proposal.
     if (role !== 'leader' || this.#propose(proposal) !== 'accepted') return undefined;
     this.schedule();
     const index = (lastIndex + 1) as Index;
@@ -143,9 +144,7 @@ export class Driver {
     return { index, term };
   }
 
-  /**
-   * Leaves office, and asks the follower that is farthest along to take over: also while the log is stuck on the disk.
-   */
+  /** Steps down and asks the most up-to-date follower to take over. Works even while a log write is stuck. */
   stepDown(): void {
     if (this.#stopped || this.#installing) return;
     this.#raft.stepDown();
@@ -162,14 +161,14 @@ export class Driver {
     this.schedule('urgent');
   }
 
-  /** Entries up to `index` are applied. */
+  /** Called when the entries up to `index` are applied. */
   applied(index: Index): void {
     if (this.#stopped) return;
     this.#raft.applied(index);
     this.#scheduleIfNeeded();
   }
 
-  /** Takes what consensus has to do, soon. */
+  /** Schedules a turn that processes Raft's pending work. */
   schedule(urgency: 'urgent' | 'usual' = 'usual'): void {
     if (urgency === 'urgent') this.#isUrgent = true;
     if (this.#scheduled || this.#stopped || !this.#isStarted) return;
@@ -177,7 +176,10 @@ export class Driver {
     this.#options.soon(this.#takeTurn);
   }
 
-  /** After steps that mostly lead to nothing: a turn for each would cost a small write more than the log does. */
+  /**
+   * Schedules a turn only if Raft may have work. An empty turn after every step would dominate the cost of a small
+   * write.
+   */
   #scheduleIfNeeded(): void {
     if (this.#raft.hasNews) this.schedule();
   }
@@ -188,7 +190,7 @@ export class Driver {
     else this.#turn();
   };
 
-  /** A write that has just begun will be over soon, and then everything that came meanwhile goes in one. */
+  /** Reports whether to batch: a write that has just begun will finish soon, and new entries can share the next one. */
   #mayGather(): boolean {
     return this.#unpersisted > 0 && this.#options.clock.nowMs() - this.#writingSinceMs < MEMBER_LIMITS.gatherMs;
   }
@@ -256,8 +258,9 @@ export class Driver {
   }
 
   /**
-   * A membership change is in force only once this member's log says on disk that it is committed. Otherwise one that
-   * is alone after the change, and loses its power, would come back and ask members for votes that have left for good.
+   * Applies committed entries. A membership change waits until its commit is durable in the local log. Otherwise a
+   * member that the change leaves alone could lose power, restart, and request votes from members that are gone for
+   * good.
    */
   #apply(entries: readonly Entry[], when: 'now' | 'soon'): void {
     const { wal, apply, onFailure } = this.#options;
@@ -265,7 +268,7 @@ export class Driver {
       apply(entries, when);
       return;
     }
-    // Behind what the Ready that brought the commit has asked to be written.
+    // This sync is queued after the hard state of the Ready that carried the commit.
     const synced = wal.append({ hardState: undefined, entries: [], snapshot: undefined }, { sync: true });
     const turn: Promise<void> = Promise.all([synced, this.#applyTail]).then(
       () => {
@@ -286,7 +289,7 @@ export class Driver {
     this.#options.onRole(state);
   }
 
-  /** Starts writing at once, so that Readys lie in the log in their order; they are reported in order too. */
+  /** Starts writing immediately, so that Readys reach the log in order. They are also reported in order. */
   #persist(ready: Ready): void {
     const { wal, keepChunks } = this.#options;
     const chunks = ready.snapshotChunks.length === 0 ? undefined : keepChunks(ready.snapshotChunks);
@@ -309,8 +312,7 @@ export class Driver {
   }
 
   /**
-   * The snapshot's marker must lie in the log before any entry that follows it, and the snapshot on disk before the
-   * marker.
+   * Installs a snapshot. It must be durable before its marker, and the marker must precede any later entry in the log.
    */
   #persistSnapshot(ready: Ready, snapshot: SnapshotMeta): void {
     this.#installing = true;
@@ -332,7 +334,9 @@ export class Driver {
     if (!this.#stopped) this.#raft.applied(snapshot.index);
   }
 
-  /** Reports it when it is written and all before it are reported. Resolves when it is written, or that has failed. */
+  /**
+   * Tracks a Ready and reports it once it and all earlier ones are written. Resolves when the write succeeds or fails.
+   */
   #follow(writing: WritingReady, work: Promise<void> | undefined): Promise<void> | undefined {
     this.#writing.push(writing);
     if (this.#writing[0] === writing) writing.onFirst?.();
@@ -356,7 +360,7 @@ export class Driver {
     );
   }
 
-  /** In order, whatever is done first; after the stop there are no more calls. */
+  /** Reports finished Readys in order, regardless of completion order. After a stop, no callbacks are made. */
   #reportDone(): void {
     while (this.#writing[0]?.isDone === true) {
       const { ready, checked } = this.#writing.shift() as WritingReady;
@@ -384,14 +388,14 @@ export class Driver {
   }
 }
 
-/** A Ready on its way to the disk. */
+/** A Ready that is being written. */
 interface WritingReady {
   readonly ready: Ready;
   isDone: boolean;
   checked: CheckedSnapshot | undefined;
-  /** Settles when it is written; an installation is not waited for. */
+  /** Settles when the Ready is written. Undefined for a snapshot installation, which `stop` does not wait for. */
   settled: Promise<void> | undefined;
-  /** All before it are reported. */
+  /** Called when all earlier Readys have been reported. */
   onFirst: (() => void) | undefined;
 }
 
@@ -400,8 +404,8 @@ function writingOf(ready: Ready): WritingReady {
 }
 
 /**
- * Most Readys of an idle member are heartbeats: there is nothing to wait for, unless an earlier one is still on its way
- * to the disk.
+ * Reports whether a Ready has anything to persist. Most Readys of an idle member are heartbeats, which wait only for
+ * earlier Readys.
  */
 function isForDisk({ hardState, entries, snapshotChunks }: Ready): boolean {
   return hardState !== undefined || entries.length > 0 || snapshotChunks.length > 0;

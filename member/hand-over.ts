@@ -4,7 +4,9 @@ import { type Deadline, pause } from './clients/deadline.ts';
 import { MEMBER_LIMITS } from './limits.ts';
 import type { MemberParts } from './parts.ts';
 
-/** Hands leadership to another member. Errors: NOT_LEADER, BAD_LEADER_TRANSFEREE, UNKNOWN when it did not take over. */
+/**
+ * Transfers leadership to another member. Errors: NOT_LEADER, BAD_LEADER_TRANSFEREE, UNKNOWN if the transfer times out.
+ */
 export async function moveLeader(context: MemberParts, to: MemberId, deadline: Deadline): Promise<void> {
   const { member } = context;
   const { clock } = member.io;
@@ -19,18 +21,18 @@ export async function moveLeader(context: MemberParts, to: MemberId, deadline: D
 }
 
 /**
- * Clients need not wait for an election when the leader goes on purpose. Whoever is to take over may be stopping as
- * well: then the next one is asked, and nobody when this member is the last.
+ * Transfers leadership before a clean stop, so that clients need not wait for an election. If the successor is stopping
+ * too, tries the next one, and gives up when none is left.
  */
 export async function handOver(context: MemberParts): Promise<void> {
   const { member } = context;
   const { clock } = member.io;
   const untilMs = clock.nowMs() + MEMBER_LIMITS.transferElectionTimeouts * member.times.electionMs;
   const isOver = (): boolean => clock.nowMs() >= untilMs;
-  for (let heir = heirOf(context); heir !== undefined && !isOver(); heir = heirOf(context)) {
-    transfer(context, heir);
+  for (let successor = successorOf(context); successor !== undefined && !isOver(); successor = successorOf(context)) {
+    transfer(context, successor);
     do await pause(clock, MEMBER_LIMITS.transferLookMs);
-    while ((member.isLeader || member.leader === NO_MEMBER) && isConnected(context, heir) && !isOver());
+    while ((member.isLeader || member.leader === NO_MEMBER) && isConnected(context, successor) && !isOver());
   }
 }
 
@@ -39,8 +41,8 @@ function transfer({ raft, driver }: MemberParts, to: MemberId): void {
   driver.schedule();
 }
 
-/** Who takes over from this member, if it leads: the voter that is farthest along. */
-function heirOf(context: MemberParts): MemberId | undefined {
+/** Returns the most up-to-date connected voter, or undefined if there is none or this member is not the leader. */
+function successorOf(context: MemberParts): MemberId | undefined {
   if (!context.member.isLeader) return undefined;
   return context.raft
     .status()
@@ -48,7 +50,7 @@ function heirOf(context: MemberParts): MemberId | undefined {
     .sort((a, b) => b.match - a.match)[0]?.member;
 }
 
-/** False for this member itself. */
+/** Reports whether a peer is connected. Returns false for this member itself. */
 function isConnected({ peers }: MemberParts, other: MemberId): boolean {
   return peers.connectedSinceMs(other) !== undefined;
 }

@@ -1,277 +1,274 @@
 import { assert } from '../base/assert.ts';
 
-/** The bounds of a member, and what happens at each. Sizes in bytes, times in milliseconds of the monotonic clock. */
+/** The limits of a member, and the behaviour at each. Sizes are in bytes, and times in monotonic milliseconds. */
 export const MEMBER_LIMITS = {
-  /** An encoded command above this is refused with REQUEST_TOO_LARGE. Source: etcd --max-request-bytes. */
+  /** A larger encoded command is rejected with REQUEST_TOO_LARGE. Source: etcd --max-request-bytes. */
   maxRequestBytes: 1_572_864,
-  /** What it may be raised to. */
+  /** The highest value to which `maxRequestBytes` may be raised. */
   greatestRequestBytes: 100 * 1024 * 1024,
   /**
-   * Entries committed and not yet applied; above it proposals are refused with TOO_MANY_REQUESTS. Source: etcd
-   * maxGapBetweenApplyAndCommitIndex.
+   * Maximum committed but unapplied entries. Above it, proposals fail with TOO_MANY_REQUESTS.
+   * Source: etcd maxGapBetweenApplyAndCommitIndex.
    */
   maxApplyGap: 5000,
-  /** Proposals of this member that wait for their outcome; above it they are refused with TOO_MANY_REQUESTS. */
+  /** Maximum pending proposals of this member. Further ones fail with TOO_MANY_REQUESTS. */
   maxPendingProposals: 50_000,
-  /** Linearizable reads that wait; above it they are refused with TOO_MANY_REQUESTS. */
+  /** Maximum waiting linearizable reads. Further ones fail with TOO_MANY_REQUESTS. */
   maxWaitingReads: 100_000,
-  /** A proposal or a read without an answer by then fails; two election timeouts are added. Source: etcd ReqTimeout. */
+  /** The timeout of a proposal or read, to which two election timeouts are added. Source: etcd ReqTimeout. */
   requestTimeoutMs: 5000,
-  /** A round for linearizable reads that was not answered by then is asked again. Source: etcd readIndexRetryTime. */
+  /** An unanswered ReadIndex round is retried after this time. Source: etcd readIndexRetryTime. */
   readRetryMs: 500,
-  /** A proposal that no leader took is offered again after this. */
+  /** A proposal that no leader accepted is retried after this time. */
   proposeRetryMs: 50,
-  /** Proposals that go to the leader in one message: so many bytes, or one that is larger. */
+  /** Maximum size of the proposals forwarded in one message. A single proposal may be larger. */
   forwardBytes: 1024 * 1024,
-  /** Readys that may be on their way to the disk; while they are, new entries gather. */
+  /** Maximum Readys being written. At the limit, new entries accumulate. */
   maxUnpersistedReadys: 8,
-  /**
-   * While the log is being written new entries gather at most so long before they are sent and written too: one write
-   * carries them all.
-   */
+  /** How long new entries may accumulate during a log write, so that they share the next message and write. */
   gatherMs: 2,
   /**
-   * How long a follower without waiting clients may go without hearing that the commit moved; half as long again when
-   * the timer ran for another.
+   * How long a commit index update may be delayed for a follower without waiting clients. A shared timer can extend it.
    */
   commitNoticeMs: 1,
-  /** How long entries may be held back from a follower that no quorum needs and that has no waiting clients. */
+  /** How long entries may be deferred for a follower that has no waiting clients and that the quorum does not need. */
   deferMs: 10,
   /**
-   * Clients count as waiting where there are more watchers than these, or a command or linearizable read was asked for
-   * within so many ticks.
+   * A member has waiting clients if it has more than `patientWatchers` watchers, or received a command or linearizable
+   * read within `attendedTicks`.
    */
   patientWatchers: 0,
   attendedTicks: 10,
-  /**
-   * Operations and bytes that the backend may lag behind what is applied and compacted; beyond it, both wait for the
-   * backend.
-   */
+  /** How far the backend may lag, in operations and bytes. Beyond that, applying and compaction wait for it. */
   maxUnwrittenOps: 100_000,
   maxUnwrittenBytes: 64 * 1024 * 1024,
-  /**
-   * Pause between two batches for the backend, unless a client waits for them. Source: etcd's backend batch interval.
-   */
+  /** The pause between backend batches, unless a caller is waiting. Source: etcd's backend batch interval. */
   backendPauseMs: 100,
   /**
-   * So many operations or bytes make a batch as soon as this pause is over. Each batch has a fixed cost, and rows that
-   * wait for long are a burden to the collector.
+   * This many operations or bytes start a batch early, once `backendLeastPauseMs` has passed. Each batch has a fixed
+   * cost, but rows that wait long burden the garbage collector.
    */
   backendBatchOps: 1024,
   backendBatchBytes: 1024 * 1024,
   backendLeastPauseMs: 20,
-  /** Entries and bytes after which the log is shortened. Source (entries): etcd --snapshot-count. */
+  /** Entries and bytes after which the log is compacted. Source (entries): etcd --snapshot-count. */
   compactEveryEntries: 10_000,
   compactEveryBytes: 64 * 1024 * 1024,
   /**
-   * It is shortened sooner, after this share of the store's live bytes but no less than so many: the log lies in memory,
-   * and a follower that it no longer reaches gets a small store as a snapshot in no time.
+   * For a small store, the log is compacted sooner: after this fraction of the live bytes, but at least
+   * `compactLeastBytes`. The log is held in memory, and a small store is quick to send as a snapshot.
    */
   compactEveryShare: 1 / 8,
   compactLeastBytes: 4 * 1024 * 1024,
-  /** Entries kept behind for followers that are slow. Source: etcd snapshot-catchup-entries. */
+  /** Entries retained after a log compaction for slow followers. Source: etcd snapshot-catchup-entries. */
   catchUpEntries: 5000,
-  /** They weigh no more than this share of the bytes after which the log is shortened. */
+  /** The retained entries are limited to this fraction of the bytes that trigger a log compaction. */
   catchUpShare: 1 / 2,
   /**
-   * The leader keeps more for a follower that is away: as much as the store weighs, up to this. A member that starts
-   * again under load needs some ten seconds of it.
+   * For a disconnected follower, the leader retains as much log as the store's size, up to this limit. A member that
+   * restarts under load needs about ten seconds of log.
    */
   followerLogBytes: 256 * 1024 * 1024,
-  /** While one is sent a snapshot, and until it has caught up: as much as the store weighs, within these bounds. */
+  /**
+   * Bounds on the log retained for a follower from the start of a snapshot until it has caught up. Within them, the
+   * leader retains as much as the store's size.
+   */
   leastAfterSnapshotBytes: 128 * 1024 * 1024,
   mostAfterSnapshotBytes: 1024 * 1024 * 1024,
-  /** A snapshot that no follower has read from for so long is removed. */
+  /** A snapshot that no follower has read for this long is removed. */
   snapshotIdleMs: 10_000,
   /**
-   * Superseded revisions deleted at a time after a compaction, and the pause between. Source: etcd
-   * compaction-batch-limit and -sleep-interval.
+   * Superseded revisions deleted per compaction step, and the pause between steps.
+   * Source: etcd compaction-batch-limit and compaction-sleep-interval.
    */
   compactionBatchKeys: 1000,
   compactionPauseMs: 10,
   /**
-   * Deleted bytes that the backend is asked to give back after a compaction: at least so many, and so much of what lies
-   * there.
+   * Space is reclaimed after a compaction only if the dead data reaches both this size and this fraction of the total.
    */
   minReclaimBytes: 8 * 1024 * 1024,
   minReclaimShare: 0.25,
   /**
-   * Rows looked at between two pauses where useless ones are deleted together, and the pause, in times of what that
-   * took: a short one while a client waits for a physical compaction.
+   * Rows and bytes examined per step when dead rows are deleted in bulk, and the pause after a step as a multiple of
+   * its duration. The pause is shorter while a client waits for a physical compaction.
    */
   sweepRows: 1024,
   sweepBytes: 256 * 1024,
   sweepRestShare: 2,
   awaitedSweepRestShare: 0.5,
   /**
-   * A backend from this size on is not swept but copied without what is useless: RocksDB copies values again and again
-   * while rows of a large database change.
+   * From this size on, a backend is copied without its dead rows instead of being swept, because RocksDB rewrites
+   * values repeatedly while the rows of a large database change.
    */
   copyFromBytes: 64 * 1024 * 1024,
-  /** Passes after which a copy is given up, and bytes that the last one may have: writes then wait for what is left. */
+  /**
+   * Maximum catch-up passes of a copy, and the pass size that counts as caught up. Writes wait while the rest is
+   * copied.
+   */
   copyPasses: 10,
   copyLastBytes: 1024 * 1024,
-  /** Room on the disk that a copy needs, in times of the backend. */
+  /** Free disk space that a copy needs, as a multiple of the backend's size. */
   copyRoomShare: 1.5,
-  /** It is asked for about so much at a time: what a stop may have to wait for. */
+  /** Approximate bytes reclaimed per call, which bounds how long a stop may have to wait. */
   reclaimPieceBytes: 64 * 1024 * 1024,
-  /** The rest afterwards, in times of what it took: the backend is busy with it for a tenth of the time at most. */
+  /** The pause after reclaiming, as a multiple of its duration. Reclaiming takes at most a tenth of the time. */
   reclaimRestShare: 9,
-  /** How often leases are looked at, and how many are revoked each time. Source: etcd leaseRevokeRate / 2. */
+  /** The interval between lease expiry checks, and the maximum revokes per check. Source: etcd leaseRevokeRate / 2. */
   leaseCheckMs: 500,
   maxRevokesPerCheck: 500,
-  /** Leases that a follower asks its leader to renew in one message. */
+  /** Maximum lease renewals that a follower forwards in one message. */
   maxRenewalsPerCall: 1000,
   /**
-   * Keys in the first piece of a Range that streams, and how large pieces then become. Source: etcd 3.7, rangeStream.
+   * Keys in the first piece of a streamed Range, and the target size of later pieces. Source: etcd 3.7, rangeStream.
    */
   firstPieceKeys: 10,
   pieceBytes: 1_572_864,
-  /** Pause between the steps of watchers that catch up from the backend while more are owed. */
+  /** The pause between steps while watchers catch up from the backend. */
   catchUpPauseMs: 0,
   /**
-   * A reader of the whole backend works so long while clients wait for the member, then rests for this share of it, and
-   * no longer than that.
+   * While clients are waiting, a full backend scan runs for `longReadTurnMs`, then pauses for `longReadRestShare` times
+   * its running time, but at most `longReadRestMs`.
    */
   longReadTurnMs: 2,
   longReadRestShare: 2,
   longReadRestMs: 50,
-  /** Etcd snapshots that are being made; more are refused with TOO_MANY_REQUESTS. Each keeps old data on disk. */
+  /** Maximum concurrent etcd snapshots, each of which pins old data on disk. More fail with TOO_MANY_REQUESTS. */
   maxEtcdSnapshots: 4,
-  /** How often a member measures the way to each other one. Source: etcd's ConnReadTimeout-bound prober, less often. */
+  /** The interval between round-trip probes of each peer. Source: etcd's ConnReadTimeout-bound prober, less often. */
   probeMs: 3000,
-  /**
-   * A member whose backend is damaged asks another one for its state in pieces of this size, and waits so long for
-   * each.
-   */
+  /** The chunk size and per-chunk timeout when a member with a damaged backend fetches another member's state. */
   rebuildChunkBytes: 512 * 1024,
   rebuildCallTimeoutMs: 30_000,
-  /** How long another member may take to hash what it has, when members are compared. */
+  /** How long a peer may take to compute its hash for a corruption check. */
   hashCallTimeoutMs: 30_000,
   /**
-   * Shares of the election timeout. A write of the log that hangs for so long, or writes that take so long on average:
-   * the disk is slow.
+   * The disk is slow if one log write takes `stalledDiskShare` of the election timeout, or the average takes
+   * `slowDiskShare`.
    */
   stalledDiskShare: 0.5,
   slowDiskShare: 0.25,
-  /** Below this it is good again. */
+  /** The disk is healthy again below this fraction of the election timeout. */
   goodDiskShare: 0.1,
-  /** What the latest write counts in the average. */
+  /** The weight of the latest write in the moving average. */
   diskAverageShare: 0.2,
-  /** A leader that left office for its disk, and was elected again, keeps it for so many election timeouts. */
+  /**
+   * After stepping down for a slow disk, a re-elected leader does not step down again for this many election timeouts.
+   */
   slowDiskRestElectionTimeouts: 20,
-  /** How often the members compare the hashes of their states, when something has changed. */
+  /** The interval between state hash comparisons, if the state has changed. */
   stateHashMs: 10_000,
-  /** How often a member looks at the space it has. */
+  /** The interval between checks of the quota and free disk space. */
   spaceCheckMs: 1000,
   /**
-   * A disk with less left counts as full: the NOSPACE alarm is raised while the log can still be written. Twice as much
-   * is room again.
+   * With less free space, the NOSPACE alarm is raised while the log can still be written. Clearing it needs twice as
+   * much.
    */
   minFreeDiskBytes: 32 * 1024 * 1024,
   /**
-   * A NOSPACE alarm that a member raised by itself is cleared when the live data was below this share of the quota for
-   * so long.
+   * An automatic NOSPACE alarm is cleared once live data has stayed below this fraction of the quota for
+   * `clearAlarmMs`.
    */
   clearAlarmShare: 0.8,
   clearAlarmMs: 15_000,
   /**
-   * Election timeouts for which a connection must have lasted to count when members are changed (5 s at the defaults,
-   * as in etcd).
+   * Election timeouts that a connection must have lasted to count as healthy in a membership change (5 s by default, as
+   * in etcd).
    */
   healthElectionTimeouts: 5,
   /**
-   * A joining member asks the others so often, with this pause between, before it gives up: they may not have heard of
-   * it yet.
+   * Attempts, and the pause between them, for a joining member to find itself in the cluster. Its peers may not have
+   * applied its addition yet.
    */
   joinAttempts: 6,
   joinPauseMs: 500,
   /**
-   * A founder listens so long before a cluster is founded: members of an older one, which it has forgotten, connect
-   * within that time. It asks the others again after pauses that double from the first to the last. What they said
-   * counts for `foundingFreshMs`; a founder that is missed is told of every `foundingTellMs`.
+   * A founder listens for `foundingListenMs` before founding a cluster, which gives members of an older cluster that it
+   * has forgotten time to connect. It polls the others with a backoff from the first pause to the last. A response is
+   * valid for `foundingFreshMs`. Missing founders are logged every `foundingReportMs`.
    */
   foundingListenMs: 1200,
   foundingFirstPauseMs: 25,
   foundingLastPauseMs: 400,
   foundingFreshMs: 3000,
-  foundingTellMs: 10_000,
+  foundingReportMs: 10_000,
   /**
-   * After a start an election may come before its timeout: for so many ticks, and so long after the connection that
-   * made it possible.
+   * An early election is allowed for this many ticks after a start, and begins `startElectionSettleMs` after the
+   * connection that made it possible.
    */
   startElectionTicks: 20,
   startElectionSettleMs: 4,
   /**
-   * A member that stops keeps a checkpoint when it has so many keys, and not more bytes. It waits so long for its
-   * backend first, and gives up a file that takes longer: an operator does not wait for ever.
+   * A stopping member writes a checkpoint if it has at least `checkpointKeys` keys and at most `maxCheckpointBytes`. To
+   * bound the shutdown, it waits at most `checkpointWaitMs` for its backend and `checkpointWriteMs` for the file.
    */
   checkpointKeys: 10_000,
   maxCheckpointBytes: 2 * 1024 * 1024 * 1024,
   checkpointWaitMs: 1000,
   checkpointWriteMs: 8000,
-  /** About what a key takes in a checkpoint beside its value. */
+  /** Approximate size of a key in a checkpoint, excluding its value. */
   checkpointKeyBytes: 128,
-  /** Blocks (1 MiB, some 4) of it that are read at a time at a start. */
+  /** Checkpoint blocks (1 MiB, some 4 MiB) read concurrently at startup. */
   checkpointReaders: 3,
-  /** Pause between two of those whose values were not asked for, once the member serves. */
+  /** The pause between blocks when the remaining checkpoint values are loaded in the background. */
   storedValuesPauseMs: 10,
-  /** Waiting for another member to take over at a clean stop, in election timeouts. */
+  /** How long a clean stop waits for another member to take over, in election timeouts. */
   transferElectionTimeouts: 2,
-  /** How often it is looked whether another member has taken over. */
+  /** The polling interval during a leadership transfer. */
   transferLookMs: 5,
 } as const;
 
-/** The bounds of tokens and passwords. */
+/** Limits on tokens and passwords. */
 export const TOKEN_LIMITS = {
-  /** Simple tokens that are valid at one time; the one used longest ago is forgotten for one more. */
+  /** Maximum valid simple tokens. Beyond it, the least recently used is evicted. */
   maxSimpleTokens: 100_000,
-  /** Signed tokens whose signature need not be verified again; the one seen longest ago is forgotten for one more. */
+  /** Size of the cache of verified signed tokens. Beyond it, the oldest is evicted. */
   maxVerifiedTokens: 10_000,
-  /** A token longer than this is none. */
+  /** A longer token is invalid. */
   maxTokenBytes: 8192,
-  /** How often a call begins anew when users and roles change while it is under way. */
+  /** Maximum attempts of a call when users or roles change while it runs. */
   maxTries: 4,
   /**
-   * Requests of one watch stream that wait until its user is known; one more ends the stream with TOO_MANY_REQUESTS.
+   * Maximum requests queued on a watch stream while its user is identified. More end the stream with TOO_MANY_REQUESTS.
    */
   maxPendingWatchRequests: 1000,
-  /** bcrypt knows no more of a password. Source: golang.org/x/crypto/bcrypt. */
+  /** bcrypt's maximum password length. Source: golang.org/x/crypto/bcrypt. */
   maxPasswordBytes: 72,
 } as const;
 
-/** The bounds between members. */
+/** The limits of the peer protocol. */
 export const PEER_LIMITS = {
   /**
-   * The greatest frame: an append of raft's maximum, or one entry of the greatest request, or a snapshot chunk, with
-   * room to spare.
+   * Maximum frame size. It comfortably fits Raft's largest append, an entry of the largest request, or a snapshot
+   * chunk.
    */
   maxFrameBytes: 224 * 1024 * 1024,
-  /** Bytes that wait for one connection; what does not fit is dropped, and raft sends again. */
+  /** Maximum bytes queued per connection. Further messages are dropped, and Raft resends them. */
   maxQueuedBytes: 32 * 1024 * 1024,
-  /** Calls of one other member that are being answered; more are refused with TOO_MANY_REQUESTS. */
+  /** Maximum concurrent calls from one peer. More fail with TOO_MANY_REQUESTS. */
   maxCallsInProgress: 20_000,
   /**
-   * Members that are answered though they are not known here yet, and addresses of each; one more takes the place of
-   * the first.
+   * Maximum peers that are answered before they are known as members, and addresses per peer. The oldest is evicted.
    */
   maxStrangers: 8,
   maxStrangerAddresses: 8,
   connectTimeoutMs: 2000,
-  /** Time for the hello of a new connection. */
+  /** The timeout for the hello of a new connection. */
   helloTimeoutMs: 5000,
-  /** Pause before connecting again: doubles from the first to the last, less a random part up to a half. */
+  /** The reconnect backoff. It doubles from the first value to the last, minus up to 50 % jitter. */
   firstBackoffMs: 50,
   lastBackoffMs: 1000,
 } as const;
 
-assert(MEMBER_LIMITS.goodDiskShare < MEMBER_LIMITS.slowDiskShare, 'a disk is not good and slow at once');
-assert(MEMBER_LIMITS.slowDiskShare <= MEMBER_LIMITS.stalledDiskShare, 'one slow write is less than many');
+assert(MEMBER_LIMITS.goodDiskShare < MEMBER_LIMITS.slowDiskShare, 'goodDiskShare must be less than slowDiskShare');
+assert(MEMBER_LIMITS.slowDiskShare <= MEMBER_LIMITS.stalledDiskShare, 'slowDiskShare must not exceed stalledDiskShare');
 assert(PEER_LIMITS.maxFrameBytes > 2 * MEMBER_LIMITS.greatestRequestBytes, 'the greatest request fits into a frame');
 assert(PEER_LIMITS.maxFrameBytes > 2 * MEMBER_LIMITS.forwardBytes, 'proposals that go together fit into a frame');
 assert(
   PEER_LIMITS.lastBackoffMs < MEMBER_LIMITS.foundingListenMs,
-  'a member that lives connects before one is founded',
+  'a running peer must be able to reconnect within foundingListenMs',
 );
-assert(2 * MEMBER_LIMITS.foundingLastPauseMs < MEMBER_LIMITS.foundingFreshMs, 'founders are heard again in time');
-assert(PEER_LIMITS.firstBackoffMs <= PEER_LIMITS.lastBackoffMs, 'pauses grow');
+assert(
+  2 * MEMBER_LIMITS.foundingLastPauseMs < MEMBER_LIMITS.foundingFreshMs,
+  'founders must be polled again within foundingFreshMs',
+);
+assert(PEER_LIMITS.firstBackoffMs <= PEER_LIMITS.lastBackoffMs, 'firstBackoffMs must not exceed lastBackoffMs');

@@ -11,11 +11,11 @@ import { markRemoved } from './start/removed.ts';
 import { alarmFacts } from './upkeep/upkeep.ts';
 
 /**
- * What happens to a member, and what follows from it: the order in which its parts hear of what is applied, its facts,
- * its end.
+ * Dispatches a member's events: notifies its parts of applied entries in the right order, reports facts, and handles
+ * failure.
  */
 export class MemberEvents {
-  /** Settles with the reason when the member stopped by itself. */
+  /** Resolves with the reason if the member stops by itself. */
   readonly ended: Promise<MemberFact>;
   readonly #context: MemberParts;
   #end: (fact: MemberFact) => void = () => undefined;
@@ -31,12 +31,12 @@ export class MemberEvents {
     });
   }
 
-  /** Active alarms as they were last told. */
+  /** The active alarms as last reported. */
   get alarms(): readonly ActiveAlarm[] {
     return this.#alarms;
   }
 
-  /** Why this member does not trust its own state. */
+  /** The reason why this member does not trust its own state, if any. */
   get fenced(): string | undefined {
     return this.#fenced;
   }
@@ -50,16 +50,14 @@ export class MemberEvents {
     this.#context.member.io.observer?.fact(fact);
   }
 
-  /** A member whose disk failed, or that was removed, must not serve any more. */
+  /** Stops the member, for example because its disk failed or it was removed. */
   fail(fact: MemberFact): void {
     if (this.#context.member.isStopping) return;
     this.fact(fact);
     void this.#context.member.abandon().then(() => this.#end(fact));
   }
 
-  /**
-   * What this member holds is not what it should be: it tells the cluster, and neither serves nor leads from now on.
-   */
+  /** Fences the member because its state is corrupt. It raises an alarm and no longer serves clients or leads. */
   fence(reason: string): void {
     if (this.#fenced !== undefined || this.#context.member.isStopping) return;
     this.#fenced = reason;
@@ -68,7 +66,7 @@ export class MemberEvents {
     void this.#raiseCorrupt();
   }
 
-  /** Leaves office to the best follower. Called on a tick: never in the middle of a Ready. */
+  /** Steps down in favour of the most up-to-date follower. Called only on a tick, never during a Ready. */
   stepDown(reason: StepDownReason, waitedMs: number): void {
     this.#context.driver.stepDown();
     this.fact({ type: 'steppedDown', reason, waitedMs });
@@ -78,7 +76,10 @@ export class MemberEvents {
     this.fail(failureOf(error));
   }
 
-  /** A member without clients that confirms the reads of another one has nothing to do until it is asked again. */
+  /**
+   * Passes a message to Raft. A member without clients that confirms another's reads is idle until the next request, so
+   * it may poll for it.
+   */
   onMessage(message: Message): void {
     const { driver, clientActivity, member } = this.#context;
     driver.step(message);
@@ -86,7 +87,7 @@ export class MemberEvents {
     if (mayConfirmReads && clientActivity.isQuiet) member.io.expectMessage?.();
   }
 
-  /** Apply comes before publish, publish before answer. */
+  /** Called for each applied entry. Events are published before the client is answered. */
   onApplied(applied: Applied, entry: Entry): void {
     const context = this.#context;
     const { member, leases } = context;
@@ -103,8 +104,9 @@ export class MemberEvents {
   }
 
   /**
-   * Again and again: the cluster may have no leader now, and a hash that this member voted for before it knew better
-   * may clear the alarm. Without it the next start would take its state for good.
+   * Keeps this member's CORRUPT alarm raised. It must repeat, because the cluster may have no leader now, and an
+   * earlier hash vote of this member may clear the alarm. Without the alarm, the next start would trust the corrupt
+   * state.
    */
   async #raiseCorrupt(): Promise<void> {
     const member = this.#context.member;
@@ -116,7 +118,7 @@ export class MemberEvents {
     }
   }
 
-  /** A member that does not trust its own state must not lead. Done on a tick: never in the middle of a Ready. */
+  /** Steps down if this member is fenced. Called only on a tick, never during a Ready. */
   #leaveLeadership(): void {
     if (this.#fenced === undefined || !this.#context.member.isLeader) return;
     this.stepDown('corrupt', 0);
@@ -129,7 +131,10 @@ export class MemberEvents {
     if (machine.isMemberRemoved(id)) this.onRemoved();
   }
 
-  /** It goes a little later, so that the caller gets an answer and the others hear what this one has committed. */
+  /**
+   * Called when this member is removed. It stops after a delay, so that the caller gets a response and the other
+   * members learn of the commit.
+   */
   onRemoved(): void {
     if (this.#isRemoved) return;
     this.#isRemoved = true;

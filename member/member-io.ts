@@ -3,26 +3,23 @@ import type { Clock, Disk, Network, Passwords } from '../io/interfaces.ts';
 import type { BackendStore } from '../storage/backend/backend.ts';
 import type { MemberObserver } from './observer.ts';
 
-/** Everything a member needs of the world. */
+/** The I/O interfaces that a member needs. */
 export interface MemberIo {
   readonly clock: Clock;
   readonly random: Random;
   readonly disk: Disk;
   readonly network: Network;
   readonly backends: BackendStore;
-  /** Without it users with passwords cannot be made, and no client can authenticate with one. */
+  /** If unset, users with passwords cannot be created and clients cannot authenticate with a password. */
   readonly passwords?: Passwords;
   readonly observer?: MemberObserver;
-  /**
-   * What is left of the disk that holds a directory, in bytes; without it a disk that fills up is noticed when it is
-   * full.
-   */
+  /** Returns the free bytes on the disk that holds `path`. If unset, a full disk is noticed only when a write fails. */
   readonly freeDiskBytes?: (path: string) => Promise<number | undefined>;
   /**
-   * Calls back when the inputs that are at hand have been taken in, so that they share one turn (one Ready, one append
-   * to the log): `setImmediate` in a process. By default at the end of the present microtasks.
+   * Schedules `run` after the inputs that are already available have been processed, so that they share one Ready and
+   * one log append. A real process uses `setImmediate`; the default is `queueMicrotask`.
    */
   readonly soon?: (run: () => void) => void;
-  /** The member has nothing to do but to wait for one message, which is about to come: its thread may stay awake. */
+  /** Hints that the member is idle and expects a message very soon, so that its thread may poll instead of sleeping. */
   readonly expectMessage?: () => void;
 }

@@ -37,10 +37,10 @@ import { openMember } from './start/startup.ts';
 import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
 
 /**
- * Starts one member of a cluster on its data directory: founds or joins a cluster when the directory is empty,
- * otherwise goes on where it stopped. Resolves when it takes part; it may not know a leader yet. Errors: DiskError
- * LOCKED when another process has the directory; INTERNAL when something else is in it; CORRUPT and WalError with a
- * text for the operator; NetworkError.
+ * Starts a member on its data directory. With an empty directory it founds or joins a cluster; otherwise it resumes.
+ * Resolves when the member is running, possibly before it knows a leader.
+ * Errors: DiskError LOCKED if another process has the directory; INTERNAL if the directory holds something else;
+ * CORRUPT and WalError with a message for the operator; NetworkError.
  */
 export async function startMember(config: MemberConfig, io: MemberIo): Promise<Member> {
   const lock = await takeDirectories(io.disk, config);
@@ -58,13 +58,13 @@ export async function startMember(config: MemberConfig, io: MemberIo): Promise<M
     await member.begin();
     return member;
   } catch (error) {
-    // What was opened is closed before another start may have the directory.
+    // Close everything that was opened before releasing the directory.
     await (member === undefined ? lock.release() : member.abandon());
     throw error;
   }
 }
 
-/** One running member. What clients do with it is in local-client.ts. */
+/** A running member. The client API is in local-client.ts. */
 export class Member implements LocalMember {
   readonly id: MemberId;
   readonly clusterId: bigint;
@@ -73,9 +73,9 @@ export class Member implements LocalMember {
   readonly limits: MemberLimits;
   readonly io: MemberIo;
   readonly config: MemberConfig;
-  /** The newest format of commands that it understands. */
+  /** The newest command format that this member understands. */
   readonly format: number;
-  /** Settles with the reason when the member stopped by itself: its disk failed, or it was removed from the cluster. */
+  /** Resolves with the reason if the member stops by itself: its disk failed, or it was removed from the cluster. */
   readonly ended: Promise<MemberFact>;
   readonly #context: MemberContext;
   readonly #lock: { release(): Promise<void> };
@@ -102,7 +102,7 @@ export class Member implements LocalMember {
     this.ended = this.#context.events.ended;
   }
 
-  /** Each `host:port` on which other members are listened to. */
+  /** The `host:port` addresses on which this member listens for peers. */
   get peerAddresses(): readonly string[] {
     return this.#peerAddresses;
   }
@@ -115,7 +115,7 @@ export class Member implements LocalMember {
     return this.#context.replica;
   }
 
-  /** Resolves when what compactions have forgotten so far is gone from the backend, too. */
+  /** Resolves when the revisions compacted so far are also deleted from the backend. */
   async compactedPhysically(): Promise<void> {
     await this.replica.compactedPhysically();
     await this.#context.reclaimer.swept(this.replica.compactedTo);
@@ -141,7 +141,7 @@ export class Member implements LocalMember {
     return this.#context.driver.isLeader;
   }
 
-  /** NO_MEMBER while none is known. */
+  /** The current leader, or NO_MEMBER if none is known. */
   get leader(): MemberId {
     return this.#context.driver.leader.id;
   }
@@ -154,35 +154,35 @@ export class Member implements LocalMember {
     return this.#stopping !== undefined;
   }
 
-  /** False once it has stopped, for whatever reason. */
+  /** False once the member has stopped, for any reason. */
   get isRunning(): boolean {
     return this.#state !== 'stopped';
   }
 
-  /** Whether it answers clients: it runs, and trusts its own state. */
+  /** Whether the member serves clients: it is running and not fenced. */
   get isServing(): boolean {
     return this.isRunning && this.fenced === undefined;
   }
 
   /**
-   * Why it does not trust its own state; undefined while it does. It goes on voting and keeping the log, and serves no
-   * clients.
+   * The reason why the member does not trust its own state, if any. A fenced member still votes and appends to its log,
+   * but serves no clients.
    */
   get fenced(): string | undefined {
     return this.#context.events.fenced;
   }
 
-  /** Whether its cluster is founded; until then it takes no part, and has nothing that could be served. */
+  /** Whether the cluster is founded. Until then, the member takes no part in consensus and has nothing to serve. */
   get isFounded(): boolean {
     return this.#context.founding.isFounded;
   }
 
-  /** Resolves when its cluster is founded, or it stops. */
+  /** Resolves when the cluster is founded or the member stops. */
   get founded(): Promise<void> {
     return this.#context.founding.settled;
   }
 
-  /** Resolves when its cluster is founded. Errors: NO_LEADER, those of the deadline, STOPPED. */
+  /** Waits until the cluster is founded. Errors: NO_LEADER, those of the deadline, STOPPED. */
   async untilFounded(deadline: Deadline): Promise<void> {
     await withDeadline(this.io.clock, deadline, this.founded, () => new StoreError('NO_LEADER'));
     if (!this.isFounded) throw new StoreError('STOPPED');
@@ -199,7 +199,7 @@ export class Member implements LocalMember {
     if (this.fenced !== undefined) throw new StoreError('CORRUPT');
   }
 
-  /** What a change of members is judged by. */
+  /** Returns the view of the cluster against which membership changes are checked. */
   clusterView(): ClusterView {
     return {
       self: this.id,
@@ -210,13 +210,13 @@ export class Member implements LocalMember {
     };
   }
 
-  /** Has the leader do what only it can, wherever it is. Errors: those of the work, TIMEOUT, those of the deadline. */
+  /** Runs `work` on the leader, locally or remotely. Errors: those of the work, TIMEOUT, those of the deadline. */
   async atLeader<T>(deadline: Deadline, work: LeaderWork<T>): Promise<T> {
     const { clock } = this.io;
     return atLeader({ clock, leader: () => this.leader, isLeader: () => this.isLeader }, deadline, work);
   }
 
-  /** Asks another member. Errors: see Peers.call. */
+  /** Calls another member. Errors: see Peers.call. */
   async ask(member: MemberId, call: PeerQuestion, timeoutMs: number): Promise<PeerResult> {
     return this.#context.peers.call(member, call, timeoutMs);
   }
@@ -225,12 +225,12 @@ export class Member implements LocalMember {
     return this.#context.raft.status();
   }
 
-  /** The term of an entry of the log; undefined before its start and after its end. */
+  /** Returns the term of a log entry, or undefined if the index is outside the log. */
   termOf(index: Index): RaftStatus['term'] | undefined {
     return this.#context.raft.termOf(index);
   }
 
-  /** The header of an answer; revision 0 stands for the current one. Source: etcd v3rpc/header.go. */
+  /** Returns a response header. Revision 0 means the current revision. Source: etcd v3rpc/header.go. */
   header(revision = 0): ResponseHeader {
     return {
       clusterId: this.clusterId,
@@ -240,14 +240,13 @@ export class Member implements LocalMember {
     };
   }
 
-  /** The earlier of the caller's deadline and the server's own. */
+  /** Returns the earlier of the caller's deadline and the server's. */
   deadline(options?: { readonly signal?: CancelSignal; readonly timeoutMs?: number }): Deadline {
     return deadlineOf(this.io.clock, options, this.times.requestTimeoutMs);
   }
 
   /**
-   * Brings a command through the log; resolves with what it came to here. Errors: see Proposals.propose; STOPPED,
-   * NO_SPACE, CORRUPT.
+   * Proposes a command and resolves with its local result. Errors: see Proposals.propose; STOPPED, NO_SPACE, CORRUPT.
    */
   propose(body: CommandBody, deadline: Deadline, options?: CommandOptions): Promise<Applied> {
     try {
@@ -257,20 +256,22 @@ export class Member implements LocalMember {
     }
     const isRefused = this.machine.refusal(body, this.config.quotaBytes ?? 0) !== undefined;
     if (isRefused) return this.#proposeWhenAccepted(body, deadline, options);
-    return this.#context.proposals.propose(body, deadline, options).then((applied) => this.#toldIfFull(body, applied));
+    return this.#context.proposals
+      .propose(body, deadline, options)
+      .then((applied) => this.#withQuotaAlarm(body, applied));
   }
 
   async #proposeWhenAccepted(body: CommandBody, deadline: Deadline, options?: CommandOptions): Promise<Applied> {
     await this.#assertAccepted(body, deadline);
-    return this.#toldIfFull(body, await this.#context.proposals.propose(body, deadline, options));
+    return this.#withQuotaAlarm(body, await this.#context.proposals.propose(body, deadline, options));
   }
 
-  #toldIfFull(body: CommandBody, applied: Applied): Applied | Promise<Applied> {
+  #withQuotaAlarm(body: CommandBody, applied: Applied): Applied | Promise<Applied> {
     const isFull = applied.outcome.type === 'error' && applied.outcome.error.code === 'NO_SPACE';
-    return isFull ? this.#tellIfFull(body).then(() => applied) : applied;
+    return isFull ? this.#raiseAlarmIfFull(body).then(() => applied) : applied;
   }
 
-  /** Brings a membership change through the log together with the record that describes it. Errors: as `propose`. */
+  /** Proposes a membership change together with its member record. Errors: as for `propose`. */
   async proposeConfChange(body: CommandBody, changes: ConfChange['changes'], deadline: Deadline): Promise<Applied> {
     this.assertRunning();
     return this.#context.proposals.propose(body, deadline, {
@@ -290,13 +291,15 @@ export class Member implements LocalMember {
     return this.#context.reads.barrier(deadline);
   }
 
-  /** The hash of the store at a revision (0: current), as etcd computes it. Errors: COMPACTED, FUTURE_REVISION. */
+  /**
+   * Returns the hash of the store at a revision (0: current), as etcd computes it. Errors: COMPACTED, FUTURE_REVISION.
+   */
   async hashKv(revision: number): Promise<HashKVResponse> {
     this.assertRunning();
     return hashKv(this.#context.replica, revision, (at) => this.header(at));
   }
 
-  /** The backend as it is now, for a reader of all of it that must not slow down clients. See LongRead. */
+  /** Returns a view of the backend for a full scan that must not slow down clients. See LongRead. */
   longView(assertWanted: () => void): BackendView {
     const { proposals, replica } = this.#context;
     return yieldingView(replica.writer.backend.view(), {
@@ -306,43 +309,44 @@ export class Member implements LocalMember {
     });
   }
 
-  /** A piece of this member's state, as for a follower that is sent a snapshot. Errors: SnapshotError, DiskError. */
+  /** Returns a chunk of a snapshot of this member's state. Errors: SnapshotError, DiskError. */
   readSnapshot(wanted: SnapshotRead): Promise<SnapshotPart | undefined> {
     return this.#context.snapshots.readFor(wanted);
   }
 
   /**
-   * Hands leadership to another member. Errors: NOT_LEADER, BAD_LEADER_TRANSFEREE, UNKNOWN when it did not take over.
+   * Transfers leadership to another member. Errors: NOT_LEADER, BAD_LEADER_TRANSFEREE, UNKNOWN if the transfer times
+   * out.
    */
   moveLeader(to: MemberId, deadline: Deadline): Promise<void> {
     return moveLeader(this.#context, to, deadline);
   }
 
-  /** A client gave a wrong password. */
+  /** Reports a failed password authentication. */
   authFailed(user: string): void {
     this.#context.events.fact({ type: 'authFailed', user: user.slice(0, 100) });
   }
 
-  /** A client reads a range here. */
+  /** Counts a Range request for the metrics. */
   countRange(): void {
     this.#context.metrics.ranges++;
   }
 
-  /** All members in the list but this one. */
+  /** Returns all members except this one. */
   otherMembers(): readonly { readonly ID: MemberId }[] {
     return this.machine.members().flatMap(({ ID }) => (ID === this.id ? [] : [{ ID: ID as MemberId }]));
   }
 
   /**
-   * Asserts the invariants of the store and of its watchers, for tests and the simulator: it costs as much as reading
-   * all keys.
+   * Asserts the invariants of the store and its watchers. It visits every key, so it is meant for tests and the
+   * simulator.
    */
   check(): void {
     this.machine.check();
     this.watches.hub.check();
   }
 
-  /** A moment's samples, named as etcd names them. Errors: DiskError. */
+  /** Returns the current metrics, under etcd's names. Errors: DiskError. */
   async metrics(): Promise<readonly MetricSample[]> {
     const { machine, config, isLearner, id } = this;
     return this.#context.metrics.samples({
@@ -368,7 +372,7 @@ export class Member implements LocalMember {
     });
   }
 
-  /** Starts to listen and to take turns; called once by startMember. */
+  /** Starts listening and running. Called once by startMember. */
   async begin(): Promise<void> {
     await this.#listen();
     const { events, opened, founding, replica } = this.#context;
@@ -395,7 +399,7 @@ export class Member implements LocalMember {
     });
   }
 
-  /** Votes and appends from now on: called once, when it is certain that this member has forgotten nothing. */
+  /** Joins consensus. Called once, when it is certain that this member has not lost its earlier state. */
   takePart(): void {
     const { voters } = this.machine.conf();
     if (voters.length === 1 && voters[0] === this.id) this.#context.raft.campaign();
@@ -403,7 +407,7 @@ export class Member implements LocalMember {
     this.#context.startElection?.connected();
   }
 
-  /** At every address or, with the error, at none. */
+  /** Listens on all peer addresses or, on error, on none. */
   async #listen(): Promise<void> {
     const { peers } = this.#context;
     try {
@@ -414,13 +418,13 @@ export class Member implements LocalMember {
     }
   }
 
-  /** Stops cleanly: hands leadership over if it can, finishes what is being written, frees the data directory. */
+  /** Stops cleanly: transfers leadership if possible, finishes pending writes, and releases the data directory. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop({ isClean: true });
     return this.#stopping;
   }
 
-  /** Stops as a crash would, as far as a process that goes on can: nothing is handed over, nothing more is written. */
+  /** Stops as much like a crash as a live process can: no leadership transfer and no further writes. */
   abandon(): Promise<void> {
     this.#stopping ??= this.#stop({ isClean: false });
     return this.#stopping;
@@ -454,22 +458,23 @@ export class Member implements LocalMember {
   }
 
   /**
-   * Spares the log what would be refused anyway. This member may be behind: a client may have learned elsewhere that
-   * there is room again. Without a quorum it stays refused, and certainly undone. Errors: NO_SPACE, CORRUPT.
+   * Keeps a command that would be rejected out of the log. It rechecks after a read barrier, because the client may
+   * have learned from another member that space is available again. Without a quorum the command stays rejected, and
+   * definitely has no effect. Errors: NO_SPACE, CORRUPT.
    */
   async #assertAccepted(body: CommandBody, deadline: Deadline): Promise<void> {
     await this.#context.reads.barrier(deadline).catch(() => undefined);
     const refusal = this.machine.refusal(body, this.config.quotaBytes ?? 0);
     if (refusal === undefined) return;
-    if (refusal.code === 'NO_SPACE') await this.#tellIfFull(body);
+    if (refusal.code === 'NO_SPACE') await this.#raiseAlarmIfFull(body);
     throw refusal;
   }
 
   /**
-   * A write that exceeds this member's quota closes the whole cluster for what adds data, until there is room or an
-   * operator disarms the alarm.
+   * Raises the NOSPACE alarm if a write exceeds this member's quota. The whole cluster then rejects commands that add
+   * data until space is available or an operator disarms the alarm.
    */
-  async #tellIfFull(body: CommandBody): Promise<void> {
+  async #raiseAlarmIfFull(body: CommandBody): Promise<void> {
     const { quotaBytes = 0 } = this.config;
     if (quotaBytes > 0 && this.machine.size().usedBytes + costOf(body) >= quotaBytes)
       await this.#context.upkeep.exceeded();

@@ -7,7 +7,7 @@ import type { MemberFact, MetricSample, StepDownReason } from './observer.ts';
 import { hex } from './peers/hello.ts';
 import type { PeerTraffic } from './peers/peers.ts';
 
-/** What the samples are taken from at the moment they are asked for. */
+/** The current values from which the samples are built. */
 export interface MetricSources {
   readonly id: bigint;
   readonly raft: RaftStatus;
@@ -26,7 +26,7 @@ export interface MetricSources {
   readonly serverVersion: string;
   readonly isLearner: boolean;
   readonly isFenced: boolean;
-  /** How long the write of the log that is under way has taken. */
+  /** The elapsed time of the log write in progress. */
   readonly diskWaitedMs: number;
   readonly isDiskSlow: boolean;
 }
@@ -37,11 +37,11 @@ export interface MetricSources {
  */
 const ROUND_TRIP = { firstSeconds: 0.0001, buckets: 15 };
 
-/** What a member counts. The names are etcd's, so that its dashboards work. */
+/** A member's metrics. They use etcd's names, so that its dashboards work. */
 export class MemberMetrics {
   readonly walFsync = new Histogram(doublingBounds(0.0001, 16));
   readonly backendCommit = new Histogram(doublingBounds(0.0001, 16));
-  /** Ranges that clients have read here. */
+  /** Range requests served by this member. */
   ranges = 0;
   readonly #roundTrips = new Map<bigint, Histogram>();
   #leaderChanges = 0;
@@ -109,28 +109,38 @@ export class MemberMetrics {
     const [major, minor] = serverVersion.split('.');
     return [
       gauge('etcd_server_id', 'The id of this member.', 1, { server_id: hex(id) }),
-      gauge('etcd_server_version', 'The version that clients are told.', 1, { server_version: serverVersion }),
-      gauge('etcd_cluster_version', 'The version that all members speak.', 1, { cluster_version: `${major}.${minor}` }),
+      gauge('etcd_server_version', 'The version reported to clients.', 1, { server_version: serverVersion }),
+      gauge('etcd_cluster_version', 'The version that all members support.', 1, {
+        cluster_version: `${major}.${minor}`,
+      }),
       gauge('etcd_server_has_leader', 'Whether a leader is known.', raft.leader === 0n ? 0 : 1),
-      gauge('etcd_server_is_leader', 'Whether this member leads.', raft.role === 'leader' ? 1 : 0),
-      gauge('etcd_server_is_learner', 'Whether this member only learns.', isLearner ? 1 : 0),
+      gauge('etcd_server_is_leader', 'Whether this member is the leader.', raft.role === 'leader' ? 1 : 0),
+      gauge('etcd_server_is_learner', 'Whether this member is a learner.', isLearner ? 1 : 0),
       counter('etcd_server_leader_changes_seen_total', 'Leader changes seen.', this.#leaderChanges),
       gauge('etcd_server_proposals_committed_total', 'Index of the last committed entry.', raft.commit),
       gauge('etcd_server_proposals_applied_total', 'Index of the last applied entry.', raft.applied),
-      gauge('etcd_server_proposals_pending', 'Proposals that wait for their outcome.', pending.pending),
+      gauge('etcd_server_proposals_pending', 'Proposals waiting to be applied.', pending.pending),
       counter('etcd_server_proposals_failed_total', 'Proposals that failed.', pending.failed),
       gauge(
         'etcd_server_quota_backend_bytes',
-        'Bytes of live data at which writes are refused; 0: no bound.',
+        'Bytes of live data at which writes are rejected; 0 means unlimited.',
         quotaBytes,
       ),
-      counter('etcd_debugging_server_lease_expired_total', 'Leases that ran out while this member led.', this.#expired),
+      counter(
+        'etcd_debugging_server_lease_expired_total',
+        'Leases that expired while this member was the leader.',
+        this.#expired,
+      ),
       counter('etcd_debugging_lease_granted_total', 'Leases granted.', this.#granted),
       counter('etcd_debugging_lease_revoked_total', 'Leases revoked.', this.#revoked),
-      counter('etcd_debugging_lease_renewed_total', 'Renewals while this member led.', sources.renewedLeases),
+      counter('etcd_debugging_lease_renewed_total', 'Lease renewals handled as the leader.', sources.renewedLeases),
       gauge('etcd_debugging_auth_revision', 'The revision of users and roles.', sources.authRevision),
-      counter('etcd_server_slow_read_indexes_total', 'Rounds of linearizable reads asked again.', sources.reads.slow),
-      counter('etcd_server_read_indexes_failed_total', 'Linearizable reads that gave up.', sources.reads.failed),
+      counter(
+        'etcd_server_slow_read_indexes_total',
+        'ReadIndex requests that timed out and were retried.',
+        sources.reads.slow,
+      ),
+      counter('etcd_server_read_indexes_failed_total', 'Linearizable reads that timed out.', sources.reads.failed),
       counter('keelson_snapshots_installed_total', 'Snapshots of other members installed here.', this.#snapshots),
       ...alarms.map(({ memberID, alarm }) =>
         gauge('etcd_debugging_server_alarms', 'Active alarms.', 1, {
@@ -141,21 +151,29 @@ export class MemberMetrics {
     ];
   }
 
-  /** Whether this member trusts what it holds, and why it left office. */
+  /** Returns the samples about corruption, step-downs and disk health. */
   #healthSamples({ isFenced, diskWaitedMs, isDiskSlow }: MetricSources): MetricSample[] {
     return [
-      gauge('keelson_fenced', 'Whether this member does not trust its own state, and serves nobody.', isFenced ? 1 : 0),
+      gauge(
+        'keelson_fenced',
+        'Whether this member is fenced: its state is corrupt and it serves no clients.',
+        isFenced ? 1 : 0,
+      ),
       counter(
         'keelson_backend_rebuilt_total',
         'Times that a damaged backend was replaced at the start.',
         this.#rebuilt,
       ),
-      counter('keelson_snapshots_refused_total', 'Snapshots that came damaged.', this.#refusedSnapshots),
+      counter(
+        'keelson_snapshots_refused_total',
+        'Received snapshots that were rejected as damaged.',
+        this.#refusedSnapshots,
+      ),
       ...Object.entries(this.#stepDowns).map(([reason, count]) =>
-        counter('keelson_leader_gave_up_total', 'Times that this member left office by itself.', count, { reason }),
+        counter('keelson_leader_gave_up_total', 'Times that this member stepped down voluntarily.', count, { reason }),
       ),
       gauge('keelson_disk_slow', 'Whether the log is too slow for a leader.', isDiskSlow ? 1 : 0),
-      gauge('keelson_disk_write_waiting_seconds', 'Age of the write of the log under way.', diskWaitedMs / 1000),
+      gauge('keelson_disk_write_waiting_seconds', 'Elapsed time of the WAL write in progress.', diskWaitedMs / 1000),
     ];
   }
 
@@ -175,12 +193,8 @@ export class MemberMetrics {
       gauge('etcd_debugging_mvcc_watcher_total', 'Watchers.', watch.watchers),
       gauge('etcd_debugging_mvcc_watch_stream_total', 'Watch streams.', watch.streams),
       gauge('etcd_debugging_mvcc_slow_watcher_total', 'Watchers that are behind.', watch.behind),
-      gauge(
-        'etcd_debugging_mvcc_pending_events_total',
-        'Changes that wait for watchers to take them.',
-        watch.pendingEvents,
-      ),
-      gauge('etcd_disk_defrag_inflight', 'Always 0: space is given back in the background.', 0),
+      gauge('etcd_debugging_mvcc_pending_events_total', 'Events waiting to be sent to watchers.', watch.pendingEvents),
+      gauge('etcd_disk_defrag_inflight', 'Always 0: space is reclaimed in the background.', 0),
       gauge('keelson_watch_recent_bytes', 'Bytes of recent changes kept for watchers.', watch.recentBytes),
       histogram('etcd_disk_wal_fsync_duration_seconds', 'Durations of fsync of the log.', this.walFsync),
       histogram('etcd_disk_backend_commit_duration_seconds', 'Durations of writes to the backend.', this.backendCommit),
@@ -218,7 +232,7 @@ export class MemberMetrics {
       ...followers.map(({ member, deferred }) =>
         gauge(
           'keelson_follower_held_back',
-          'Whether a follower gets entries a little later than the others: no quorum needs it, and nobody waits there.',
+          'Whether entries for a follower are deferred because the quorum does not need it and it has no waiting clients.',
           deferred ? 1 : 0,
           to(member),
         ),

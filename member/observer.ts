@@ -1,7 +1,7 @@
 import type { HistogramSample } from '../base/histogram.ts';
 import type { PeerFact } from './peers/peers.ts';
 
-/** Something that happened to a member, for its log. Ids are 64 bits; the observer decides how to print them. */
+/** An event in a member, for its log. Ids are 64 bits; the observer decides how to print them. */
 export type MemberFact =
   | PeerFact
   | {
@@ -10,13 +10,13 @@ export type MemberFact =
       readonly memberId: bigint;
       readonly applied: number;
       readonly replayed: number;
-      /** It had the file of a clean stop, and need not read every row. */
+      /** Whether the member loaded the checkpoint of a clean stop instead of reading every row. */
       readonly fromCheckpoint: boolean;
     }
-  /** The cluster knows this member's name and client URLs: it takes part. */
+  /** The member's name and client URLs are published to the cluster. */
   | { readonly type: 'published' }
   | { readonly type: 'repaired'; readonly tornBytes: number }
-  /** The backend was damaged; the state of another member took its place, and what was damaged lies aside. */
+  /** A damaged backend was moved aside and replaced with another member's state. */
   | {
       readonly type: 'rebuilt';
       readonly reason: string;
@@ -24,7 +24,7 @@ export type MemberFact =
       readonly from: bigint;
       readonly index: number;
     }
-  /** A snapshot that came was damaged: it was refused, and is asked for again. */
+  /** A received snapshot was damaged. It was rejected and is requested again. */
   | { readonly type: 'snapshotRefused'; readonly reason: string }
   | { readonly type: 'leaderChanged'; readonly leader: bigint; readonly term: number; readonly isSelf: boolean }
   | { readonly type: 'snapshotInstalled'; readonly index: number; readonly durationMs: number }
@@ -37,38 +37,38 @@ export type MemberFact =
   | { readonly type: 'membersChanged'; readonly members: number }
   | { readonly type: 'alarm'; readonly memberId: bigint; readonly alarm: string; readonly isActive: boolean }
   | { readonly type: 'authFailed'; readonly user: string }
-  /** HashKV is the same here and at so many others. */
+  /** HashKV matches that of `agreeing` other members. */
   | { readonly type: 'hashesCompared'; readonly revision: number; readonly agreeing: number }
-  /** It is not: `members` are the ids of those that differ, in hexadecimal. */
+  /** HashKV differs. `members` has the hexadecimal ids of the members that differ. */
   | { readonly type: 'hashesDiffer'; readonly revision: number; readonly agreeing: number; readonly members: string }
-  /** It does not trust its own state any more, and serves no clients. */
+  /** The member no longer trusts its own state and serves no clients. */
   | { readonly type: 'fenced'; readonly reason: string }
-  /** It led, and had the next best follower take over. */
+  /** The member was the leader and handed over to the most up-to-date follower. */
   | { readonly type: 'steppedDown'; readonly reason: StepDownReason; readonly waitedMs: number }
-  /** A cluster is to be founded, and these founders have not said yet that they have no data. */
+  /** The cluster cannot be founded until the `missing` founders confirm that they have no data. */
   | { readonly type: 'waitingForFounders'; readonly missing: string; readonly reason: string }
-  /** The cluster knows this member, whose data directory is new: it must not take part under its old id. */
+  /** The cluster knows this member, but its data directory is new. It must not rejoin under its old id. */
   | { readonly type: 'forgotten'; readonly reason: string }
   | { readonly type: 'removed' }
   | { readonly type: 'failed'; readonly reason: string }
-  /** The log or the backend could not be written for want of space: the member has stopped. */
+  /** The log or the backend could not be written because the disk is full. The member has stopped. */
   | { readonly type: 'diskFull'; readonly reason: string }
   | { readonly type: 'stopped' };
 
-/** Why a leader lets another one lead. */
+/** The reason why a leader stepped down. */
 export type StepDownReason = 'corrupt' | 'slow-disk';
 
-/** Told about a member's life as it happens. */
+/** Receives a member's events as they happen. */
 export interface MemberObserver {
   fact(fact: MemberFact): void;
 }
 
-/** One metric at one moment, named as etcd names it (dashboards know these names). */
+/** One sample of a metric, under etcd's name so that existing dashboards work. */
 export type MetricSample =
   | (MetricName & { readonly type: 'counter' | 'gauge'; readonly value: number })
   | (MetricName & { readonly type: 'histogram'; readonly value: HistogramSample });
 
-/** Samples of one name with different labels follow one another. */
+/** Samples with the same name and different labels are adjacent. */
 interface MetricName {
   readonly name: string;
   readonly help: string;

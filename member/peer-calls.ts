@@ -10,12 +10,11 @@ import { keptData, typeFromWire, typeToWire } from './peers/message-codec.ts';
 import { resultOf } from './peers/peers.ts';
 
 type Propose = Extract<PeerQuestion, { case: 'propose' | 'proposeAll' }>;
-/** What a member answers by what it has applied, or does as the leader. */
+/** The calls that a member answers from its applied state or as the leader. */
 type Other = Exclude<PeerQuestion, { case: 'propose' | 'proposeAll' | 'founding' }>;
 
 /**
- * Appends what another member's clients propose, when this member leads: in one turn, one behind the other, up to the
- * first that is dropped.
+ * Appends another member's proposals on the leader, consecutively and in one turn. Stops at the first that is dropped.
  */
 export function answerPropose(call: Propose, append: (proposal: ProposalData) => Position | undefined): PeerResult {
   const proposals = call.case === 'propose' ? [call.propose] : call.proposeAll.proposals;
@@ -34,7 +33,7 @@ export function answerPropose(call: Propose, append: (proposal: ProposalData) =>
     : { case: 'proposeAll', proposeAll: { index, term, taken } };
 }
 
-/** The call that hands proposals to the leader: one alone as members of all versions understand it. */
+/** Builds the call that forwards proposals. A single proposal uses the form that all versions understand. */
 export function proposeCall(proposals: readonly ProposalData[]): Propose {
   const wires = proposals.map(({ type, data }) => ({ type: typeToWire(type), data }));
   const [only] = wires;
@@ -43,8 +42,8 @@ export function proposeCall(proposals: readonly ProposalData[]): Propose {
 }
 
 /**
- * What the leader answered to `count` proposals, one by one; undefined: dropped. Errors: INTERNAL when it answered
- * something else.
+ * Returns the positions of `count` proposals from the leader's response; undefined means dropped.
+ * Errors: INTERNAL for a response of another type.
  */
 export function positionsOf(result: PeerResult, count: number): readonly (Position | undefined)[] {
   if (count === 1) {
@@ -58,7 +57,7 @@ export function positionsOf(result: PeerResult, count: number): readonly (Positi
   return positions;
 }
 
-/** Answers what another member asks. Errors: StoreError, which travel back. */
+/** Handles a call from another member. A StoreError is returned to the caller. */
 export async function answerPeer(member: LocalMember, call: Other): Promise<PeerResult> {
   switch (call.case) {
     case 'leaseKeepAlive':
@@ -92,7 +91,7 @@ export async function answerPeer(member: LocalMember, call: Other): Promise<Peer
     case 'hashKv':
       return { case: 'hashKv', hashKv: await member.hashKv(call.hashKv.revision) };
     case 'snapshotRead': {
-      member.assertServing(); // a state that is not trusted here is not passed on
+      member.assertServing(); // a fenced member must not pass on its state
       const { index, offset, maxBytes, minIndex } = call.snapshotRead;
       const wanted = { index: index as Index, offset, maxBytes: Math.min(maxBytes, MEMBER_LIMITS.rebuildChunkBytes) };
       const part = await member.readSnapshot({ ...wanted, minIndex: minIndex as Index });

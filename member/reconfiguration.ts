@@ -3,25 +3,26 @@ import { StoreError } from '../base/store-error.ts';
 import type { Member as MemberRecord } from '../proto/gen/etcd.ts';
 import type { RaftStatus } from '../raft/types.ts';
 
-/** What a member knows of the cluster when it is asked to change it. Times of the monotonic clock. */
+/** A member's view of the cluster, for checking a membership change. Times are on the monotonic clock. */
 export interface ClusterView {
   readonly self: bigint;
   readonly members: readonly MemberRecord[];
   readonly nowMs: number;
   /**
-   * How long a connection must have lasted to count. Source: etcd HealthInterval, five times its default election
-   * timeout.
+   * How long a connection must have lasted to count as healthy. Source: etcd HealthInterval, five default election
+   * timeouts.
    */
   readonly healthMs: number;
   readonly connectedSinceMs: (member: MemberId) => number | undefined;
 }
 
-/** A learner may vote when it has this share of the leader's log. Source: etcd readyPercentThreshold. */
+/** A learner can be promoted once it has this fraction of the leader's log. Source: etcd readyPercentThreshold. */
 const READY_SHARE = 0.9;
 
 /**
- * Refuses to add a member that would leave the cluster without a quorum, or while some voter is away. Source: etcd
- * server.go, mayAddMember. Errors: NOT_ENOUGH_STARTED_MEMBERS, UNHEALTHY.
+ * Rejects adding a member if that would lose the quorum or a voter is disconnected.
+ * Errors: NOT_ENOUGH_STARTED_MEMBERS, UNHEALTHY.
+ * Source: etcd server.go, mayAddMember.
  */
 export function checkAdd(view: ClusterView, { isLearner }: { readonly isLearner: boolean }): void {
   const voters = votersOf(view);
@@ -30,8 +31,9 @@ export function checkAdd(view: ClusterView, { isLearner }: { readonly isLearner:
 }
 
 /**
- * Refuses to remove a voter that the quorum of the rest could miss. Source: etcd server.go, mayRemoveMember. Errors:
- * NOT_ENOUGH_STARTED_MEMBERS, UNHEALTHY.
+ * Rejects removing a voter if the remaining ones could lose their quorum.
+ * Errors: NOT_ENOUGH_STARTED_MEMBERS, UNHEALTHY.
+ * Source: etcd server.go, mayRemoveMember.
  */
 export function checkRemove(view: ClusterView, id: bigint): void {
   const member = view.members.find(({ ID }) => ID === id);
@@ -41,21 +43,22 @@ export function checkRemove(view: ClusterView, id: bigint): void {
     voters.filter(({ ID }) => ID !== id),
     { joining: 0, isAlone: false },
   );
-  // A member that is down is no part of the active quorum.
+  // A member that is down is not part of the active quorum.
   if (id !== view.self && view.connectedSinceMs(id as MemberId) === undefined) return;
   if (connectedVoters(view) - 1 < 1 + Math.floor((voters.length - 1) / 2)) throw new StoreError('UNHEALTHY');
 }
 
-/** Refuses to let a learner vote when too few of the voters have started. Errors: NOT_ENOUGH_STARTED_MEMBERS. */
+/** Rejects promoting a learner if too few voters have started. Errors: NOT_ENOUGH_STARTED_MEMBERS. */
 export function checkPromote(view: ClusterView): void {
   const voters = votersOf(view);
-  const started = voters.filter(isStarted).length + 1; // it counts as started
+  const started = voters.filter(isStarted).length + 1; // the learner counts as started
   if (started < majorityOf(voters.length + 1)) throw new StoreError('NOT_ENOUGH_STARTED_MEMBERS');
 }
 
 /**
- * Whether a learner has caught up, which only the leader knows. Source: etcd server.go, isLearnerReady. Errors:
- * NOT_LEADER, MEMBER_NOT_FOUND, LEARNER_NOT_READY.
+ * Checks on the leader that a learner has caught up.
+ * Errors: NOT_LEADER, MEMBER_NOT_FOUND, LEARNER_NOT_READY.
+ * Source: etcd server.go, isLearnerReady.
  */
 export function checkLearnerReady({ id: leader, role, progress }: RaftStatus, id: bigint): void {
   if (role !== 'leader') throw new StoreError('NOT_LEADER');
@@ -66,8 +69,9 @@ export function checkLearnerReady({ id: leader, role, progress }: RaftStatus, id
 }
 
 /**
- * The peer URLs of a request, in byte order. Source: etcd client/pkg/types/urls.go. Errors: MEMBER_URLS_INVALID unless
- * there is one and each is http or https with host, port and nothing more.
+ * Validates and sorts the peer URLs of a request.
+ * Errors: MEMBER_URLS_INVALID unless there is at least one and each is http or https with only a host and port.
+ * Source: etcd client/pkg/types/urls.go.
  */
 export function peerUrlsOf(urls: readonly string[]): readonly string[] {
   const trimmed = urls.map((url) => url.trim());
@@ -80,7 +84,7 @@ function isPeerUrl(url: string): boolean {
   return match !== null && Number(match[1]) <= 65_535 && URL.canParse(url);
 }
 
-/** The started voters must be a majority of what comes to be; one alone may always get a second. */
+/** Requires the started voters to be a majority of the new configuration. A single member may always add a second. */
 function assertStartedQuorum(
   voters: readonly MemberRecord[],
   { joining, isAlone }: { readonly joining: number; readonly isAlone: boolean },
@@ -102,7 +106,7 @@ function votersOf({ members }: ClusterView): readonly MemberRecord[] {
   return members.filter(({ isLearner }) => !isLearner);
 }
 
-/** A member says its name once it has started. */
+/** Reports whether a member has started, which is when it publishes its name. */
 function isStarted({ name }: MemberRecord): boolean {
   return name !== '';
 }

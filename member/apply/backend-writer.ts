@@ -9,18 +9,18 @@ import { AppliedIndex } from './applied-index.ts';
 
 export interface BackendWriterOptions {
   readonly clock: Clock;
-  /** A batch is written: `writtenIndex` counts it. */
+  /** Called after a batch is written and `writtenIndex` has advanced. */
   readonly onWritten: (durationMs: number) => void;
-  /** A row that must be there is not. */
+  /** Called when a row that must exist is missing. */
   readonly onDamage: (error: DiskError) => void;
-  /** The backend failed: the member must stop. */
+  /** Called when the backend fails. The member must stop. */
   readonly onFailure: (error: unknown) => void;
 }
 
 /**
- * Brings what the machine has applied into the backend: one unsynced batch after the other, each with its applied
- * index. Invariant: the backend never holds more than the local log has on disk (`persisted`), so that a restart finds
- * every entry after the backend's applied index in the log.
+ * Writes the machine's applied state to the backend in sequential, unsynced batches, each with its applied index.
+ * Invariant: the backend is never ahead of the durable local log (`persisted`), so a restart finds every entry after
+ * the backend's applied index in the log.
  */
 export class BackendWriter {
   readonly #options: BackendWriterOptions;
@@ -33,14 +33,14 @@ export class BackendWriter {
   #inProgress: Promise<void> | undefined;
   #unwrittenEntries = 0;
   #unwrittenBytes = 0;
-  #waitingForRoom: (() => void)[] = [];
-  /** Settles when a snapshot, or a copy, has taken the place of the backend. */
+  #waitingForCapacity: (() => void)[] = [];
+  /** Settles when a snapshot or a copy has replaced the backend. */
   #replacing: Promise<void> | undefined;
   #stopped = false;
   #size: BackendSize = { totalBytes: 0, liveBytes: 0, sortedBytes: 0 };
   /** The highest index that a caller waits for. */
   #demanded = 0;
-  /** Cancels the wait before the next batch; undefined when there is none. */
+  /** Cancels the pause before the next batch; undefined if there is no pause. */
   #cancelPause: (() => void) | undefined;
   #pausedSinceMs = 0;
 
@@ -52,68 +52,68 @@ export class BackendWriter {
     this.#written = new AppliedIndex(machine.applied);
   }
 
-  /** Everything up to here is in the backend (not synced). */
+  /** The last index written to the backend. It may not be synced. */
   get writtenIndex(): Index {
     return this.#written.index;
   }
 
-  /** The backend in use; it changes when a snapshot is installed, and when a copy is in force. */
+  /** The current backend. It changes when a snapshot is installed or a copy is adopted. */
   get backend(): Backend {
     return this.#backend;
   }
 
-  /** Of the backend; as it was, while another takes its place. */
+  /** Returns the backend's size, or the last known size while it is being replaced. */
   async size(): Promise<BackendSize> {
     if (this.#replacing === undefined) this.#size = await this.#backend.size();
     return this.#size;
   }
 
-  /** The machine whose rows are in it; it changes together with it. */
+  /** The machine whose rows are in `backend`. A snapshot replaces both together. */
   get machine(): Machine {
     return this.#machine;
   }
 
-  /** The backend is so far behind that nothing more should be applied before `room`. */
+  /** Whether the backend is so far behind that applying must wait for `waitForCapacity`. */
   get isFull(): boolean {
     return this.#unwrittenOps > MEMBER_LIMITS.maxUnwrittenOps || this.#unwrittenBytes > MEMBER_LIMITS.maxUnwrittenBytes;
   }
 
-  /** Resolves when the backend has caught up enough. */
-  room(): Promise<void> {
+  /** Resolves when the backend is no longer too far behind. */
+  waitForCapacity(): Promise<void> {
     if (!this.isFull) return Promise.resolve();
     return new Promise((resolve) => {
-      this.#waitingForRoom.push(resolve);
+      this.#waitingForCapacity.push(resolve);
       this.#hurry();
     });
   }
 
-  /** An entry was applied. */
+  /** Records that an entry was applied. */
   applied(entryBytes: number): void {
     this.#unwrittenEntries++;
     this.#unwrittenBytes += entryBytes;
     this.#startIfWorthIt();
   }
 
-  /** The local log is on disk up to `index`. */
+  /** Records that the local log is durable up to `index`. */
   persisted(index: Index): void {
     if (index <= this.#persisted) return;
     this.#persisted = index;
     this.#start();
   }
 
-  /** Entries from `first` on are being written anew: what the log had there does not count any more. */
+  /** Records that entries from `first` on are being overwritten, and so are no longer durable. */
   appending(first: Index): void {
     if (first <= this.#persisted) this.#persisted = (first - 1) as Index;
   }
 
-  /** Resolves when nothing is taking the place of the backend. */
+  /** Resolves when no replacement of the backend is in progress. */
   async replaced(): Promise<void> {
     await this.#replacing;
   }
 
   /**
-   * Queues deletes of superseded revisions; they follow every write that was applied before. To be called when there is
-   * `room`. Where they lie in packs nothing is done: space-reclaimer.ts takes them away together.
+   * Queues deletes of superseded revisions after all writes applied so far. Call `waitForCapacity` first. Does nothing
+   * for a packed backend, where space-reclaimer.ts deletes the rows in bulk.
    */
   delete(ops: readonly BackendOp[]): void {
     if (this.#backend.isPacked) return;
@@ -121,7 +121,7 @@ export class BackendWriter {
     this.#startIfWorthIt();
   }
 
-  /** Deletes were queued that are not written yet. */
+  /** Whether any queued deletes are not written yet. */
   get isDeleting(): boolean {
     return this.#deletes.length > 0 || this.#deletesUnderWay;
   }
@@ -136,8 +136,8 @@ export class BackendWriter {
   }
 
   /**
-   * The rows of `pairs`, after waiting for those that are not written yet. Errors: COMPACTED when one was compacted
-   * meanwhile; DiskError.
+   * Returns the rows of `pairs`, first waiting for pending writes.
+   * Errors: COMPACTED if one was compacted in the meantime; DiskError.
    */
   async readRevisions(pairs: readonly RevisionPair[]): Promise<readonly Uint8Array[]> {
     await this.reached(this.#machine.applied);
@@ -155,7 +155,7 @@ export class BackendWriter {
     });
   }
 
-  /** Only a compaction takes revisions away, and none above its own. */
+  /** Returns the error for a missing revision. Above the compact revision, that can only be corruption. */
   #missing(revision: number): Error {
     const { compactRevision } = this.#machine;
     if (revision <= compactRevision) return new StoreError('COMPACTED', undefined, { compactRevision });
@@ -165,8 +165,8 @@ export class BackendWriter {
   }
 
   /**
-   * Goes on with another machine and its backend, which `load` brings while nothing is written or read here. They hold
-   * everything up to `machine.applied`, synced.
+   * Switches to the machine and backend that `load` returns, which must be synced up to `machine.applied`. Reads and
+   * writes are held while `load` runs.
    */
   async replace(load: () => Promise<{ readonly machine: Machine; readonly backend: Backend }>): Promise<Machine> {
     while (this.#replacing !== undefined) await this.#replacing;
@@ -185,8 +185,9 @@ export class BackendWriter {
   }
 
   /**
-   * Goes on with a copy of its backend, which `finish` completes while nothing is written here; undefined: with the
-   * same. Returns whether it does. After an error nothing is written any more: it is not known where.
+   * Switches to the copy of the backend that `finish` completes while writes are held, and reports whether it did. If
+   * `finish` returns undefined, the current backend stays. An error stops all writing, because it is then unknown which
+   * backend is current.
    */
   async move(finish: () => Promise<Backend | undefined>): Promise<boolean> {
     if (this.#replacing !== undefined || this.#stopped) return false;
@@ -206,7 +207,7 @@ export class BackendWriter {
     }
   }
 
-  /** No write begins before the function that it returns is called. */
+  /** Holds writes until the returned function is called. */
   #hold(): () => void {
     let done = (): void => undefined;
     this.#replacing = new Promise((resolve) => {
@@ -218,7 +219,7 @@ export class BackendWriter {
     };
   }
 
-  /** Stops writing; resolves when the write under way is over. */
+  /** Stops writing and resolves when the write in progress has finished. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#cancelPause?.();
@@ -226,7 +227,7 @@ export class BackendWriter {
     await this.#inProgress;
   }
 
-  /** A caller waits: the next batch goes at once. */
+  /** Ends the pause and starts the next batch, because a caller is waiting. */
   #hurry(): void {
     this.#cancelPause?.();
     this.#cancelPause = undefined;
@@ -237,24 +238,22 @@ export class BackendWriter {
     return this.#unwrittenEntries + this.#deletes.length;
   }
 
-  /** During the pause only when enough has gathered. */
+  /** Starts a batch. During a pause, does so only if enough has accumulated. */
   #startIfWorthIt(): void {
     if (this.#cancelPause === undefined) this.#start();
     else if (this.#hasBatch()) this.#hurry();
   }
 
-  /** Enough has gathered, for long enough. */
+  /** Reports whether a full batch has accumulated and the minimum pause has passed. */
   #hasBatch(): boolean {
     const { backendBatchOps, backendBatchBytes, backendLeastPauseMs } = MEMBER_LIMITS;
     if (this.#unwrittenOps < backendBatchOps && this.#unwrittenBytes < backendBatchBytes) return false;
     return this.#options.clock.nowMs() - this.#pausedSinceMs >= backendLeastPauseMs;
   }
 
-  /**
-   * Lets writes gather before the next batch: each one costs the same whatever is in it, and no client waits for it.
-   */
+  /** Pauses so that writes accumulate. Each batch has a fixed cost, and no client waits for it. */
   #pause(): void {
-    if (this.#stopped || this.#demanded > this.#written.index || this.#waitingForRoom.length > 0) {
+    if (this.#stopped || this.#demanded > this.#written.index || this.#waitingForCapacity.length > 0) {
       this.#start();
       return;
     }
@@ -302,8 +301,8 @@ export class BackendWriter {
   #settle(index: Index): void {
     if (index > this.#written.index) this.#written.advance(index);
     if (this.isFull) return;
-    const waiting = this.#waitingForRoom;
-    this.#waitingForRoom = [];
+    const waiting = this.#waitingForCapacity;
+    this.#waitingForCapacity = [];
     for (const resolve of waiting) resolve();
   }
 }

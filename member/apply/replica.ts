@@ -11,15 +11,13 @@ import { BackendWriter } from './backend-writer.ts';
 
 export interface ReplicaOptions {
   readonly clock: Clock;
-  /** What of the log is on disk when it starts. */
+  /** The last durable log index at startup. */
   readonly persisted: Index;
-  /**
-   * Told of every entry, before the next is applied: publishes its events, then answers the client that proposed it.
-   */
+  /** Called for every entry before the next is applied. It publishes the events, then responds to the proposer. */
   readonly onApplied: (applied: Applied, entry: Entry) => void;
-  /** A conf entry is in force: consensus must know. */
+  /** Called when a conf entry is applied, to pass the change to Raft. */
   readonly onConfChange: (change: ConfChange) => ConfState;
-  /** Everything at hand up to `index` is applied. */
+  /** Called after a batch of entries up to `index` is applied. */
   readonly onBatch: (index: Index) => void;
   readonly onWritten: (durationMs: number) => void;
   readonly onCompacted: (revision: Revision) => void;
@@ -27,10 +25,7 @@ export interface ReplicaOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
-/**
- * This member's copy of the store: the machine, the backend that makes it durable, and the queue of what is to be
- * applied.
- */
+/** This member's copy of the store: the state machine, its backend, and the queue of entries to apply. */
 export class Replica {
   readonly applied: AppliedIndex;
   readonly writer: BackendWriter;
@@ -56,14 +51,12 @@ export class Replica {
     return this.#machine;
   }
 
-  /**
-   * No step of the compaction at this revision is owed any more. A machine that was just restored owes none in memory.
-   */
+  /** The newest compact revision with no compaction steps left. A freshly restored machine has none left in memory. */
   get compactedTo(): Revision {
     return this.#compactedTo;
   }
 
-  /** Queues committed entries; the first of them is applied now, or when `later` calls back. */
+  /** Queues committed entries. Applying starts now or, if `later` is given, when it calls back. */
   push(entries: readonly Entry[], later?: (run: () => void) => void): void {
     for (const entry of entries) this.#queue.push(entry);
     if (this.#busy) return;
@@ -72,14 +65,12 @@ export class Replica {
     else later(() => void this.#run());
   }
 
-  /** Resolves when everything that was pushed is applied. */
+  /** Resolves when all queued entries are applied. */
   idle(): Promise<void> {
     return this.#busy ? new Promise((resolve) => this.#idle.push(resolve)) : Promise.resolve();
   }
 
-  /**
-   * Goes on with the machine and the backend that `load` brings, for a snapshot that covers everything applied so far.
-   */
+  /** Switches to the machine and backend that `load` returns, for a snapshot that covers everything applied so far. */
   async replace(load: () => Promise<{ readonly machine: Machine; readonly backend: Backend }>): Promise<void> {
     await this.idle();
     const machine = await this.writer.replace(load);
@@ -89,12 +80,12 @@ export class Replica {
     this.compact();
   }
 
-  /** Deletes superseded revisions in small steps until nothing is owed. */
+  /** Deletes superseded revisions in small steps until none remain. */
   compact(): void {
     if (!this.#compacting && !this.#stopped) void this.#compactAll();
   }
 
-  /** Resolves when no superseded revision is owed any more. */
+  /** Resolves when all compaction steps are done. */
   async compactedPhysically(): Promise<void> {
     while (this.#compacting && !this.#stopped) await pause(this.#options.clock, MEMBER_LIMITS.compactionPauseMs);
     await this.writer.reached(this.#machine.applied);
@@ -129,7 +120,7 @@ export class Replica {
     for (const entry of batch) {
       if (this.writer.isFull) {
         this.#report();
-        await this.writer.room();
+        await this.writer.waitForCapacity();
       }
       const needs = this.#machine.needs(entry);
       const values = needs.length === 0 ? NO_VALUES : await this.#fetch(needs);
@@ -171,7 +162,7 @@ export class Replica {
         if (this.#stopped || this.#machine !== machine) continue;
         this.#compactedTo = revision;
         if (isOwed) this.#options.onCompacted(revision);
-        if (machine.compactRevision === revision) break; // no other was asked for meanwhile
+        if (machine.compactRevision === revision) break; // no newer compaction arrived meanwhile
       }
     } catch (error) {
       if (!this.#stopped) this.#options.onFailure(error);
@@ -179,13 +170,13 @@ export class Replica {
     this.#compacting = false;
   }
 
-  /** Takes every step that is owed by now; false when there was none. */
+  /** Runs all pending compaction steps. Returns false if there were none. */
   async #compactOnce(machine: Machine): Promise<boolean> {
     let isOwed = false;
     // A compaction's own row is written before any of the deletes that it allows.
     await this.writer.reached(machine.applied);
     for (;;) {
-      await this.writer.room();
+      await this.writer.waitForCapacity();
       if (this.#stopped || this.#machine !== machine) return isOwed;
       const ops = machine.compactionStep(MEMBER_LIMITS.compactionBatchKeys);
       if (ops === undefined) return isOwed;

@@ -9,24 +9,23 @@ import { TOKEN_LIMITS } from '../limits.ts';
 import type { Member } from '../member.ts';
 import type { TokenProvider } from './token-provider.ts';
 
-/** Looks at the caller's rights; returns the refusal. */
+/** Checks the caller's permissions and returns an error if they are insufficient. */
 export type RightsCheck = (rights: Rights) => StoreError | undefined;
 
-/** A command that was carried out. */
+/** A command that was applied successfully. */
 export type Accepted<T extends Outcome['type']> = Applied & {
   readonly outcome: Extract<Outcome, { readonly type: T }>;
 };
 
 /**
- * The way of a client's reads and writes to a member's store. It finds the user behind each call and checks the user's
- * rights: for a read in the turn in which the state is read, for a command before it is proposed. The state machine
- * checks a command's rights again when it is applied.
+ * Authenticates and authorizes a client's reads and writes. A read is checked in the same turn in which the state is
+ * read, and a command before it is proposed. The state machine checks a command again when it applies it.
  */
 export class Access {
-  /** The caller is the member's own process: it is trusted, and its credentials are not looked at. */
+  /** Whether the caller is the member's own process, which is trusted and needs no credentials. */
   readonly isOwn: boolean;
   readonly #member: Member;
-  /** How commands are proposed while no user has to be found. */
+  /** The options for commands that need no user lookup. */
   readonly #unnamed: CommandOptions;
 
   constructor(member: Member, { isOwn }: { readonly isOwn: boolean }) {
@@ -36,8 +35,8 @@ export class Access {
   }
 
   /**
-   * The user behind a call; undefined: the store itself, which may do everything. Answers at once nearly always: only a
-   * token that this member has not seen yet takes time. While authentication is disabled, every caller is NOBODY.
+   * Returns the caller's identity, or undefined for the store itself, which may do everything. The result is a promise
+   * only for a token that this member has not seen yet. While authentication is disabled, every caller is NOBODY.
    * Errors: AUTH_INVALID_TOKEN, AUTH_OLD_REVISION; those of a read barrier.
    */
   identify(options: CallOptions | undefined): Identity | undefined | Promise<Identity> {
@@ -46,26 +45,20 @@ export class Access {
     return this.#identify(options?.credentials, this.#member.deadline(options));
   }
 
-  /**
-   * Why the user may not do what `check` looks for, by the users and roles of this moment: to be asked in the same turn
-   * in which the state is read.
-   */
+  /** Runs `check` against the current users and roles. Call it in the same turn in which the state is read. */
   refusal(identity: Identity | undefined, check: RightsCheck): StoreError | undefined {
     return identity === undefined ? undefined : check({ auth: this.#member.machine.auth, identity });
   }
 
   /**
-   * Resolves with the user when `check` passes. A refusal is looked at again when this member is known to be
-   * up to date: it may have missed what was granted at another one. Errors: those of `identify` and of `check`.
+   * Resolves with the caller's identity if `check` passes. A failed check is repeated after a read barrier, because
+   * this member may not have applied a recent grant. Errors: those of `identify` and of `check`.
    */
   authorize(options: CallOptions | undefined, check: RightsCheck): Promise<Identity | undefined> {
     return this.#authorize(options?.credentials, this.#member.deadline(options), check);
   }
 
-  /**
-   * Brings a command through the log in the name of its caller. Errors: those of `authorize` and Member.propose; the
-   * refusal that the command came to.
-   */
+  /** Proposes a command on behalf of the caller. Errors: those of `authorize`, Member.propose and the command. */
   propose<T extends Outcome['type']>(
     body: CommandBody,
     expected: T,
@@ -74,7 +67,7 @@ export class Access {
     const member = this.#member;
     const deadline = member.deadline(options);
     const credentials = options?.credentials;
-    // While authentication is disabled, a call without credentials has no rights that could be outdated later.
+    // While authentication is disabled, a call without credentials has no identity that could become stale.
     const isNamed = !this.isOwn && (credentials !== undefined || member.machine.auth.enabled);
     const applied = isNamed
       ? this.#proposeNamed(body, deadline, credentials)
@@ -82,7 +75,7 @@ export class Access {
     return applied.then((done) => accepted(done, expected));
   }
 
-  /** Proposes the command again when users and roles have changed before it was applied. */
+  /** Authorizes and proposes a command, retrying if users or roles change before it is applied. */
   async #proposeNamed(
     body: CommandBody,
     deadline: Deadline,
@@ -138,7 +131,7 @@ export class Access {
     return this.#current(known === 'later' ? undefined : known);
   }
 
-  /** Rights that a token got before the last change of users and roles do not count any more. */
+  /** Returns the identity, unless it is invalid or predates the last change of users and roles. */
   #current(identity: Identity | undefined): Identity {
     if (identity === undefined) throw new StoreError('AUTH_INVALID_TOKEN');
     if (identity.authRevision < this.#member.machine.auth.revision) throw new StoreError('AUTH_OLD_REVISION');
@@ -146,7 +139,7 @@ export class Access {
   }
 }
 
-/** Errors: the refusal that the command came to. */
+/** Narrows the outcome to the expected type, or throws the command's error. */
 function accepted<T extends Outcome['type']>(applied: Applied, expected: T): Accepted<T> {
   const { outcome } = applied;
   if (outcome.type === 'error') throw outcome.error;
@@ -154,7 +147,7 @@ function accepted<T extends Outcome['type']>(applied: Applied, expected: T): Acc
   throw new StoreError('INTERNAL', `a ${outcome.type} outcome of a ${expected}`);
 }
 
-/** The user's rights have changed between the check and the log: the command did nothing. */
+/** Reports whether the command had no effect because the auth state changed between the check and the apply. */
 function isStale({ code }: StoreError, credentials: CallCredentials = {}): boolean {
   if (code === 'AUTH_OLD_REVISION') return true;
   const isNamed = credentials.token !== undefined || credentials.certificateName !== undefined;

@@ -35,12 +35,12 @@ import { TOKEN_LIMITS } from '../limits.ts';
 import type { Member } from '../member.ts';
 import { Access, type RightsCheck } from './access.ts';
 
-/** The answer of every change. */
+/** The response to every change. */
 interface Done {
   readonly header: ResponseHeader;
 }
 
-/** Users and roles as a member's clients see them: always in the name that the call's credentials prove. */
+/** Returns the Auth service of a member. Every call runs as the user that its credentials authenticate. */
 export function localAuth(member: Member): AuthClient {
   return new LocalAuth(member);
 }
@@ -62,7 +62,7 @@ class LocalAuth implements AuthClient {
     return this.#change({ case: 'disable', disable: {} }, options);
   }
 
-  /** Anybody may know. Source: etcd 3.7. */
+  /** Requires no permissions. Source: etcd 3.7. */
   async authStatus(options?: CallOptions): Promise<AuthStatusResponse> {
     await this.#member.readBarrier(this.#begin(options));
     const { enabled, revision } = this.#member.machine.auth;
@@ -70,8 +70,8 @@ class LocalAuth implements AuthClient {
   }
 
   /**
-   * The password is checked here, beside the log, and counts if users and roles are still the same when the token is
-   * made.
+   * Checks the password outside the log. The result is valid only if users and roles are unchanged when the token is
+   * issued.
    */
   async authenticate(request: AuthenticateRequest, options?: CallOptions): Promise<AuthenticateResponse> {
     const member = this.#member;
@@ -95,7 +95,7 @@ class LocalAuth implements AuthClient {
     }
   }
 
-  /** Hashing is expensive: only callers that may add users get it. */
+  /** Authorizes the caller before hashing, which is expensive. */
   async userAdd({ name, password, options: of }: AuthUserAddRequest, options?: CallOptions): Promise<Done> {
     const noPassword = of?.noPassword === true;
     if (!noPassword && name !== '') await this.#authorize(options, checkRoot);
@@ -120,7 +120,7 @@ class LocalAuth implements AuthClient {
     return this.#change({ case: 'userDelete', userDelete }, options);
   }
 
-  /** An empty password is none that anybody can authenticate by. */
+  /** Changes a password. An empty one disables password authentication for the user. */
   async userChangePassword({ name, password }: AuthUserChangePasswordRequest, options?: CallOptions): Promise<Done> {
     await this.#authorize(options, checkRoot);
     const passwordHash = password === '' ? EMPTY_BYTES : await this.#member.passwords.hash(password);
@@ -165,14 +165,14 @@ class LocalAuth implements AuthClient {
     return this.#change({ case: 'roleRevokePermission', roleRevokePermission }, options);
   }
 
-  /** Brings a change through the log in the caller's name. */
+  /** Proposes a change on behalf of the caller. */
   async #change(change: NonNullable<AuthChange['change']>, options: CallOptions | undefined): Promise<Done> {
     this.#assertServing();
     await this.#access.propose({ case: 'auth', auth: { change } }, 'auth', options);
     return { header: this.#member.header() };
   }
 
-  /** The users and roles as the cluster has them, for callers that pass `check`. */
+  /** Returns the up-to-date users and roles if the caller passes `check`. */
   async #look(options: CallOptions | undefined, check: RightsCheck): Promise<AuthStore> {
     await this.#member.readBarrier(this.#begin(options));
     await this.#authorize(options, check);
@@ -195,5 +195,5 @@ class LocalAuth implements AuthClient {
   }
 }
 
-/** What the role root permits; it has no permissions of its own. */
+/** The implicit permission of the root role, which stores none. */
 const EVERYTHING: Permission = { permType: PermissionType.READWRITE, key: '', rangeEnd: '\0' };

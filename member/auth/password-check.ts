@@ -4,10 +4,10 @@ import { type Passwords, PasswordsBusyError } from '../../io/interfaces.ts';
 import type { User } from '../../proto/gen/etcd.ts';
 import { TOKEN_LIMITS } from '../limits.ts';
 
-/** What follows the cost in a bcrypt hash that belongs to no user: salt and digest. */
-const NOBODYS_REST = `${'.'.repeat(22)}${'/'.repeat(31)}`;
+/** The salt and digest of a dummy bcrypt hash that matches no password. */
+const DUMMY_SALT_AND_DIGEST = `${'.'.repeat(22)}${'/'.repeat(31)}`;
 
-/** Hashes and checks passwords. `passwords`: the door; undefined: a member that cannot. */
+/** Hashes and checks passwords. If `passwords` is undefined, the member does not support them. */
 export class PasswordCheck {
   readonly #passwords: Passwords | undefined;
   readonly #cost: number;
@@ -18,8 +18,7 @@ export class PasswordCheck {
   }
 
   /**
-   * What is kept of a password. Errors: UNKNOWN in etcd's words for one that is too long; TOO_MANY_REQUESTS,
-   * UNIMPLEMENTED.
+   * Returns the hash to store. Errors: UNKNOWN with etcd's message if it is too long; TOO_MANY_REQUESTS, UNIMPLEMENTED.
    */
   async hash(password: string): Promise<Uint8Array> {
     if (isTooLong(password)) throw new StoreError('UNKNOWN', 'bcrypt: password length exceeds 72 bytes');
@@ -27,21 +26,21 @@ export class PasswordCheck {
   }
 
   /**
-   * Whether the password is that of the user. A user that does not exist, or has no password, costs the same time as a
-   * wrong password, so that callers cannot find out which names there are. Errors: TOO_MANY_REQUESTS, UNIMPLEMENTED.
+   * Reports whether the password is the user's. A missing user, or one without a password, takes as long as a wrong
+   * password, so that callers cannot discover user names. Errors: TOO_MANY_REQUESTS, UNIMPLEMENTED.
    */
   async matches(user: User | undefined, password: string): Promise<boolean> {
     const hash = user === undefined || user.options?.noPassword === true ? '' : utf8Text(user.password);
     const isPossible = hash !== '' && !isTooLong(password);
-    const nobodys = `$2b$${String(this.#cost).padStart(2, '0')}$${NOBODYS_REST}`;
+    const dummyHash = `$2b$${String(this.#cost).padStart(2, '0')}$${DUMMY_SALT_AND_DIGEST}`;
     const matches = await this.#use((passwords) =>
-      isPossible ? passwords.matches(password, hash) : passwords.matches('', nobodys),
+      isPossible ? passwords.matches(password, hash) : passwords.matches('', dummyHash),
     );
     return matches && isPossible;
   }
 
   async #use<T>(work: (passwords: Passwords) => Promise<T>): Promise<T> {
-    if (this.#passwords === undefined) throw new StoreError('UNIMPLEMENTED', 'this member hashes no passwords');
+    if (this.#passwords === undefined) throw new StoreError('UNIMPLEMENTED', 'this member does not support passwords');
     try {
       return await work(this.#passwords);
     } catch (error) {

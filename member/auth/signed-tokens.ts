@@ -13,14 +13,15 @@ interface Verified {
 }
 
 /**
- * JSON web tokens with the claims `username` and `revision`, that of users and roles when the token was made: the owner
- * of the key can sign for every user, and any change of users and roles makes all tokens stale. Members share nothing
- * but the key. Source: etcd server/auth/jwt.go.
+ * JSON web tokens with the claims `username` and `revision` (the auth revision when the token was issued). The holder
+ * of the key can sign for any user, and any change of users or roles makes all tokens stale. Members share only the
+ * key.
+ * Source: etcd server/auth/jwt.go.
  */
 export class SignedTokens implements TokenProvider {
   readonly #config: Extract<TokenConfig, { type: 'jwt' }>;
   readonly #clock: Clock;
-  /** By digest of the token; the one seen first comes first. */
+  /** Cache of verified tokens by digest, oldest first. */
   readonly #verified = new Map<string, Verified>();
 
   constructor(config: Extract<TokenConfig, { type: 'jwt' }>, clock: Clock) {
@@ -37,7 +38,7 @@ export class SignedTokens implements TokenProvider {
     return undefined;
   }
 
-  /** Errors: UNKNOWN, in etcd's words, when only the public key is there. */
+  /** Errors: UNKNOWN with etcd's message if only the public key is configured. */
   async issue(username: string, revision: number): Promise<string> {
     const { signKey, signMethod, ttlMs } = this.#config;
     if (signKey === undefined) throw new StoreError('UNKNOWN', 'auth: token signing attempted with verify-only key');
@@ -48,7 +49,7 @@ export class SignedTokens implements TokenProvider {
       .sign(signKey);
   }
 
-  /** What a token says stays what it is; that it is stale is told by its revision. */
+  /** Does nothing: a signed token is immutable, and its revision shows whether it is stale. */
   applied(): void {}
 
   reset(): void {}

@@ -13,9 +13,9 @@ export interface SimpleTokensOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly ttlMs: number;
-  /** The last entry that this member has applied. */
+  /** Returns the index of the last entry that this member has applied. */
   readonly appliedIndex: () => number;
-  /** Errors: those of the outcome and of a proposal. */
+  /** Errors: those of the proposal and of the command. */
   readonly propose: (body: CommandBody, deadline: Deadline) => Promise<Applied>;
 }
 
@@ -30,21 +30,21 @@ const SECRET_LETTERS = 16;
 const TOKEN = /^([a-zA-Z]{16})\.([0-9]{1,16})$/;
 
 /**
- * Tokens `SECRET.INDEX`: 16 random letters, and the entry of the log that made them known to every member. The log
- * carries a digest of the secret, so that neither it nor anything on disk can be used to log in. A token lives for
- * `ttlMs` after its last use at this member; a member that starts again knows only those that it applies again. Source
- * of form and lifetime: etcd server/auth/simple_token.go.
+ * Tokens of the form `SECRET.INDEX`: 16 random letters and the index of the log entry that announced the token to all
+ * members. The log carries only a digest of the secret, so nothing on disk can be used to log in. A token expires
+ * `ttlMs` after its last use at this member. After a restart, a member knows only the tokens whose entries it replays.
+ * Source: etcd server/auth/simple_token.go (format and lifetime).
  */
 export class SimpleTokens implements TokenProvider {
   readonly #options: SimpleTokensOptions;
-  /** By digest. Invariant: in the order of last use, which is that of `untilMs`. */
+  /** Tokens by digest. Invariant: ordered by last use, and therefore by `untilMs`. */
   readonly #tokens = new Map<string, Known>();
 
   constructor(options: SimpleTokensOptions) {
     this.#options = options;
   }
 
-  /** How many are known. */
+  /** The number of known tokens. */
   get size(): number {
     return this.#tokens.size;
   }
@@ -109,7 +109,7 @@ export class SimpleTokens implements TokenProvider {
     let secret = '';
     while (secret.length < SECRET_LETTERS) {
       for (const byte of this.#options.random.bytes(SECRET_LETTERS)) {
-        // Bytes beyond the last whole multiple would make some letters likelier than others.
+        // Skip bytes beyond the last whole multiple, which would bias the letters.
         if (byte < 4 * LETTERS.length && secret.length < SECRET_LETTERS) secret += LETTERS[byte % LETTERS.length];
       }
     }

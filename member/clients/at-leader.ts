@@ -10,19 +10,19 @@ export interface LeaderView {
   readonly isLeader: () => boolean;
 }
 
-/** What only the leader can do: as the leader, and by asking it. */
+/** An operation that only the leader can perform: `here` runs it locally, and `there` forwards it. */
 export interface LeaderWork<T> {
   readonly here: () => Promise<T>;
   readonly there: (leader: MemberId, timeoutMs: number) => Promise<T>;
 }
 
 /**
- * Finds the leader and has it do the work, again and again while there is none or it changes: so it must do no harm
- * when it is done twice. Errors: those of the work, TIMEOUT, those of the deadline.
+ * Runs the work on the leader, retrying while there is no leader or it changes. The work must be idempotent.
+ * Errors: those of the work, TIMEOUT, those of the deadline.
  */
 export async function atLeader<T>(view: LeaderView, deadline: Deadline, work: LeaderWork<T>): Promise<T> {
   const { clock, leader, isLeader } = view;
-  // The server's own limit is kept by the work itself: only a caller that may give up before needs a timer.
+  // The work enforces the server's timeout itself. A timer is needed only if the caller may give up earlier.
   const mayGiveUp = deadline.signal !== undefined || deadline.code !== 'TIMEOUT';
   const inTime = (work: Promise<T>): Promise<T> => (mayGiveUp ? withDeadline(clock, deadline, work) : work);
   for (;;) {
@@ -38,7 +38,7 @@ export async function atLeader<T>(view: LeaderView, deadline: Deadline, work: Le
   }
 }
 
-/** What another moment, or another leader, may answer differently. */
+/** Errors that a retry, possibly on another leader, may resolve. */
 const RETRIED: ReadonlySet<StoreError['code']> = new Set([
   'NOT_LEADER',
   'NO_LEADER',

@@ -2,14 +2,13 @@ import { MEMBER_LIMITS } from '../limits.ts';
 
 export interface ClientActivityOptions {
   readonly watchers: () => number;
-  /** Watchers that do not mind when an event comes. */
+  /** The number of watchers that do not count as waiting clients. */
   readonly patientWatchers: number;
 }
 
 /**
- * Whether anybody waits at this member for what is replicated: watchers, and clients whose commands or linearizable
- * reads have lately come this way. Without such clients the leader may send entries a little later, and many at a time
- * (raft/thrift.ts).
+ * Tracks whether clients of this member are waiting for replicated entries: watchers, and clients with recent commands
+ * or linearizable reads. Without them, the leader may defer and batch entries (raft/thrift.ts).
  */
 export class ClientActivity {
   readonly #options: ClientActivityOptions;
@@ -19,17 +18,17 @@ export class ClientActivity {
     this.#options = options;
   }
 
-  /** No client has asked for a whole tick. */
+  /** Whether a whole tick has passed without a request. */
   get isQuiet(): boolean {
     return this.#quietTicks > 1;
   }
 
-  /** A client has asked for something that waits for an entry or the commit. */
+  /** Records a request that waits for an entry or the commit index. */
   asked(): void {
     this.#quietTicks = 0;
   }
 
-  /** A tick passed. True when no client waits. */
+  /** Advances time by one tick and reports whether no client is waiting. */
   tick(): boolean {
     this.#quietTicks++;
     const { watchers, patientWatchers } = this.#options;

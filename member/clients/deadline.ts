@@ -3,15 +3,15 @@ import { StoreError } from '../../base/store-error.ts';
 import type { CallOptions } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 
-/** When a call gives up, and why. */
+/** When a call times out or is cancelled. */
 export interface Deadline {
   readonly atMs: number;
   readonly signal: CancelSignal | undefined;
-  /** What a caller is told whose own time is up (as opposed to the server's). */
+  /** The error at the deadline: DEADLINE_EXCEEDED for the caller's own timeout, TIMEOUT for the server's. */
   readonly code: 'DEADLINE_EXCEEDED' | 'TIMEOUT';
 }
 
-/** The earlier of the caller's deadline and the server's. */
+/** Returns the earlier of the caller's deadline and the server's. */
 export function deadlineOf(clock: Clock, options: CallOptions | undefined, serverTimeoutMs: number): Deadline {
   const timeoutMs = options?.timeoutMs ?? Number.POSITIVE_INFINITY;
   const isCallers = timeoutMs < serverTimeoutMs;
@@ -23,8 +23,9 @@ export function deadlineOf(clock: Clock, options: CallOptions | undefined, serve
 }
 
 /**
- * Waits for `work`, but not longer than the deadline. Errors: those of `work`, REQUEST_CANCELED when the signal fires,
- * and at the deadline what `late` makes (by default the deadline's own code). `work` itself goes on.
+ * Waits for `work` until the deadline. It does not cancel `work`.
+ * Errors: those of `work`; REQUEST_CANCELED if the signal fires; the deadline's code, which `late` can replace for the
+ * server's timeout.
  */
 export function withDeadline<T>(
   clock: Clock,

@@ -8,7 +8,7 @@ import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import type { Member } from '../member.ts';
 
-/** Makes etcd snapshot files of a member's store, a few at a time. */
+/** Produces etcd snapshot files of a member's store, with limited concurrency. */
 export class EtcdSnapshots {
   readonly #member: Member;
   #inProgress = 0;
@@ -18,9 +18,9 @@ export class EtcdSnapshots {
   }
 
   /**
-   * One snapshot: everything that this member had applied at the first pull, whatever is written meanwhile. Errors:
-   * TOO_MANY_REQUESTS, REQUEST_CANCELED, DEADLINE_EXCEEDED; STOPPED, also when the member had to replace its store by
-   * another member's; DiskError.
+   * Streams a snapshot of the state that this member had applied at the first pull, unaffected by later writes.
+   * Errors: TOO_MANY_REQUESTS, REQUEST_CANCELED, DEADLINE_EXCEEDED; STOPPED, also if another member's snapshot replaces
+   * the store; DiskError.
    */
   async *stream(options?: CallOptions): AsyncGenerator<SnapshotResponse, void> {
     this.#member.assertServing();
@@ -35,7 +35,7 @@ export class EtcdSnapshots {
     }
   }
 
-  /** The hash of what a snapshot would hold. Errors: as `stream`. */
+  /** Returns the hash of a snapshot's contents. Errors: as for `stream`. */
   async hash(options?: CallOptions): Promise<number> {
     this.#member.assertServing();
     if (this.#inProgress >= MEMBER_LIMITS.maxEtcdSnapshots) throw new StoreError('TOO_MANY_REQUESTS');

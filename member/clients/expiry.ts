@@ -1,28 +1,26 @@
 import type { Clock } from '../../io/interfaces.ts';
 
-/** A wait that ends at a moment of the monotonic clock at the latest. */
+/** A wait with a deadline on the monotonic clock. */
 export interface Expiring {
   readonly deadlineMs: number;
 }
 
 /**
- * The least rest that the timer is set again for: one that the clock's reading is too coarse to show would end at the
- * same moment for ever.
+ * The minimum delay for re-arming the timer. A delay below the clock's resolution could fire at the same time forever.
  */
-const LEAST_REST_MS = 1;
+const MIN_DELAY_MS = 1;
 
 export interface ExpiryOptions<Wait extends Expiring> {
   readonly clock: Clock;
-  /** Those that are not over. */
+  /** Returns the unfinished waits. */
   readonly waits: () => Iterable<Wait>;
-  /** Ends a wait whose moment has come. */
+  /** Ends a wait whose deadline has passed. */
   readonly expire: (wait: Wait) => void;
 }
 
 /**
- * Ends waits at their deadlines, or a millisecond later, with one timer for all: nearly every one is over long before,
- * and then has cost a comparison. When the timer fires it looks at all that wait, which are few, and goes to sleep
- * until the earliest of them.
+ * Expires waits at their deadlines, or up to a millisecond later, using one shared timer. Nearly all waits finish early
+ * and then cost only a comparison. When the timer fires, it scans the few remaining waits and re-arms for the earliest.
  */
 export class Expiry<Wait extends Expiring> {
   readonly #options: ExpiryOptions<Wait>;
@@ -33,12 +31,12 @@ export class Expiry<Wait extends Expiring> {
     this.#options = options;
   }
 
-  /** A wait begins; from now on `waits` names it. */
+  /** Registers a new wait, which `waits` must return from now on. */
   began(wait: Wait): void {
     if (wait.deadlineMs < this.#armedMs) this.#arm(wait.deadlineMs);
   }
 
-  /** Nothing waits any more. */
+  /** Cancels the timer. */
   stop(): void {
     this.#cancelTimer();
     this.#armedMs = Number.POSITIVE_INFINITY;
@@ -60,6 +58,6 @@ export class Expiry<Wait extends Expiring> {
       if (wait.deadlineMs <= nowMs) expire(wait);
       else nextMs = Math.min(nextMs, wait.deadlineMs);
     }
-    if (nextMs < this.#armedMs) this.#arm(Math.max(nextMs, nowMs + LEAST_REST_MS));
+    if (nextMs < this.#armedMs) this.#arm(Math.max(nextMs, nowMs + MIN_DELAY_MS));
   }
 }

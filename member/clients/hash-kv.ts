@@ -8,10 +8,10 @@ import type { Replica } from '../apply/replica.ts';
 
 const ROWS_PER_READ = 256;
 const BYTES_PER_READ = 256 * 1024;
-/** A compaction that comes between starts it anew, but not for ever. */
+/** Maximum attempts, since a concurrent compaction restarts the hash. */
 const MAX_ATTEMPTS = 3;
 
-/** HashKV of a replica at a revision (0: current). Errors: COMPACTED, FUTURE_REVISION, STOPPED, DiskError. */
+/** Computes HashKV of a replica at a revision (0: current). Errors: COMPACTED, FUTURE_REVISION, STOPPED, DiskError. */
 export async function hashKv(
   replica: Replica,
   revision: number,
@@ -19,12 +19,12 @@ export async function hashKv(
 ): Promise<HashKVResponse> {
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const { machine } = replica;
-    // Decided before the wait: what is applied meanwhile may not be in the backend when the wait is over.
+    // Fix the revision before waiting: entries applied during the wait may not be in the backend afterwards.
     const at = revision <= 0 ? machine.revision : revision;
     const refused = machine.hashKv(at);
     if ('error' in refused) throw refused.error;
     await replica.writer.reached(machine.applied);
-    if (replica.machine !== machine) continue; // a snapshot took its place
+    if (replica.machine !== machine) continue; // replaced by a snapshot
     const hash = machine.hashKv(at);
     if ('error' in hash) throw hash.error;
     const value = await hashed(replica, hash);
@@ -34,14 +34,14 @@ export async function hashKv(
   throw new StoreError('COMPACTED', undefined, { compactRevision: replica.machine.compactRevision });
 }
 
-/** Undefined when a compaction, or a snapshot from another member, came between. */
+/** Returns the hash, or undefined if a compaction or a snapshot installation intervened. */
 async function hashed(replica: Replica, hash: HashKv): Promise<number | undefined> {
   const { backend } = replica.writer;
   try {
     await hashRows(backend, hash);
     return hash.finish();
   } catch (error) {
-    // A backend is closed a moment before the one that replaces it is in use.
+    // A backend is closed shortly before its replacement becomes current.
     if (!(error instanceof DiskError) || error.code !== 'CLOSED') throw error;
     await replica.writer.replaced();
     if (replica.writer.backend === backend) throw new StoreError('STOPPED');
@@ -49,7 +49,10 @@ async function hashed(replica: Replica, hash: HashKv): Promise<number | undefine
   }
 }
 
-/** Gives a hash the rows of a backend, which must hold all that the hash's machine has applied. Errors: DiskError. */
+/**
+ * Feeds a backend's rows to a hash. The backend must have everything that the hash's machine applied. Errors:
+ * DiskError.
+ */
 export async function hashRows(backend: Backend, hash: HashKv): Promise<void> {
   const view = backend.view();
   try {

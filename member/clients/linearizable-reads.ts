@@ -11,7 +11,7 @@ class Waiter {
   readonly deadline: Deadline;
   readonly resolve: (applied: Promise<void> | undefined) => void;
   readonly reject: (error: StoreError) => void;
-  /** Called when the caller has given up. */
+  /** Called when the caller cancels. */
   readonly canceled = (): void => this.end(new StoreError('REQUEST_CANCELED'));
   isOver = false;
 
@@ -25,7 +25,7 @@ class Waiter {
     return this.deadline.atMs;
   }
 
-  /** Answers once: with an error, at once, or when what it must see is applied. */
+  /** Settles the read once: with an error, immediately, or when the given promise for its index resolves. */
   end(outcome: StoreError | undefined | Promise<void>): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -35,7 +35,7 @@ class Waiter {
   }
 }
 
-/** One question to consensus, which is asked again when it has no answer at its deadline. */
+/** One ReadIndex request. It is retried if it has no response by its deadline. */
 interface Round {
   readonly context: bigint;
   readonly waiters: readonly Waiter[];
@@ -45,19 +45,21 @@ interface Round {
 export interface LinearizableReadsOptions {
   readonly clock: Clock;
   readonly applied: AppliedIndex;
-  /** Hands a round to consensus; every context is used once. */
+  /** Starts a round in Raft. Every context is unique. */
   readonly ask: (context: bigint) => void;
-  /** One read alone waits for its round; or was answered, and its client may send the next. */
+  /**
+   * Called when a single read starts waiting for its round, and when it is answered and its client may send the next.
+   */
   readonly onLoneRead?: (() => void) | undefined;
-  /** Reads that may wait for the next round; one more fails. */
+  /** Maximum reads waiting for the next round. Further reads fail. */
   readonly maxWaiting: number;
-  /** Where contexts start: two lives of a member must not share any. */
+  /** The first context. Two runs of a member must not share any. */
   readonly firstContext: bigint;
 }
 
 /**
- * Reads that must see every write that was answered before they began. All that wait share one round (ReadIndex, Raft
- * thesis §6.4); those that come while it is under way wait for the next, since the round may be older than they are.
+ * Reads that must see every write acknowledged before they began. All waiting reads share one round (ReadIndex, Raft
+ * thesis §6.4). Reads that arrive during a round wait for the next, because the running one may predate them.
  */
 export class LinearizableReads {
   readonly #options: LinearizableReadsOptions;
@@ -69,7 +71,7 @@ export class LinearizableReads {
   #cancelRetry: () => void = () => undefined;
   #slow = 0;
   #failed = 0;
-  /** Kept for the sake of its hidden class: docs/decisions/hidden-classes.md. */
+  /** Keeps the hidden class alive; see docs/decisions/hidden-classes.md. */
   latest: Waiter | undefined;
 
   constructor(options: LinearizableReadsOptions) {
@@ -93,14 +95,14 @@ export class LinearizableReads {
     });
   }
 
-  /** Rounds that had to be asked again, and reads that gave up waiting for one. */
+  /** The number of rounds that timed out and were retried, and of reads that timed out. */
   get stats(): { readonly slow: number; readonly failed: number } {
     return { slow: this.#slow, failed: this.#failed };
   }
 
   /**
-   * Resolves when this member's state is at least as new as the cluster's was. Errors: TIMEOUT, TOO_MANY_REQUESTS,
-   * those of the deadline.
+   * Resolves when this member's state is at least as new as the cluster's was at the call.
+   * Errors: TIMEOUT, TOO_MANY_REQUESTS, those of the deadline.
    */
   barrier(deadline: Deadline): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -115,7 +117,10 @@ export class LinearizableReads {
     });
   }
 
-  /** `index`: the commit that a leader confirmed after the round began. On the leader this proves that it led then. */
+  /**
+   * Called with the commit index that a leader confirmed after the round began. On the leader, this also confirms its
+   * leadership.
+   */
   answered(context: bigint, index: Index): void {
     const round = this.#round;
     if (round?.context !== context) return;
@@ -125,7 +130,7 @@ export class LinearizableReads {
     else if (round.waiters.length === 1) this.#options.onLoneRead?.();
   }
 
-  /** This round gets no answer: its readers wait for the next. */
+  /** Called when a round will not be answered. Its reads wait for the next round. */
   dropped(context: bigint): void {
     const round = this.#round;
     if (round?.context !== context) return;
@@ -137,7 +142,7 @@ export class LinearizableReads {
     });
   }
 
-  /** There is a leader: reads that none took need not wait any longer. */
+  /** Called when a leader is known. Retries waiting reads immediately. */
   leaderChanged(): void {
     this.#cancelRetry();
     if (this.#round === undefined) this.#start();
@@ -153,7 +158,7 @@ export class LinearizableReads {
     for (const waiter of waiters) waiter.end(new StoreError('STOPPED'));
   }
 
-  /** Undefined when it is. */
+  /** Returns a promise that resolves when `index` is applied, or undefined if it already is. */
   #untilApplied(index: Index, deadline: Deadline): Promise<void> | undefined {
     const { clock, applied } = this.#options;
     if (index > applied.index) {

@@ -53,21 +53,21 @@ import { LocalWatchStream } from './local-watch.ts';
 import { streamRange } from './range-stream.ts';
 
 /**
- * The store as the member's own process sees it: everything that the gRPC server serves, without a socket. No
- * credentials are looked at: `publicClient` is for callers from outside.
+ * Returns an in-process client with everything that the gRPC server offers. It is trusted and ignores credentials; use
+ * `publicClient` for external callers.
  */
 export function localClient(member: Member): KvClient {
   return new LocalClient(member, new Access(member, { isOwn: true }));
 }
 
-/** The store as a member's clients see it: always in the name that the call's credentials prove. */
+/** Returns a client for external callers. Every call runs as the user that its credentials authenticate. */
 export function publicClient(member: Member): KvClient {
   return new LocalClient(member, new Access(member, { isOwn: false }));
 }
 
 /**
- * The store as the member's own health checks see it. They read as a learner, too: it serves no reads that must be up
- * to date, but is healthy when it could. Source: etcd api/etcdhttp/health.go, which reads past the check for learners.
+ * Returns the client for the member's health checks. It allows linearizable reads on a learner, which does not serve
+ * them but is healthy if it could. Source: etcd api/etcdhttp/health.go, which bypasses the learner check.
  */
 export function healthClient(member: Member): KvClient {
   return new LocalClient(member, new Access(member, { isOwn: true }), { readsAsLearner: true });
@@ -93,9 +93,9 @@ class LocalClient implements KvClient {
     if (!request.serializable) await this.#barrier(options);
     else if (!this.#member.isFounded) await this.#member.untilFounded(this.#member.deadline(options));
     const known = this.#access.identify(options);
-    const who = known instanceof Promise ? await known : known;
+    const caller = known instanceof Promise ? await known : known;
     this.#member.assertServing();
-    this.#assertMay(who, (rights) => checkRange(rights, request));
+    this.#assertMay(caller, (rights) => checkRange(rights, request));
     this.#member.countRange();
     const plan = this.#member.machine.range(request);
     if (plan.type === 'error') throw plan.error;
@@ -130,7 +130,7 @@ class LocalClient implements KvClient {
   async compact(request: CompactionRequest, options?: CallOptions): Promise<CompactionResponse> {
     const { response } = await this.#outcomeOf({ case: 'compaction', compaction: request }, 'compact', options);
     if (request.physical) {
-      // The server sets itself no limit here: a million keys take their time. Source: etcd v3_server.go, Compact.
+      // No server timeout applies, because a large compaction is slow. Source: etcd v3_server.go, Compact.
       const { clock } = this.#member.io;
       const callers = deadlineOf(clock, options, Number.POSITIVE_INFINITY);
       await withDeadline(clock, callers, this.#member.compactedPhysically());
@@ -163,7 +163,7 @@ class LocalClient implements KvClient {
   async leaseKeepAlive(id: bigint, options?: CallOptions): Promise<LeaseKeepAliveResponse> {
     this.#assertVoter();
     await this.#mayRenew(id, options);
-    const header = this.#member.header(); // before it is renewed, as etcd does
+    const header = this.#member.header(); // taken before the renewal, as in etcd
     const renewed = await this.#member.leases.keepAlive(id, this.#member.deadline(options));
     return { ...renewed, header };
   }
@@ -178,9 +178,9 @@ class LocalClient implements KvClient {
 
   async leaseLeases(options?: CallOptions): Promise<LeaseLeasesResponse> {
     await this.#barrier(options);
-    const who = await this.#access.identify(options);
+    const caller = await this.#access.identify(options);
     const { machine } = this.#member;
-    this.#assertMay(who, (rights) => checkAuthenticated(rights) ?? checkAllLeases(rights, machine));
+    this.#assertMay(caller, (rights) => checkAuthenticated(rights) ?? checkAllLeases(rights, machine));
     return { header: this.#member.header(), leases: machine.leaseIds().map((ID) => ({ ID })) };
   }
 
@@ -227,7 +227,7 @@ class LocalClient implements KvClient {
     await this.#demand(checkAuthenticated, options);
     const size = await withDeadline(member.io.clock, member.deadline(options), member.replica.writer.size());
     const { leader, term, commit, applied } = member.raftStatus();
-    // Another member that has fenced itself is no reason not to be sent to this one.
+    // Another member's fencing alarm is no reason for clients to avoid this member.
     const isOurs = (active: ActiveAlarm): boolean => !isFenced(active) || active.memberID === member.id;
     return {
       header: member.header(),
@@ -267,16 +267,16 @@ class LocalClient implements KvClient {
     yield* this.#snapshots.stream(options);
   }
 
-  /** The member goes on: closing the client does not stop it. */
+  /** Does nothing. Closing the client does not stop the member. */
   async close(): Promise<void> {}
 
   async #readTxn(request: TxnRequest, options?: CallOptions): Promise<TxnResponse> {
     if (!isSerializableTxn(request)) await this.#barrier(options);
     else if (!this.#member.isFounded) await this.#member.untilFounded(this.#member.deadline(options));
-    const who = await this.#access.identify(options);
+    const caller = await this.#access.identify(options);
     this.#member.assertServing();
     const leases = { get: (id: bigint) => this.#member.machine.lease(id) };
-    this.#assertMay(who, (rights) => checkTxn(rights, leases, request));
+    this.#assertMay(caller, (rights) => checkTxn(rights, leases, request));
     const plan = this.#member.machine.readTxn(request);
     if (plan.type === 'error') throw plan.error;
     const { response } = plan.type === 'ready' ? plan : plan.finish(await this.#fetch(plan.revisions, options));
@@ -291,7 +291,7 @@ class LocalClient implements KvClient {
     return (await this.#propose(body, expected, options)).outcome;
   }
 
-  /** Errors are thrown at once, or those of the promise. */
+  /** Proposes a command. It may throw synchronously as well as reject. */
   #propose<T extends Outcome['type']>(
     body: CommandBody,
     expected: T,
@@ -302,21 +302,21 @@ class LocalClient implements KvClient {
     return this.#access.propose(body, expected, options);
   }
 
-  #assertMay(who: Identity | undefined, check: RightsCheck): void {
-    const refusal = this.#access.refusal(who, check);
+  #assertMay(caller: Identity | undefined, check: RightsCheck): void {
+    const refusal = this.#access.refusal(caller, check);
     if (refusal !== undefined) throw refusal;
   }
 
-  /** For what is not read from this member's state in one turn. */
+  /** Authorizes a call that does not read this member's state in a single turn. */
   async #demand(check: RightsCheck, options: CallOptions | undefined): Promise<void> {
     this.#assertMay(await this.#access.identify(options), check);
   }
 
-  /** To renew a lease is to keep its keys: one must be able to write them. */
+  /** Authorizes a renewal. It keeps the lease's keys alive, so it requires write access to them. */
   async #mayRenew(id: bigint, options: CallOptions | undefined): Promise<void> {
     const { machine } = this.#member;
     if (this.#access.isOwn || !machine.auth.enabled) return;
-    await this.#barrier(options); // what hangs on the lease must be known
+    await this.#barrier(options); // the lease's keys must be up to date
     const leases = { get: () => this.#member.machine.lease(id) };
     await this.#demand((rights) => checkAuthenticated(rights) ?? checkLeaseKeys(rights, 'write', leases, id), options);
   }
@@ -338,18 +338,18 @@ class LocalClient implements KvClient {
     return this.#member.header(header?.revision);
   }
 
-  /** A learner serves only what may be stale. Source: etcd, isRPCSupportedForLearner. */
+  /** Throws on a learner, which serves only serializable reads. Source: etcd, isRPCSupportedForLearner. */
   #assertVoter(): void {
     if (this.#member.isLearner && !this.#readsAsLearner) throw new StoreError('LEARNER_UNSUPPORTED');
   }
 }
 
-/** As etcd's status names an alarm: the text form of its message, blank at the end included. */
+/** Formats an alarm as etcd's Status does: in protobuf text format, including the trailing space. */
 function alarmText(active: ActiveAlarm): string {
   return `memberID:${active.memberID} alarm:${alarmName(active)} `;
 }
 
-/** A user that may not read a key may not learn that a lease holds it: nor, as in etcd, see the list at all. */
+/** Requires read access to the keys of all leases. As in etcd, a user without it cannot list leases at all. */
 function checkAllLeases(rights: Rights, machine: Member['machine']): StoreError | undefined {
   if (!rights.auth.enabled || checkRoot(rights) === undefined) return undefined;
   for (const id of machine.leaseIds()) {
@@ -359,7 +359,7 @@ function checkAllLeases(rights: Rights, machine: Member['machine']): StoreError 
   return undefined;
 }
 
-/** A lease id of etcd's kind: 63 bits, not 0. */
+/** Returns a lease id like etcd's: 63 bits and non-zero. */
 function positiveId(bytes: Uint8Array): bigint {
   let id = 0n;
   for (const byte of bytes) id = (id << 8n) | BigInt(byte);

@@ -33,7 +33,7 @@ import { checkAdd, checkLearnerReady, checkPromote, checkRemove, peerUrlsOf } fr
 import { addedMemberId } from '../start/identity.ts';
 import type { Deadline } from './deadline.ts';
 
-/** Membership, leadership and alarms, as a client in the member's own process asks for them. */
+/** The in-process implementation of the membership, leadership and alarm calls. */
 export class LocalCluster implements ClusterClient {
   readonly #member: LocalMember;
 
@@ -76,7 +76,7 @@ export class LocalCluster implements ClusterClient {
     return { header: this.#header(), members: membersOf(applied.outcome) };
   }
 
-  /** Only the leader knows how far a learner is: it is asked, again and again while it changes. */
+  /** Promotes a learner on the leader, which alone knows its progress. Retries if the leader changes. */
   async memberPromote(request: MemberPromoteRequest, options?: CallOptions): Promise<MemberPromoteResponse> {
     this.#assertVoter();
     const deadline = this.#member.deadline(options);
@@ -114,9 +114,7 @@ export class LocalCluster implements ClusterClient {
     return { header: this.#member.header(), alarms: outcome.type === 'alarm' ? outcome.alarms : [] };
   }
 
-  /**
-   * The backend gives space back by itself, without standing still. Source of the empty header: etcd maintenance.go.
-   */
+  /** Does nothing, because the backend reclaims space online. The header is empty, as in etcd's maintenance.go. */
   async defragment(): Promise<DefragmentResponse> {
     this.#assertVoter();
     this.#member.assertServing();
@@ -124,8 +122,8 @@ export class LocalCluster implements ClusterClient {
   }
 
   /**
-   * There is no older version that could read this one's data. Source of texts and order: etcd's downgrade_cmd and
-   * version manager.
+   * Always fails, because no older version could read the data. The errors and their order follow etcd's downgrade_cmd
+   * and version manager.
    */
   async downgrade({ action, version }: DowngradeRequest): Promise<DowngradeResponse> {
     this.#assertVoter();
@@ -164,7 +162,10 @@ export class LocalCluster implements ClusterClient {
   }
 }
 
-/** As the leader. Errors: NOT_LEADER, MEMBER_NOT_FOUND, NOT_LEARNER, LEARNER_NOT_READY, NOT_ENOUGH_STARTED_MEMBERS. */
+/**
+ * Promotes a learner. Must run on the leader.
+ * Errors: NOT_LEADER, MEMBER_NOT_FOUND, NOT_LEARNER, LEARNER_NOT_READY, NOT_ENOUGH_STARTED_MEMBERS.
+ */
 export async function promoteHere(
   member: LocalMember,
   id: bigint,

@@ -8,7 +8,7 @@ import type { Access } from '../auth/access.ts';
 import { TOKEN_LIMITS } from '../limits.ts';
 import type { Member } from '../member.ts';
 
-/** Why a watcher may not be, as etcd words it: the text of grpc-go's error. Source: etcd v3rpc/watch.go. */
+/** etcd's cancel reasons for rejected watchers, which are grpc-go error strings. Source: etcd v3rpc/watch.go. */
 const REFUSALS: ReadonlyMap<StoreError['code'], string> = new Map([
   ['AUTH_INVALID_TOKEN', 'rpc error: code = Unauthenticated desc = etcdserver: invalid auth token'],
   ['AUTH_OLD_REVISION', 'rpc error: code = InvalidArgument desc = etcdserver: revision of auth store is old'],
@@ -17,7 +17,8 @@ const REFUSALS: ReadonlyMap<StoreError['code'], string> = new Map([
 ]);
 
 /**
- * A stream that requires a leader ends after so many election timeouts without one. Source: etcd v3rpc/interceptor.go.
+ * A stream that requires a leader ends after this many election timeouts without one. Source: etcd
+ * v3rpc/interceptor.go.
  */
 const LEADERLESS_ELECTIONS = 3;
 
@@ -27,14 +28,14 @@ export interface LocalWatchOptions {
   readonly credentials?: CallCredentials;
 }
 
-/** One watch stream on the member's hub. Rights are looked at when a watcher is created, and not again: as in etcd. */
+/** A watch stream on the member's hub. As in etcd, permissions are checked only when a watcher is created. */
 export class LocalWatchStream implements WatchStream {
   readonly #member: Member;
   readonly #stream: HubStream;
   readonly #cancelGuard: () => void;
   readonly #access: Access;
   readonly #credentials: CallCredentials | undefined;
-  /** Requests that wait until the user of the stream is known; it stays in order. */
+  /** Requests queued, in order, until the stream's user is identified. */
   #pending: (() => void | Promise<void>)[] = [];
   #isIdentifying = false;
   #wake: (() => void) | undefined;
@@ -91,14 +92,14 @@ export class LocalWatchStream implements WatchStream {
     this.#wakeUp();
   }
 
-  /** Runs a request at once, unless one before it still waits. */
+  /** Runs a request immediately, or queues it behind an earlier one that is still waiting. */
   #inOrder(request: () => void | Promise<void>): void {
     if (this.#isOver) return;
     if (!this.#isIdentifying) {
       const waiting = request();
       if (waiting !== undefined) void this.#afterwards(waiting);
     } else if (this.#pending.length < TOKEN_LIMITS.maxPendingWatchRequests) this.#pending.push(request);
-    else this.#fail(new StoreError('TOO_MANY_REQUESTS', 'too many requests wait on one watch stream'));
+    else this.#fail(new StoreError('TOO_MANY_REQUESTS', 'too many requests are queued on one watch stream'));
   }
 
   async #afterwards(waiting: Promise<void>): Promise<void> {
@@ -115,12 +116,12 @@ export class LocalWatchStream implements WatchStream {
   #create(request: WatchCreateRequest): void | Promise<void> {
     const options = this.#credentials === undefined ? undefined : { credentials: this.#credentials };
     try {
-      const who = this.#access.identify(options);
-      if (!(who instanceof Promise)) {
-        this.#createFor(who, request);
+      const caller = this.#access.identify(options);
+      if (!(caller instanceof Promise)) {
+        this.#createFor(caller, request);
         return undefined;
       }
-      return who.then(
+      return caller.then(
         (identity) => this.#createFor(identity, request),
         (error: unknown) => this.#refuse(error),
       );
@@ -130,16 +131,16 @@ export class LocalWatchStream implements WatchStream {
     }
   }
 
-  #createFor(who: Identity | undefined, request: WatchCreateRequest): void {
+  #createFor(caller: Identity | undefined, request: WatchCreateRequest): void {
     if (this.#isOver) return;
-    // Source of the order: etcd v3rpc/watch.go looks at the revision before it looks at rights.
+    // etcd validates the revision before it checks permissions (v3rpc/watch.go).
     const isReadable = request.startRevision >= 0;
-    const refusal = isReadable ? this.#access.refusal(who, (rights) => checkWatch(rights, request)) : undefined;
+    const refusal = isReadable ? this.#access.refusal(caller, (rights) => checkWatch(rights, request)) : undefined;
     if (refusal === undefined) this.#member.watches.create(this.#stream, request);
     else this.#refuse(refusal);
   }
 
-  /** The watcher is refused, the stream stays. Errors that are not about rights end the stream. */
+  /** Rejects the watcher and keeps the stream open. Errors other than auth errors end the stream. */
   #refuse(error: unknown): void {
     if (this.#isOver) return;
     const reason = error instanceof StoreError ? REFUSALS.get(error.code) : undefined;
@@ -165,7 +166,7 @@ export class LocalWatchStream implements WatchStream {
     wake?.();
   }
 
-  /** Looks every tick whether there is a leader; returns what ends the looking. */
+  /** Checks for a leader on every tick. Returns a function that stops the checks. */
   #guardLeader(): () => void {
     const { clock } = this.#member.io;
     const { tickMs, electionMs } = this.#member.times;

@@ -4,32 +4,32 @@ import type { Applied } from '../../storage/machine/machine.ts';
 import type { Deadline } from './deadline.ts';
 import type { Expiring } from './expiry.ts';
 
-/** A proposal as it goes to the leader. */
+/** A proposal as it is sent to the leader. */
 export interface ProposalData {
   readonly type: Entry['type'];
   readonly data: Uint8Array;
 }
 
-/** A command on its way. */
+/** A command that is waiting for its outcome. */
 export class Pending implements Expiring {
   readonly id: bigint;
   readonly proposal: ProposalData;
-  /** A client waits for what it comes to. */
+  /** Whether the command counts as client activity. */
   readonly isAsked: boolean;
   readonly startMs: number;
   readonly deadline: Deadline;
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: unknown) => void;
-  /** Called when the caller has given up. */
+  /** Called when the caller cancels. */
   readonly canceled: () => void;
   /**
-   * `waiting`: no leader has it; `asking`: it is about to be sent, or it is unknown whether it arrived; `placed`: a
-   * leader appended it.
+   * `waiting`: no leader has it. `asking`: it is about to be sent, or its arrival is unconfirmed. `placed`: a leader
+   * has appended it.
    */
   state: 'waiting' | 'asking' | 'placed' = 'waiting';
-  /** Where a leader has put it; only while it is placed. */
+  /** The log index at which a leader appended it. Valid only while `placed`. */
   index = 0 as Index;
-  /** Another one that was placed, and is found in the same place. */
+  /** The next placed command in the same slot of the index table. */
   sibling: Pending | undefined;
 
   constructor(
@@ -52,27 +52,23 @@ export class Pending implements Expiring {
   }
 }
 
-/** Room for so many at first; it doubles when half of it is taken. A power of two, as every capacity is. */
+/** Initial capacity, a power of two. It doubles when the table is half full. */
 const FIRST_CAPACITY = 1024;
 
 /**
- * The commands that callers wait for, by id and by the index at which they were placed. Both only grow, so their lowest
- * bits say where to look: a Map would be made anew again and again by keys that come and go, and what it is made of
- * lives long enough to be collected the dear way.
+ * The pending commands, by id and by log index. Both only increase, so their low bits serve as the slot. A Map would be
+ * rehashed repeatedly as keys come and go, and its tables would survive long enough to need a major garbage collection.
  */
 export class PendingCommands {
   readonly #firstId: bigint;
   #lastId: bigint;
   #size = 0;
-  /** At the lowest bits of its id, which is chosen so that the place is free. */
+  /** Indexed by the low bits of the id. Ids are chosen so that their slot is free. */
   #byId: (Pending | undefined)[] = places(FIRST_CAPACITY);
-  /**
-   * At the lowest bits of the index, with siblings. Also those whose callers have given up, until their index is
-   * applied.
-   */
+  /** Indexed by the low bits of the log index, with chaining. Abandoned commands stay until their index is applied. */
   #byIndex: (Pending | undefined)[] = places(FIRST_CAPACITY);
 
-  /** Ids begin behind `firstId`. */
+  /** Ids start after `firstId`. */
   constructor(firstId: bigint) {
     this.#firstId = firstId;
     this.#lastId = firstId;
@@ -82,7 +78,7 @@ export class PendingCommands {
     return this.#size;
   }
 
-  /** The id of the next command, to be given to `add`. */
+  /** Returns the id for the next command, to be passed to `add`. */
   nextId(): bigint {
     do this.#lastId++;
     while (this.#byId[this.#placeOf(this.#lastId)] !== undefined);
@@ -95,27 +91,27 @@ export class PendingCommands {
     if (2 * this.#size > this.#byId.length) this.#grow();
   }
 
-  /** The command with an id that any member may have given. */
+  /** Returns the pending command with this id, if any. The id may come from another member. */
   get(id: bigint): Pending | undefined {
-    // Most entries are other members' commands: to compare costs less than to look.
+    // Most entries are other members' commands, and a range check is cheaper than a lookup.
     if (id <= this.#firstId || id > this.#lastId) return undefined;
     const found = this.#byId[this.#placeOf(id)];
     return found?.id === id ? found : undefined;
   }
 
-  /** Whether its caller still waits. */
+  /** Reports whether the command's caller is still waiting. */
   has(pending: Pending): boolean {
     return this.#byId[this.#placeOf(pending.id)] === pending;
   }
 
-  /** Its caller has given up. */
+  /** Removes a command whose caller is no longer waiting. */
   delete(pending: Pending): void {
     if (!this.has(pending)) return;
     this.#byId[this.#placeOf(pending.id)] = undefined;
     this.#size--;
   }
 
-  /** Those that callers wait for, nearly in the order in which they came. */
+  /** Yields the pending commands, approximately in arrival order. */
   *values(): Generator<Pending, void> {
     const byId = this.#byId;
     const first = this.#placeOf(this.#lastId) + 1;
@@ -125,7 +121,7 @@ export class PendingCommands {
     }
   }
 
-  /** A leader has put it into its log at `index`. */
+  /** Records that a leader appended the command at `index`. */
   place(pending: Pending, index: Index): void {
     pending.index = index;
     const place = index & (this.#byIndex.length - 1);
@@ -133,7 +129,7 @@ export class PendingCommands {
     this.#byIndex[place] = pending;
   }
 
-  /** Takes out those that were placed at `index`, under whichever leader; calls `each` with them. */
+  /** Removes the commands that any leader placed at `index`, and calls `each` for them. */
   takePlaced(index: Index, each: (pending: Pending) => void): void {
     const place = index & (this.#byIndex.length - 1);
     let pending = this.#byIndex[place];
@@ -147,7 +143,7 @@ export class PendingCommands {
     }
   }
 
-  /** Forgets where those up to `index` were placed. */
+  /** Discards the placements up to `index`. */
   forgetPlaced(index: Index): void {
     this.#replaceAll((pending) => pending.index > index);
   }
@@ -169,7 +165,7 @@ export class PendingCommands {
     this.#replaceAll(() => true);
   }
 
-  /** Places those that `keeps` anew, in as many places as there are by id. */
+  /** Rebuilds the index table at the size of the id table, with the commands that `keeps` accepts. */
   #replaceAll(keeps: (pending: Pending) => boolean): void {
     const before = this.#byIndex;
     this.#byIndex = places(this.#byId.length);

@@ -11,7 +11,7 @@ import type { Deadline } from './deadline.ts';
 import { Expiry } from './expiry.ts';
 import { Pending, PendingCommands, type ProposalData } from './pending.ts';
 
-/** Where a leader put a proposal into its log. */
+/** The log position at which a leader appended a proposal. */
 export interface Position {
   readonly index: Index;
   readonly term: Term;
@@ -20,59 +20,58 @@ export interface Position {
 export interface ProposalsOptions {
   readonly clock: Clock;
   readonly maxPending: number;
-  /** Entries committed and not applied; above it proposals fail. */
+  /** Maximum committed but unapplied entries. Above it, proposals fail. */
   readonly maxApplyGap: number;
-  /** An encoded command above this is refused. */
+  /** Maximum size of an encoded command. */
   readonly maxRequestBytes: number;
-  /** What the commands of this member may fill; 0: no bound. */
+  /** The quota that this member's commands carry; 0 means unlimited. */
   readonly quotaBytes: number;
-  /** Two lives of a member, and two members, must not share any. */
+  /** The first command id. Different members, and different runs of one member, must not share any. */
   readonly firstId: bigint;
   readonly leader: () => { readonly id: MemberId; readonly electedMs: number };
   readonly isSelf: (member: MemberId) => boolean;
   readonly connectedSinceMs: (member: MemberId) => number | undefined;
-  /** How many committed entries wait to be applied. */
+  /** Returns the number of committed entries waiting to be applied. */
   readonly applyGap: () => number;
-  /** As the leader: appends, or tells that it was dropped. */
+  /** Appends on the leader. Returns undefined if the proposal was dropped. */
   readonly append: (proposal: ProposalData) => Position | undefined;
   /**
-   * Asks the leader to append these. Undefined for one: certainly dropped. Errors: NotSentError when it certainly
-   * received none.
+   * Forwards proposals to the leader. An undefined position means that the proposal was definitely dropped.
+   * Errors: NotSentError if the leader definitely received none.
    */
   readonly forward: (
     leader: MemberId,
     proposals: readonly ProposalData[],
     timeoutMs: number,
   ) => Promise<readonly (Position | undefined)[]>;
-  /** Commands of clients leave for another leader. */
+  /** Called when client commands are forwarded to the leader. */
   readonly onAsking: () => void;
-  /** Whether the leader understands a message of several proposals. */
+  /** Reports whether the leader supports batched proposals. */
   readonly takesMany: (leader: MemberId) => boolean;
-  /** Calls back when the inputs that are at hand have been taken in. */
+  /** Schedules `run` after the inputs that are already available have been processed. */
   readonly soon: (run: () => void) => void;
 }
 
-/** How a command goes into the log. */
+/** Options for proposing a command. */
 export interface ProposeOptions extends CommandOptions {
-  /** Makes the data of a conf entry, of which the command is the context. */
+  /** Builds the data of a conf entry, with the command as its context. */
   readonly wrap?: (command: Uint8Array) => Uint8Array;
 }
 
 /**
- * Commands of this member's clients on their way through the log. A command is offered to the leader again only when it
- * is certain that it is in no log that can win: never sent, refused by the leader, or another entry was committed in
- * its place. So a command is applied at most once, and a change of leader costs most clients a wait instead of an
- * error.
+ * Tracks the commands of this member's clients until they are applied. A command is proposed again only if it
+ * definitely cannot commit: it was never sent, the leader rejected it, or another entry was committed at its index. A
+ * command is therefore applied at most once, and a leader change costs most clients a delay rather than an error.
  */
 export class Proposals {
   readonly #options: ProposalsOptions;
   readonly #pending: PendingCommands;
   readonly #expiry: Expiry<Pending>;
   #cancelRetry: (() => void) | undefined;
-  /** For another member that leads: they leave together, soon. */
+  /** Commands to be forwarded to the leader in the next batch. */
   #outgoing: Pending[] = [];
   #failedCount = 0;
-  /** Kept for the sake of its hidden class: docs/decisions/hidden-classes.md. */
+  /** Keeps the hidden class alive; see docs/decisions/hidden-classes.md. */
   latest: Pending | undefined;
 
   constructor(options: ProposalsOptions) {
@@ -90,8 +89,8 @@ export class Proposals {
   }
 
   /**
-   * Resolves with what the command came to. Errors: REQUEST_TOO_LARGE, TOO_MANY_REQUESTS, TIMEOUT*, STOPPED, those of
-   * the deadline.
+   * Proposes a command and resolves with its result.
+   * Errors: REQUEST_TOO_LARGE, TOO_MANY_REQUESTS, TIMEOUT*, STOPPED, those of the deadline.
    */
   propose(body: CommandBody, deadline: Deadline, options: ProposeOptions = NO_OPTIONS): Promise<Applied> {
     return new Promise((resolve, reject) => {
@@ -109,7 +108,7 @@ export class Proposals {
     });
   }
 
-  /** An entry was applied: answers its caller, and offers again what was lost to it. */
+  /** Called when an entry is applied. Resolves its caller, and retries commands that the entry displaced. */
   applied(applied: Applied): void {
     const answered = this.#pending.get(applied.commandId);
     if (answered !== undefined) {
@@ -120,14 +119,13 @@ export class Proposals {
   }
 
   /**
-   * Entries up to `index` came with a snapshot: what was placed there is not known any more, and waits for its
-   * deadline.
+   * Called when a snapshot skips the entries up to `index`. Commands placed there have an unknown outcome and time out.
    */
   skipped(index: Index): void {
     this.#pending.forgetPlaced(index);
   }
 
-  /** There is a leader, or another one. */
+  /** Called when a new leader is known. Retries the waiting commands. */
   leaderChanged(): void {
     this.#cancelRetry?.();
     this.#cancelRetry = undefined;
@@ -143,7 +141,7 @@ export class Proposals {
 
   readonly #canceled = (pending: Pending): void => this.#fail(pending, new StoreError('REQUEST_CANCELED'));
 
-  /** Something was applied at its index: if its caller still waits, that was another entry. */
+  /** Called when a command's index is applied. If the command is still pending, another entry displaced it. */
   readonly #overtaken = (placed: Pending): void => {
     if (this.#pending.has(placed)) this.#retry(placed);
   };
@@ -157,7 +155,7 @@ export class Proposals {
     return wrap === undefined ? { type: 'normal', data: command } : { type: 'conf', data: wrap(command) };
   }
 
-  /** Its caller has given up; what was sent of it goes on. */
+  /** Stops tracking a command. If it was already sent, it may still be applied. */
   #over(pending: Pending): void {
     this.#pending.delete(pending);
     pending.deadline.signal?.removeEventListener('abort', pending.canceled);
@@ -177,7 +175,7 @@ export class Proposals {
     else this.#forwardSoon(pending);
   }
 
-  /** Clients ask by the dozen: what came in one turn costs one message to the leader, and one from it. */
+  /** Queues a command for the leader. The commands of one turn share one request and one response. */
   #forwardSoon(pending: Pending): void {
     pending.state = 'asking';
     this.#outgoing.push(pending);
@@ -189,7 +187,7 @@ export class Proposals {
     const outgoing = this.#outgoing.filter((pending) => this.#pending.has(pending));
     this.#outgoing = [];
     const to = leader().id;
-    // Another may lead than when they came.
+    // The leader may have changed since they were queued.
     if (to === NO_MEMBER || isSelf(to)) for (const pending of outgoing) this.#offer(pending);
     else for (const batch of batchesOf(outgoing, takesMany(to))) this.#forward(batch, to);
   }
@@ -205,7 +203,7 @@ export class Proposals {
         for (const [i, pending] of batch.entries()) this.#place(pending, positions[i]);
       },
       (error: unknown) => {
-        // Otherwise it is unknown whether the leader has them: only their outcome, or the deadline, can tell.
+        // After any other error the leader may have them, so wait for their outcome or the deadline.
         if (error instanceof NotSentError) for (const pending of batch) this.#retry(pending);
       },
     );
@@ -230,7 +228,9 @@ export class Proposals {
     });
   }
 
-  /** Why the caller has given up. Source: etcd server/etcdserver/v3_server.go, parseProposeCtxErr. */
+  /**
+   * Returns the error for a command that timed out. Source: etcd server/etcdserver/v3_server.go, parseProposeCtxErr.
+   */
   #late({ startMs, deadline }: Pending): StoreError {
     if (deadline.code !== 'TIMEOUT') return new StoreError(deadline.code);
     const { leader, isSelf, connectedSinceMs } = this.#options;
@@ -246,9 +246,7 @@ export class Proposals {
 const NO_OPTIONS: ProposeOptions = {};
 const ONCE = { once: true } as const;
 
-/**
- * Cuts what goes to the leader into messages that stay far below the greatest frame; one proposal alone may be larger.
- */
+/** Splits proposals into messages far below the frame limit. A single proposal may exceed the batch size. */
 function batchesOf(outgoing: readonly Pending[], takesMany: boolean): readonly (readonly Pending[])[] {
   if (!takesMany) return outgoing.map((pending) => [pending]);
   const batches: Pending[][] = [];

@@ -3,10 +3,7 @@ import { StoreError } from '../../base/store-error.ts';
 import type { LocalMember } from '../local-member.ts';
 import { pause } from './deadline.ts';
 
-/**
- * Tells the cluster a member's name and client URLs, again and again until it has heard them (true) or the member
- * stops.
- */
+/** Publishes a member's name and client URLs, retrying until they are applied (true) or the member stops (false). */
 export async function publishAttributes(member: LocalMember): Promise<boolean> {
   const { name, advertiseClientUrls: clientURLs } = member.config;
   while (member.isRunning) {

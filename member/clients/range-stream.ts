@@ -6,11 +6,12 @@ import { parseKeyValue } from '../../storage/mvcc/key-value.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 
 /**
- * A Range in pieces that are each read when the one before was taken, all at the revision of the first: `kvs` are
- * disjoint and in key order, `header`, `more` and `count` are in the last piece only. `range` reads one piece; it may
- * throw between pieces, COMPACTED among others. Errors besides: KEY_EMPTY, INVALID_SORT_OPTION, UNIMPLEMENTED for
- * orders and filters that need all keys at once. Source: etcd 3.7, rangeStream; unlike there a sort target without an
- * order, which orders nothing, does not order each piece either.
+ * Streams a Range in pieces. Each is read with `range` after the previous one is consumed, at the revision of the
+ * first. The `kvs` are disjoint and in key order; only the last piece has `header`, `more` and `count`. Unlike in etcd,
+ * a sort target without an order does not sort the individual pieces.
+ * Errors: those of `range`, such as COMPACTED, even between pieces; KEY_EMPTY, INVALID_SORT_OPTION; UNIMPLEMENTED for
+ * sort orders and filters that need all keys at once.
+ * Source: etcd 3.7, rangeStream.
  */
 export async function* streamRange(
   request: RangeRequest,
@@ -30,7 +31,7 @@ export async function* streamRange(
     first ??= found;
     const { kvs, more } = found;
     const last = kvs.at(-1);
-    const count = sent + found.count; // of a range that begins behind what was sent
+    const count = sent + found.count; // this piece's range starts after the keys already sent
     sent += kvs.length;
     if (last === undefined || !more || sent === wanted) {
       yield { header: first.header, kvs, more, count };
@@ -38,7 +39,7 @@ export async function* streamRange(
     }
     yield { header: undefined, kvs, more: false, count: 0 };
     const limit = Math.min(nextLimit(piece.limit, sizeOf(kvs)), wanted - sent);
-    // This member has the revision by now: there is nothing more to wait for.
+    // This member already has the revision, so later pieces need no read barrier.
     const revision = request.revision > 0 ? request.revision : (first.header?.revision ?? 0);
     piece = { ...piece, key: `${keyOf(last)}\0`, limit, revision, serializable: true };
   }
@@ -55,7 +56,7 @@ function checkStreamable(request: RangeRequest): void {
   }
 }
 
-/** Pieces are to be about as large as the greatest request. */
+/** Adjusts the key limit so that pieces are about as large as the largest request. */
 function nextLimit(limit: number, sizeBytes: number): number {
   if (sizeBytes < MEMBER_LIMITS.pieceBytes / 2) return limit * 2;
   return sizeBytes > MEMBER_LIMITS.pieceBytes * 2 ? Math.max(1, Math.floor(limit / 2)) : limit;

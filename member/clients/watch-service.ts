@@ -18,14 +18,14 @@ export interface WatchServiceOptions {
   readonly hub: WatchHub;
   readonly replica: Replica;
   readonly progressIntervalMs: number;
-  /** A number in [0, 1), so that not all streams are notified at once. */
+  /** Returns a random number in [0, 1), so that streams are not all notified at once. */
   readonly jitter: () => number;
   readonly onFailure: (error: unknown) => void;
 }
 
 /**
- * Drives the watch hub: tells it what is applied, reads history for watchers that are behind, and wakes clients that
- * wait for events.
+ * Drives the watch hub: publishes applied entries, reads history for watchers that are behind, and wakes waiting
+ * clients.
  */
 export class WatchService {
   readonly #options: WatchServiceOptions;
@@ -43,7 +43,7 @@ export class WatchService {
     return this.#hub;
   }
 
-  /** Opens a stream; `wake` is called whenever it has something to take, or has ended. */
+  /** Opens a stream. `wake` is called whenever it has responses or has ended. */
   open(wake: () => void): HubStream {
     const { clock, progressIntervalMs, jitter } = this.#options;
     const intervalMs = progressIntervalMs * (1 + jitter() / 10);
@@ -57,7 +57,7 @@ export class WatchService {
     this.#settle();
   }
 
-  /** Answers a request for a watcher that may not be. */
+  /** Rejects a create request with the given reason. */
   refuse(stream: HubStream, reason: string): void {
     this.#hub.refuse(stream, reason);
     this.#settle();
@@ -84,18 +84,18 @@ export class WatchService {
     this.#hub.closeStream(stream);
   }
 
-  /** Publishes what an entry changed. */
+  /** Publishes an entry's events. */
   applied(applied: Applied, compactRevision: Revision): void {
     if (applied.outcome.type === 'compact') this.#hub.compacted(compactRevision);
     if (applied.revision > this.#hub.revision) this.#hub.publish(applied.revision, applied.events);
   }
 
-  /** Wakes waiting clients; to be called when a batch was published. */
+  /** Wakes waiting clients. Called after a batch is published. */
   flush(): void {
     this.#settle();
   }
 
-  /** The store was replaced by a newer one. */
+  /** Called after a snapshot has replaced the store. */
   reset(revision: Revision, compactRevision: Revision): void {
     this.#hub.reset(revision, compactRevision);
     this.#settle();
@@ -147,14 +147,15 @@ export class WatchService {
       this.#hub.compacted(this.#options.replica.machine.compactRevision);
       this.#hub.supply(batches, { from: step.from, through, prevKv: step.prevKv });
     } catch (error) {
-      // Compacted while it was read: the hub cancels watchers that still need it. Anything else ends with the member.
+      // After COMPACTED, the hub cancels the watchers that still need this history. Any other error means that the
+      // member is stopping.
       if (!(error instanceof StoreError)) throw error;
       if (error.code === 'COMPACTED') this.#hub.compacted(this.#options.replica.machine.compactRevision);
       else this.#stopped = true;
     }
   }
 
-  /** Whole revisions only, in order, until `maxBytes` are exceeded; at least one. */
+  /** Reads whole revisions in order until `maxBytes` is exceeded, and at least one. */
   async #readHistory(
     rows: readonly HistoryRow[],
     step: Extract<CatchUp, { type: 'read' }>,
@@ -198,7 +199,7 @@ export class WatchService {
   }
 }
 
-/** Moves `end` on until no revision is cut in two. */
+/** Advances `end` to the next revision boundary. */
 function endOfRevision(rows: readonly HistoryRow[], end: number): number {
   while (end < rows.length && rows[end]?.main === rows[end - 1]?.main) end++;
   return end;

@@ -3,18 +3,18 @@ import type { BackendView } from '../../storage/backend/backend.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { pause } from './deadline.ts';
 
-/** What a reader yields to, and when it ends. */
+/** Controls when a long read yields and when it is aborted. */
 export interface LongRead {
   readonly clock: Clock;
-  /** Whether clients wait for the member. */
+  /** Reports whether clients are waiting for the member. */
   readonly isBusy: () => boolean;
-  /** Throws when the result of the reading is not wanted any more: the next scan fails with it. */
+  /** Throws if the read was cancelled, which fails the next scan. */
   readonly assertWanted: () => void;
 }
 
 /**
- * A view for reading all of it: while clients wait for the member, the reader works for a moment and then rests, so
- * that a snapshot of a large store takes longer, and not the writes beside it.
+ * Wraps a view for a full scan. While clients are waiting, the reader alternates short bursts with pauses, so that a
+ * snapshot of a large store slows down instead of slowing concurrent writes.
  */
 export function yieldingView(view: BackendView, { clock, isBusy, assertWanted }: LongRead): BackendView {
   let sinceMs = clock.nowMs();

@@ -11,15 +11,14 @@ export interface CommitNoticesOptions {
 }
 
 /**
- * Holds back appends that only tell a follower how far the commit has come: the next entries bring it, and under load
- * there are some at once. So a write costs one round of messages instead of two. A follower where a client waits for
- * the commit, because the entry came from there or because a read does, is told without delay; all others after
- * `commitNoticeMs`.
+ * Delays appends that carry only a commit index, because under load the next entries soon carry it too. A write then
+ * costs one round of messages instead of two. A follower with a client waiting for the commit (it proposed the entry or
+ * has a read) is notified immediately, and the others after `commitNoticeMs`.
  */
 export class CommitNotices {
   readonly #options: CommitNoticesOptions;
   readonly #held = new Map<MemberId, Held>();
-  /** For each follower: the indexes between which a client waits there, above what it was told. */
+  /** For each follower, the range of indexes that its clients are waiting for and that it has not seen committed. */
   readonly #awaited = new Map<MemberId, { readonly first: number; readonly last: number }>();
   #cancelTimer: (() => void) | undefined;
 
@@ -27,12 +26,12 @@ export class CommitNotices {
     this.#options = options;
   }
 
-  /** A client at `member` waits until `index` is committed. */
+  /** Records that a client at `member` is waiting for `index` to commit. */
   awaits(member: MemberId, index: Index): void {
     this.#awaited.set(member, { first: this.#awaited.get(member)?.first ?? index, last: index });
   }
 
-  /** Sends what consensus wants to be sent, in its order, notices perhaps later. */
+  /** Sends Raft's messages in order, possibly delaying commit notices. */
   send(messages: readonly Message[]): void {
     if (messages.length === 0) return;
     this.#options.send(messages.some(concerns) ? this.#sorted(messages) : messages);
@@ -51,11 +50,11 @@ export class CommitNotices {
       const { to } = message;
       if (message.type === 'append') {
         const before = this.#held.get(to);
-        this.#held.delete(to); // the commit of this one is as high
+        this.#held.delete(to); // this append's commit index is at least as high
         if (message.quiet && !this.#isAwaited(message)) this.#hold(message, before);
         else {
           sent.push(message);
-          this.#told(message);
+          this.#markNotified(message);
         }
         continue;
       }
@@ -73,7 +72,7 @@ export class CommitNotices {
     return (this.#awaited.get(to)?.first ?? Number.POSITIVE_INFINITY) <= commit;
   }
 
-  #told({ to, commit }: Append): void {
+  #markNotified({ to, commit }: Append): void {
     const awaited = this.#awaited.get(to);
     if (awaited === undefined || awaited.first > commit) return;
     if (awaited.last <= commit) this.#awaited.delete(to);
@@ -87,8 +86,8 @@ export class CommitNotices {
   }
 
   /**
-   * The timer was set for one that entries may have brought since: what is held now may have time, though not for less
-   * than a timer can tell.
+   * Sends the notices that are due. The timer may have been set for a notice that entries have since replaced, so a
+   * newer one keeps waiting unless it is due within the timer's resolution.
    */
   #sendDue(): void {
     this.#cancelTimer = undefined;
@@ -106,7 +105,7 @@ export class CommitNotices {
   }
 }
 
-/** A notice that waits, since the first one that it stands for. */
+/** A delayed notice. It keeps the due time of the first notice that it replaced. */
 interface Held {
   readonly message: Append;
   readonly dueMs: number;

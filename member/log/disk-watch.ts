@@ -3,7 +3,10 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 
-/** How long the log's writes take, the one under way included: a disk that hangs is seen while it hangs. */
+/**
+ * Measures the duration of log writes, including the one in progress, so that a stalled disk is detected while it
+ * stalls.
+ */
 export class DiskWatch {
   readonly #clock: Clock;
   #sinceMs: number | undefined;
@@ -13,7 +16,7 @@ export class DiskWatch {
     this.#clock = clock;
   }
 
-  /** The log begins to write, and to sync if need be. */
+  /** Called when the log starts a write, including its sync. */
   began(): void {
     this.#sinceMs = this.#clock.nowMs();
   }
@@ -23,7 +26,7 @@ export class DiskWatch {
     this.#sinceMs = undefined;
   }
 
-  /** How long the write under way has taken; 0 when there is none. */
+  /** The elapsed time of the write in progress, or 0. */
   get waitedMs(): number {
     return this.#sinceMs === undefined ? 0 : this.#clock.nowMs() - this.#sinceMs;
   }
@@ -40,15 +43,14 @@ export interface SlowDiskOptions {
   readonly self: MemberId;
   readonly electionMs: number;
   readonly status: () => RaftStatus;
-  /** Leaves office to the best follower. */
+  /** Steps down in favour of the most up-to-date follower. */
   readonly stepDown: (waitedMs: number) => void;
 }
 
 /**
- * Has a leader whose disk hangs, or is slow, leave office: every write of the cluster waits for it, while those of the
- * followers are fast. Only when some follower has on its disk what this one has not: where all disks are slow, another
- * leader would be no better. A leader that is elected all the same keeps office for some election timeouts before it is
- * looked at again.
+ * Makes a leader with a stalled or slow disk step down, because it delays every write in the cluster. It does so only
+ * if a follower has persisted more than the leader: if all disks are slow, another leader would be no better. A leader
+ * that is re-elected anyway is exempt for several election timeouts.
  */
 export class SlowDisk {
   readonly #options: SlowDiskOptions;
@@ -59,7 +61,7 @@ export class SlowDisk {
     this.#options = options;
   }
 
-  /** Slow from the upper bounds on, until it is below the lower one. */
+  /** Whether the disk is slow. Set at the upper thresholds and cleared below the lower one. */
   get isSlow(): boolean {
     return this.#isSlow;
   }
@@ -67,7 +69,7 @@ export class SlowDisk {
   tick(): void {
     const { clock, watch, stepDown } = this.#options;
     this.#look();
-    if (!this.#isSlow || clock.nowMs() < this.#restUntilMs || !this.#hasHeir()) return;
+    if (!this.#isSlow || clock.nowMs() < this.#restUntilMs || !this.#hasSuccessor()) return;
     this.#restUntilMs = clock.nowMs() + MEMBER_LIMITS.slowDiskRestElectionTimeouts * this.#options.electionMs;
     stepDown(Math.max(watch.waitedMs, watch.averageMs));
   }
@@ -80,7 +82,7 @@ export class SlowDisk {
     else if (Math.max(waitedMs, averageMs) < goodDiskShare * electionMs) this.#isSlow = false;
   }
 
-  #hasHeir(): boolean {
+  #hasSuccessor(): boolean {
     const { self, status } = this.#options;
     const { role, progress } = status();
     if (role !== 'leader') return false;

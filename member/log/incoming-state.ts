@@ -10,16 +10,14 @@ import { machineOptions } from '../start/restore-machine.ts';
 
 type Put = Extract<BackendOp, { op: 'put' }>;
 
-/** Of these there are many rows, and they come last. */
+/** The large keyspaces, which come last in a snapshot. */
 const LAST_SPACES: readonly Keyspace[] = ['revision', 'auth'];
 
-/**
- * Backend and machine of a snapshot, both made while it arrives: once it is whole, nothing of it has to be read again.
- */
+/** Builds the backend and machine of a snapshot while it arrives, so that nothing is read twice. */
 export class IncomingState implements SnapshotTarget {
   readonly #backend: IncomingBackend;
   readonly #restore: MachineRestore;
-  /** Rows that the machine wants in another order than that of a snapshot. */
+  /** Rows buffered because the machine needs them in a different order than the snapshot's. */
   #first: Put[] | undefined = [];
 
   private constructor(backend: IncomingBackend, restore: MachineRestore) {
@@ -45,14 +43,14 @@ export class IncomingState implements SnapshotTarget {
     return this.#backend.abandon();
   }
 
-  /** Puts the backend in force. */
+  /** Makes the new backend current and returns it with its machine. */
   async install(backends: BackendDirectory): Promise<{ readonly machine: Machine; readonly backend: Backend }> {
     try {
       this.#takeFirst();
       const machine = this.#restore.finish();
       return { machine, backend: await backends.install(this.#backend) };
     } catch (error) {
-      await this.abandon(); // an open backend would be in the way of the next start in this process
+      await this.abandon(); // an open backend would block a restart in this process
       throw error;
     }
   }

@@ -15,8 +15,8 @@ export interface LogCompactorOptions {
 }
 
 /**
- * Shortens the log once the backend has, synced, what its oldest entries did. Some entries stay for followers that are
- * a little behind; others get a snapshot.
+ * Compacts the log once the backend has synced the effects of its oldest entries. Some entries are retained for
+ * slightly lagging followers; the others get a snapshot.
  */
 export class LogCompactor {
   readonly #options: LogCompactorOptions;
@@ -30,12 +30,12 @@ export class LogCompactor {
     this.#compactedTo = options.replica.writer.writtenIndex;
   }
 
-  /** An entry was applied. */
+  /** Records that an entry was applied. */
   applied(entryBytes: number): void {
     this.#bytesSince += entryBytes;
   }
 
-  /** A snapshot took the place of everything up to `index`. */
+  /** Records that a snapshot replaced the log up to `index`. */
   installed(index: Index): void {
     this.#compactedTo = index;
     this.#bytesSince = 0;
@@ -57,7 +57,7 @@ export class LogCompactor {
     await this.#busy;
   }
 
-  /** The log is shortened after so many bytes. */
+  /** The number of bytes after which the log is compacted. */
   get #mostBytes(): number {
     const { compactEveryBytes } = this.#options.limits;
     const { compactEveryShare, compactLeastBytes } = MEMBER_LIMITS;
@@ -87,7 +87,7 @@ export class LogCompactor {
     }
   }
 
-  /** A follower that needs more than the store weighs costs less with a snapshot. */
+  /** Returns the log retention limits. If a follower needs more log than the store's size, a snapshot is cheaper. */
   async #keptForFollowers(): Promise<KeptLog> {
     const { liveBytes } = await this.#options.replica.writer.size();
     const { mostAfterSnapshotBytes, leastAfterSnapshotBytes } = MEMBER_LIMITS;
@@ -97,7 +97,10 @@ export class LogCompactor {
     };
   }
 
-  /** How many entries stay. `newEntries`: since the last time; they tell what one weighs. */
+  /**
+   * Returns the number of entries to retain. `newEntries`, the count since the last compaction, gives their average
+   * size.
+   */
   #catchUpEntries(newEntries: number): number {
     const { catchUpEntries } = this.#options.limits;
     const entryBytes = this.#bytesSince / Math.max(1, newEntries);

@@ -19,19 +19,19 @@ export interface SnapshotTransferOptions {
   readonly disk: Disk;
   readonly dir: string;
   readonly clusterId: bigint;
-  /** The member's; see MemberConfig. */
+  /** The member's command format; see MemberConfig. */
   readonly format: number;
   readonly backends: BackendDirectory;
   readonly replica: Replica;
-  /** Whether the log goes on after this index. */
+  /** Reports whether the log continues from this index. */
   readonly isInLog: (index: Index) => boolean;
-  /** A snapshot that came is no good, and is not used. */
+  /** Called when a received snapshot is rejected. */
   readonly onRefused: (error: SnapshotError) => void;
 }
 
-/** A piece of this member's state that another member asked for. */
+/** Another member's request for part of this member's state. */
 export interface SnapshotRead {
-  /** 0: of the newest snapshot, which is of `minIndex` or later if there is one. */
+  /** The snapshot's index. 0 selects the newest snapshot, at `minIndex` or later if possible. */
   readonly index: Index;
   readonly offset: number;
   readonly maxBytes: number;
@@ -43,29 +43,29 @@ export type SnapshotPart = NonNullable<Parameters<RaftNode['provideSnapshotChunk
 const NEWEST = 0 as Index;
 
 /**
- * Snapshots between members: made for followers that the log cannot help any more, and installed when one arrives here.
+ * Creates snapshots for followers that need compacted entries, and installs the snapshots that this member receives.
  */
 export class SnapshotTransfer {
   readonly #options: SnapshotTransferOptions;
   readonly #sink: SnapshotSink<IncomingState>;
-  /** Has arrived whole, and is not installed yet. */
+  /** A verified snapshot that is not installed yet. */
   #received: ReceivedSnapshot<IncomingState> | undefined;
-  /** Why the snapshot that is arriving will be refused when its last chunk has come. */
+  /** The error with which the incoming snapshot will be rejected after its last chunk. */
   #refusal: SnapshotError | undefined;
   #source: SnapshotSource | undefined;
   #cancelClosing: () => void = () => undefined;
-  /** Work on the incoming file, and on the outgoing one, is done one after the other. */
+  /** Serialize the work on the incoming snapshot and on the outgoing one. */
   #incoming: Promise<unknown> = Promise.resolve();
   #outgoing: Promise<unknown>;
 
   constructor(options: SnapshotTransferOptions) {
     this.#options = options;
     const { disk, dir, clusterId, backends } = options;
-    this.#outgoing = removeStaleSnapshots(disk, dir).catch(() => undefined); // of a process that was killed
+    this.#outgoing = removeStaleSnapshots(disk, dir).catch(() => undefined); // left by a killed process
     this.#sink = new SnapshotSink({ clusterId, begin: () => IncomingState.begin(backends, options) });
   }
 
-  /** Keeps chunks that arrived; they are checked once the last one is kept. Errors: DiskError. */
+  /** Stores received chunks, and verifies the snapshot after the last one. Errors: DiskError. */
   keep(chunks: Ready['snapshotChunks']): Promise<CheckedSnapshot | undefined> {
     const kept = this.#incoming.then(async () => {
       let checked: CheckedSnapshot | undefined;
@@ -76,9 +76,7 @@ export class SnapshotTransfer {
     return kept;
   }
 
-  /**
-   * Everything up to `index` is applied: a snapshot of no more than that, on its way or here, is not needed any more.
-   */
+  /** Called when `index` is applied. Discards any incoming snapshot at or below it. */
   applied(index: Index): void {
     if (!this.#isNeedless(index)) return;
     const forgotten = this.#incoming.then(() => (this.#isNeedless(index) ? this.#forget() : undefined));
@@ -90,7 +88,10 @@ export class SnapshotTransfer {
     return meta !== undefined && meta.index <= applied;
   }
 
-  /** What is wrong with a snapshot is its sender's business: it is refused as a whole. */
+  /**
+   * Stores one chunk. An invalid snapshot is the sender's fault, so it is rejected as a whole instead of failing this
+   * member.
+   */
   async #keepOne(chunk: Ready['snapshotChunks'][number]): Promise<CheckedSnapshot | undefined> {
     try {
       if (chunk.offset === 0) await this.#forget();
@@ -100,14 +101,14 @@ export class SnapshotTransfer {
       return { meta: chunk.meta, isWhole: true };
     } catch (error) {
       if (!(error instanceof SnapshotError)) throw error;
-      this.#refusal ??= error; // the chunks behind this one will not fit either
+      this.#refusal ??= error; // keep the first error; later chunks fail too
       if (!chunk.done) return undefined;
       this.#options.onRefused(this.#refusal);
       return { meta: chunk.meta, isWhole: false };
     }
   }
 
-  /** There is one place for a snapshot that arrives. */
+  /** Discards the incoming snapshot. There can be only one. */
   async #forget(): Promise<void> {
     this.#refusal = undefined;
     const received = this.#received;
@@ -116,7 +117,7 @@ export class SnapshotTransfer {
     await this.#sink.abandon();
   }
 
-  /** Puts the snapshot that arrived in place of machine and backend; durable when it resolves. */
+  /** Durably replaces the machine and backend with the received snapshot. */
   async install(meta: SnapshotMeta): Promise<void> {
     const received = this.#received;
     if (received?.meta.index !== meta.index)
@@ -128,16 +129,15 @@ export class SnapshotTransfer {
   }
 
   /**
-   * A chunk for a follower: of the snapshot it has begun with, or of the newest. Undefined when that one is not there
-   * any more.
+   * Returns a chunk of the snapshot that a follower has started, or of the newest. Undefined if that snapshot is gone.
    */
   read({ meta, offset, maxBytes }: Ready['snapshotReads'][number]): Promise<SnapshotPart | undefined> {
     return this.readFor({ index: meta?.index ?? NEWEST, offset, maxBytes, minIndex: NEWEST });
   }
 
   /**
-   * As `read`, for any caller. Errors: SnapshotError when this member's own file is damaged: it is gone then, and the
-   * next is a new one.
+   * Like `read`, for any caller. Errors: SnapshotError if the local file is damaged; it is then removed, and the next
+   * read creates a new one.
    */
   readFor(wanted: SnapshotRead): Promise<SnapshotPart | undefined> {
     const part = this.#outgoing.then(async () => {
@@ -150,7 +150,7 @@ export class SnapshotTransfer {
 
   async close(): Promise<void> {
     this.#cancelClosing();
-    await this.#source?.close(); // nobody waits for what is not written yet
+    await this.#source?.close(); // first, so that reads waiting for unwritten data fail
     await this.#outgoing;
     this.#cancelClosing();
     await this.#closeSource();
@@ -170,7 +170,10 @@ export class SnapshotTransfer {
     }
   }
 
-  /** It is as large as the store: mostly it is gone before the system has written it to the disk. */
+  /**
+   * Removes the snapshot file once it is idle. It is as large as the store, and is usually gone before the OS flushes
+   * it.
+   */
   #closeWhenIdle(): void {
     if (this.#source === undefined) return;
     this.#cancelClosing = this.#options.clock.after(MEMBER_LIMITS.snapshotIdleMs, () => {
@@ -205,7 +208,7 @@ export class SnapshotTransfer {
   }
 }
 
-/** What a view says it has applied, in which term, and the members. */
+/** Returns a view's applied index, term and configuration. */
 async function metaOf(view: BackendView): Promise<SnapshotMeta> {
   const restore = beginRestore();
   for (const { key, value } of await view.scan('meta', { limit: 4096, maxBytes: 1024 * 1024 }))

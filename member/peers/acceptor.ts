@@ -13,25 +13,25 @@ import { errorToWire, type PeerQuestion, type PeerResult } from './calls.ts';
 import { FrameReader, framed } from './frames.ts';
 import { helloTo, isJoining, type PeerIdentity, refusalOf, sharedRevision } from './hello.ts';
 
-/** What is done with that which another member says on a connection that it made. */
+/** The handlers for a connection that another member opened. */
 export interface AcceptorOptions {
   readonly clock: Clock;
   readonly self: PeerIdentity;
-  /** Members that were removed stay out for good. */
+  /** Reports whether a member was removed. A removed member cannot reconnect. */
   readonly isRemoved: (member: bigint) => boolean;
-  /** A member of this cluster has told its id and its addresses. */
+  /** Called when a member of this cluster has sent its id and addresses. */
   readonly onHello: (from: bigint, addresses: readonly string[]) => void;
   readonly onRaft: (message: RaftMessage) => void;
-  /** Errors (StoreError) become the answer. `from` is 0 for a member that is about to join. */
+  /** Handles a call. A StoreError is returned to the caller. `from` is 0 for a member that is about to join. */
   readonly onCall: (from: bigint, call: PeerQuestion) => PeerResult | Promise<PeerResult>;
   readonly onRefused: (remote: string, reason: string) => void;
-  /** Bytes arrived from a member that has said hello. */
+  /** Called when bytes arrive after a valid hello. */
   readonly onReceived: (from: bigint, sizeBytes: number) => void;
 }
 
 const REMOVED = 'a member that was removed';
 
-/** Serves one connection that another member made. Nothing that arrives on it can do more harm than ending it. */
+/** Serves one incoming peer connection. Invalid input only closes the connection. */
 export function serveConnection(connection: Connection, options: AcceptorOptions): void {
   const serving = new Serving(connection, options);
   connection.onData((chunk) => serving.receive(chunk));
@@ -44,7 +44,7 @@ class Serving {
   readonly #reader = new FrameReader(PEER_LIMITS.maxFrameBytes);
   readonly #cancelTimer: () => void;
   #hello: PeerHello | undefined;
-  /** Of the protocol: what both sides understand. */
+  /** The protocol revision that both sides understand. */
   #revision = 0;
   #callsInProgress = 0;
   #ended = false;
@@ -52,7 +52,9 @@ class Serving {
   constructor(connection: Connection, options: AcceptorOptions) {
     this.#connection = connection;
     this.#options = options;
-    this.#cancelTimer = options.clock.after(PEER_LIMITS.helloTimeoutMs, () => this.#refuse('no hello was heard'));
+    this.#cancelTimer = options.clock.after(PEER_LIMITS.helloTimeoutMs, () =>
+      this.#refuse('timed out waiting for the hello'),
+    );
   }
 
   receive(chunk: Uint8Array): void {
@@ -75,7 +77,7 @@ class Serving {
 
   #onFrame(frame: PeerFrame['frame']): void {
     const hello = this.#hello;
-    if (frame === undefined) return; // of a newer minor version
+    if (frame === undefined) return; // an unknown frame type from a newer version
     if (frame.case === 'hello') this.#onHello(frame.hello);
     else if (hello === undefined) this.#refuse('the first frame was not a hello');
     else if (frame.case === 'call') this.#onCall(hello, frame.call);
@@ -104,11 +106,11 @@ class Serving {
       this.#send({ case: 'hello', hello: { ...helloTo(self, hello.from), removed: true } });
       this.#refuse(REMOVED);
     } else if (message.from !== hello.from || message.to !== self.memberId || isJoining(hello))
-      this.#refuse('a message of somebody else');
+      this.#refuse('a message with the wrong sender or recipient');
     else this.#options.onRaft(message);
   }
 
-  /** Most calls are answered in the turn in which they come: with what is written then, in one piece. */
+  /** Handles a call. Most are answered synchronously, so the response shares a write with the turn's other output. */
   #onCall(hello: PeerHello, { id, call }: PeerCall): void {
     const answer = (result: PeerResult): void => this.#send({ case: 'answer', answer: { id, result } });
     const failed = (error: unknown): void => answer({ case: 'error', error: errorToWire(error) });

@@ -10,18 +10,18 @@ type Append = Extract<Message, { type: 'append' }>;
 const RAFT_TAG = (2 << 3) | 2;
 const APPEND_TAG = (8 << 3) | 2;
 const ENTRY_TAG = (3 << 3) | 2;
-/** What an encoded entry takes beside its data, at most. */
+/** Maximum encoded size of an entry, excluding its data. */
 const ENTRY_FIELDS_BYTES = 32;
 
 /**
- * Encodes appends as frames. A leader sends the same entries to every follower that keeps up: they are encoded once,
- * and the same bytes go to all of them, behind a head of each one's own.
+ * Encodes appends as frames. A leader sends the same entries to every up-to-date follower, so they are encoded once and
+ * shared, with a separate header per follower.
  */
 export class AppendEncoder {
   #entries: readonly Entry[] = [];
   #encoded: Uint8Array = EMPTY_BYTES;
 
-  /** The parts of an encoded PeerFrame. */
+  /** Returns the parts of the encoded PeerFrame. */
   encode(message: Append): readonly Uint8Array[] {
     const { from, to, term, prevIndex, prevTerm, commit, quiet } = message;
     const entries = this.#encode(message.entries);
@@ -37,7 +37,7 @@ export class AppendEncoder {
     return entries.length === 0 ? [head] : [head, entries];
   }
 
-  /** What was encoded last is let go. */
+  /** Releases the cached encoding. */
   forget(): void {
     this.#entries = [];
     this.#encoded = EMPTY_BYTES;
@@ -68,7 +68,7 @@ function sizeAtMost(entries: readonly Entry[]): number {
   return sizeBytes;
 }
 
-/** Writes a tag of one byte and a length; returns where they end. */
+/** Writes a one-byte tag and a length, and returns the end offset. */
 function writeTag(target: Uint8Array, at: number, tag: number, length: number): number {
   let end = at;
   target[end++] = tag;

@@ -3,7 +3,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { PeerAnswer, PeerCall, PeerCallError } from '../../proto/gen/peer.ts';
 import { Expiry } from '../clients/expiry.ts';
 
-/** What is asked, and what is answered, without the number that brings them together. */
+/** A peer request and its response, without the id that matches them. */
 export type PeerQuestion = Exclude<PeerCall['call'], undefined>;
 export type PeerResult = Exclude<PeerAnswer['result'], undefined>;
 
@@ -14,7 +14,7 @@ interface Waiting {
   readonly reject: (error: StoreError) => void;
 }
 
-/** Calls that wait for their answer on one connection. */
+/** The calls that are waiting for a response on one connection. */
 export class PeerCalls {
   readonly #clock: Clock;
   readonly #waiting = new Map<number, Waiting>();
@@ -34,9 +34,9 @@ export class PeerCalls {
   }
 
   /**
-   * Sends through `send` and waits. Errors: what the other side answered; TIMEOUT after `timeoutMs`;
-   * TIMEOUT_CONNECTION_LOST when the connection went down, with `wasSent` telling whether the call may have been
-   * received.
+   * Sends a call with `send` and waits for the response.
+   * Errors: the peer's error; TIMEOUT after `timeoutMs`; NotSentError if the call was not sent; TIMEOUT_CONNECTION_LOST
+   * if the connection closed and the call may have been received.
    */
   start(call: PeerQuestion, timeoutMs: number, send: (call: PeerCall) => boolean): Promise<PeerResult> {
     const id = ++this.#lastId;
@@ -51,7 +51,7 @@ export class PeerCalls {
     });
   }
 
-  /** An answer is dropped when the caller has given up. */
+  /** Delivers a response, or drops it if the call has timed out. */
   answer({ id, result }: PeerAnswer): void {
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
@@ -61,7 +61,7 @@ export class PeerCalls {
     else waiting.resolve(result);
   }
 
-  /** The connection went down: it is unknown which of these were received. */
+  /** Fails all calls when the connection closes. It is unknown which of them were received. */
   failAll(): void {
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();
@@ -70,14 +70,14 @@ export class PeerCalls {
   }
 }
 
-/** The call never left this member: it can be tried again without harm. */
+/** The call was never sent, so it is safe to retry. */
 export class NotSentError extends StoreError {
   constructor() {
     super('TIMEOUT_CONNECTION_LOST', 'there is no connection to the other member');
   }
 }
 
-/** An error on its way to another member. */
+/** Converts an error to its wire form. */
 export function errorToWire(error: unknown): PeerCallError {
   if (error instanceof StoreError)
     return { code: error.code, text: error.message, compactRevision: error.compactRevision ?? 0 };
@@ -89,7 +89,7 @@ function errorFromWire({ code, text, compactRevision }: PeerCallError): StoreErr
   return new StoreError(known, text, compactRevision === 0 ? {} : { compactRevision });
 }
 
-/** The codes that the calls between members can end with. */
+/** The error codes that a peer call can return. */
 const KNOWN = {
   NOT_LEADER: true,
   NO_LEADER: true,

@@ -7,9 +7,7 @@ import { PeerCalls, type PeerQuestion, type PeerResult } from './calls.ts';
 import { FrameReader, framed } from './frames.ts';
 import { helloTo, type PeerIdentity } from './hello.ts';
 
-/**
- * A connection to another member on which one thing after the other is asked, for a member that does not take part yet.
- */
+/** A request-response connection to a peer, for a member that has not joined consensus yet. */
 export class PeerDialog {
   readonly #connection: Connection;
   readonly #calls: PeerCalls;
@@ -20,7 +18,7 @@ export class PeerDialog {
     this.#calls = new PeerCalls(io.clock);
   }
 
-  /** `to`: the id of the member that is expected there; 0 when it is not known. Errors: NetworkError. */
+  /** Connects to a peer. `to` is its expected member id, or 0 if unknown. Errors: NetworkError. */
   static async open(
     address: string,
     io: Pick<MemberIo, 'clock' | 'network'>,
@@ -37,14 +35,14 @@ export class PeerDialog {
           if (frame?.case === 'answer') dialog.#calls.answer(frame.answer);
         }
       } catch {
-        dialog.close(); // what comes there makes no sense
+        dialog.close(); // malformed data
       }
     });
     connection.write(framed(0, encodePeerFrame({ frame: { case: 'hello', hello: helloTo(self, to) } })));
     return dialog;
   }
 
-  /** Errors: what the other side answered; TIMEOUT, TIMEOUT_CONNECTION_LOST. */
+  /** Sends a call. Errors: the peer's error; TIMEOUT, TIMEOUT_CONNECTION_LOST. */
   ask(question: PeerQuestion, timeoutMs: number): Promise<PeerResult> {
     return this.#calls.start(question, timeoutMs, (call) => {
       if (!this.#isOpen) throw new StoreError('TIMEOUT_CONNECTION_LOST', 'the connection was closed');

@@ -4,13 +4,13 @@ import { crc32c } from '../../base/crc32c.ts';
 import { readUint32, writeUint32 } from '../../base/little-endian.ts';
 
 /**
- * Length of the payload and its checksum, 4 bytes each, little-endian. The checksum is CRC-32 where the length's
- * highest bit is set, which members know from revision 1 of the protocol on, and CRC-32C where it is not.
+ * The frame header: payload length and checksum, 4 bytes each, little endian. The checksum is CRC-32 if the length's
+ * highest bit is set (protocol revision 1 and later), and CRC-32C otherwise.
  */
 export const FRAME_HEADER_BYTES = 8;
 const IS_CRC32 = 2 ** 31;
 
-/** Why bytes on a peer connection are not frames. */
+/** An invalid frame on a peer connection. */
 export class FrameError extends Error {
   override readonly name = 'FrameError';
   readonly code: 'TOO_LONG' | 'CHECKSUM';
@@ -21,8 +21,8 @@ export class FrameError extends Error {
 }
 
 /**
- * The parts of one frame around the parts of its payload, to be written one after the other. `revision`: what the other
- * side understands; 0 is safe.
+ * Returns the header and payload parts of a frame, to be written in order. `revision` is the protocol revision that the
+ * peer understands; 0 is always safe.
  */
 export function framed(revision: number, ...payload: readonly Uint8Array[]): readonly Uint8Array[] {
   const checksum = revision > 0 ? crc32 : crc32c;
@@ -38,10 +38,7 @@ export function framed(revision: number, ...payload: readonly Uint8Array[]): rea
   return [header, ...payload];
 }
 
-/**
- * Cuts a stream of bytes into the payloads of its frames. Never holds more than one frame of the greatest size and one
- * chunk.
- */
+/** Splits a byte stream into frame payloads. It buffers at most one maximum-size frame plus one chunk. */
 export class FrameReader {
   readonly #maxPayloadBytes: number;
   #chunks: Uint8Array[] = [];
@@ -51,7 +48,7 @@ export class FrameReader {
     this.#maxPayloadBytes = maxPayloadBytes;
   }
 
-  /** The payloads that `chunk` completes. Errors: FrameError, after which the connection must be closed. */
+  /** Returns the payloads that `chunk` completes. Errors: FrameError, after which the connection must be closed. */
   read(chunk: Uint8Array): readonly Uint8Array[] {
     this.#chunks.push(chunk);
     this.#waitingBytes += chunk.length;
@@ -78,7 +75,7 @@ export class FrameReader {
     return payload;
   }
 
-  /** The first chunk, after joining chunks until it holds `sizeBytes`. */
+  /** Returns the first chunk, merging the buffered chunks if it has fewer than `sizeBytes`. */
   #peek(sizeBytes: number): Uint8Array {
     const first = this.#chunks[0];
     if (first !== undefined && first.length >= sizeBytes) return first;

@@ -3,30 +3,31 @@ import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
 import type { PeerHello } from '../../proto/gen/peer.ts';
 import { type FoundingRecord, NO_RECORD, NOT_FOUNDED, UNRECORDED } from '../start/founding-record.ts';
 
-/** Version of the protocol between members; members of different versions refuse each other. */
+/** The peer protocol version. Members with different versions reject each other. */
 export const PEER_PROTOCOL_VERSION = 1;
 
 /**
- * What this program understands beyond it; members go by what both understand (proto/peer.proto, protocol_revision).
+ * The newest compatible extension that this program supports. Peers use the lower of their revisions (proto/peer.proto,
+ * protocol_revision).
  */
 export const PEER_PROTOCOL_REVISION = 2;
 
-/** What a member says of itself when it connects. */
+/** The identity that a member announces when it connects. */
 export interface PeerIdentity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly serverVersion: string;
-  /** `host:port` at which it is reached. */
+  /** The `host:port` addresses at which the member is reachable. */
   readonly addresses: readonly string[];
-  /** The newest format of commands that this member understands. */
+  /** The newest command format that this member understands. */
   readonly commandFormat: number;
-  /** The one that all members of the cluster must understand. */
+  /** Returns the command format that all members must understand. */
   readonly clusterFormat: () => number;
-  /** The founding that its data goes back to; none is recorded unless given. */
+  /** Returns the founding that the member's data derives from. If unset, none is recorded. */
   readonly founding?: () => FoundingRecord;
 }
 
-/** The first frame that is sent on a connection; `to` is 0 when the receiver's id is not known yet. */
+/** Returns the first frame of a connection. `to` is 0 if the receiver's id is not known yet. */
 export function helloTo(self: PeerIdentity, to: bigint): PeerHello {
   const { clusterId, memberId: from, serverVersion, commandFormat, addresses } = self;
   const protocolVersion = PEER_PROTOCOL_VERSION;
@@ -38,29 +39,30 @@ export function helloTo(self: PeerIdentity, to: bigint): PeerHello {
   };
 }
 
-/** Whether this member runs as a version before foundings were recorded does. */
+/** Reports whether this member emulates a version that predates founding records. */
 export function isOlderVersion({ commandFormat }: { readonly commandFormat: number }): boolean {
   return commandFormat < COMMAND_FORMAT;
 }
 
-/** A member that runs in the command format of an older version also speaks as one. */
+/** Returns the protocol revision. A member that emulates an older command format also uses the older protocol. */
 function revisionOf(self: { readonly commandFormat: number }): number {
   return isOlderVersion(self) ? 0 : PEER_PROTOCOL_REVISION;
 }
 
-/** What both sides understand, by their hellos. */
+/** Returns the protocol revision that both sides understand. */
 export function sharedRevision(own: PeerHello, other: PeerHello): number {
   return Math.min(own.protocolRevision, other.protocolRevision);
 }
 
 /**
- * A member that is about to join: it knows neither its cluster nor itself, and may only ask for the list of members.
+ * Reports whether the sender is about to join. It knows neither its cluster id nor its own, and may only request the
+ * member list and the founding.
  */
 export function isJoining(hello: PeerHello): boolean {
   return hello.clusterId === 0n && hello.from === 0n;
 }
 
-/** Why a hello that came in is not accepted; undefined when it is. */
+/** Returns the reason to reject an incoming hello, if any. */
 export function refusalOf(self: PeerIdentity, hello: PeerHello): string | undefined {
   if (hello.protocolVersion !== PEER_PROTOCOL_VERSION) {
     return `peer protocol version ${hello.protocolVersion}, this member speaks ${PEER_PROTOCOL_VERSION}`;
@@ -71,7 +73,7 @@ export function refusalOf(self: PeerIdentity, hello: PeerHello): string | undefi
   }
   if (isJoining(hello)) return undefined;
   if (hello.clusterId !== self.clusterId)
-    return `cluster id ${hex(hello.clusterId)}, this member is of ${hex(self.clusterId)}`;
+    return `cluster id ${hex(hello.clusterId)}, this member belongs to ${hex(self.clusterId)}`;
   if (hello.to !== self.memberId) return `meant for member ${hex(hello.to)}, this is ${hex(self.memberId)}`;
   if (hello.from === self.memberId) return 'another member uses the id of this one';
   if (isOfOtherFounding(self.founding?.() ?? NO_RECORD, hello))
@@ -80,8 +82,8 @@ export function refusalOf(self: PeerIdentity, hello: PeerHello): string | undefi
 }
 
 /**
- * Whether two clusters with the same ids meet. Of a member without a record, one with a record judges: a founder would
- * have one, but a member that joined while it ran an older version has none.
+ * Reports whether the peer belongs to a different cluster with the same ids. A peer without a founding record does if
+ * it is a founder, because a founder would have one. A member that joined while running an older version has none.
  */
 function isOfOtherFounding({ incarnation, founders }: FoundingRecord, hello: PeerHello): boolean {
   const isUnknown = incarnation === NOT_FOUNDED || incarnation === UNRECORDED || hello.incarnation === NOT_FOUNDED;
@@ -89,14 +91,12 @@ function isOfOtherFounding({ incarnation, founders }: FoundingRecord, hello: Pee
   return hello.incarnation !== UNRECORDED || founders.has(hello.from as MemberId);
 }
 
-/**
- * The newest format of commands that the sender understands; versions before the field was made understand the first.
- */
+/** Returns the newest command format that the sender understands. Versions without the field understand the first. */
 export function commandFormatOf({ commandFormat }: { readonly commandFormat: number }): number {
   return Math.max(FIRST_COMMAND_FORMAT, commandFormat);
 }
 
-/** An id as etcd prints it. */
+/** Formats an id as etcd does. */
 export function hex(id: bigint): string {
   return id.toString(16);
 }

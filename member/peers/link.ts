@@ -5,25 +5,25 @@ import { PEER_LIMITS } from '../limits.ts';
 import { FrameReader, framed } from './frames.ts';
 import { sharedRevision } from './hello.ts';
 
-/** What a link needs, and what it calls. */
+/** The dependencies and callbacks of a link. */
 export interface LinkOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly random: Random;
-  /** `host:port`, asked before every attempt; undefined while none is known. */
+  /** Returns the `host:port` for the next attempt, or undefined if none is known. */
   readonly address: () => string | undefined;
   readonly hello: () => PeerHello;
-  /** Why the other side's hello is not accepted. */
+  /** Returns the reason to reject the peer's hello, if any. */
   readonly refusal: (hello: PeerHello) => string | undefined;
   readonly onFrame: (frame: PeerFrame['frame']) => void;
   readonly onOpen: (facts: { readonly roundTripMs: number }) => void;
-  /** The connection, or the attempt to make one, failed; `wasOpen` when frames may have been lost. */
+  /** Called when the connection or a connection attempt fails. If `wasOpen`, frames may have been lost. */
   readonly onDown: (reason: string, wasOpen: boolean) => void;
 }
 
 /**
- * The connection that this member keeps to another: it dials again and again, says hello, and sends frames in order
- * while it is open. What is sent while it is not, or does not fit into the queue, is dropped and the sender told.
+ * An outgoing connection to a peer. It reconnects indefinitely, exchanges hellos, and sends frames in order while it is
+ * open. If it is closed or its queue is full, `send` drops the frame and returns false.
  */
 export class PeerLink {
   readonly #options: LinkOptions;
@@ -34,7 +34,7 @@ export class PeerLink {
   #backoffMs: number = PEER_LIMITS.firstBackoffMs;
   #cancelTimer: () => void = () => undefined;
   #closed = false;
-  /** For the time of the next attempt. */
+  /** Whether the link is waiting for its next connection attempt. */
   #isWaiting = false;
   #congested = false;
   #queue: (readonly Uint8Array[])[] = [];
@@ -48,12 +48,12 @@ export class PeerLink {
     void this.#connect();
   }
 
-  /** Milliseconds of the monotonic clock since which the link is open; undefined while it is not. */
+  /** When the link opened, on the monotonic clock; undefined while it is closed. */
   get openSinceMs(): number | undefined {
     return this.#openSinceMs;
   }
 
-  /** Why the last connection, or the last attempt at one, failed. */
+  /** The reason why the last connection or connection attempt failed. */
   get lastFailure(): string {
     return this.#lastFailure;
   }
@@ -68,7 +68,7 @@ export class PeerLink {
     return { sentBytes: this.#sentBytes, failedSends: this.#failedSends };
   }
 
-  /** Queues one frame, of the parts of its payload; false when it was dropped. */
+  /** Queues one frame with the given payload parts. Returns false if it was dropped. */
   send(...payload: readonly Uint8Array[]): boolean {
     const sizeBytes = lengthOf(payload);
     const isSent = this.#send(payload, sizeBytes);
@@ -91,7 +91,7 @@ export class PeerLink {
     return true;
   }
 
-  /** The other side has just shown that it is there: an attempt that waits for its time is made now. */
+  /** Skips the reconnect backoff. Called when the peer has just shown that it is up. */
   hurry(): void {
     if (!this.#isWaiting) return;
     this.#cancelTimer();
@@ -132,7 +132,9 @@ export class PeerLink {
     connection.onDrain(() => this.#drain());
     connection.onData((chunk) => this.#receive(connection, reader, chunk, startMs));
     connection.write(framed(0, encodePeerFrame({ frame: { case: 'hello', hello: hello() } })));
-    this.#cancelTimer = clock.after(PEER_LIMITS.helloTimeoutMs, () => this.#abandon(connection, 'no hello was heard'));
+    this.#cancelTimer = clock.after(PEER_LIMITS.helloTimeoutMs, () =>
+      this.#abandon(connection, 'timed out waiting for the hello'),
+    );
   }
 
   #receive(connection: Connection, reader: FrameReader, chunk: Uint8Array, startMs: number): void {

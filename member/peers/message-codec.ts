@@ -5,23 +5,20 @@ import type { ConfState, Entry, Message, SnapshotMeta } from '../../raft/types.t
 
 const NORMAL = 0;
 const CONF = 1;
-/** Data keep at most so many times their size alive of what was received with them. */
+/** Entry data may retain a receive buffer of at most this many times its own size. */
 const KEPT_TIMES = 16;
 
-/** All messages but appends, which AppendEncoder takes to the wire. */
+/** All messages except appends, which AppendEncoder encodes. */
 export type Unshared = Exclude<Message, { readonly type: 'append' }>;
 
-/** A message of the consensus core in its wire form. */
+/** Converts a Raft message to its wire form. */
 export function toWire(message: Unshared): RaftMessage {
   return { from: message.from, to: message.to, term: message.term, body: bodyOf(message) };
 }
 
-/**
- * A message from the wire; undefined when it has no body that this version knows. Numbers are those of the sender,
- * unchecked.
- */
+/** Converts a wire message, or returns undefined if its type is unknown. Its numbers are not validated. */
 export function fromWire(wire: RaftMessage): Message | undefined {
-  // Fields one by one, without spreading: this runs for every message, and spreading costs ten times as much.
+  // List the fields explicitly: this runs for every message, and a spread costs ten times as much.
   const from = wire.from as MemberId;
   const to = wire.to as MemberId;
   const term = wire.term as Term;
@@ -154,7 +151,7 @@ function vote(wire: { readonly lastIndex: number; readonly lastTerm: number; rea
   return { lastIndex: wire.lastIndex as Index, lastTerm: wire.lastTerm as Term, transfer: wire.transfer };
 }
 
-/** The wire form of an entry. */
+/** Converts an entry to its wire form. */
 export function entryToWire(entry: Entry): RaftEntry {
   return { index: entry.index, term: entry.term, type: typeToWire(entry.type), data: entry.data };
 }
@@ -170,9 +167,9 @@ function entriesFromWire(wires: readonly RaftEntry[]): readonly Entry[] {
 }
 
 /**
- * The data of entries or proposals, to live longer than the frame it came in. Where it is a good part of what was
- * received with it, that is kept alive; otherwise it is copied, all to one place, since what came together is forgotten
- * together.
+ * Returns the data of entries or proposals in a form that can outlive their frame. If the data is a large enough part
+ * of the receive buffer, the buffer is retained. Otherwise it is copied into one allocation, since entries that arrive
+ * together are released together.
  */
 export function keptData(wires: readonly { readonly data: Uint8Array }[]): readonly Uint8Array[] {
   let sizeBytes = 0;
@@ -189,7 +186,7 @@ export function keptData(wires: readonly { readonly data: Uint8Array }[]): reado
   });
 }
 
-/** The wire form of an entry's type. */
+/** Converts an entry type to its wire form. */
 export function typeToWire(type: Entry['type']): number {
   return type === 'conf' ? CONF : NORMAL;
 }
@@ -198,7 +195,7 @@ export function typeFromWire(type: number): Entry['type'] {
   return type === CONF ? 'conf' : 'normal';
 }
 
-/** What a snapshot is of. */
+/** Converts snapshot metadata from its wire form. */
 export function metaFromWire(wire: RaftSnapshotMeta | undefined): SnapshotMeta {
   return { index: (wire?.index ?? 0) as Index, term: (wire?.term ?? 0) as Term, conf: confFromWire(wire?.conf) };
 }

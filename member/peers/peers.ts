@@ -12,17 +12,17 @@ import { helloTo, hex, isJoining, type PeerIdentity, refusalOf } from './hello.t
 import { PeerLink } from './link.ts';
 import { fromWire, toWire } from './message-codec.ts';
 
-/** Where another member is reached. */
+/** A peer's id and addresses. */
 export interface PeerAddress {
   readonly id: MemberId;
   /** `host:port` of each of its peer URLs. */
   readonly addresses: readonly string[];
 }
 
-/** What happened between members, for logs and metrics. */
+/** A peer connection event, for logs and metrics. */
 export type PeerFact =
   | { readonly type: 'connected'; readonly peer: bigint; readonly roundTripMs: number }
-  /** `wasConnected`: a connection broke; otherwise none could be made. */
+  /** `wasConnected` is true if an open connection broke, and false if connecting failed. */
   | {
       readonly type: 'disconnected';
       readonly peer: bigint;
@@ -31,7 +31,7 @@ export type PeerFact =
     }
   | { readonly type: 'refused'; readonly remote: string; readonly reason: string };
 
-/** Counts of what went between this member and another. */
+/** Traffic counters for one peer. */
 export interface PeerTraffic {
   readonly id: MemberId;
   readonly isConnected: boolean;
@@ -48,19 +48,16 @@ export interface PeersOptions {
   readonly isRemoved: (member: bigint) => boolean;
   readonly onMessage: (message: Message) => void;
   readonly onUnreachable: (member: MemberId) => void;
-  /** Answers a call of another member. Errors (StoreError) travel back. */
+  /** Handles a call from another member. A StoreError is returned to the caller. */
   readonly onCall: (from: bigint, call: PeerQuestion) => PeerResult | Promise<PeerResult>;
   readonly onFact: (fact: PeerFact) => void;
-  /** A member of this cluster has connected to this one. */
+  /** Called when a member of this cluster connects to this one. */
   readonly onHeard: (member: MemberId) => void;
-  /** Another member says that this one was removed from the cluster. */
+  /** Called when a peer reports that this member was removed from the cluster. */
   readonly onRemoved: () => void;
 }
 
-/**
- * Messages wait in line behind each other; snapshot chunks have a line of their own, so that they never delay a
- * heartbeat.
- */
+/** The connections to one peer. Snapshot chunks use their own, so that they never delay a heartbeat. */
 interface Peer {
   readonly route: Route;
   readonly calls: PeerCalls;
@@ -68,35 +65,32 @@ interface Peer {
   readonly bulk: PeerLink;
 }
 
-/** Where a member is reached: each attempt to connect takes the next address. */
+/** A peer's addresses. Connection attempts use them in turn. */
 interface Route {
   addresses: readonly string[];
   attempt: number;
 }
 
-/** No name of a host is longer, its port included. */
+/** The maximum length of a host name with its port. */
 const MAX_ADDRESS = 262;
 
-/** The other members, as this one reaches them and is reached by them. */
+/** Manages the connections to and from the other members. */
 export class Peers {
   readonly #options: PeersOptions;
   readonly #peers = new Map<MemberId, Peer>();
-  /** Those of them that are no members as far as this one knows; the one met first is first. */
+  /** The peers that are not members as far as this member knows, oldest first. */
   readonly #strangers = new Set<MemberId>();
   readonly #listeners: { readonly address: string; close(): Promise<void> }[] = [];
   readonly #appends = new AppendEncoder();
   #closed = false;
-  /** By member; members that have left are forgotten with their links. */
+  /** Bytes received by member. An entry is removed with the member's links. */
   readonly #received = new Map<bigint, number>();
 
   constructor(options: PeersOptions) {
     this.#options = options;
   }
 
-  /**
-   * Starts to accept connections of other members, at one more address. Returns the `host:port` that was bound. Errors:
-   * NetworkError.
-   */
+  /** Listens for peers on an additional address and returns the bound `host:port`. Errors: NetworkError. */
   async listen(address: string): Promise<string> {
     const { network, clock, self, isRemoved, onMessage, onCall, onFact, onHeard } = this.#options;
     const listener = await network.listen(address, (connection) => {
@@ -125,18 +119,18 @@ export class Peers {
     return listener.address;
   }
 
-  /** All members that this one keeps a connection to, or tries to. */
+  /** The ids of all peers that this member is connected to or is trying to reach. */
   get ids(): readonly MemberId[] {
     return [...this.#peers.keys()];
   }
 
-  /** Why there is no connection to a member; undefined while there is one. */
+  /** Returns the reason why a member is not connected, or undefined if it is. */
   whyNotConnected(member: MemberId): string | undefined {
     const control = this.#peers.get(member)?.control;
     return control?.openSinceMs === undefined ? (control?.lastFailure ?? 'it is not known') : undefined;
   }
 
-  /** From now on these are the others; links to members that are not among them are closed. */
+  /** Sets the members to connect to, and closes the links to those that are no longer listed. */
   setMembers(members: readonly PeerAddress[]): void {
     if (this.#closed) return;
     const wanted = new Map(members.filter((m) => m.id !== this.#options.self.memberId).map((m) => [m.id, m.addresses]));
@@ -153,9 +147,9 @@ export class Peers {
   }
 
   /**
-   * A member that this one does not know: it joined while this one was away, and may lead by now. It can only bring
-   * this one up to date when it is answered, so it is answered where it says it is. Source: etcd rafthttp,
-   * addRemoteFromRequest.
+   * Handles a peer's hello. An unknown peer may have joined while this member was down and may be the leader now. It
+   * can update this member only if it gets responses, so connect to the addresses that it announces.
+   * Source: etcd rafthttp, addRemoteFromRequest.
    */
   #meet(id: MemberId, addresses: readonly string[]): void {
     if (this.#closed) return;
@@ -175,7 +169,7 @@ export class Peers {
     this.#peers.set(id, this.#makePeer(id, some));
   }
 
-  /** Sends each message or drops it; of one that was dropped `onUnreachable` tells. */
+  /** Sends each message, or drops it and calls `onUnreachable`. */
   send(messages: readonly Message[]): void {
     for (const message of messages) {
       const peer = this.#peers.get(message.to);
@@ -192,8 +186,8 @@ export class Peers {
   }
 
   /**
-   * Asks another member. Errors: its answer; NotSentError when it certainly was not asked; TIMEOUT,
-   * TIMEOUT_CONNECTION_LOST.
+   * Calls another member.
+   * Errors: the peer's error; NotSentError if the call was definitely not sent; TIMEOUT, TIMEOUT_CONNECTION_LOST.
    */
   async call(to: MemberId, call: PeerQuestion, timeoutMs: number): Promise<PeerResult> {
     const peer = this.#peers.get(to);
@@ -203,17 +197,17 @@ export class Peers {
     );
   }
 
-  /** The revision of the protocol that this member and another both understand; 0 while they are not connected. */
+  /** Returns the protocol revision shared with a member, or 0 if it is not connected. */
   revision(member: MemberId): number {
     return this.#peers.get(member)?.control.revision ?? 0;
   }
 
-  /** Since when the member has been connected without a break; undefined when it is not. */
+  /** Returns when the current connection to a member opened, or undefined if it is not connected. */
   connectedSinceMs(member: MemberId): number | undefined {
     return this.#peers.get(member)?.control.openSinceMs;
   }
 
-  /** What went to and came from each other member since they were made known. */
+  /** Returns the traffic to and from each peer since it was added. */
   traffic(): readonly PeerTraffic[] {
     return [...this.#peers].map(([id, { control, bulk }]) => ({
       id,
@@ -239,9 +233,9 @@ export class Peers {
         else if (frame?.case === 'hello') this.#heard(frame.hello);
       },
       onDown: () => calls.failAll(),
-      isTold: true,
+      reportsFacts: true,
     });
-    const bulk = this.#makeLink(id, route, { onAnswer: () => undefined, onDown: () => undefined, isTold: false });
+    const bulk = this.#makeLink(id, route, { onAnswer: () => undefined, onDown: () => undefined, reportsFacts: false });
     return { route, calls, control, bulk };
   }
 
@@ -251,7 +245,7 @@ export class Peers {
     handlers: {
       readonly onAnswer: (frame: PeerFrame['frame']) => void;
       readonly onDown: () => void;
-      readonly isTold: boolean;
+      readonly reportsFacts: boolean;
     },
   ): PeerLink {
     const { network, clock, random, self, onUnreachable, onFact } = this.#options;
@@ -266,12 +260,12 @@ export class Peers {
       onFrame: handlers.onAnswer,
       onOpen: ({ roundTripMs }) => {
         down = false;
-        if (handlers.isTold) onFact({ type: 'connected', peer: id, roundTripMs });
+        if (handlers.reportsFacts) onFact({ type: 'connected', peer: id, roundTripMs });
       },
       onDown: (reason, wasOpen) => {
         handlers.onDown();
         if (wasOpen) onUnreachable(id);
-        if (handlers.isTold && !down) onFact({ type: 'disconnected', peer: id, reason, wasConnected: wasOpen });
+        if (handlers.reportsFacts && !down) onFact({ type: 'disconnected', peer: id, reason, wasConnected: wasOpen });
         down = true;
       },
     });
@@ -283,7 +277,7 @@ export class Peers {
     return isJoining(hello) ? 'a member that has not joined yet' : refusalOf(this.#options.self, hello);
   }
 
-  /** Only a member of the same cluster can know. */
+  /** Handles a removal notice. Only a member of the same cluster is believed. */
   #heard(hello: PeerHello): void {
     const { self, onRemoved } = this.#options;
     if (hello.removed && hello.clusterId === self.clusterId && hello.to === self.memberId) onRemoved();
@@ -303,11 +297,12 @@ function nextAddress(route: Route): string | undefined {
   return route.addresses[route.attempt++ % route.addresses.length];
 }
 
-/** The answer that was asked for. Errors: INTERNAL when the other member answered something else. */
+/** Narrows a response to the expected type. Errors: INTERNAL for any other type. */
 export function resultOf<C extends PeerResult['case']>(
   result: PeerResult,
   expected: C,
 ): Extract<PeerResult, { case: C }> {
-  if (result.case !== expected) throw new StoreError('INTERNAL', `a ${result.case} answer to another question`);
+  if (result.case !== expected)
+    throw new StoreError('INTERNAL', `a ${result.case} response does not match the request`);
   return result as Extract<PeerResult, { case: C }>;
 }

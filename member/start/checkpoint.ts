@@ -7,13 +7,13 @@ import type { MemberMetadata } from './metadata.ts';
 import { StoredValues } from './stored-values.ts';
 
 /**
- * The state in memory as a file, written by a member that stops and read by its next start, in place of all rows of the
- * backend. It is nothing but a shortcut: gone, damaged, of another member or of another applied index than the
- * backend's, the rows are read. The file: the blocks (head and values of each, numbers as the machine has them), a
- * table of contents as JSON, and a foot of three words: the table's length, its CRC-32, and the mark.
+ * A checkpoint is the in-memory state as a file. A member writes it when it stops, and the next start reads it instead
+ * of all backend rows. It is only an optimization: if it is missing, damaged, from another member, or at another
+ * applied index than the backend, the rows are read. The file has the blocks (head and values, in native byte order), a
+ * JSON table of contents, and a three-word footer: the table's length, its CRC-32, and a magic number.
  */
 
-/** Also tells machines apart that write the bytes of a number in another order. */
+/** The magic number. It also detects a file written with another byte order. */
 const MARK = 0x4b434b31;
 const FOOT_BYTES = 12;
 const FORMAT = 3;
@@ -22,18 +22,15 @@ interface Contents extends CheckpointOf {
   readonly format: number;
   readonly clusterId: string;
   readonly memberId: string;
-  /** Bytes and CRC-32 of the head, bytes and CRC-32 of the values. */
+  /** For each block: size and CRC-32 of the head, then of the values. */
   readonly blocks: readonly (readonly [number, number, number, number])[];
 }
 
-/**
- * A checkpoint that was found, and is whole. It has no name on the disk any more; its values are in the file until they
- * are wanted.
- */
+/** A verified checkpoint. Its file is already unlinked, and its values are read from it on demand. */
 export interface FoundCheckpoint {
   readonly of: CheckpointOf;
   readonly blocks: readonly StoredBlock[];
-  /** A caller that does not use the blocks must close it. */
+  /** The caller must close this if it does not use the blocks. */
   readonly values: StoredValues;
   isOf(member: MemberMetadata): boolean;
 }
@@ -41,8 +38,8 @@ export interface FoundCheckpoint {
 const pathOf = (dataDir: string): string => `${dataDir}/checkpoint`;
 
 /**
- * Durable when it resolves, unless it was given up because `isLate` said so before all was written. Errors: DiskError;
- * no part of it stays.
+ * Durably writes a checkpoint, or abandons it if `isLate` returns true first. No partial file remains. Errors:
+ * DiskError.
  */
 export async function writeCheckpoint(
   disk: Disk,
@@ -90,8 +87,8 @@ async function writeAll(
 }
 
 /**
- * Takes the checkpoint out of the directory, for good: whatever this life does to the state, none of an earlier one is
- * found after it. Undefined when there is none that is whole. Errors: DiskError when it could not be removed.
+ * Opens and unlinks the checkpoint, so that a later start never finds one from before this run. Returns undefined if
+ * there is no intact checkpoint. Errors: DiskError if it cannot be removed.
  */
 export async function takeCheckpoint(disk: Disk, dataDir: string): Promise<FoundCheckpoint | undefined> {
   const path = pathOf(dataDir);
@@ -122,7 +119,7 @@ async function readAll(file: DiskFile, path: string): Promise<FoundCheckpoint | 
 async function readContents(file: DiskFile): Promise<Contents | undefined> {
   const sizeBytes = await file.size();
   if (sizeBytes < FOOT_BYTES) return undefined;
-  // A copy: what was read need not lie where numbers may.
+  // Copy the footer, because the read buffer may be unaligned.
   const foot = Uint8Array.from(await file.read(sizeBytes - FOOT_BYTES, FOOT_BYTES));
   const [length = 0, checksum, mark] = new Uint32Array(foot.buffer);
   if (mark !== MARK || length > sizeBytes - FOOT_BYTES) return undefined;
@@ -133,8 +130,8 @@ async function readContents(file: DiskFile): Promise<Contents | undefined> {
 }
 
 /**
- * Undefined when something is damaged. The values are only looked at: all in the same few pieces of memory, which is
- * what makes it quick.
+ * Reads the blocks, or returns undefined if one is damaged. Values are only verified, in a few reused buffers, which
+ * keeps this fast.
  */
 async function readBlocks(
   file: DiskFile,

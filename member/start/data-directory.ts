@@ -7,30 +7,27 @@ import { finishRestore, RESTORING } from './restored-directory.ts';
 
 type Places = Pick<MemberConfig, 'dataDir' | 'walDir'>;
 
-/**
- * Names of a member's own in its data directory; one of them without the others may be all that a start that was
- * interrupted has left.
- */
+/** The names that a member creates in its data directory. An interrupted start may have left any one of them alone. */
 const OWN =
   /^(FORMAT|FOUNDING|WAL_DIR|REJOIN|REMOVED|ASIDE|backend|wal|snapshots|checkpoint|fixtures|restoring|restored|damaged-\d+)(\..*)?$/;
-/** Of file systems, of mounts, and locks: they are in directories that count as empty. */
-const NOBODYS = /^(\..*|lost\+found|LOCK(\..*)?)$/;
+/** Names created by file systems, mounts and locks. A directory with only these counts as empty. */
+const IGNORED = /^(\..*|lost\+found|LOCK(\..*)?)$/;
 
-/** Whether a directory that has nothing but such names counts as empty. */
-export function isNobodys(name: string): boolean {
-  return NOBODYS.test(name);
+/** Reports whether a name is ignored when deciding if a directory is empty. */
+export function isIgnoredName(name: string): boolean {
+  return IGNORED.test(name);
 }
 
-/** What a directory is, as far as its names tell. */
+/** The kind of a directory, judged by the names in it. */
 export type DirectoryKind = 'empty' | 'member' | 'etcd' | 'strange';
 
 /**
- * Looks at a directory that is to be a member's data directory, without changing anything; a directory that is not
- * there is `empty`. Errors: DiskError, NOT_DIRECTORY when it is a file.
+ * Classifies a prospective data directory without changing it. A missing directory is `empty`.
+ * Errors: DiskError, with NOT_DIRECTORY if it is a file.
  */
 export async function kindOfDirectory(disk: Disk, dataDir: string): Promise<DirectoryKind> {
   if (!(await disk.exists(dataDir))) return 'empty';
-  const names = (await disk.list(dataDir)).filter((name) => !isNobodys(name));
+  const names = (await disk.list(dataDir)).filter((name) => !isIgnoredName(name));
   if (names.some((name) => OWN.test(name) && name !== 'fixtures')) return 'member';
   if (names.includes('member') && (await isEtcds(disk, dataDir))) return 'etcd';
   return names.every((name) => name === 'fixtures') ? 'empty' : 'strange';
@@ -41,8 +38,8 @@ async function isEtcds(disk: Disk, dataDir: string): Promise<boolean> {
 }
 
 /**
- * Makes the data directory of a member if it is not there. Errors: INTERNAL when it holds something else, with nothing
- * changed; DiskError.
+ * Creates the data directory if necessary. Errors: INTERNAL, with nothing changed, if it holds something else;
+ * DiskError.
  */
 export async function prepareDirectory(disk: Disk, config: MemberConfig): Promise<void> {
   const { dataDir } = config;
@@ -57,9 +54,9 @@ export async function prepareDirectory(disk: Disk, config: MemberConfig): Promis
 }
 
 /**
- * Takes the directories of a member for this process, and finishes what a restore or a rebuild has begun in them.
- * Errors: as prepareDirectory; DiskError LOCKED when another process has one of them; INTERNAL with a text for the
- * operator after a restore that was interrupted.
+ * Locks a member's directories and completes any interrupted restore or rebuild in them.
+ * Errors: as for prepareDirectory; DiskError LOCKED if another process has one of them; INTERNAL with a message for the
+ * operator after an incomplete restore.
  */
 export async function takeDirectories(disk: Disk, config: MemberConfig): Promise<{ release(): Promise<void> }> {
   await prepareDirectory(disk, config);
@@ -75,7 +72,7 @@ export async function takeDirectories(disk: Disk, config: MemberConfig): Promise
   }
 }
 
-/** Locks the data directory, and that of the log when it lies outside. Errors: DiskError. */
+/** Locks the data directory, and the WAL directory if it is separate. Errors: DiskError. */
 export async function lockDirectories(disk: Disk, { dataDir, walDir }: Places): Promise<{ release(): Promise<void> }> {
   const locks: { release(): Promise<void> }[] = [];
   const release = async (): Promise<void> => {
@@ -93,7 +90,7 @@ export async function lockDirectories(disk: Disk, { dataDir, walDir }: Places): 
   return { release };
 }
 
-/** Without its data a member would found an empty store where the operator wanted that of a backup. */
+/** Rejects a half-restored directory. The member would otherwise found an empty store instead of serving the backup. */
 async function assertRestored(disk: Disk, dataDir: string): Promise<void> {
   const half = join(dataDir, RESTORING);
   if (!(await disk.exists(half)) || (await disk.exists(join(dataDir, 'FORMAT')))) return;
@@ -104,21 +101,21 @@ async function assertRestored(disk: Disk, dataDir: string): Promise<void> {
 }
 
 async function strange(disk: Disk, dataDir: string): Promise<StoreError> {
-  const names = (await disk.list(dataDir)).filter((name) => !isNobodys(name));
+  const names = (await disk.list(dataDir)).filter((name) => !isIgnoredName(name));
   const more = names.length > 3 ? ` and ${names.length - 3} more` : '';
   return new StoreError(
     'INTERNAL',
-    `${dataDir} is no data directory of Keelson's and is not empty (it has ${names.slice(0, 3).join(', ')}${more}): choose an empty directory or a new one. Nothing was changed`,
+    `${dataDir} is not a Keelson data directory and is not empty (it has ${names.slice(0, 3).join(', ')}${more}): choose an empty directory or a new one. Nothing was changed`,
   );
 }
 
 function wayFromEtcd({ name, dataDir, initialCluster, advertisePeerUrls }: MemberConfig): string {
   const urls = initialCluster.flatMap((member) => member.peerUrls.map((url) => `${member.name}=${url}`));
   const to = `${dataDir}.keelson`;
-  return `${dataDir} is a data directory of etcd's, which Keelson does not write into. Nothing was changed. Stop etcd, then copy its data: keelson snapshot import --from ${dataDir} --data-dir ${to} --name ${name} --initial-cluster ${urls.join(',')} --initial-advertise-peer-urls ${advertisePeerUrls.join(',')} and start with --data-dir ${to}`;
+  return `${dataDir} is an etcd data directory, which Keelson does not write into. Nothing was changed. Stop etcd, then copy its data: keelson snapshot import --from ${dataDir} --data-dir ${to} --name ${name} --initial-cluster ${urls.join(',')} --initial-advertise-peer-urls ${advertisePeerUrls.join(',')} and start with --data-dir ${to}`;
 }
 
-/** The same failure, which says of which directory and what it was to be. */
+/** Returns the error with a message that names the directory and its purpose. */
 function unusable(dir: string, error: DiskError): DiskError {
   if (error.code === 'LOCKED') return error;
   const detail = error.message.startsWith(`${error.path}: `)

@@ -9,21 +9,22 @@ import type { Machine } from '../../storage/machine/machine.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import type { Wal } from '../../storage/wal/wal.ts';
 
-/** What a member that goes on alone starts from. */
+/** The stored state from which a member forces a new cluster. */
 interface Stored {
   readonly self: MemberId;
   readonly wal: Wal;
   readonly backend: Backend;
-  /** At `raftState.applied`; afterwards at the end of the log. */
+  /** Initially at `raftState.applied`; afterwards at the end of the log. */
   readonly machine: Machine;
   readonly raftState: RaftState;
 }
 
 /**
- * Makes the one member of a cluster out of a member of a lost one: what it knows to be committed stays, the rest of its
- * log is dropped, and entries are added, committed by decree, that remove all other members. Unsafe while a majority of
- * the others lives: those would go on without it. Source: etcd server/etcdserver/raft.go, restartAsStandaloneNode.
- * Errors: DiskError; INTERNAL when the others cannot be removed.
+ * Turns a member of a lost cluster into a single-member cluster. It keeps the entries that it knows are committed,
+ * drops the rest, and appends entries, marked as committed, that remove all other members. This is unsafe while a
+ * majority of the others is running, because they would continue without it.
+ * Errors: DiskError; INTERNAL if the others cannot be removed.
+ * Source: etcd server/etcdserver/raft.go, restartAsStandaloneNode.
  */
 export async function forceNewCluster({ self, wal, backend, machine, raftState }: Stored): Promise<RaftState> {
   const { hardState, snapshot, entries } = raftState;
@@ -42,7 +43,7 @@ export async function forceNewCluster({ self, wal, backend, machine, raftState }
     if (forced.push(entry) > MAX_STEPS) throw new StoreError('INTERNAL', 'the other members cannot be removed');
   }
   const state = { ...hardState, commit: machine.applied };
-  // The log first: the backend never holds more than it.
+  // Write the log first, because the backend must never be ahead of it.
   await wal.append({ hardState: state, entries: forced }, { sync: true });
   await backend.write(machine.takeWrites(), { sync: true });
   return {
@@ -54,10 +55,10 @@ export async function forceNewCluster({ self, wal, backend, machine, raftState }
   };
 }
 
-/** More than this many members and half-made changes there cannot be. */
+/** An upper bound on the number of members and unfinished changes. */
 const MAX_STEPS = 1000;
 
-/** What still lies between this configuration and one of `self` alone; undefined: nothing. */
+/** Returns the next change towards a configuration with only `self`, or undefined if it is reached. */
 function nextStep(machine: Machine, self: MemberId): ConfChange | undefined {
   const { voters, votersOutgoing, learners } = machine.conf();
   if (votersOutgoing.length > 0) return { transition: 'auto', changes: [], context: EMPTY_BYTES };
@@ -72,7 +73,7 @@ function change(step: ConfChange['changes'][number], body: CommandBody): ConfCha
   return { transition: 'auto', changes: [step], context: sealCommand(0n, body) };
 }
 
-/** What the machine must be handed with an entry: it is on disk, since all before it is written. */
+/** Fetches the old values that an entry needs. They are in the backend, since all earlier entries are written. */
 async function valuesFor(entry: Entry, machine: Machine, backend: Backend): Promise<readonly Uint8Array[]> {
   const keys = machine.needs(entry).map(({ main, sub }) => encodeRevisionKey(main, sub, false));
   const rows = keys.length === 0 ? [] : await backend.getMany('revision', keys);

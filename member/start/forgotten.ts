@@ -3,8 +3,8 @@ import type { MemberConfig } from '../config.ts';
 import { hex } from '../peers/hello.ts';
 
 /**
- * The command that makes a new member of one whose log is gone, to be run on its machine. `clientUrls`: of the others,
- * as far as they are known; `tls`: the flags that a client needs where these are https.
+ * Returns the command that replaces a member whose log is lost, to be run on its machine. `clientUrls` are those of the
+ * other members, if known, and `tls` has the client flags for https URLs.
  */
 export function rebuildCommand(
   config: MemberConfig,
@@ -18,9 +18,8 @@ export function rebuildCommand(
 }
 
 /**
- * Why a member whose data directory is empty does not take part in the cluster that knows it, and what to do.
- * `members`: the cluster's, as one of the others has them; `empty`: those that are known to have no data, this one
- * included.
+ * Explains why a member with an empty data directory cannot rejoin a cluster that knows it, and what to do. `members`
+ * is another member's member list, and `empty` lists the members known to have no data, including this one.
  */
 export function forgottenText(
   config: MemberConfig,
@@ -39,7 +38,7 @@ export function forgottenText(
   return `${who}: it does not remember what it has voted and acknowledged, so it must not take part. Put its data back, or let a new member take its place. On this machine: ${rebuildCommand(config, urlsOf(whole))}`;
 }
 
-/** Why a member that was restored from a backup does not take part in the cluster that has gone on from that backup. */
+/** Explains why a member restored from a backup cannot join a cluster that has run since that backup. */
 export function restoredAloneText(
   config: MemberConfig,
   { self, members }: { readonly self: bigint; readonly members: readonly Member[] },
@@ -48,12 +47,12 @@ export function restoredAloneText(
   return `member ${hex(self)} ("${config.name}") was restored from a backup, but its cluster has run since then: it does not remember what it has voted and acknowledged, so it must not take part. Stop and restore all members, or let a new member take its place. On this machine: ${rebuildCommand(config, urls)}`;
 }
 
-/** Whether a member has run in this cluster: it tells its client URLs as soon as there is a leader. */
+/** Reports whether a member has run in this cluster. It publishes its client URLs as soon as there is a leader. */
 export function hasTakenPart(members: readonly Member[], member: bigint): boolean {
   return members.some(({ ID, clientURLs }) => ID === member && clientURLs.length > 0);
 }
 
-/** The members that a founder waits for, and why. `why`: what keeps the two from being connected. */
+/** Describes the members that a founder is waiting for. `why` is the reason why each is not connected. */
 export function missingText(missing: readonly { readonly founder: Member; readonly why: string | undefined }[]): {
   readonly missing: string;
   readonly reason: string;
@@ -67,9 +66,9 @@ export function missingText(missing: readonly { readonly founder: Member; readon
 const NOT_THERE =
   'a cluster is founded when every member of --initial-cluster has said that it has no data: one that is missing may hold an older cluster. Start it, or leave it out of --initial-cluster and add it later';
 const OF_OTHER =
-  'a member of --initial-cluster is of another cluster. To join that one, add this member to it (etcdctl member add) and start this member with --initial-cluster-state existing. To found a cluster together, start all of them with the same --initial-cluster and --initial-cluster-token';
+  'a member of --initial-cluster belongs to another cluster. To join that one, add this member to it (etcdctl member add) and start this member with --initial-cluster-state existing. To found a cluster together, start all of them with the same --initial-cluster and --initial-cluster-token';
 
-/** The ids follow from the flags, except those of members that were added later. */
+/** Reports whether the peer is in another cluster. Ids derive from the flags, except those of members added later. */
 function isOfOther({ why = '' }: { readonly why: string | undefined }): boolean {
   return /^cluster id |^member \w+ was expected/.test(why);
 }

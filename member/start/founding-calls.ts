@@ -11,7 +11,7 @@ import { forgottenText, hasTakenPart, missingText } from './forgotten.ts';
 import { Founding } from './founding.ts';
 import { foundingToWire, keepFounding, UNRECORDED } from './founding-record.ts';
 
-/** The founding of a member's cluster, with the world around it. */
+/** Creates a member's Founding and connects it to the disk and the peers. */
 export function makeFounding(context: MemberContext): Founding {
   const { member, opened, events } = context;
   const { clock, disk, random } = member.io;
@@ -42,7 +42,7 @@ export function makeFounding(context: MemberContext): Founding {
   });
 }
 
-/** What this member answers to another one that asks about the founding. Errors: UNIMPLEMENTED as an older version. */
+/** Handles another member's founding call. Errors: UNIMPLEMENTED when emulating an older version. */
 export async function answerFounding(
   { machine, format }: Pick<LocalMember, 'machine' | 'format'>,
   founding: Founding,
@@ -54,7 +54,10 @@ export async function answerFounding(
   return { ...foundingToWire(await founding.latest()), hasTakenPart: hasTakenPart(machine.members(), from) };
 }
 
-/** Versions that record no founding are asked whether they know this member. Errors: StoreError. */
+/**
+ * Sends a founding call. A version without founding records is asked instead whether it knows this member.
+ * Errors: StoreError.
+ */
 async function ask(
   peers: Peers,
   { self, to, own }: { readonly self: MemberId; readonly to: MemberId; readonly own: PeerFounding },

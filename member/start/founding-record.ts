@@ -5,42 +5,39 @@ import { StoreError } from '../../base/store-error.ts';
 import type { Disk } from '../../io/interfaces.ts';
 import type { PeerFounding } from '../../proto/gen/peer.ts';
 
-/** The incarnation of a directory that has founded nothing yet: its member neither votes nor serves. */
+/** The incarnation of a directory whose cluster is not founded yet. Its member neither votes nor serves. */
 export const NOT_FOUNDED = 0n;
 
-/** The incarnation of clusters that were founded by a version that noted none, or restored from a snapshot. */
+/** The incarnation of a cluster that was restored from a snapshot or founded by a version without founding records. */
 export const UNRECORDED = 1n;
 
 /**
- * What a data directory says of the founding of its cluster. The ids of members and clusters follow from the
- * configuration, so a cluster that is founded again on empty disks has the ids of the one before it. The incarnation
- * differs: members compare it on every connection.
+ * A data directory's record of how its cluster was founded. Member and cluster ids derive from the configuration, so a
+ * cluster founded again on empty disks has the same ids as its predecessor. Its incarnation differs, and members
+ * compare that on every connection.
  */
 export interface FoundingRecord {
-  /**
-   * Drawn when the directory was made: a disk that comes back empty has another one. 0 in directories that founded
-   * nothing.
-   */
+  /** A random id chosen when the directory is created, so a wiped disk gets a new one. 0 if it is not a founder's. */
   readonly directory: bigint;
   readonly incarnation: bigint;
-  /** The directory of each founder, by member; empty when the incarnation is UNRECORDED. */
+  /** The directory id of each founder; empty if the incarnation is UNRECORDED. */
   readonly founders: ReadonlyMap<MemberId, bigint>;
 }
 
-/** Of a directory without a record. */
+/** The record assumed for a directory that has none. */
 export const NO_RECORD: FoundingRecord = { directory: 0n, incarnation: UNRECORDED, founders: new Map() };
 
-/** The record of a new directory of a founder. */
+/** Returns the record for a founder's new directory. */
 export function newFounding(random: Random): FoundingRecord {
   return { directory: randomId(random), incarnation: NOT_FOUNDED, founders: new Map() };
 }
 
-/** A number that no other member draws, above those with a meaning. */
+/** Returns a random 64-bit id that is not one of the reserved values. */
 export function randomId(random: Random): bigint {
   return (BigInt(random.uint32()) << 32n) | BigInt(random.uint32()) | 2n;
 }
 
-/** Undefined when the directory has none. Errors: CORRUPT when the file is not one. */
+/** Reads the record, or returns undefined if there is none. Errors: CORRUPT if the file is malformed. */
 export async function readFounding(disk: Disk, dataDir: string): Promise<FoundingRecord | undefined> {
   const path = pathOf(dataDir);
   if (!(await disk.exists(path))) return undefined;
@@ -59,7 +56,7 @@ export async function readFounding(disk: Disk, dataDir: string): Promise<Foundin
   return { directory, incarnation, founders };
 }
 
-/** Durable when it resolves. */
+/** Durably writes the record. */
 export async function keepFounding(disk: Disk, dataDir: string, record: FoundingRecord): Promise<void> {
   const { directory, incarnation, founders } = record;
   const lines = [
@@ -70,13 +67,13 @@ export async function keepFounding(disk: Disk, dataDir: string, record: Founding
   await disk.writeFileAtomically(pathOf(dataDir), utf8Bytes(`${lines.join('\n')}\n`));
 }
 
-/** From now on the directory is one without a record. */
+/** Durably removes the record. */
 export async function dropFounding(disk: Disk, dataDir: string): Promise<void> {
   await disk.removeTree(pathOf(dataDir));
   await disk.syncDirectory(dataDir);
 }
 
-/** As another member hears it. */
+/** Converts a record to its wire form. */
 export function foundingToWire(record: FoundingRecord): PeerFounding {
   const founders = [...record.founders].map(([member, directory]) => ({ member, directory }));
   return { directory: record.directory, incarnation: record.incarnation, founders, hasTakenPart: false };

@@ -17,46 +17,46 @@ export interface FoundingOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly self: MemberId;
-  /** All members that the initial cluster names, this member included. */
+  /** All members of the initial cluster, including this one. */
   readonly founders: readonly MemberId[];
   readonly record: FoundingRecord;
   /** How long members of an older cluster may take to connect. */
   readonly listenMs: number;
-  /** All members that can be asked: the other founders, and members that have connected without being known here. */
+  /** Returns the members that can be asked: the other founders, and unknown members that have connected. */
   readonly others: () => readonly MemberId[];
-  /** Tells another member what this one knows, and resolves with what that one knows. Errors: StoreError. */
+  /** Exchanges founding records with another member. Errors: StoreError. */
   readonly ask: (member: MemberId, own: PeerFounding) => Promise<PeerFounding>;
   /** Makes the record durable. */
   readonly keep: (record: FoundingRecord) => Promise<void>;
-  /** The cluster is founded: from now on this member takes part. */
+  /** Called when the cluster is founded and this member may join consensus. */
   readonly onFounded: () => void;
   /**
-   * The cluster exists and has known this member, which has forgotten all of it. `empty`: the founders that have no
-   * data, this one included.
+   * Called when the cluster already exists and this member has lost its state. `empty` lists the founders without data,
+   * including this one.
    */
   readonly onForgotten: (witness: MemberId, empty: readonly MemberId[]) => void;
-  /** Founders that have not been heard for a while. */
+  /** Called periodically with the founders that have not responded recently. */
   readonly onWaiting: (missing: readonly MemberId[]) => void;
   readonly onFailure: (error: unknown) => void;
 }
 
-/** What a founder has said that has no data. */
+/** The response of a founder that has no data. */
 interface Heard {
   readonly directory: bigint;
-  /** It runs a version that founds without asking, and notes no incarnation. */
+  /** Whether it runs an older version, which founds without asking and records no incarnation. */
   readonly isOlder: boolean;
   readonly atMs: number;
 }
 
 /**
- * Finds out, for a member whose data directory is new, whether its cluster is new too. Until that is certain it neither
- * votes nor serves.
+ * Determines whether the cluster of a member with a new data directory is new too. Until that is certain, the member
+ * neither votes nor serves.
  *
- * A founder that lost its disk looks like one that starts for the first time: only the others can tell. So a cluster is
- * founded when every founder has said that its directory is new. The founder with the smallest id then draws the
- * incarnation, and notes it with the directory of each founder; the others take it over, each only if its own directory
- * is among them. A member that meets a founding without its directory in it has lost what it had. Why this never makes
- * two clusters of one: docs/internals/founding.md.
+ * A founder that lost its disk looks like one that starts for the first time; only the others know the difference. A
+ * cluster is therefore founded only when every founder has reported a new directory. The founder with the smallest id
+ * then chooses the incarnation and records it with each founder's directory id. Each other founder adopts the record if
+ * its own directory is listed, and has lost its data if not. docs/internals/founding.md explains why this never splits
+ * a cluster in two.
  */
 export class Founding {
   readonly #options: FoundingOptions;
@@ -65,14 +65,14 @@ export class Founding {
   readonly #sinceMs: number;
   #record: FoundingRecord;
   #witness: MemberId | undefined;
-  #toldMs: number;
+  #reportedMs: number;
   #pauseMs: number = MEMBER_LIMITS.foundingFirstPauseMs;
-  /** Nothing is asked any more. */
+  /** Whether polling has ended. */
   #isSettled: boolean;
   #isStopped = false;
   #cancelTimer: () => void = () => undefined;
   #settle: () => void = () => undefined;
-  /** Resolves when this member takes part, or is stopped. */
+  /** Resolves when this member joins consensus or is stopped. */
   readonly settled: Promise<void>;
 
   constructor(options: FoundingOptions) {
@@ -80,7 +80,7 @@ export class Founding {
     this.#record = options.record;
     this.#isSettled = options.record.incarnation !== NOT_FOUNDED;
     this.#sinceMs = options.clock.nowMs();
-    this.#toldMs = this.#sinceMs;
+    this.#reportedMs = this.#sinceMs;
     this.settled = new Promise((resolve) => {
       this.#settle = resolve;
     });
@@ -96,7 +96,7 @@ export class Founding {
     return this.#record.incarnation !== NOT_FOUNDED;
   }
 
-  /** The record once nothing is being written that would change it. */
+  /** Returns the record, first waiting for a pending write that would change it. */
   async latest(): Promise<FoundingRecord> {
     if (this.#isSettled && !this.isFounded) await this.settled;
     return this.#record;
@@ -111,7 +111,7 @@ export class Founding {
     this.#pauseMs = Math.min(2 * this.#pauseMs, MEMBER_LIMITS.foundingLastPauseMs);
   }
 
-  /** A connection with this member is there now. */
+  /** Called when a connection to `member` opens. */
   connected(member: MemberId): void {
     if (!this.#isSettled) void this.#ask(member);
   }
@@ -123,7 +123,7 @@ export class Founding {
     this.#settle();
   }
 
-  /** What another member knows, which it asked with or answered. */
+  /** Processes another member's record, from its request or its response. */
   heard(from: MemberId, its: PeerFounding): void {
     if (this.#isSettled) return;
     const { self, clock, founders } = this.#options;
@@ -145,7 +145,7 @@ export class Founding {
     try {
       this.heard(member, await this.#options.ask(member, foundingToWire(this.#record)));
     } catch {
-      // asked again at the next round
+      // retried in the next round
     } finally {
       this.#asked.delete(member);
     }
@@ -161,12 +161,12 @@ export class Founding {
       return;
     }
     const others = founders.filter((member) => member !== self);
-    // Only what was said lately counts: a founder's disk may have been emptied again.
+    // Only recent responses count, because a founder's disk may have been wiped again.
     const missing = others.filter(
       (member) => nowMs - (this.#heard.get(member)?.atMs ?? Number.NEGATIVE_INFINITY) > MEMBER_LIMITS.foundingFreshMs,
     );
     if (missing.length > 0) {
-      this.#tellMissing(missing, nowMs);
+      this.#reportMissing(missing, nowMs);
       return;
     }
     if (others.some((member) => this.#heard.get(member)?.isOlder === true)) {
@@ -179,15 +179,15 @@ export class Founding {
     }
   }
 
-  #tellMissing(missing: readonly MemberId[], nowMs: number): void {
-    if (nowMs - this.#toldMs < MEMBER_LIMITS.foundingTellMs) return;
-    this.#toldMs = nowMs;
+  #reportMissing(missing: readonly MemberId[], nowMs: number): void {
+    if (nowMs - this.#reportedMs < MEMBER_LIMITS.foundingReportMs) return;
+    this.#reportedMs = nowMs;
     this.#options.onWaiting(missing);
   }
 
   /**
-   * Noted on disk before this member does anything in the new cluster. The first one gives the others time for that:
-   * they are to vote for it.
+   * Persists the founding before this member acts in the new cluster. The first founder waits for the others to persist
+   * it too, because it needs their votes.
    */
   async #found(founding: Omit<FoundingRecord, 'directory'>, { isFirst = false } = {}): Promise<void> {
     const { clock, keep, others, ask, onFounded, onFailure } = this.#options;
@@ -202,8 +202,8 @@ export class Founding {
     }
     if (this.#isStopped) return;
     this.#record = record;
-    const told = others().map((member) => ask(member, foundingToWire(record)).catch(() => undefined));
-    if (isFirst) await Promise.race([Promise.all(told), pause(clock, MEMBER_LIMITS.foundingLastPauseMs)]);
+    const notified = others().map((member) => ask(member, foundingToWire(record)).catch(() => undefined));
+    if (isFirst) await Promise.race([Promise.all(notified), pause(clock, MEMBER_LIMITS.foundingLastPauseMs)]);
     this.#settle();
     if (!this.#isStopped) onFounded();
   }

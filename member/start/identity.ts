@@ -5,22 +5,22 @@ import type { Member } from '../../proto/gen/etcd.ts';
 import type { InitialMember, MemberConfig } from '../config.ts';
 
 /**
- * The id of a founding member: the first 8 bytes of SHA-1 over its sorted peer URLs and the cluster's token.
+ * Returns a founding member's id: the first 8 bytes of the SHA-1 of its sorted peer URLs and the cluster token.
  * Source: etcd server/etcdserver/api/membership/member.go, computeMemberID.
  */
 export function foundingMemberId(peerUrls: readonly string[], token: string): MemberId {
   return idOf(Buffer.from([...peerUrls].sort().join('') + token, 'utf8')) as MemberId;
 }
 
-/** The id of a member that is added to a running cluster: the same, and the wall-clock second it was added in. */
+/** Returns the id of a member added to a running cluster. The hash also includes the current time in seconds. */
 export function addedMemberId(peerUrls: readonly string[], token: string, wallMs: number): MemberId {
   const seconds = String(Math.floor(wallMs / 1000));
   return idOf(Buffer.from([...peerUrls].sort().join('') + token + seconds, 'utf8')) as MemberId;
 }
 
 /**
- * The id of a cluster: the first 8 bytes of SHA-1 over its founding members' ids, ascending, 8 bytes each. Source:
- * cluster.go, genID.
+ * Returns a cluster's id: the first 8 bytes of the SHA-1 of its founders' ids, ascending, 8 bytes each.
+ * Source: etcd cluster.go, genID.
  */
 export function clusterIdOf(members: readonly MemberId[]): bigint {
   const bytes = Buffer.alloc(8 * members.length);
@@ -29,16 +29,17 @@ export function clusterIdOf(members: readonly MemberId[]): bigint {
   return idOf(bytes);
 }
 
-/** A founding cluster, as each of its members works it out for itself. */
+/** A new cluster, as each founder derives it from its configuration. */
 export interface FoundingCluster {
   readonly clusterId: bigint;
   readonly self: MemberId;
-  /** Ascending by id. */
+  /** Sorted by id. */
   readonly members: readonly Member[];
 }
 
 /**
- * Errors: INTERNAL with a text for the operator when the configuration does not name this member, or names one twice.
+ * Derives a new cluster from the configuration.
+ * Errors: INTERNAL with a message for the operator if it omits this member or lists a member twice.
  */
 export function foundingCluster(config: MemberConfig): FoundingCluster {
   const token = config.initialClusterToken;

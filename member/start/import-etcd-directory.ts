@@ -12,17 +12,17 @@ import type { MemberConfig } from '../config.ts';
 import type { MemberIo } from '../member-io.ts';
 import { restoreEtcdFile } from './restore-etcd-file.ts';
 
-/** Where an etcd that has stopped keeps its data. Absolute paths. */
+/** The directories of a stopped etcd, as absolute paths. */
 export interface EtcdDirectory {
   readonly dataDir: string;
-  /** Where its log lies when it had a --wal-dir. */
+  /** etcd's --wal-dir, if it had one. */
   readonly walDir?: string;
 }
 
 /**
- * Founds a member with everything that an etcd has left in its data directory, which is only read. What etcd had in its
- * log and not yet in its database would be missing, so this is refused; an etcd that stopped cleanly has nothing there.
- * Errors: INTERNAL with a text for the operator; EtcdFileError; DiskError.
+ * Founds a member from an etcd data directory, which is not modified. The import is rejected if etcd's WAL has changes
+ * that its database lacks, because they would be lost. A cleanly stopped etcd has none.
+ * Errors: INTERNAL with a message for the operator; EtcdFileError; DiskError.
  */
 export async function importEtcdDirectory(
   config: MemberConfig,
@@ -32,7 +32,7 @@ export async function importEtcdDirectory(
   const { disk } = io;
   const path = join(from.dataDir, 'member', 'snap', 'db');
   if (!(await disk.exists(path)))
-    throw new StoreError('INTERNAL', `${from.dataDir} is no data directory of etcd's: it has no member/snap/db`);
+    throw new StoreError('INTERNAL', `${from.dataDir} is not an etcd data directory: it has no member/snap/db`);
   const before = await lookAt(disk, path);
   await assertWhole(disk, from, before.applied);
   const { bumpRevision, dropAuth } = from;
@@ -49,7 +49,7 @@ export async function importEtcdDirectory(
   });
 }
 
-/** The SHA-256 of the database, and the index of the last entry that it holds. */
+/** Returns the database's SHA-256 and its last applied index. */
 async function lookAt(disk: Disk, path: string): Promise<{ readonly digest: Buffer; readonly applied: number }> {
   const file = await disk.open(path, 'read');
   try {
@@ -68,9 +68,9 @@ async function lookAt(disk: Disk, path: string): Promise<{ readonly digest: Buff
 
 async function assertWhole(disk: Disk, { dataDir, walDir }: EtcdDirectory, applied: number): Promise<void> {
   const log = walDir ?? join(dataDir, 'member', 'wal');
-  const way = 'Start etcd on it once more and end it with SIGTERM, or restore a file of etcdctl snapshot save';
+  const way = 'Start etcd on it again and stop it with SIGTERM, or restore a file of etcdctl snapshot save';
   if (!(await disk.exists(log)))
-    throw new StoreError('INTERNAL', `${log} does not exist: name the log of etcd with --from-wal-dir`);
+    throw new StoreError('INTERNAL', `${log} does not exist: specify etcd's WAL directory with --from-wal-dir`);
   const behind = await entriesBehind(disk, log, applied).catch((error: unknown) => {
     if (!(error instanceof EtcdFileError) || error.code !== 'CORRUPT') throw error;
     throw new StoreError('INTERNAL', `etcd did not stop cleanly: ${error.message}. Nothing was written. ${way}`);

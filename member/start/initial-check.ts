@@ -14,10 +14,11 @@ import { compareHashes, comparisonFact, hashesOfOthers } from '../upkeep/hash-co
 import type { MemberMetadata } from './metadata.ts';
 
 /**
- * Compares what lies in the backend with the other members before this one takes part. Resolves with why its state is
- * not to be used when a majority has another one, with undefined when no member differs, or none can be asked. Errors:
- * CORRUPT with a text for the operator when a member differs and no majority says which one is right: it must not
- * start. Source: etcd server/etcdserver/corrupt.go, InitialCheck.
+ * Compares the backend with the other members' before this member joins consensus. Resolves with a reason to discard
+ * its state if a majority has a different one, and with undefined if no member differs or none is reachable.
+ * Errors: CORRUPT with a message for the operator if a member differs and there is no majority; this member must not
+ * start.
+ * Source: etcd server/etcdserver/corrupt.go, InitialCheck.
  */
 export async function initialCheck(
   config: MemberConfig,
@@ -30,7 +31,7 @@ export async function initialCheck(
   if ('error' in hash) throw hash.error;
   await hashRows(backend, hash);
   const value = hash.finish();
-  if (value === undefined) return undefined; // cannot be: nothing is applied before it takes part
+  if (value === undefined) return undefined; // unreachable: nothing is applied before the member joins
   const self = { member: identity.memberId, hash: value, compactRevision: hash.compactRevision };
   const others = await hashesOfOthers(machine, identity.memberId, (member) =>
     ask(config, io, { identity, machine, member, revision }),
@@ -41,11 +42,11 @@ export async function initialCheck(
   if (comparison.differing.length === 0) return undefined;
   throw new StoreError(
     'CORRUPT',
-    `${hex(identity.memberId)} found data inconsistency with peers: at revision ${revision} ${comparison.differing.map(hex).join(', ')} has other data, and no majority says who is right. It does not start (--initial-corrupt-check)`,
+    `${hex(identity.memberId)} found data inconsistency with peers: at revision ${revision} ${comparison.differing.map(hex).join(', ')} has other data, and there is no majority to decide which is correct. It does not start (--initial-corrupt-check)`,
   );
 }
 
-/** HashKV of another member, which this one is not connected with yet. Errors: NetworkError, StoreError. */
+/** Requests HashKV from a peer over a temporary connection. Errors: NetworkError, StoreError. */
 async function ask(
   config: MemberConfig,
   io: MemberIo,

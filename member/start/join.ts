@@ -13,7 +13,7 @@ import { resultOf } from '../peers/peers.ts';
 import { forgottenText, hasTakenPart, restoredAloneText } from './forgotten.ts';
 import { type FoundingRecord, foundersFromWire, NO_RECORD } from './founding-record.ts';
 
-/** What a member that joins learns from the others. */
+/** The information that a joining member gets from the others. */
 export interface DiscoveredCluster {
   readonly clusterId: bigint;
   readonly memberId: MemberId;
@@ -22,11 +22,11 @@ export interface DiscoveredCluster {
 }
 
 /**
- * Asks the other members of the initial cluster, one after the other and for a while again, for the list of members,
- * and finds this one among them by its peer URLs. Errors: MEMBER_NOT_FOUND with a text for the operator when no member
- * knows it or none answers; INTERNAL with one when the initial cluster is not the cluster that runs, or this member has
- * run before and lost what it had promised; both only asked when it `isNew`: it may stop and start again before it has
- * got its first snapshot.
+ * Requests the member list from the other members of the initial cluster, with retries, and finds this member in it by
+ * its peer URLs.
+ * Errors: MEMBER_NOT_FOUND if no member knows it or none responds; INTERNAL if the initial cluster differs from the
+ * running one, or this member has run before and lost its state. Both have a message for the operator. The INTERNAL
+ * checks apply only if `isNew`, because a member may restart before it receives its first snapshot.
  */
 export async function discoverCluster(
   config: MemberConfig,
@@ -49,7 +49,7 @@ export async function discoverCluster(
       try {
         return { ...found, founding: await askForFounding(peerAddressOf(url), config, io) };
       } catch (error) {
-        lost.push(`${url}: ${error instanceof Error ? error.message : String(error)}`); // it has just gone
+        lost.push(`${url}: ${error instanceof Error ? error.message : String(error)}`); // that member just went down
       }
     }
     const strangers = asked.lists.map(({ url }) => `${url}: the cluster does not know this member, add it first`);
@@ -63,7 +63,7 @@ export async function discoverCluster(
   );
 }
 
-/** Client URLs of the other members, as far as one of them can be asked; none otherwise. */
+/** Returns the client URLs of the other members, or none if no member is reachable. */
 export async function otherClientUrls(config: MemberConfig, io: MemberIo): Promise<readonly string[]> {
   const { lists } = await askOthers(config, io);
   const own = sorted(config.advertisePeerUrls);
@@ -72,9 +72,9 @@ export async function otherClientUrls(config: MemberConfig, io: MemberIo): Promi
 }
 
 /**
- * The id under which the cluster that runs has added this member and not seen it yet; undefined when it has not, or
- * none of the others can be asked. Founders have names from the beginning, members that are added get theirs when they
- * start.
+ * Returns the id under which the running cluster has added this member, if it has never started. Returns undefined
+ * otherwise, or if no member is reachable. Founders have names from the start; added members get theirs when they first
+ * run.
  */
 export async function addedMember(config: MemberConfig, io: MemberIo): Promise<MemberId | undefined> {
   const { lists } = await askOthers(config, io);
@@ -84,10 +84,11 @@ export async function addedMember(config: MemberConfig, io: MemberIo): Promise<M
 }
 
 /**
- * Refuses a restored member that has never run when one of the other `members` has seen it serve: the cluster was
- * restored from the same file earlier, so the ids agree, but this directory lacks what its member has promised since.
- * Members that do not answer are passed over, because a restored cluster must start with a majority. Errors: INTERNAL
- * with a text for the operator.
+ * Rejects a freshly restored member if one of the other `members` has already seen it serve. In that case the cluster
+ * was restored from the same file earlier, so the ids match, but this directory lacks the votes and entries
+ * acknowledged since. Unreachable members are skipped, because a restored cluster must be able to start with a
+ * majority.
+ * Errors: INTERNAL with a message for the operator.
  */
 export async function assertNotRestoredAlone(
   config: MemberConfig,
@@ -108,7 +109,7 @@ interface Asked {
 }
 
 /**
- * What each of the other members of the initial cluster says, all asked at once; why there is nothing from the rest.
+ * Requests the member list from all other initial members concurrently. Returns the lists and the reasons for failures.
  */
 async function askOthers(config: MemberConfig, io: MemberIo): Promise<Asked> {
   const own = sorted(config.advertisePeerUrls);
@@ -126,7 +127,7 @@ async function askOthers(config: MemberConfig, io: MemberIo): Promise<Asked> {
     }),
   );
   return {
-    // A member that has not joined itself knows no others.
+    // A member that has not joined yet has an empty list.
     lists: answers.flatMap(({ list }) => (list === undefined || list.members.length === 0 ? [] : [list])),
     reasons: answers.flatMap(({ reason }) => (reason === undefined ? [] : [reason])),
   };
@@ -150,7 +151,10 @@ function assertSameCluster({ initialCluster }: MemberConfig, members: readonly M
   throw new StoreError('INTERNAL', `cannot join the cluster: ${parts.join('; ')}`);
 }
 
-/** A member that comes back with nothing would break promises that others count on. */
+/**
+ * Rejects a member that has run before. With an empty directory, it would violate its earlier votes and
+ * acknowledgements.
+ */
 function assertFresh(config: MemberConfig, members: readonly Member[], { ID, name }: Member): void {
   if (name !== '') throw new StoreError('INTERNAL', forgottenText(config, { self: ID, members, empty: [ID] }));
 }
@@ -160,7 +164,10 @@ async function askForMembers(address: string, config: MemberConfig, io: MemberIo
   return resultOf(await askOnce(address, question, { config, io }), 'memberList').memberList;
 }
 
-/** The founding of the cluster that is joined. An older version knows of none. Errors: StoreError, NetworkError. */
+/**
+ * Requests the founding record of the cluster being joined. An older version has none. Errors: StoreError,
+ * NetworkError.
+ */
 async function askForFounding(address: string, config: MemberConfig, io: MemberIo): Promise<FoundingRecord> {
   const question = { case: 'founding', founding: EMPTY_PEER_FOUNDING } as const;
   try {
@@ -173,7 +180,7 @@ async function askForFounding(address: string, config: MemberConfig, io: MemberI
   }
 }
 
-/** One connection for one question. Errors: StoreError, NetworkError. */
+/** Makes one call over a temporary connection. Errors: StoreError, NetworkError. */
 async function askOnce(
   address: string,
   question: PeerQuestion,

@@ -5,8 +5,8 @@ import { writeCheckpoint } from './checkpoint.ts';
 import type { MemberMetadata } from './metadata.ts';
 
 /**
- * Lets the backend of a member that stops come to where its machine is, if a checkpoint is worth it: false when not.
- * `isDriven`: nothing more is applied.
+ * If a checkpoint is worthwhile, waits for the stopping member's backend to catch up with its machine and returns true.
+ * `isDriven` resolves when nothing more is applied.
  */
 export async function settleForCheckpoint(member: LocalMember, isDriven: Promise<void>): Promise<boolean> {
   const { keys, liveBytes } = member.machine.size();
@@ -21,8 +21,8 @@ export async function settleForCheckpoint(member: LocalMember, isDriven: Promise
 }
 
 /**
- * Writes the checkpoint of a member in which nothing changes any more. The next start is as fast as this file is read;
- * without it, it reads all rows. Errors: DiskError.
+ * Writes the checkpoint of a stopped member, so that the next start reads one file instead of all rows. Errors:
+ * DiskError.
  */
 export async function keepCheckpoint(member: LocalMember, identity: MemberMetadata): Promise<void> {
   const { machine, replica, io, config } = member;

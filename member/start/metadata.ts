@@ -4,12 +4,10 @@ import { StoreError } from '../../base/store-error.ts';
 import type { Disk } from '../../io/interfaces.ts';
 import type { BackendForm } from '../../storage/snapshots/backend-forms.ts';
 
-/** The newest format of a data directory: what is in it, and how. */
+/** The newest data directory format. */
 export const DIRECTORY_FORMAT = 5;
 
-/**
- * Formats that this code reads, each with the form of the backend that is new in it; it writes the one that it is told.
- */
+/** The readable formats, each with the backend form that it introduced. The format written is configurable. */
 const FORMATS: ReadonlyMap<number, BackendForm> = new Map([
   [1, 'plain'],
   [2, 'checked'],
@@ -18,7 +16,7 @@ const FORMATS: ReadonlyMap<number, BackendForm> = new Map([
   [DIRECTORY_FORMAT, 'apart'],
 ]);
 
-/** The member that the data directory belongs to: written to the head of every log segment. */
+/** The member that a data directory belongs to. It is written to the head of every log segment. */
 export interface MemberMetadata {
   readonly clusterId: bigint;
   readonly memberId: MemberId;
@@ -28,7 +26,7 @@ export function encodeMetadata({ clusterId, memberId }: MemberMetadata): Uint8Ar
   return utf8Bytes(JSON.stringify({ clusterId: clusterId.toString(16), memberId: memberId.toString(16) }));
 }
 
-/** Errors: CORRUPT when these are not the bytes of a data directory's metadata. */
+/** Decodes the metadata. Errors: CORRUPT if it is malformed. */
 export function decodeMetadata(bytes: Uint8Array): MemberMetadata {
   const fields = parsed(utf8Text(bytes));
   const [clusterId, memberId] = [fields['clusterId'], fields['memberId']];
@@ -39,8 +37,8 @@ export function decodeMetadata(bytes: Uint8Array): MemberMetadata {
 }
 
 /**
- * The format of a data directory, `newest` when it is new. Errors: CORRUPT when it is a later one than `newest`.
- * A version never reads what a later one wrote: going back is to remove the member and to add it anew.
+ * Returns the format of a data directory, or `newest` for a new one. Errors: CORRUPT if it is newer than `newest`. A
+ * version never reads a newer format; to downgrade, remove the member and add it again.
  */
 export async function readFormat(disk: Disk, dataDir: string, newest: number): Promise<number> {
   const path = formatPath(dataDir);
@@ -53,18 +51,18 @@ export async function readFormat(disk: Disk, dataDir: string, newest: number): P
   throw new StoreError('CORRUPT', `${path} says "${text}"; this version reads ${names}: upgrade this member`);
 }
 
-/** The form of the backend in a new directory of this format. */
+/** Returns the backend form of a new directory in this format. */
 export function formOf(format: number): BackendForm {
   return FORMATS.get(format) ?? 'apart';
 }
 
-/** The first format that has backends of this form. */
+/** Returns the first format that uses this backend form. */
 export function formatWith(form: BackendForm): number {
   for (const [format, its] of FORMATS) if (its === form) return format;
   return DIRECTORY_FORMAT;
 }
 
-/** Notes the format that the directory has now: it is new, or its backend was copied when it was opened. */
+/** Records the directory's format, after it is created or its backend is upgraded. */
 export async function noteFormat(disk: Disk, dataDir: string, format: number): Promise<void> {
   const path = formatPath(dataDir);
   const text = `keelson ${format}\n`;

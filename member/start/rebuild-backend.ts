@@ -19,26 +19,29 @@ import { DIRECTORY_FORMAT, formOf, type MemberMetadata } from './metadata.ts';
 
 type Sink = SnapshotSink<IncomingBackend>;
 
-/** What became of a backend that was damaged. */
+/** The result of rebuilding a damaged backend. */
 export interface Rebuilt {
   readonly reason: string;
-  /** Where the damaged one lies now. */
+  /** The path to which the damaged backend was moved. */
   readonly aside: string;
   readonly from: bigint;
   readonly index: number;
 }
 
-/** Whether the backend, not the log, is damaged: then another member's state may take its place. */
+/**
+ * Reports whether the error is damage to the backend rather than the log, so that another member's state can replace
+ * it.
+ */
 export function isDamage(error: unknown): error is DiskError | StoreError {
   return (error instanceof DiskError || error instanceof StoreError) && error.code === 'CORRUPT';
 }
 
 /**
- * Puts another member's state in place of a damaged backend, which is kept aside. The member keeps its identity,
- * because its log is whole: the log holds every vote and every entry that the member has acknowledged, and the state
- * that comes is only what a majority has committed; what the log has behind it is applied again. Hence the state must
- * not end before the log begins (`logStart`). Nothing is changed before the whole snapshot has arrived and was checked.
- * Errors: CORRUPT with a text for the operator when no other member can help.
+ * Replaces a damaged backend with another member's state, and keeps the damaged one aside. The member keeps its
+ * identity because its log is intact: the log has every vote and entry that it acknowledged, the received state is
+ * committed, and later entries are replayed. The state must therefore reach at least `logStart`. Nothing is changed
+ * until the whole snapshot is received and verified.
+ * Errors: CORRUPT with a message for the operator if no other member can provide a snapshot.
  */
 export async function rebuildBackend(
   config: MemberConfig,
@@ -67,7 +70,7 @@ export async function rebuildBackend(
       const why = error instanceof Error ? error.message : String(error);
       throw new StoreError(
         'CORRUPT',
-        `the backend of this member is damaged (${reason}), its log is whole. It takes its state from another member when one can be reached: ${why}. Start it again once another member runs`,
+        `the backend of this member is damaged (${reason}), but its log is intact. It takes its state from another member when one can be reached: ${why}. Start it again once another member runs`,
       );
     },
   );
@@ -100,7 +103,7 @@ async function fetchSnapshot(
           dialog.close();
         }
       } catch (error) {
-        if (error instanceof DiskError) throw error; // of this member's own disk
+        if (error instanceof DiskError) throw error; // a local disk error
         reasons.push(`${name} (${hex(ID)}): ${error instanceof Error ? error.message : String(error)}`);
       }
     }
@@ -122,7 +125,10 @@ async function download(dialog: PeerDialog, sink: Sink, logStart: Index): Promis
     const part = resultOf(answer, 'snapshotRead').snapshotRead;
     meta ??= metaFromWire(part.meta);
     if (meta.index < logStart)
-      throw new StoreError('UNKNOWN', `its state ends at index ${meta.index}, the log here begins behind ${logStart}`);
+      throw new StoreError(
+        'UNKNOWN',
+        `its state ends at index ${meta.index}, but the local log starts after ${logStart}`,
+      );
     if (part.offset !== offset) throw new SnapshotError('OUT_OF_ORDER', 'incoming', `a part at ${part.offset}`);
     await sink.write({ meta, offset, data: part.data });
     offset += part.data.length;

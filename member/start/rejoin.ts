@@ -4,18 +4,17 @@ import { StoreError } from '../../base/store-error.ts';
 import type { Disk } from '../../io/interfaces.ts';
 
 /**
- * The member id (hexadecimal) under which a directory is to join its cluster: it stands there until there is a log.
- * With it the member joins as an existing cluster's, whatever its configuration says, so that it can be started the way
- * it always was.
+ * The file with the hexadecimal member id under which a directory must join its cluster. It applies until a log exists.
+ * It makes the member join an existing cluster regardless of its configuration, so its flags need not change.
  */
 const REJOIN = 'REJOIN';
 /**
- * Three lines: the id to join under, the name of the directory that takes the old data, and the log's directory if it
- * lies outside. It is there as long as data is moved.
+ * The file that exists while data is being moved. It has three lines: the id to join under, the name of the directory
+ * for the old data, and the WAL directory if it is separate.
  */
 const ASIDE = 'ASIDE';
 
-/** What is moved out of the way; the log last: without it a member would not know that its directory had one. */
+/** The names that are moved aside. The log is last, because without it a member would not know that it had one. */
 const MOVED = [
   'checkpoint',
   'snapshots',
@@ -28,7 +27,7 @@ const MOVED = [
   'wal',
 ] as const;
 
-/** The id that an empty data directory is to join under; undefined when nothing says so. */
+/** Returns the id under which an empty data directory must join, if one is recorded. */
 export async function rejoinId(disk: Disk, dataDir: string): Promise<bigint | undefined> {
   const path = join(dataDir, REJOIN);
   if (!(await disk.exists(path))) return undefined;
@@ -36,10 +35,10 @@ export async function rejoinId(disk: Disk, dataDir: string): Promise<bigint | un
 }
 
 /**
- * Moves the data of a member into a directory beside it, inside the data directory (which may be a mount point), and
- * leaves the id to join under. The caller has locked the directories. Done again it does nothing; interrupted, it is
- * finished by the next start of the member or the next call. Returns where the old data lies; undefined when it was
- * moved before. Errors: DiskError.
+ * Moves a member's data into a subdirectory of the data directory (which may be a mount point) and records the id to
+ * join under. The caller must hold the directory locks. It is idempotent, and if it is interrupted, the next call or
+ * start completes it. Returns the new location of the old data, or undefined if it was already moved. Errors:
+ * DiskError.
  */
 export async function setDirectoryAside(
   disk: Disk,
@@ -56,8 +55,8 @@ export async function setDirectoryAside(
 }
 
 /**
- * Goes on with a move that was begun; undefined when there is none. Errors: DiskError; CORRUPT when the note of it is
- * none.
+ * Completes an interrupted move, or returns undefined if there is none. Errors: DiskError; CORRUPT if ASIDE is
+ * malformed.
  */
 export async function finishSettingAside(disk: Disk, dataDir: string): Promise<string | undefined> {
   const note = join(dataDir, ASIDE);

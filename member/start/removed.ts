@@ -2,18 +2,18 @@ import { utf8Bytes } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Disk } from '../../io/interfaces.ts';
 
-/** This member was removed from its cluster: it stays out, also after a restart. */
+/** The member was removed from its cluster and cannot rejoin, even after a restart. */
 export class MemberRemovedError extends StoreError {
   constructor(dataDir: string) {
     super(
       'MEMBER_NOT_FOUND',
-      `this member has been removed from its cluster for good; to join again, add it anew (member add) and start it with an empty data directory, ${dataDir} is of the member that was`,
+      `this member has been removed from its cluster for good; to join again, add it again (member add) and start it with an empty data directory: ${dataDir} belongs to the removed member`,
     );
   }
 }
 
 /**
- * Notes in the data directory that its member was removed: it may have heard so from others and have no entry that says
+ * Records the removal in the data directory. The member may have learned of it from a peer and have no log entry for
  * it.
  */
 export async function markRemoved(disk: Disk, dataDir: string): Promise<void> {

@@ -7,10 +7,10 @@ import { setDirectoryAside } from './rejoin.ts';
 import { walPath } from './wal-place.ts';
 
 /**
- * Empties the directory of a founder that never took part, when the cluster that runs has a new member at its peer
- * URLs. So it is after a disk was lost: the member was started once more with its old flags, which found nothing to
- * found, and was then removed, added again and started as an existing cluster's. What lies there has promised nothing,
- * but would keep the id that was removed. Errors: DiskError, CORRUPT.
+ * Clears the directory of a founder that never joined consensus, if the running cluster has a new member at its peer
+ * URLs. This happens after a lost disk: the member is started with its old flags, fails to found a cluster, and is then
+ * removed, added again and started as `existing`. The directory has no votes or acknowledged entries, but would keep
+ * the removed id. Errors: DiskError, CORRUPT.
  */
 export async function clearReplacedFounder(config: MemberConfig, io: MemberIo): Promise<void> {
   const { dataDir, walDir, initialClusterState } = config;

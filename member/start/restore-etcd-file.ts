@@ -7,7 +7,7 @@ import { type Imported, type ImportOptions, importRows } from '../../storage/etc
 import { assertEtcdFile } from '../../storage/etcd-file/recognize.ts';
 import type { MemberConfig } from '../config.ts';
 import type { MemberIo } from '../member-io.ts';
-import { isNobodys, lockDirectories } from './data-directory.ts';
+import { isIgnoredName, lockDirectories } from './data-directory.ts';
 import { dropFounding } from './founding-record.ts';
 import { RESTORING, restoreInside } from './restored-directory.ts';
 import { openMember } from './startup.ts';
@@ -15,22 +15,19 @@ import { openMember } from './startup.ts';
 export interface RestoreOptions extends ImportOptions {
   /** The snapshot file, an absolute path. */
   readonly path: string;
-  /**
-   * Takes a file that does not end with its SHA-256, or with a wrong one: a database that was copied from a data
-   * directory.
-   */
+  /** Accepts a file with a missing or wrong SHA-256, such as a database copied from a data directory. */
   readonly skipHashCheck: boolean;
-  /** Asked when all is there and before it counts; what it throws ends the restore. */
+  /** Called after the data is written and before it takes effect. An error aborts the restore. */
   readonly confirm?: () => Promise<void>;
 }
 
 /**
- * Founds a member of the cluster that `config` names, with the content of an etcd snapshot file. Every member of that
- * cluster has to be restored from the same file with the same options: what was restored is part of the cluster's id,
- * so members that were not refuse each other instead of serving different stores. The file, the directory and the space
- * in it are looked at before anything is written; the directory has a member in it when all of it is there, or none
- * (restored-directory.ts). Errors: EtcdFileError for the file; INTERNAL with a text for the operator, when the data
- * directory is not empty or the configuration is wrong; DiskError.
+ * Founds a member of the configured cluster from an etcd snapshot file. All members must be restored from the same file
+ * with the same options. Those are part of the cluster id, so mismatched members reject each other instead of serving
+ * different stores. The file, the directory and the free space are checked before anything is written, and the restore
+ * is atomic (restored-directory.ts).
+ * Errors: EtcdFileError; INTERNAL with a message for the operator if the data directory is not empty or the
+ * configuration is wrong; DiskError.
  */
 export async function restoreEtcdFile(config: MemberConfig, io: MemberIo, options: RestoreOptions): Promise<Imported> {
   const file = await io.disk.open(options.path, 'read');
@@ -38,7 +35,7 @@ export async function restoreEtcdFile(config: MemberConfig, io: MemberIo, option
     await assertEtcdFile(file);
     const digest = await digestOf(file);
     if (!options.skipHashCheck) assertDigest(digest);
-    // Nothing else vouches for it.
+    // Without a matching digest, verify the file's structure.
     if (!digest.isEqual) await auditBoltFile(file, databaseBytes(await file.size()).sizeBytes);
     const token = `${config.initialClusterToken}/${digest.digest.toString('hex')}/${options.bumpRevision}`;
     const lock = await takeEmpty(io, config, await file.size());
@@ -57,7 +54,7 @@ export async function restoreEtcdFile(config: MemberConfig, io: MemberIo, option
   }
 }
 
-/** Founds a member as any other is founded, and puts the rows of the file to those that it begins with. */
+/** Founds a member in the usual way and adds the file's rows to its initial state. */
 async function found(
   config: MemberConfig,
   io: MemberIo,
@@ -67,7 +64,7 @@ async function found(
   const reader = await BoltReader.open(file, sizeBytes, { audit: false });
   const { wal, backends } = await openMember(config, io, { clock: io.clock, synced: () => undefined });
   try {
-    // It is known what the cluster begins with, and its id says so: no other member has to be asked.
+    // The cluster id already identifies the initial state, so the founding protocol is not needed.
     await dropFounding(io.disk, config.dataDir);
     return await load(reader, backends.backend, options);
   } finally {
@@ -89,8 +86,8 @@ async function load(reader: BoltReader, backend: Backend, options: ImportOptions
 }
 
 /**
- * Takes the directory for a restore: there or not, it must be empty but for what a restore that was interrupted has
- * left. Errors: INTERNAL with a text for the operator; DiskError.
+ * Locks the directory for a restore. It must be missing or empty, except for leftovers of an interrupted restore.
+ * Errors: INTERNAL with a message for the operator; DiskError.
  */
 async function takeEmpty(
   io: MemberIo,
@@ -119,7 +116,10 @@ async function takeEmpty(
 
 async function assertEmpty(disk: Disk, dataDir: string): Promise<void> {
   if (!(await disk.exists(dataDir))) return;
-  const names = (await disk.list(dataDir)).filter((name) => !isNobodys(name) && name !== RESTORING);
+  const names = (await disk.list(dataDir)).filter((name) => !isIgnoredName(name) && name !== RESTORING);
   if (names.length === 0) return;
-  throw new StoreError('INTERNAL', `the data directory ${dataDir} is not empty: a restore makes a new one`);
+  throw new StoreError(
+    'INTERNAL',
+    `the data directory ${dataDir} is not empty: a restore needs an empty or new directory`,
+  );
 }

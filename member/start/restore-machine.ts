@@ -13,13 +13,13 @@ const RESTORE_BOUNDS = { limit: 4096, maxBytes: BACKEND_LIMITS.scanBytes } as co
 
 export interface RestoredMachine {
   readonly machine: Machine;
-  /** Revisions are as the checkpoint had them, not as the backend has them. */
+  /** Whether the revisions were loaded from the checkpoint instead of the backend. */
   readonly fromCheckpoint: boolean;
 }
 
 /**
- * Builds the machine from all rows of a backend; from the checkpoint in place of its revisions, if it is of the same
- * state. Errors: CORRUPT, DiskError.
+ * Builds the machine from a backend's rows, taking the revisions from the checkpoint if it matches.
+ * Errors: CORRUPT, DiskError.
  */
 export async function restoreMachine(
   backend: Backend,
@@ -33,7 +33,9 @@ export async function restoreMachine(
   return { machine: restore.finish(), fromCheckpoint: false };
 }
 
-/** Undefined when the checkpoint is of another state, or cannot be: the rows have everything that it has. */
+/**
+ * Restores from the checkpoint. Returns undefined if it is invalid or does not match; the rows then have all the data.
+ */
 async function fromCheckpoint(
   backend: Backend,
   config: Pick<MemberConfig, 'format'>,
@@ -59,7 +61,7 @@ async function readRows(backend: Backend, restore: MachineRestore, spaces: reado
   for (const space of spaces) await forEachRow(backend, space, (key, value) => restore.row(space, key, value));
 }
 
-/** Calls `visit` with every row of a keyspace, in order, as they are at the call. */
+/** Calls `visit` for every row of a keyspace, in order, as of the time of the call. */
 export async function forEachRow(
   backend: Backend,
   space: Keyspace,

@@ -1,18 +1,15 @@
 import { join } from 'node:path';
 import type { Disk } from '../../io/interfaces.ts';
 
-/**
- * Where a restore fills a data directory, inside of it: it may be the root of a mounted file system, which has no
- * neighbours.
- */
+/** The subdirectory that a restore fills. It is inside the data directory, which may be a mount point. */
 export const RESTORING = 'restoring';
-/** The same when it is whole: what it holds has only to move up. */
+/** The name of that subdirectory once it is complete and only needs to be moved up. */
 const RESTORED = 'restored';
 
 /**
- * Lets `make` fill a directory inside `dataDir`, which the caller has locked and which is empty otherwise, and moves
- * its content up. A crash leaves either a part of it under RESTORING, which the next restore removes, or the whole of
- * it under another name, which the next start moves up. Nothing is left when `make` fails.
+ * Lets `make` fill a subdirectory of `dataDir`, which must be locked and otherwise empty, then moves its contents up. A
+ * crash leaves either partial data in RESTORING, which the next restore removes, or complete data in RESTORED, which
+ * the next start moves up. If `make` fails, nothing is left.
  */
 export async function restoreInside<T>(disk: Disk, dataDir: string, make: (dir: string) => Promise<T>): Promise<T> {
   const dir = join(dataDir, RESTORING);
@@ -32,8 +29,8 @@ export async function restoreInside<T>(disk: Disk, dataDir: string, make: (dir: 
 }
 
 /**
- * Moves up what a restore has made, if there is something; the log last, since nothing counts without it. Errors:
- * DiskError.
+ * Moves a completed restore, if any, into place. The log is moved last, because it marks the directory as valid.
+ * Errors: DiskError.
  */
 export async function finishRestore(disk: Disk, dataDir: string): Promise<void> {
   const restored = join(dataDir, RESTORED);

@@ -6,26 +6,23 @@ import { MEMBER_LIMITS } from '../limits.ts';
 export interface StartElectionOptions {
   readonly clock: Clock;
   readonly status: () => RaftStatus;
-  /** Whether messages to this member are sent at present. */
+  /** Reports whether messages can currently be sent to `member`. */
   readonly isConnected: (member: MemberId) => boolean;
   readonly campaign: () => void;
-  /**
-   * Ticks for which a leader that is already there may make itself heard: 0 when a cluster is being founded, and has
-   * none.
-   */
+  /** Ticks to wait for a message from an existing leader. 0 while founding a cluster, which has none. */
   readonly listenTicks: number;
 }
 
 /**
- * The first election after a start: clients need not wait an election timeout for a leader that is not there. Once this
- * member and a majority reach each other, the voter with the smallest id stands at once, each further one a tick later
- * than the one before it. Only while the term is that of the start: as soon as anybody has stood, timeouts decide as
- * ever. Safety rests on votes alone; a leader that lives is safe by the pre-vote, which its followers refuse. Source of
- * the idea: etcd, advanceTicks and --initial-election-tick-advance.
+ * Starts the first election early, so that clients do not wait a full election timeout after a start. Once this member
+ * and a majority are connected, the voter with the smallest id campaigns immediately, and each further voter one tick
+ * later. This applies only until the term changes; after that, normal timeouts decide. Safety depends only on votes,
+ * and a live leader is protected because its followers reject the pre-vote.
+ * Source: the idea of etcd's advanceTicks and --initial-election-tick-advance.
  */
 export class StartElection {
   readonly #options: StartElectionOptions;
-  /** Members that have said hello: their answers come here. */
+  /** The members that have connected to this one, and so can send it responses. */
   readonly #heard = new Set<MemberId>();
   readonly #startTerm: number;
   #readyTicks = 0;
@@ -38,18 +35,18 @@ export class StartElection {
     this.#startTerm = options.status().term;
   }
 
-  /** A member connected to this one. */
+  /** Called when a member connects to this one. */
   heard(member: MemberId): void {
     if (this.#isOver) return;
     this.#heard.add(member);
     this.connected();
   }
 
-  /** This member connected to another one. */
+  /** Called when this member connects to another. */
   connected(): void {
     if (this.#isOver || this.#isSettling) return;
     this.#isSettling = true;
-    // Its hello may overtake the answer to ours.
+    // Wait briefly, because the peer's hello may arrive before its response to ours.
     this.#options.clock.after(MEMBER_LIMITS.startElectionSettleMs, () => {
       this.#isSettling = false;
       this.#standIf((delayTicks) => delayTicks === 0);

@@ -51,7 +51,7 @@ import { forEachRow, machineOptions, restoreMachine } from './restore-machine.ts
 import type { StoredValues } from './stored-values.ts';
 import { settleWalPlace, walPath } from './wal-place.ts';
 
-/** Everything of a member that lies on disk, opened. */
+/** A member's on-disk state, opened. */
 export interface OpenedMember {
   readonly identity: MemberMetadata;
   readonly wal: Wal;
@@ -59,21 +59,21 @@ export interface OpenedMember {
   readonly damage: DamageReports;
   readonly machine: Machine;
   readonly raftState: RaftState;
-  /** Members that are known otherwise than by the machine: those that a joining member asked. */
+  /** The members that a joining member learned from its peers, before its machine knows any. */
   readonly knownMembers: readonly Member[];
   readonly repairedBytes: number;
-  /** Where values of the machine still lie, when a checkpoint was taken in place of the backend's revisions. */
+  /** The checkpoint values that are not loaded yet, if the revisions came from a checkpoint. */
   readonly storedValues: StoredValues | undefined;
-  /** The cluster begins with this start. */
+  /** Whether this start founds the cluster. */
   readonly isFounding: boolean;
   readonly founding: FoundingRecord;
-  /** The backend was damaged and is another member's state now. */
+  /** Set if the backend was damaged and was replaced with another member's state. */
   readonly rebuilt?: Rebuilt;
 }
 
 /**
- * Opens the data directory, which the caller has locked, or founds or joins a cluster when there is nothing in it.
- * Errors: CORRUPT and WalError with a text for the operator; DiskError.
+ * Opens the data directory, which the caller has locked. If it is empty, founds or joins a cluster.
+ * Errors: CORRUPT and WalError with a message for the operator; DiskError.
  */
 export async function openMember(config: MemberConfig, io: MemberIo, observer: WalObserver): Promise<OpenedMember> {
   const { disk } = io;
@@ -107,7 +107,9 @@ export async function openMember(config: MemberConfig, io: MemberIo, observer: W
   });
 }
 
-/** A start that did not come as far as the log has promised nothing, and may go on. */
+/**
+ * Returns a founder's record. A start that was interrupted before it created the log made no promises and can resume.
+ */
 async function foundersRecord(config: MemberConfig, { disk, random }: MemberIo): Promise<FoundingRecord> {
   if (isOlder(config)) return NO_RECORD;
   const found = await readFounding(disk, config.dataDir);
@@ -115,9 +117,9 @@ async function foundersRecord(config: MemberConfig, { disk, random }: MemberIo):
 }
 
 /**
- * A founder whose log is as it was made has promised nothing, whatever its record says: it asks the others again, which
- * may have founded the cluster anew. So does one without a founding, whatever lies in its log: that may be another
- * member's state, which took the place of a damaged one.
+ * Returns the founding record for a restart. A founder with an untouched log has made no promises, whatever its record
+ * says, so it asks the others again: they may have founded the cluster again. So does a founder that is not founded
+ * yet, whatever its log contains, since that may be another member's state that replaced a damaged one.
  */
 async function reopenedFounding(
   config: MemberConfig,
@@ -130,14 +132,14 @@ async function reopenedFounding(
   return isOpen && found.directory !== 0n ? { ...found, incarnation: NOT_FOUNDED, founders: new Map() } : found;
 }
 
-/** Runs as a version that records no founding, and reads none. */
+/** Reports whether this member emulates a version that neither writes nor reads founding records. */
 function isOlder({ format = COMMAND_FORMAT }: MemberConfig): boolean {
   return isOlderVersion({ commandFormat: format });
 }
 
 /**
- * A database that has applied more than its founding had a log. To begin anew would delete it, and the member would
- * forget what it has promised. Errors: WalError CORRUPT.
+ * Fails if the backend has applied entries beyond its founding but the log is missing. Starting afresh would delete the
+ * backend, and the member would forget its votes and acknowledgements. Errors: WalError CORRUPT.
  */
 async function assertNoLostLog(config: MemberConfig, io: MemberIo): Promise<void> {
   const dir = backendPath(config);
@@ -160,8 +162,8 @@ async function assertNoLostLog(config: MemberConfig, io: MemberIo): Promise<void
 }
 
 /**
- * The machine of a new cluster. The founders count as written by entry 1, which is in no log: so a member that joins
- * later with an empty log must be sent a snapshot, which names them.
+ * Creates the machine of a new cluster. The founders count as written by entry 1, which is in no log, so a member that
+ * joins later must receive a snapshot, which lists them.
  */
 function foundingMachine(config: MemberConfig, members: readonly Member[]): Machine {
   const voters = members.map((member) => member.ID as MemberId);
@@ -171,7 +173,7 @@ function foundingMachine(config: MemberConfig, members: readonly Member[]): Mach
   return machine;
 }
 
-/** Lays down a new member. The log comes last: a directory without one has nothing in it that counts. */
+/** Initializes a new member's directory. The log is created last, because it marks the directory as valid. */
 async function begin(
   config: MemberConfig,
   io: MemberIo,
@@ -189,7 +191,7 @@ async function begin(
   await noteFormat(io.disk, config.dataDir, formatOf(config));
   if (!isOlder(config)) await keepFounding(io.disk, config.dataDir, founding);
   const backends = await openBackends(config, io, { damage, keepsForm: false });
-  await removeAllRows(backends.backend); // of a start that did not come this far
+  await removeAllRows(backends.backend); // left by an interrupted start
   await backends.backend.write(machine.takeWrites(), { sync: true });
   const options = walOptions(config, { format: formatOf(config), observer });
   const wal = await createWal(io.disk, walPath(config), encodeMetadata(identity), options);
@@ -199,7 +201,7 @@ async function begin(
   return { identity, wal, backends, damage, machine, raftState, ...rest };
 }
 
-/** Log, backend and checkpoint are read beside one another: most of it is waiting for the disk. */
+/** Reopens an existing member. The log, backend and checkpoint are read concurrently, since that is mostly I/O. */
 async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): Promise<OpenedMember> {
   const opening = beginOpening(config, io);
   const { wal, content } = await openWal(io.disk, walPath(config), options).catch(async (error: unknown) => {
@@ -214,7 +216,7 @@ async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): 
   const { snapshot, entries, hardState, repairedBytes } = content;
   const state = await openState(config, io, { identity, logStart: snapshot.index, opening });
   const { machine } = state;
-  // Asked of a state that is whole: a damaged row may say anything.
+  // Check this only now that the state is verified, because a damaged row could have any value.
   const { format = COMMAND_FORMAT } = config;
   if (machine.clusterFormat > format) throw newerFormat(machine.clusterFormat, format);
   const { applied, appliedTerm } = machine;
@@ -225,7 +227,7 @@ async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): 
   const founding = await reopenedFounding(config, io, { isUntouched });
   const isFounding = founding.incarnation === NOT_FOUNDED;
   const opened = { identity, wal, ...state, knownMembers, repairedBytes, isFounding, founding };
-  // Only a restore gives keys to a member whose log is empty.
+  // Only a restored member has keys and an empty log.
   if (isUntouched && machine.applied === 1 && machine.revision > 1) await checkRestored(config, io, opened);
   const termThere = applied === snapshot.index ? snapshot.term : entries[applied - snapshot.index - 1]?.term;
   if (termThere === appliedTerm) {
@@ -233,7 +235,7 @@ async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): 
     const raftState = { hardState: { ...hardState, commit }, snapshot, entries, applied, conf: machine.conf() };
     return { ...opened, raftState: await aloneIfForced(config, opened, raftState) };
   }
-  // It stopped between installing a snapshot and writing so into the log: the log goes on after the snapshot.
+  // The member stopped between installing a snapshot and writing its marker, so write the marker now.
   const fresh = stateOf(machine);
   const term = Math.max(hardState.term, appliedTerm) as Term;
   const vote = term === hardState.term ? hardState.vote : fresh.hardState.vote;
@@ -242,7 +244,7 @@ async function reopen(config: MemberConfig, io: MemberIo, options: WalOptions): 
   return { ...opened, raftState: await aloneIfForced(config, opened, raftState) };
 }
 
-/** Errors: see assertNotRestoredAlone; log and state are closed then. */
+/** Errors: see assertNotRestoredAlone. On error, the log and state are closed. */
 async function checkRestored(
   config: MemberConfig,
   io: MemberIo,
@@ -274,7 +276,7 @@ interface OpenedState {
   readonly rebuilt?: Rebuilt;
 }
 
-/** What is being opened before it is known whether the log can be. */
+/** The resources that are opened concurrently with the log. */
 interface Opening {
   readonly damage: DamageReports;
   readonly backends: Promise<BackendDirectory>;
@@ -285,14 +287,14 @@ function beginOpening(config: MemberConfig, io: MemberIo): Opening {
   const damage = new DamageReports();
   const backends = openBackends(config, io, { damage, keepsForm: true });
   const checkpoint = takeCheckpoint(io.disk, config.dataDir);
-  // The caller that waits for it later gets the failure.
+  // Prevent an unhandled rejection. The caller gets the error when it awaits.
   for (const opened of [backends, checkpoint]) opened.catch(() => undefined);
   return { damage, backends, checkpoint };
 }
 
 /**
- * The backend and the machine that its rows make. One that is damaged, or that a majority found to be wrong, is
- * replaced by the state of another member. Errors: CORRUPT with a text for the operator.
+ * Opens the backend and builds the machine from it. A state that is damaged, or that differs from the majority's, is
+ * replaced with another member's. Errors: CORRUPT with a message for the operator.
  */
 async function openState(
   config: MemberConfig,
@@ -318,7 +320,7 @@ async function openState(
     return { ...(await restoreState(config, io, again)), rebuilt };
   } catch (error) {
     if (asItIs instanceof Error || !isDamage(error)) throw error;
-    // It can keep the log and vote, but serve no clients.
+    // Start fenced: the member can still vote and append to its log, but serves no clients.
     const fenced = await restoreState(config, io, again);
     fenced.damage.report(new DiskError('CORRUPT', backendDir, reason));
     return fenced;
@@ -330,7 +332,9 @@ async function closeState({ backends, storedValues }: OpenedState): Promise<void
   await backends.close();
 }
 
-/** Undefined when the state that was restored may be used. Errors: see initialCheck; the state is closed then. */
+/**
+ * Returns the reason to discard the restored state, if any. Errors: see initialCheck. On error, the state is closed.
+ */
 async function whyNotToTrust(
   config: MemberConfig,
   io: MemberIo,
@@ -348,8 +352,8 @@ async function whyNotToTrust(
 }
 
 /**
- * A directory of an older version stays as it is, and can go back, until the cluster has gone on to a format that the
- * older one does not know.
+ * Opens the backend and restores the machine. An older version's directory is left unchanged, which allows a rollback,
+ * until the cluster moves to a format that the older version does not know.
  */
 async function restoreState(
   config: MemberConfig,
@@ -376,7 +380,7 @@ async function restoreState(
     if (fromCheckpoint) storedValues = checkpoint?.values;
     return { backends, damage, machine, storedValues };
   } catch (error) {
-    await backends?.close().catch(() => undefined); // a damaged one may fail once more
+    await backends?.close().catch(() => undefined); // closing a damaged backend may fail too
     throw error;
   } finally {
     if (storedValues === undefined) await closeCheckpoint(opening);
@@ -392,7 +396,7 @@ function isAccused(machine: Machine, self: MemberId): boolean {
   return machine.alarms(AlarmType.CORRUPT).some((active) => isFenced(active) && active.memberID === self);
 }
 
-/** Consensus as it stands when the log holds nothing behind what the machine has applied. */
+/** Returns the Raft state for a log that has no entries after the machine's applied index. */
 function stateOf(machine: Machine): RaftState {
   const { applied: index, appliedTerm: term } = machine;
   const conf = machine.conf();
@@ -413,7 +417,7 @@ async function removeAllRows(backend: Backend): Promise<void> {
   if (deletes.length > 0) await backend.write(deletes);
 }
 
-/** The first format of data directories in which rows carry checksums. */
+/** The first data directory format in which rows have checksums. */
 const CHECKED_FORMAT = 2;
 
 function openBackends(
@@ -426,7 +430,7 @@ function openBackends(
   return BackendDirectory.open(io.disk, backendPath(config), io.backends, options);
 }
 
-/** Of the data directory. */
+/** Returns the configured data directory format. */
 function formatOf({ directoryFormat = DIRECTORY_FORMAT }: MemberConfig): number {
   return directoryFormat;
 }
@@ -435,7 +439,7 @@ function backendPath(config: MemberConfig): string {
   return `${config.dataDir}/backend`;
 }
 
-/** While a directory can be given back to an older version (`format` 1), its log is made as that one reads it. */
+/** Returns the WAL options. While a directory can be rolled back (`format` 1), new segments use the older version. */
 function walOptions(
   { limits }: MemberConfig,
   { format, observer }: { readonly format: number; readonly observer: WalObserver },

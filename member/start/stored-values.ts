@@ -6,9 +6,9 @@ import { pause } from '../clients/deadline.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 
 /**
- * The values of a checkpoint while they are in its file only, which has no name any more. Asking for one reads its
- * piece at once; the others follow one after the other, and then the file is closed. They were whole when the member
- * started: one that is not any more, or cannot be read, is a failure of the disk, as one of the log is.
+ * The checkpoint values that are still only in its unlinked file. Accessing one reads its piece synchronously. The rest
+ * are loaded in the background, and then the file is closed. They were verified at startup, so a later mismatch or read
+ * error is a disk failure and is as fatal as one in the log.
  */
 export class StoredValues {
   readonly #file: DiskFile;
@@ -23,7 +23,7 @@ export class StoredValues {
     this.#path = path;
   }
 
-  /** `checksum`: the CRC-32 of the bytes. */
+  /** Registers a piece of the file. `checksum` is its CRC-32. */
   piece(offset: number, sizeBytes: number, checksum: number): StoredBytes {
     const piece = new StoredPiece(sizeBytes, {
       readNow: (into) => this.#checked(offset, into, checksum, this.#file.readIntoNow(offset, into)),
@@ -34,10 +34,7 @@ export class StoredValues {
     return piece;
   }
 
-  /**
-   * Reads what was not asked for yet, slowly, and closes the file. `onFailure` hears of everything that could not be
-   * read, by then or before.
-   */
+  /** Slowly loads the remaining pieces and closes the file. `onFailure` is called for any piece that cannot be read. */
   readAll(clock: Clock, onFailure: (error: unknown) => void): void {
     this.#onFailure = onFailure;
     this.#reading ??= this.#readAll(clock).catch((error: unknown) => {
@@ -45,7 +42,7 @@ export class StoredValues {
     });
   }
 
-  /** Afterwards only values in memory may be asked for. */
+  /** Closes the file. Only values that are already in memory may be accessed afterwards. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#reading;
@@ -65,15 +62,11 @@ export class StoredValues {
 
   #checked(offset: number, bytes: Uint8Array, checksum: number, length: number): void {
     if (length !== bytes.length || crc32(bytes) !== checksum)
-      throw new DiskError(
-        'CORRUPT',
-        this.#path,
-        `the values at ${offset} were whole at the start, and are not any more`,
-      );
+      throw new DiskError('CORRUPT', this.#path, `the values at ${offset} were intact at startup and are now damaged`);
   }
 }
 
-/** Fill `into`. Errors: DiskError. */
+/** Reads a piece into `into`. Errors: DiskError. */
 interface PieceReader {
   readonly readNow: (into: Uint8Array) => void;
   readonly read: (into: Uint8Array) => Promise<void>;
@@ -91,7 +84,7 @@ class StoredPiece implements StoredBytes {
     this.#reader = reader;
   }
 
-  /** Errors: DiskError, after `onFailure` was called with it. */
+  /** Errors: DiskError, which is passed to `onFailure` first. */
   get bytes(): Uint8Array {
     return this.#bytes ?? this.#readNow();
   }

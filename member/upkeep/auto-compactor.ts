@@ -1,18 +1,18 @@
-/** How a store compacts itself: keeping a time of history, or a number of revisions. */
+/** The auto-compaction mode: retain a period of history or a number of revisions. */
 export type AutoCompaction =
   | { readonly mode: 'periodic'; readonly retentionMs: number }
   | { readonly mode: 'revision'; readonly retention: number };
 
-/** Where the store is, and whether this member decides. */
+/** The store's revision, and whether this member is the one that proposes compactions. */
 export interface CompactionView {
   readonly revision: number;
   readonly isLeader: boolean;
 }
 
-/** Says, at every tick, at which revision to compact now, if at any. */
+/** Decides on every tick whether to compact, and at which revision. */
 export interface AutoCompactor {
   tick(nowMs: number, view: CompactionView): number | undefined;
-  /** A revision that was asked for is compacted, by this member or another. */
+  /** Called when a requested revision has been compacted, by this member or another. */
   compacted(revision: number, nowMs: number): void;
 }
 
@@ -24,16 +24,13 @@ export function autoCompactorOf(setting: AutoCompaction | undefined): AutoCompac
 }
 
 const HOUR_MS = 3_600_000;
-/**
- * A tenth of the time between compactions passes between looks at the revision, and before a compaction that failed is
- * tried again.
- */
+/** The revision is sampled, and a failed compaction retried, this many times per compaction interval. */
 const LOOKS_PER_INTERVAL = 10;
 
 /**
- * Keeps the history of the last `retentionMs`: notes the revision ten times per hour (or per retention, if that is
- * shorter) and compacts once per hour (or retention) at what was noted a retention ago. Every member notes, so that a
- * new leader goes on. Source: etcd api/v3compactor/periodic.go.
+ * Retains the history of the last `retentionMs`. The interval is one hour, or the retention if that is shorter. It
+ * samples the revision ten times per interval, and compacts once per interval at the sample taken one retention ago.
+ * Every member samples, so that a new leader can continue. Source: etcd api/v3compactor/periodic.go.
  */
 export class PeriodicCompactor implements AutoCompactor {
   readonly #intervalMs: number;
@@ -82,7 +79,7 @@ export class PeriodicCompactor implements AutoCompactor {
 
 const REVISION_LOOK_MS = 300_000;
 
-/** Keeps the last `retention` revisions, and looks every five minutes. Source: etcd api/v3compactor/revision.go. */
+/** Retains the last `retention` revisions, checking every five minutes. Source: etcd api/v3compactor/revision.go. */
 export class RevisionCompactor implements AutoCompactor {
   readonly #retention: number;
   #nextLookMs: number | undefined;

@@ -4,7 +4,7 @@ import type { Machine } from '../../storage/machine/machine.ts';
 import { commandFormatOf } from '../peers/hello.ts';
 
 export interface ClusterFormatOptions {
-  /** The newest format of commands that this member understands. */
+  /** The newest command format that this member understands. */
   readonly format: number;
   readonly machine: () => Machine;
   readonly isLeader: () => boolean;
@@ -13,10 +13,9 @@ export interface ClusterFormatOptions {
 }
 
 /**
- * Raises the cluster's format of commands to what all members understand, so that members of two versions can take part
- * side by side: the leader asks all members (learners, too), and puts the least of the answers into the log once it
- * knows them all. A member that understands less than the cluster's format is refused from then on (`peers/hello.ts`).
- * It never falls.
+ * Raises the cluster's command format to the newest that all members understand, so that two versions can run side by
+ * side. The leader polls all members, including learners, and proposes the minimum once all have responded. From then
+ * on, a member with an older format is rejected (`peers/hello.ts`). The format never decreases.
  */
 export class ClusterFormat {
   readonly #options: ClusterFormatOptions;
@@ -27,12 +26,12 @@ export class ClusterFormat {
     this.#options = options;
   }
 
-  /** A member has said what it understands. */
+  /** Records the format that a member reported. */
   heard(member: bigint, status: { readonly commandFormat: number }): void {
     this.#known.set(member, commandFormatOf(status));
   }
 
-  /** A member does not answer: it may come back as another version. */
+  /** Forgets the format of an unreachable member, which may come back with another version. */
   lost(member: bigint): void {
     this.#known.delete(member);
   }
@@ -44,7 +43,7 @@ export class ClusterFormat {
     const common = others().reduce((least, { ID }) => Math.min(least, this.#known.get(ID) ?? 0), format);
     if (common <= present) return;
     this.#raising = propose({ case: 'clusterFormat', clusterFormat: { format: common } })
-      .catch(() => undefined) // looked at again on the next tick
+      .catch(() => undefined) // retried on the next tick
       .finally(() => {
         this.#raising = undefined;
       });

@@ -11,27 +11,26 @@ export interface CorruptCheckOptions extends CorruptChecks {
   readonly self: MemberId;
   readonly machine: () => Machine;
   readonly isFenced: () => boolean;
-  /** HashKV of this member, and of another one. */
+  /** Compute HashKV on this member (`hash`) and on a peer (`ask`). */
   readonly hash: (revision: number) => Promise<HashKVResponse>;
   readonly ask: (member: MemberId, revision: number) => Promise<HashKVResponse>;
   readonly onFact: (fact: MemberFact) => void;
-  /** A majority of the voters has other data than this member. */
+  /** Called when a majority of the voters has different data than this member. */
   readonly onOutvoted: (reason: string) => void;
-  /** The voters differ, and none has a majority behind it. */
+  /** Called when the voters differ and no hash has a majority. */
   readonly onSplit: () => Promise<unknown>;
 }
 
 /**
- * Compares now and then what lies in this member's backend with what lies in those of the others, so that a row which
- * was lost or changed at rest is noticed before a client reads it. Every member does so for itself, one comparison at a
- * time, and accuses only itself. Source: etcd server/etcdserver/corrupt.go, PeriodicCheck and CompactHashCheck, which
- * only the leader does there.
+ * Periodically compares this member's backend with those of the others, so that a row lost or changed at rest is
+ * detected before a client reads it. Every member checks itself, one comparison at a time, and accuses only itself.
+ * Source: etcd server/etcdserver/corrupt.go, PeriodicCheck and CompactHashCheck, which etcd runs only on the leader.
  */
 export class CorruptCheck {
   readonly #options: CorruptCheckOptions;
   #nextMs: number;
   #nextCompactedMs: number;
-  /** The compact revision at which all voters were compared last. */
+  /** The last compact revision at which all voters were compared. */
   #comparedAt = 0;
   #isBusy = false;
 
@@ -63,7 +62,9 @@ export class CorruptCheck {
     return machine().compactRevision > this.#comparedAt;
   }
 
-  /** At the compact revision no member is behind, once it has compacted: what is written meanwhile does not matter. */
+  /**
+   * Compares at the compact revision, where concurrent writes do not matter and no member that has compacted is behind.
+   */
   async #compareCompacted(revision: number): Promise<void> {
     const comparison = await this.#compare(revision);
     const voters = this.#options.machine().conf().voters;
@@ -72,8 +73,8 @@ export class CorruptCheck {
   }
 
   /**
-   * Undefined when there is nothing to compare with, or this member's own hash could not be taken: there will be a next
-   * time.
+   * Runs a comparison. Returns undefined if it fails, for example if the local hash cannot be computed; a later one
+   * retries.
    */
   async #compare(revision: number): Promise<HashComparison | undefined> {
     this.#isBusy = true;

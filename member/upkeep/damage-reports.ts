@@ -1,6 +1,6 @@
 import type { DiskError } from '../../io/interfaces.ts';
 
-/** Brings what the backend finds damaged to the member; until there is one, what was reported is kept. */
+/** Forwards the backend's corruption reports to the member, and keeps the first until a listener is set. */
 export class DamageReports {
   #first: DiskError | undefined;
   #listener: ((error: DiskError) => void) | undefined;
@@ -10,13 +10,13 @@ export class DamageReports {
     this.#listener?.(error);
   }
 
-  /** From now on told to `listener`; also what came before. */
+  /** Sets the listener and calls it with any earlier report. */
   listen(listener: (error: DiskError) => void): void {
     this.#listener = listener;
     if (this.#first !== undefined) listener(this.#first);
   }
 
-  /** What was damaged is not in use any more. */
+  /** Discards the earlier report, because the damaged backend is no longer in use. */
   forget(): void {
     this.#first = undefined;
   }

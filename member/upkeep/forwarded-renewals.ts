@@ -4,31 +4,28 @@ import { MEMBER_LIMITS } from '../limits.ts';
 import type { PeerQuestion, PeerResult } from '../peers/calls.ts';
 import { resultOf } from '../peers/peers.ts';
 
-/** In place of a time to live: the lease has run out but is still there. */
+/** A special TTL for a lease that has expired but is not revoked yet. */
 export const UNDECIDED = -1;
 
 export interface ForwardedRenewalsOptions {
   readonly clock: Clock;
   readonly ask: (member: MemberId, call: PeerQuestion, timeoutMs: number) => Promise<PeerResult>;
-  /** Whether the leader understands a message of several renewals. */
+  /** Reports whether the leader supports batched renewals. */
   readonly takesMany: (leader: MemberId) => boolean;
-  /** Calls back when the inputs that are at hand have been taken in. */
+  /** Schedules `run` after the inputs that are already available have been processed. */
   readonly soon: (run: () => void) => void;
 }
 
-/** Renewals that leave together, and the times to live that come back in their order. */
+/** Renewals that are sent together, and their resulting TTLs in the same order. */
 interface Batch {
   readonly leader: MemberId;
   readonly leases: { readonly ID: bigint }[];
-  /** When the last of them has no time left: one that is in a hurry cuts no other short. */
+  /** The latest deadline in the batch, so that a short deadline does not cut off the others. */
   untilMs: number;
   readonly renewed: Promise<readonly { readonly TTL: number }[]>;
 }
 
-/**
- * Renewals that this member's clients want of a leader elsewhere. Clients ask by the dozen: what came in one turn costs
- * one message to the leader, and one from it.
- */
+/** Forwards lease renewals to the leader. The renewals of one turn share one request and one response. */
 export class ForwardedRenewals {
   readonly #options: ForwardedRenewalsOptions;
   #gathering: Batch | undefined;
@@ -37,7 +34,7 @@ export class ForwardedRenewals {
     this.#options = options;
   }
 
-  /** The lease's new time to live; 0 when there is no such lease. Errors: StoreError. */
+  /** Renews a lease and returns its new TTL, or 0 if it does not exist. Errors: StoreError. */
   async renew(id: bigint, leader: MemberId, untilMs: number): Promise<number> {
     const { clock, takesMany, ask } = this.#options;
     if (takesMany(leader)) {

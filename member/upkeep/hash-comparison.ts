@@ -11,17 +11,17 @@ export interface MemberHash {
   readonly compactRevision: number;
 }
 
-/** What a member's hash and those of the others come to. */
+/** The result of comparing a member's hash with those of the others. */
 export interface HashComparison {
   readonly agreeing: readonly MemberId[];
   readonly differing: readonly MemberId[];
-  /** More than half of the voters have one hash, and it is not that of this member. */
+  /** Whether a majority of the voters agree on a hash that differs from this member's. */
   readonly isOutvoted: boolean;
-  /** Every voter has told its hash, and no hash is that of more than half of them. */
+  /** Whether all voters responded and no hash has a majority. */
   readonly isSplit: boolean;
 }
 
-/** Compares hashes at one revision. Those that were taken over another compact revision say nothing, as in etcd. */
+/** Compares hashes at one revision. As in etcd, hashes with a different compact revision are ignored. */
 export function compareHashes(
   own: MemberHash,
   others: readonly MemberHash[],
@@ -43,8 +43,8 @@ export function compareHashes(
 }
 
 /**
- * Asks every other voter that is not accused itself; a voter that cannot be asked, is not there yet or has compacted
- * more counts for nothing.
+ * Requests the hash of every other voter that is not fenced. Voters that are unreachable, behind or further compacted
+ * are omitted.
  */
 export async function hashesOfOthers(
   machine: Machine,
@@ -62,12 +62,12 @@ export async function hashesOfOthers(
   return answers.flat();
 }
 
-/** A member's hash, as it told it. */
+/** Converts a member's HashKV response. */
 export function hashOf(member: MemberId, { hash, compactRevision }: HashKVResponse): MemberHash {
   return { member, hash, compactRevision };
 }
 
-/** What is told of a comparison. */
+/** Returns the fact that reports a comparison. */
 export function comparisonFact(revision: number, { agreeing, differing }: HashComparison): MemberFact {
   if (differing.length === 0) return { type: 'hashesCompared', revision, agreeing: agreeing.length };
   const members = differing.map((id) => id.toString(16)).join(' ');

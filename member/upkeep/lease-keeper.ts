@@ -22,20 +22,20 @@ export interface LeaseKeeperOptions {
   readonly electionMs: number;
   readonly leader: () => MemberId;
   readonly isLeader: () => boolean;
-  /** Resolves when this member was leader after the call, and its state is as new as the cluster's was. */
+  /** Resolves once this member is confirmed as leader after the call and has applied the commit index. */
   readonly confirmLeadership: (deadline: Deadline) => Promise<void>;
   readonly ask: (member: MemberId, call: PeerQuestion, timeoutMs: number) => Promise<PeerResult>;
-  /** Whether the leader understands a message of several renewals. */
+  /** Reports whether the leader supports batched renewals. */
   readonly takesMany: (leader: MemberId) => boolean;
-  /** Calls back when the inputs that are at hand have been taken in. */
+  /** Schedules `run` after the inputs that are already available have been processed. */
   readonly soon: (run: () => void) => void;
   readonly revoke: (id: bigint) => void;
   readonly header: () => ResponseHeader;
 }
 
 /**
- * Leases are granted and revoked through the log; when they end is known to the leader alone, and by its own clock.
- * Renewals and questions about the time that is left go to the leader, which first makes sure that it still is one.
+ * Manages lease expiry. Leases are granted and revoked through the log, but only the leader knows their deadlines, on
+ * its own clock. Renewals and TTL queries go to the leader, which first confirms its leadership.
  */
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
@@ -44,7 +44,7 @@ export class LeaseKeeper {
   #isPrimary = false;
   #nextCheckMs = 0;
 
-  /** Renewals while this member led. */
+  /** The number of renewals that this member handled as leader. */
   renewed = 0;
 
   constructor(options: LeaseKeeperOptions) {
@@ -53,8 +53,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * This member leads and has applied an entry of its own term: nothing that the leader before did can be missing. Once
-   * it has taken over, a no-op.
+   * Takes over lease expiry. Called when the leader has applied an entry of its own term, and so has all of its
+   * predecessor's. Repeated calls have no effect.
    */
   promote(): void {
     if (this.#isPrimary) return;
@@ -78,7 +78,7 @@ export class LeaseKeeper {
     }
   }
 
-  /** Proposes to revoke what has run out. Returns how many. */
+  /** Proposes revokes for expired leases and returns their number. */
   tick(): number {
     const nowMs = this.#options.clock.nowMs();
     if (!this.#isPrimary || nowMs < this.#nextCheckMs) return 0;
@@ -88,9 +88,7 @@ export class LeaseKeeper {
     return expired.length;
   }
 
-  /**
-   * Renews a lease wherever its leader is; TTL 0 when there is no such lease. Errors: TIMEOUT, those of the deadline.
-   */
+  /** Renews a lease on the leader. The TTL is 0 if it does not exist. Errors: TIMEOUT, those of the deadline. */
   async keepAlive(id: bigint, deadline: Deadline): Promise<LeaseKeepAliveResponse> {
     return atLeader(this.#options, deadline, {
       here: () => this.keepAliveHere(id, deadline),
@@ -101,7 +99,7 @@ export class LeaseKeeper {
     });
   }
 
-  /** What is left of a lease; TTL -1 when there is no such lease. Errors: TIMEOUT, those of the deadline. */
+  /** Returns a lease's remaining TTL, or -1 if it does not exist. Errors: TIMEOUT, those of the deadline. */
   async timeToLive(request: LeaseTimeToLiveRequest, deadline: Deadline): Promise<LeaseTimeToLiveResponse> {
     const call = { case: 'leaseTimeToLive', leaseTimeToLive: request } as const;
     return atLeader(this.#options, deadline, {
@@ -111,11 +109,11 @@ export class LeaseKeeper {
     });
   }
 
-  /** As the leader. Errors: NOT_LEADER. */
+  /** Renews a lease on this member, which must be the leader. Errors: NOT_LEADER. */
   async keepAliveHere(id: bigint, deadline: Deadline): Promise<LeaseKeepAliveResponse> {
     const { clock, header } = this.#options;
     await this.#ensurePrimary(deadline);
-    const filled = header(); // before it is renewed, as etcd does
+    const filled = header(); // taken before the renewal, as in etcd
     for (;;) {
       const TTL = this.#renew(id, clock.nowMs());
       if (TTL !== undefined) return { header: filled, ID: id, TTL };
@@ -125,7 +123,7 @@ export class LeaseKeeper {
     }
   }
 
-  /** As the leader, what another member's clients ask for. Errors: NOT_LEADER. */
+  /** Renews a batch of forwarded leases on this member, which must be the leader. Errors: NOT_LEADER. */
   async renewHere(
     leases: readonly { readonly ID: bigint }[],
     deadline: Deadline,
@@ -135,7 +133,7 @@ export class LeaseKeeper {
     return leases.map(({ ID }) => ({ TTL: this.#renew(ID, nowMs) ?? UNDECIDED }));
   }
 
-  /** As the leader. Errors: NOT_LEADER. */
+  /** Returns a lease's remaining TTL on this member, which must be the leader. Errors: NOT_LEADER. */
   async timeToLiveHere(request: LeaseTimeToLiveRequest, deadline: Deadline): Promise<LeaseTimeToLiveResponse> {
     const { clock, machine, header } = this.#options;
     await this.#ensurePrimary(deadline);
@@ -155,8 +153,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Its new time to live, 0 when there is no such lease; undefined when it has run out but is still there: whether it
-   * goes is decided by the log.
+   * Returns the new TTL, or 0 if the lease does not exist. Returns undefined if it has expired but still exists,
+   * because the log decides whether it is revoked.
    */
   #renew(id: bigint, nowMs: number): number | undefined {
     if (this.#options.machine().lease(id) === undefined) return 0;

@@ -13,20 +13,19 @@ export interface LiveCopyOptions {
   readonly backends: BackendDirectory;
   /** Rows read at a time. */
   readonly sweepRows: number;
-  /** The pause after each, in times of what it took. */
+  /** The pause after each read, as a multiple of its duration. */
   readonly restShare: number;
   readonly isStopped: () => boolean;
 }
 
 /**
- * Goes on with a copy of the backend that is without the useless rows before `to`, a key of the keyspace `revision`.
- * So each row that stays is written once, in its order. The database that the copy replaces is removed as a whole, when
- * nobody reads it any more. Writes go on meanwhile; they wait only while the last few rows are copied, which no client
- * notices. A crash leaves the one or the other.
+ * Replaces the backend with a copy that omits the dead rows before `to`, a key in the `revision` keyspace. Each live
+ * row is written once, in order, and the old database is removed as a whole after its last reader. Writes continue, and
+ * wait only briefly while the last few rows are copied. A crash leaves either the old backend or the new one.
  *
- * Returns how many rows were left behind; undefined when the copy was given up, because this member stops, a snapshot
- * takes the place of its state, the one before is still read, the copy cannot be written, or it does not catch up.
- * Errors: DiskError when it is not known which of the two is in force: the member must stop.
+ * Returns the number of omitted rows, or undefined if the copy was abandoned: the member is stopping, a snapshot
+ * replaced the state, the former backend is still being read, or the copy failed or could not catch up.
+ * Errors: DiskError if it is unknown which backend is current. The member must stop.
  */
 export async function moveToLiveCopy(to: Uint8Array, options: LiveCopyOptions): Promise<number | undefined> {
   const { backends, writer } = options;
@@ -41,7 +40,7 @@ export async function moveToLiveCopy(to: Uint8Array, options: LiveCopyOptions): 
     backends.retireFormer();
     return run.leftBehind;
   } finally {
-    await backends.abandonCopy(copy); // does nothing once it is in force
+    await backends.abandonCopy(copy); // no effect if the copy was adopted
   }
 }
 
@@ -75,7 +74,7 @@ class LiveCopy {
     this.#options = options;
   }
 
-  /** Copies revisions until few are left; false when that did not work, or is not wanted any more. */
+  /** Copies revisions until few are left. Returns false if that fails or the copy is abandoned. */
   catchUp(): Promise<boolean> {
     return isDone(async () => {
       for (let pass = 0; pass < MEMBER_LIMITS.copyPasses; pass++) {
@@ -87,7 +86,7 @@ class LiveCopy {
     });
   }
 
-  /** Copies all that is left; false when that did not work. Nothing may be written to the source meanwhile. */
+  /** Copies the remainder, during which the source must not be written. Returns false if that fails. */
   finish(): Promise<boolean> {
     return isDone(async () => {
       await this.#copyRevisions(0);
@@ -123,7 +122,7 @@ class LiveCopy {
     return { limit: this.#options.sweepRows, maxBytes: MEMBER_LIMITS.sweepBytes };
   }
 
-  /** Those that are there now, from where the last pass ended; returns how many bytes were copied. */
+  /** Copies the revisions added since the last pass and returns their size in bytes. */
   async #copyRevisions(restShare: number): Promise<number> {
     const { clock, writer } = this.#options;
     const view = this.#source.view();
@@ -151,8 +150,8 @@ class LiveCopy {
 }
 
 /**
- * False when the disk failed: the backend in force is as it was, and of damage in it others have been told. Where the
- * disk fails for good, the log will say so.
+ * Runs `work` and returns false on a disk error. The current backend is unchanged, corruption in it is reported
+ * elsewhere, and a permanent disk failure also shows up in the log.
  */
 async function isDone(work: () => Promise<boolean>): Promise<boolean> {
   try {

@@ -9,28 +9,25 @@ import { MEMBER_LIMITS } from '../limits.ts';
 export interface SpaceGuardOptions {
   readonly clock: Clock;
   readonly self: MemberId;
-  /** Bytes of live data; 0: no bound. */
+  /** The limit on live data; 0 means unlimited. */
   readonly quotaBytes: number;
   readonly limits: Pick<MemberLimits, 'spaceCheckMs' | 'clearAlarmMs' | 'minFreeDiskBytes'>;
   readonly machine: () => Machine;
   readonly isLeader: () => boolean;
   readonly raise: (change: AlarmChange) => Promise<unknown>;
-  /** What is left of the disk; undefined where the system does not tell. */
+  /** Returns the free disk space, or undefined if the system does not report it. */
   readonly freeBytes: (() => Promise<number | undefined>) | undefined;
 }
 
 /**
- * Raises the NOSPACE alarm for this member when its quota is reached or its disk is about to be full: then no member of
- * the cluster takes what adds data, and what only deletes goes on. Clears the alarms that it raised when there has been
- * room again for a while.
+ * Raises this member's NOSPACE alarm when it reaches its quota or its disk is nearly full. All members then reject
+ * commands that add data, but still accept deletes. Clears its own alarms once space has been available for a while.
  */
 export class SpaceGuard {
   readonly #options: SpaceGuardOptions;
   #raising: Promise<unknown> | undefined;
   #nextCheckMs = 0;
-  /**
-   * One check at a time: a second clearing that is on its way would also take an alarm that was raised after the first.
-   */
+  /** Only one check runs at a time. A duplicate clear in flight could remove an alarm raised after the first. */
   #isChecking = false;
   #roomSinceMs: number | undefined;
   #freeBytes: number | undefined;
@@ -39,7 +36,7 @@ export class SpaceGuard {
     this.#options = options;
   }
 
-  /** Resolves when the cluster knows that this member is out of space, or cannot be told now. */
+  /** Raises the alarm unless it is active. Resolves when it is applied or the attempt has failed. */
   async exceeded(): Promise<void> {
     const { self, machine } = this.#options;
     const isKnown = machine()
@@ -83,7 +80,7 @@ export class SpaceGuard {
     if (clock.nowMs() - this.#roomSinceMs >= limits.clearAlarmMs) await this.#change(self, { active: false });
   }
 
-  /** Clears the alarm of a member that was removed: it cannot do so itself. */
+  /** Clears the automatic alarms of removed members, which cannot do so themselves. */
   async #clearOfStrangers(): Promise<void> {
     const { machine, isLeader } = this.#options;
     if (!isLeader()) return;
@@ -106,6 +103,6 @@ export class SpaceGuard {
 
   async #change(memberID: MemberId, { active }: { readonly active: boolean }): Promise<void> {
     const change = { memberID, alarm: AlarmType.NOSPACE, active, automatic: true };
-    await this.#options.raise(change).catch(() => undefined); // asked again at the next write, or check
+    await this.#options.raise(change).catch(() => undefined); // retried on the next write or check
   }
 }

@@ -16,34 +16,32 @@ export interface SpaceReclaimerOptions {
   readonly writer: BackendWriter;
   readonly backends: BackendDirectory;
   readonly limits: Pick<MemberLimits, 'sweepRows' | 'copyFromBytes' | 'minFreeDiskBytes'>;
-  /** What is left of the disk; undefined where the system does not tell. */
+  /** Returns the free disk space, or undefined if the system does not report it. */
   readonly freeBytes: () => Promise<number | undefined>;
-  /** So many useless rows up to `revision` were deleted together. */
+  /** Called after the dead rows up to `revision` were deleted in bulk. */
   readonly onSwept: (revision: Revision, swept: { readonly rows: number; readonly durationMs: number }) => void;
-  /** The backend was asked to give back what it held up to `revision`. */
+  /** Called after the backend has reclaimed space up to `revision`. */
   readonly onReclaimed: (revision: Revision, durationMs: number) => void;
   readonly onFailure: (error: unknown) => void;
 }
 
 /**
- * Asks the backend, after a compaction of the store, to give back what the compaction has made useless. By itself a
- * log-structured database does so only while others write, and a store that has just been emptied often has no writers.
- * It is asked when what is there to be won is worth rewriting the rest, piece by piece, and never for more than a share
- * of the time: writes go on meanwhile.
+ * Makes the backend free the space of compacted revisions. A log-structured database does that by itself only while it
+ * is being written, and a store that was just emptied is often idle. Reclaiming runs only if the gain justifies
+ * rewriting the rest, in pieces, and for a limited fraction of the time. Writes continue meanwhile.
  *
- * Where revisions lie in packs they are not deleted yet: they are looked for first, and deleted in their order. So
- * whatever a crash leaves is without a row only if it is without all useless rows before it, and no key comes back
- * whose tombstone is gone.
+ * In a packed backend the dead rows still exist, so they are first found and deleted in key order. After a crash, a row
+ * is therefore missing only if all earlier dead rows are too, and no key reappears because its tombstone is gone.
  */
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions;
-  /** The newest compact revision whose space is still to be looked at; 0: none. */
+  /** The newest compact revision that is not processed yet, or 0. */
   #owed = 0;
   #busy: Promise<void> | undefined;
   #stopped = false;
-  /** Ends the rest after a run. */
+  /** Ends the pause after a run. */
   #wake: (() => void) | undefined;
-  /** Callers that wait for useless rows to be gone, whatever it is worth. */
+  /** Callers waiting for the dead rows to be deleted, however small the gain. */
   #waiting: (() => void)[] = [];
 
   constructor(options: SpaceReclaimerOptions) {
@@ -51,15 +49,15 @@ export class SpaceReclaimer {
   }
 
   /**
-   * Nothing of what compacting at `revision` forgets is owed by the machine any more: the deletes are on their way to
-   * the backend, or are to be found there.
+   * Called when the machine has finished compacting at `revision`. Its deletes are queued for the backend or, in a
+   * packed backend, must be found there.
    */
   compacted(revision: Revision): void {
     this.#owed = Math.max(this.#owed, revision);
     this.#start();
   }
 
-  /** As `compacted`; resolves when the backend has no row any more that is of no use, or when this is stopped. */
+  /** Like `compacted`, but resolves when the backend has no dead rows left or the reclaimer is stopped. */
   swept(revision: Revision): Promise<void> {
     if (this.#stopped || revision === 0 || !this.#options.writer.backend.isPacked) return Promise.resolve();
     return new Promise((resolve) => {
@@ -70,7 +68,7 @@ export class SpaceReclaimer {
     });
   }
 
-  /** Resolves when the backend is not being asked any more: a piece that is under way is waited for. */
+  /** Stops reclaiming and resolves when the piece in progress has finished. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#wake?.();
@@ -82,7 +80,7 @@ export class SpaceReclaimer {
     if (this.#stopped) return;
     this.#busy ??= this.#run().finally(() => {
       this.#busy = undefined;
-      if (this.#owed > 0) this.#start(); // asked for in the moment in which the run ended
+      if (this.#owed > 0) this.#start(); // requested just as the run ended
     });
   }
 
@@ -106,16 +104,16 @@ export class SpaceReclaimer {
     } catch (error) {
       this.#owed = 0;
       this.#releaseAll();
-      // A snapshot that is installed closes the backend: what takes its place holds nothing that was deleted. Of damage
-      // others have been told.
+      // CLOSED means that a snapshot replaced the backend, and the new one has no deleted data. CORRUPT is reported
+      // elsewhere.
       if (!(error instanceof DiskError && (error.code === 'CLOSED' || error.code === 'CORRUPT'))) onFailure(error);
     }
   }
 
-  /** `isAskedFor`: a caller waits for it. */
+  /** Deletes the dead rows if that is worthwhile or a caller is waiting (`isAskedFor`). */
   async #sweepIfWorth(revision: Revision, isAskedFor: boolean): Promise<void> {
     const { clock, writer, limits, onSwept } = this.#options;
-    const { backend, machine } = writer; // they belong together
+    const { backend, machine } = writer; // read together, so that they match
     if (!backend.isPacked || this.#stopped) return;
     const to = encodeRevisionKey(revision + 1, 0, false);
     const storedBytes = await backend.storedBytes('revision', { to });
@@ -129,7 +127,7 @@ export class SpaceReclaimer {
     if (!this.#stopped) onSwept(revision, { rows, durationMs: clock.nowMs() - startMs });
   }
 
-  /** There must be room for both, and for what is written meanwhile. */
+  /** Reports whether to copy instead of sweep. The disk needs space for both backends and for concurrent writes. */
   async #isToBeCopied(storedBytes: number): Promise<boolean> {
     const { limits, freeBytes } = this.#options;
     if (storedBytes < limits.copyFromBytes) return false;
@@ -160,7 +158,10 @@ export class SpaceReclaimer {
     if (!this.#stopped) onReclaimed(revision, clock.nowMs() - startMs);
   }
 
-  /** In pieces of what lies in the order of keys. All else is not divided: each piece would rewrite a quarter of it. */
+  /**
+   * Reclaims once, in pieces sized by the sorted bytes only. Blob files do not count, as each piece rewrites a quarter
+   * of them.
+   */
   async #reclaimOnce(backend: Backend, revision: Revision): Promise<void> {
     const { sortedBytes } = await backend.size();
     const pieces = Math.max(1, Math.ceil(sortedBytes / MEMBER_LIMITS.reclaimPieceBytes));
@@ -171,7 +172,7 @@ export class SpaceReclaimer {
     }
   }
 
-  /** Deletes the rows before `to` that are of no use; returns how many. */
+  /** Deletes the dead rows before `to` and returns their number. */
   async #sweep(
     backend: Backend,
     machine: Machine,
@@ -224,7 +225,10 @@ export class SpaceReclaimer {
   }
 }
 
-/** Live values count in full though some may lie beyond the compact revision: better too seldom than for nothing. */
+/**
+ * Reports whether reclaiming is worthwhile. Callers subtract all live bytes, even those above the compact revision,
+ * which errs towards reclaiming too rarely.
+ */
 function isWorth(deadBytes: number, storedBytes: number): boolean {
   return deadBytes >= MEMBER_LIMITS.minReclaimBytes && deadBytes >= MEMBER_LIMITS.minReclaimShare * storedBytes;
 }

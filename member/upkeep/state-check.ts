@@ -10,16 +10,16 @@ export interface StateCheckOptions {
   readonly self: MemberId;
   readonly machine: () => Machine;
   readonly isLeader: () => boolean;
-  /** A member that knows that its state is wrong does not vote: it would only accuse itself again. */
+  /** Reports whether this member is fenced. A fenced member does not vote, since it would only accuse itself again. */
   readonly isFenced: () => boolean;
   readonly intervalMs: number;
   readonly propose: (body: CommandBody) => Promise<unknown>;
 }
 
 /**
- * Compares the members' states through the log: the leader puts a mark there now and then, every member remembers its
- * hash at the mark, and says it in a vote. What the votes come to is decided by the machine, on every member alike
- * (storage/machine/commands/state-hash.ts). A cluster in which nothing changes writes nothing.
+ * Compares the members' states through the log. The leader periodically proposes a mark, and every member records its
+ * hash at the mark and proposes it as a vote. The state machine evaluates the votes identically on every member
+ * (storage/machine/commands/state-hash.ts). An idle cluster writes nothing.
  */
 export class StateCheck {
   readonly #options: StateCheckOptions;
@@ -65,7 +65,7 @@ export class StateCheck {
   #propose(body: CommandBody): void {
     this.#proposing = this.#options
       .propose(body)
-      .catch(() => undefined) // a vote is given at the next tick, a mark is set after the next interval
+      .catch(() => undefined) // a vote is retried on the next tick, a mark after the next interval
       .finally(() => {
         this.#proposing = undefined;
       });

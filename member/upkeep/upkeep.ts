@@ -1,7 +1,7 @@
 import type { MemberId } from '../../base/brand.ts';
 import type { CommandBody } from '../../proto/command.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
-import { NOBODY_KNOWN } from '../../storage/machine/commands/state-hash.ts';
+import { ALL_MEMBERS } from '../../storage/machine/commands/state-hash.ts';
 import type { ActiveAlarm } from '../../storage/machine/machine.ts';
 import type { MemberConfig } from '../config.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
@@ -24,8 +24,8 @@ export interface UpkeepOptions {
 }
 
 /**
- * What a member does by itself, looked at on every tick: compacts history, watches its space, compares its state and
- * measures the way to the others.
+ * A member's background tasks, driven by ticks: compacting history, monitoring space, comparing state and probing
+ * peers.
  */
 export class Upkeep {
   readonly #member: LocalMember;
@@ -79,7 +79,7 @@ export class Upkeep {
     this.#probe();
   }
 
-  /** A write would exceed the quota. Resolves when the cluster knows, or cannot be told now. */
+  /** Called when a write would exceed the quota. Resolves when the alarm is applied or the attempt has failed. */
   async exceeded(): Promise<void> {
     await this.#space.exceeded();
   }
@@ -95,7 +95,7 @@ export class Upkeep {
         const isDone = outcome.type === 'compact' || (outcome.type === 'error' && outcome.error.code === 'COMPACTED');
         if (isDone) this.#autoCompactor?.compacted(revision, clock.nowMs());
       })
-      .catch(() => undefined); // tried again at the next look
+      .catch(() => undefined); // retried at the next check
   }
 
   #probe(): void {
@@ -115,7 +115,9 @@ export class Upkeep {
   }
 }
 
-/** What is left where there is less: the log may lie on a disk of its own. Undefined when the system does not tell. */
+/**
+ * Returns the lower of the free space on the data disk and the WAL disk, or undefined if the system does not report it.
+ */
 async function leastFreeBytes(
   config: MemberConfig,
   freeDiskBytes: NonNullable<MemberIo['freeDiskBytes']>,
@@ -140,16 +142,15 @@ function corruptCheckOf({ member, events }: UpkeepOptions): CorruptCheck | undef
     },
     onFact: (fact) => events.fact(fact),
     onOutvoted: (reason) => events.fence(reason),
-    // Not `automatic`: the states that are compared through the log may well be equal, so only a person can say that it
-    // is over.
+    // Not `automatic`: the state hashes in the log may still agree, so only an operator can clear this alarm.
     onSplit: () => {
-      const alarm = { memberID: NOBODY_KNOWN, alarm: AlarmType.CORRUPT, active: true, automatic: false };
+      const alarm = { memberID: ALL_MEMBERS, alarm: AlarmType.CORRUPT, active: true, automatic: false };
       return member.propose({ case: 'alarm', alarm }, member.deadline());
     },
   });
 }
 
-/** What is told of alarms that were raised or cleared between two moments. */
+/** Returns the facts for the alarms raised or cleared between `before` and `after`. */
 export function alarmFacts(before: readonly ActiveAlarm[], after: readonly ActiveAlarm[]): readonly MemberFact[] {
   return [
     ...after.filter((each) => !has(before, each)).map((each) => alarmFact(each, { isActive: true })),
@@ -157,7 +158,7 @@ export function alarmFacts(before: readonly ActiveAlarm[], after: readonly Activ
   ];
 }
 
-/** The name of an alarm's type. */
+/** Returns the name of an alarm's type. */
 export function alarmName({ alarm }: ActiveAlarm): 'NOSPACE' | 'CORRUPT' {
   return alarm === AlarmType.CORRUPT ? 'CORRUPT' : 'NOSPACE';
 }

@@ -203,7 +203,7 @@ const REFUSALS: readonly (readonly [readonly string[], number, RegExp])[] = [
   [['save', 'a', '--endpoints', 'http://127.0.0.1:1'], 1, /connect|ECONNREFUSED|No connection/i],
   [['import', '--data-dir', 'd'], 2, /--from is needed/],
   [['import', '--from', 'd'], 2, /--data-dir is needed/],
-  [['import', '--from', 'nothing', '--data-dir', 'd'], 1, /nothing is no data directory of etcd's/],
+  [['import', '--from', 'nothing', '--data-dir', 'd'], 1, /nothing is not an etcd data directory/],
   [['rescue'], 2, /unknown command 'rescue'/],
 ];
 

@@ -131,7 +131,7 @@ test('there is no room while too many deletes wait, and again when they are writ
   await world.put(1);
   assert.equal(world.writer.isFull, true);
   let hasRoom = false;
-  const room = world.writer.room().then(() => {
+  const room = world.writer.waitForCapacity().then(() => {
     hasRoom = true;
   });
   await settled();

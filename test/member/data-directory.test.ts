@@ -37,8 +37,8 @@ async function directory(name: string, files: readonly string[]): Promise<Member
 /** Names in the directory, what it is, and how a member refuses it; none: it would begin there. */
 const DIRECTORIES: readonly (readonly [readonly string[], string, RegExp | undefined])[] = [
   [['lost+found/x', '.snapshot/x', 'fixtures/peer/cert.pem'], 'empty', undefined],
-  [['member/snap/db'], 'etcd', /is a data directory of etcd's.*keelson snapshot import --from .* --name m1 /],
-  [['member/notes.txt'], 'strange', /is no data directory of Keelson's and is not empty \(it has member\)/],
+  [['member/snap/db'], 'etcd', /is an etcd data directory.*keelson snapshot import --from .* --name m1 /],
+  [['member/notes.txt'], 'strange', /is not a Keelson data directory and is not empty \(it has member\)/],
   [['a', 'b', 'c', 'd', 'e'], 'strange', /\(it has a, b, c and 2 more\): choose an empty directory/],
   [['restoring/backend/CURRENT'], 'member', /a restore into .* was interrupted: run it again/],
 ];

@@ -183,7 +183,7 @@ test(
     cluster.members.clear();
     const [name = '', ...others] = cluster.names;
     await damageDatabase(cluster.config(name).dataDir);
-    await assert.rejects(cluster.start(name), /is damaged.*its log is whole.*Start it again once another member runs/);
+    await assert.rejects(cluster.start(name), /is damaged.*its log is intact.*Start it again once another member runs/);
     await cluster.start(...others);
     await cluster.start(name);
     await putAll(cluster, 5, name);

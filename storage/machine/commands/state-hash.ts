@@ -7,7 +7,7 @@ import type { Effect, State } from '../state.ts';
 /**
  * The member id of a cluster-wide alarm, raised when the corrupt member is unknown. Source: etcd's compact hash check.
  */
-export const NOBODY_KNOWN = 0n;
+export const ALL_MEMBERS = 0n;
 
 /**
  * Starts a round: every member records its hash at this entry. If the previous round had conflicting votes and no
@@ -16,7 +16,7 @@ export const NOBODY_KNOWN = 0n;
 export function applyStateHashMark(state: State, index: number): Effect {
   const { stateHash } = state;
   const isSplit = stateHash.decided === undefined && new Set(stateHash.votes.values()).size > 1;
-  const raised = isSplit ? raise(state, NOBODY_KNOWN) : [];
+  const raised = isSplit ? raise(state, ALL_MEMBERS) : [];
   stateHash.setMark(index);
   return effectOf(raised);
 }
@@ -33,7 +33,7 @@ export function applyStateHashVote(state: State, { memberID, mark, hash }: State
   const majority = majorityOf(state);
   if (majority === undefined) return effectOf([]);
   stateHash.decided = majority;
-  const changed: ActiveAlarm[] = clear(state, NOBODY_KNOWN);
+  const changed: ActiveAlarm[] = clear(state, ALL_MEMBERS);
   for (const [voter, vote] of stateHash.votes) {
     changed.push(...(vote === majority ? clear(state, voter) : raise(state, voter)));
   }
