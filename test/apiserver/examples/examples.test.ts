@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { berths } from './kind.ts';
@@ -15,6 +15,16 @@ test('ARCHITECTURE.md shows the examples as they compile', () => {
     const shown = source.replaceAll('../../../apiserver/', 'apiserver/');
     assert.ok(page.includes(`\`\`\`ts\n${shown}\`\`\``), `${name}.ts`);
   }
+});
+
+test('ARCHITECTURE.md names only files and folders that exist', () => {
+  const prose = readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8').replace(/```.*?```/gs, '');
+  const paths = [...prose.matchAll(/`([\w-]+\/[\w./-]*)`/g)].map(([, path = '']) => path);
+  assert.ok(paths.length > 30);
+  assert.deepEqual(
+    paths.filter((path) => !existsSync(join(ROOT, path))),
+    [],
+  );
 });
 
 test('the kind of the example follows its rules', () => {

@@ -5,12 +5,12 @@ import { immutable, nonNegative } from '../../../apiserver/api/meta/rules.ts';
 import { objectMeta } from '../../../apiserver/scheme/meta-v1.ts';
 import { type Infer, int32, kind, message, shape, text } from '../../../apiserver/scheme/shapes.ts';
 
-const berthSpec = shape('io.acme.v1.BerthSpec', 'What is wanted of a berth.', {
-  harbour: text(1, 'Where it lies; cannot change.', { required: true }),
-  depth: int32(2, 'Metres of water; 10 by default.', { optional: true }),
+const berthSpec = shape('io.acme.v1.BerthSpec', 'Desired state of a berth.', {
+  harbour: text(1, 'Name of the harbour. Cannot be updated.', { required: true }),
+  depth: int32(2, 'Depth of the water in metres. Default: 10.', { optional: true }),
 });
-const berthStatus = shape('io.acme.v1.BerthStatus', 'What is observed.', {
-  ship: text(1, 'The ship that lies there.'),
+const berthStatus = shape('io.acme.v1.BerthStatus', 'Observed state of the berth.', {
+  ship: text(1, 'Name of the moored ship.'),
 });
 
 export const berth = kind(
@@ -18,9 +18,9 @@ export const berth = kind(
   { group: 'acme.io', version: 'v1', kind: 'Berth' },
   'A place for a ship.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, berthSpec, 'What is wanted.'),
-    status: message(3, berthStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata.'),
+    spec: message(2, berthSpec, 'Desired state of the berth.'),
+    status: message(3, berthStatus, 'Observed state of the berth.'),
   },
 );
 export type Berth = Infer<typeof berth>;
@@ -35,5 +35,5 @@ export const berths = defineKind(berth, {
   },
   validate: ({ spec }) => nonNegative(spec.depth, 'spec.depth'),
   validateUpdate: (next, old) => immutable(next.spec.harbour, old.spec.harbour, 'spec.harbour'),
-  columns: [nameColumn, column('Ship', 'The ship that lies there.', ({ status }) => status.ship ?? '<none>')],
+  columns: [nameColumn, column('Ship', 'Name of the moored ship.', ({ status }) => status.ship ?? '<none>')],
 });

@@ -4,7 +4,7 @@ import type { AdmissionPlugin } from '../../../apiserver/admission/plugin.ts';
 import { refused } from '../../../apiserver/admission/refusal.ts';
 import type { Berth } from './kind.ts';
 
-/** No berth is shallower than two metres. */
+/** Rejects a berth that is shallower than two metres. */
 export const shallowWater: AdmissionPlugin = {
   name: 'ShallowWater',
   async validate(request) {

@@ -1,4 +1,4 @@
-// A subresource of another kind is a view: `berths/scale` reads and writes the number of places.
+// `berths/scale` presents the depth as the replicas of a Scale.
 import { scaleOf } from '../../../apiserver/api/autoscaling/scale.ts';
 import { berth } from './kind.ts';
 
