@@ -8,6 +8,11 @@ export class HeaderBlocks {
   isEndOfStream = false;
   #parts: Buffer[] = [];
   #sizeBytes = 0;
+  readonly #maxBytes: number;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
 
   begin(streamId: number, isEndOfStream: boolean): void {
     this.streamId = streamId;
@@ -21,7 +26,7 @@ export class HeaderBlocks {
     this.#parts.push(fragment);
     this.#sizeBytes += fragment.length;
     const isTooMuch =
-      this.#sizeBytes > HTTP2_LIMITS.maxHeaderBlockBytes || this.#parts.length > HTTP2_LIMITS.maxContinuationFrames;
+      this.#sizeBytes > this.#maxBytes || this.#parts.length > this.#maxBytes / HTTP2_LIMITS.bytesPerHeaderFrame;
     if (isTooMuch) throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, 'a header block too long');
   }
 

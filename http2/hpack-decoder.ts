@@ -21,7 +21,7 @@ export class HpackDecoder {
   /** The fields of the block that was decoded last: the first `count` are valid. */
   readonly fields: HeaderField[] = [];
   count = 0;
-  /** The last block was longer than maxHeaderListBytes: the fields beyond that are missing, the table is right. */
+  /** The last block was longer than its bound: the fields beyond that are missing, the table is right. */
   isTooLarge = false;
 
   readonly #entries: (HeaderField | undefined)[] = new Array(MAX_ENTRIES).fill(undefined);
@@ -35,6 +35,11 @@ export class HpackDecoder {
   #at = 0;
   #end = 0;
   #listBytes = 0;
+  readonly #maxListBytes: number;
+
+  constructor(maxListBytes: number = HTTP2_LIMITS.maxHeaderListBytes) {
+    this.#maxListBytes = maxListBytes;
+  }
 
   /** Decodes one whole header block. Errors: ConnectionError COMPRESSION_ERROR, after which the connection is lost. */
   decode(bytes: Uint8Array, start: number, end: number): void {
@@ -55,7 +60,7 @@ export class HpackDecoder {
 
   #emit(field: HeaderField): void {
     this.#listBytes += field.sizeBytes;
-    if (this.#listBytes > HTTP2_LIMITS.maxHeaderListBytes) this.isTooLarge = true;
+    if (this.#listBytes > this.#maxListBytes) this.isTooLarge = true;
     else this.fields[this.count++] = field;
   }
 

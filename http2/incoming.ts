@@ -72,14 +72,16 @@ export class Incoming implements FrameSink {
   readonly #owner: IncomingOwner;
   readonly #isServer: boolean;
   readonly #frames: FrameReader;
-  readonly #hpack = new HpackDecoder();
-  readonly #blocks = new HeaderBlocks();
+  readonly #hpack: HpackDecoder;
+  readonly #blocks: HeaderBlocks;
   readonly #abuse = new AbuseBudget();
   #hasSettings = false;
   /** Seconds, more or less. */
   sweeps = 0;
 
-  constructor(owner: IncomingOwner) {
+  constructor(owner: IncomingOwner, maxHeaderBytes: number) {
+    this.#hpack = new HpackDecoder(maxHeaderBytes);
+    this.#blocks = new HeaderBlocks(maxHeaderBytes);
     this.#owner = owner;
     this.#isServer = owner.role === 'server';
     this.#frames = new FrameReader(this, this.#isServer ? 'client' : 'server');

@@ -9,11 +9,13 @@ export const HTTP2_LIMITS = {
   maxFrameBytes: 16_384,
   /** Our side's HPACK table, and the most that we use of the other side's. */
   headerTableBytes: 4_096,
-  /** The fields of a header list beyond this size are dropped. */
+  /**
+   * The default bound of headers. Fields of a list beyond it are dropped; a block that exceeds it while still compressed
+   * ends the connection with ENHANCE_YOUR_CALM.
+   */
   maxHeaderListBytes: 64 * KIB,
-  /** Header blocks beyond these, still compressed, end the connection with ENHANCE_YOUR_CALM. */
-  maxHeaderBlockBytes: 64 * KIB,
-  maxContinuationFrames: 32,
+  /** A header block may come in one frame for so many bytes of that bound. */
+  bytesPerHeaderFrame: 2 * KIB,
   /**
    * Frames that cost us more than the other side (resets of fresh streams, empty frames, SETTINGS ...): a burst, and so
    * many a second.

@@ -17,6 +17,8 @@ export interface SessionOptions {
   readonly maxStreams: number;
   /** The bytes that a stream may receive before its user has consumed them. */
   readonly streamWindowBytes: number;
+  /** The largest header list that is accepted; default HTTP2_LIMITS.maxHeaderListBytes. */
+  readonly maxHeaderBytes?: number;
   /** A stream with this much queued asks its user to wait, until half of it is gone. */
   readonly streamQueueBytes?: number;
   /**
@@ -74,10 +76,11 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     this.#group = group;
     this.#life = new ConnectionLife(socket, this, { keepalive: options.keepalive, goodbye: options.goodbye ?? '' });
     this.outgoing = new Outgoing(socket, group.slabs, this, options.streamQueueBytes ?? HTTP2_LIMITS.streamQueueBytes);
+    const { maxHeaderBytes = HTTP2_LIMITS.maxHeaderListBytes } = options;
     if (options.role === 'client') this.#preface();
-    this.outgoing.control(FrameType.SETTINGS << 8, 0, ourSettings(options));
+    this.outgoing.control(FrameType.SETTINGS << 8, 0, ourSettings(options, maxHeaderBytes));
     this.streams = new StreamTable(this.outgoing, options.streamWindowBytes);
-    this.#incoming = new Incoming(this);
+    this.#incoming = new Incoming(this, maxHeaderBytes);
     this.#life.begin((chunk) => this.#incoming.push(chunk));
   }
 
@@ -330,10 +333,10 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
 }
 
 /** The settings that this side sends. */
-function ourSettings({ role, maxStreams, streamWindowBytes }: SessionOptions): Uint8Array {
+function ourSettings({ role, maxStreams, streamWindowBytes }: SessionOptions, maxHeaderBytes: number): Uint8Array {
   return settingsPayload([
     role === 'client' ? [Setting.ENABLE_PUSH, 0] : [Setting.MAX_CONCURRENT_STREAMS, maxStreams],
     [Setting.INITIAL_WINDOW_SIZE, streamWindowBytes],
-    [Setting.MAX_HEADER_LIST_SIZE, HTTP2_LIMITS.maxHeaderListBytes],
+    [Setting.MAX_HEADER_LIST_SIZE, maxHeaderBytes],
   ]);
 }

@@ -6,6 +6,8 @@ import type { Session } from '../../http2/session.ts';
 import type { Stream, StreamUser } from '../../http2/stream.ts';
 import { badRequest, tooLarge } from '../errors.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
+import { ownOf, setOwn } from '../scheme/json.ts';
+import type { BodyBudget, Reservation } from './body-budget.ts';
 import type { ClientIdentity } from './client-certificate.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import { TOO_LARGE } from './read-body.ts';
@@ -15,8 +17,7 @@ export interface H2Client {
   /** As of now. */
   readonly identity: () => ClientIdentity;
   readonly address: string;
-  /** Bytes of bodies that no handler has taken. */
-  heldBytes: number;
+  readonly bodies: BodyBudget;
 }
 
 /** The part of a request that its headers say. */
@@ -47,6 +48,8 @@ export class H2Request implements ApiRequest, StreamUser {
   #chunks: Buffer[] = [];
   #sizeBytes = 0;
   #isComplete = false;
+  #reservation: Reservation | undefined;
+  #isGranted = false;
 
   /** Errors: StreamError for a malformed head. */
   constructor(session: Session, stream: Stream, client: H2Client, head: Head) {
@@ -96,7 +99,6 @@ export class H2Request implements ApiRequest, StreamUser {
   body(): Promise<Buffer> {
     this.#body ??= new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
-      this.#session.consume(this.#stream, this.#sizeBytes);
       this.#judge();
     });
     return this.#body;
@@ -122,12 +124,8 @@ export class H2Request implements ApiRequest, StreamUser {
   onData(bytes: Buffer): void {
     if (this.#sizeBytes > HTTP_LIMITS.maxBodyBytes) return;
     this.#sizeBytes += bytes.length;
-    this.#client.heldBytes += bytes.length;
-    if (this.#client.heldBytes > HTTP_LIMITS.maxHeldBodyBytes) {
-      throw new StreamError(this.#stream.id, ErrorCode.ENHANCE_YOUR_CALM, 'too many bytes of bodies wait');
-    }
     this.#chunks.push(bytes);
-    if (this.#settle !== undefined) this.#session.consume(this.#stream, bytes.length);
+    if (this.#isGranted) this.#session.consume(this.#stream, bytes.length);
     this.#judge();
   }
 
@@ -161,10 +159,23 @@ export class H2Request implements ApiRequest, StreamUser {
       this.#drop();
       this.#settle.resolve(body);
     } else if (this.#isGone) this.onGone();
+    else if (this.#reservation === undefined && this.#sizeBytes >= HTTP_LIMITS.initialWindowBytes / 2)
+      this.#reserve(announced || HTTP_LIMITS.maxBodyBytes);
+  }
+
+  /** Until the reservation is granted, the stream's window is not credited and the client waits. */
+  #reserve(sizeBytes: number): void {
+    const onGranted = (): void => {
+      this.#isGranted = true;
+      this.#session.admit(this.#stream, sizeBytes - this.#sizeBytes);
+      this.#session.consume(this.#stream, this.#sizeBytes);
+    };
+    this.#reservation = { sizeBytes, onGranted };
+    this.#client.bodies.reserve(this.#reservation);
   }
 
   #drop(): void {
-    for (const chunk of this.#chunks) this.#client.heldBytes -= chunk.length;
+    if (this.#reservation !== undefined) this.#client.bodies.release(this.#reservation);
     this.#chunks = [];
   }
 }
@@ -193,8 +204,8 @@ export function parseHead(streamId: number, fields: readonly HeaderField[], coun
     isPastPseudo = true;
     if (kind === FieldKind.TE && value !== 'trailers') throw malformed('te is not trailers');
     rawHeaders.push(name, value);
-    const known = Object.hasOwn(headers, name) ? headers[name] : undefined;
-    if (known === undefined) headers[name] = value;
+    const known = ownOf(headers, name);
+    if (known === undefined) setOwn(headers, name, value);
     else if (!SINGLE.has(name)) headers[name] = `${known}${name === 'cookie' ? '; ' : ', '}${value}`;
   }
   if (method === undefined || scheme === undefined || url === undefined || url === '') {

@@ -8,6 +8,7 @@ import type { Stream } from '../../http2/stream.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Headers, Reply } from '../handlers/reply.ts';
+import { BodyBudget } from './body-budget.ts';
 import { clientIdentity } from './client-certificate.ts';
 import { declaredLength, type H2Client, H2Request, parseHead } from './h2-request.ts';
 import { httpDate } from './http-date.ts';
@@ -36,7 +37,7 @@ export class H2Server {
     const client: H2Client = {
       identity: () => clientIdentity(socket),
       address: socket.remoteAddress ?? '',
-      heldBytes: 0,
+      bodies: new BodyBudget(),
     };
     const session: Session = new Session(
       socket,
@@ -44,6 +45,7 @@ export class H2Server {
         role: 'server',
         maxStreams: HTTP_LIMITS.maxConcurrentStreams,
         streamWindowBytes: HTTP_LIMITS.initialWindowBytes,
+        maxHeaderBytes: HTTP_LIMITS.maxHeaderBytes,
         keepalive: { timeMs: HTTP_LIMITS.pingIntervalMs, timeoutMs: HTTP_LIMITS.pingTimeoutMs, onlyInUse: false },
         onRequest: (stream, fields, count, isTooLarge) =>
           this.#begin(session, stream, client, { fields, count, isTooLarge }),

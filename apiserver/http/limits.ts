@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.ts';
 export const HTTP_LIMITS = {
   /** Longer bodies are refused with 413. Source: apiserver MaxRequestBodyBytes. */
   maxBodyBytes: 3 * 1024 * 1024,
+  /** The request line and headers. Source: apiserver MaxHeaderBytes. */
   maxHeaderBytes: 1024 * 1024,
   /** Request headers must be complete within this. Source: apiserver ReadHeaderTimeout. */
   headersTimeoutMs: 32_000,
@@ -23,15 +24,16 @@ export const HTTP_LIMITS = {
   pingTimeoutMs: 15_000,
   /** Streams (watches among them) a client may open on one connection. Source: --http2-max-streams-per-connection. */
   maxConcurrentStreams: 1_000,
-  /** Bytes of bodies of one HTTP/2 connection that wait for their handlers; the stream that goes beyond it is reset. */
-  maxHeldBodyBytes: 64 * 1024 * 1024,
-  /** The bytes that a stream may send before they are acknowledged: enough for a whole patch. */
-  initialWindowBytes: 256 * 1024,
+  /** Bytes that the large bodies of one HTTP/2 connection may reserve at once; others wait under flow control. */
+  maxReservedBodyBytes: 32 * 1024 * 1024,
+  /** The bytes that a stream may send without a reservation. With the number of streams it bounds what waits. */
+  initialWindowBytes: 64 * 1024,
   /** Bytes in a socket's own queue above which writers wait. */
   writeHighWaterBytes: 1024 * 1024,
   /** How long a stopping server waits for requests under way. */
   drainTimeoutMs: 10_000,
 } as const;
 
+assert(HTTP_LIMITS.maxReservedBodyBytes > HTTP_LIMITS.maxBodyBytes, 'every body gets its turn');
 assert(HTTP_LIMITS.pingTimeoutMs < HTTP_LIMITS.pingIntervalMs, 'a ping must be judged before the next is sent');
 assert(HTTP_LIMITS.headersTimeoutMs < HTTP_LIMITS.requestTimeoutMs, 'headers are a part of the request');

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { connect } from 'node:http2';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { after, before, suite, test } from 'node:test';
 import type { ApiRequest } from '../../../apiserver/handlers/api-request.ts';
@@ -9,6 +10,7 @@ import { HTTP_LIMITS } from '../../../apiserver/http/limits.ts';
 import { HTTP2_LIMITS } from '../../../http2/limits.ts';
 import { CLIENT_PREFACE, ErrorCode, Flag, FrameType, Setting } from '../../../http2/protocol.ts';
 import { codeName, data, FrameClient, frame, headerBlock, headers, settings, uint32 } from '../../http2/frames.ts';
+import { eventually } from '../../kit/process.ts';
 
 const TIMEOUT = { timeout: 20_000 };
 const { DATA, HEADERS, PRIORITY, RST_STREAM, SETTINGS, PUSH_PROMISE, PING, GOAWAY, WINDOW_UPDATE, CONTINUATION } =
@@ -99,7 +101,7 @@ suite('the HTTP/2 of the API server', () => {
     ['GOAWAY of a wrong length', ErrorCode.FRAME_SIZE_ERROR, frame(GOAWAY, 0, 0, Buffer.alloc(7))],
     ['WINDOW_UPDATE beyond 2^31', ErrorCode.FLOW_CONTROL_ERROR, frame(WINDOW_UPDATE, 0, 0, uint32(0x7fffffff))],
     ['WINDOW_UPDATE on an idle stream', ErrorCode.PROTOCOL_ERROR, frame(WINDOW_UPDATE, 0, 1, uint32(1))],
-    ['a header block without end', ErrorCode.ENHANCE_YOUR_CALM, Buffer.concat([frame(HEADERS, 0, 1), times(10, () => frame(CONTINUATION, 0, 1, Buffer.alloc(16_000)))])], // biome-ignore format: a line
+    ['a header block without end', ErrorCode.ENHANCE_YOUR_CALM, Buffer.concat([frame(HEADERS, 0, 1), times(70, () => frame(CONTINUATION, 0, 1, Buffer.alloc(16_000)))])], // biome-ignore format: a line
   ];
   for (const [what, code, bytes] of connectionErrors) {
     test(`${what}: GOAWAY ${codeName(code)}`, TIMEOUT, async () => {
@@ -194,7 +196,7 @@ suite('the HTTP/2 of the API server', () => {
 
   test('a header list that is too long is answered with 431', TIMEOUT, async () => {
     const client = await FrameClient.connect(url);
-    const block = headerBlock([...fieldsOf('/echo'), ...Array.from({ length: 71 }, (): [string, string] => ['x', 'y'.repeat(900)])]); // biome-ignore format: a line
+    const block = headerBlock([...fieldsOf('/echo'), ...Array.from({ length: 1_124 }, (): [string, string] => ['x', 'y'.repeat(900)])]); // biome-ignore format: a line
     for (let from = 0; from < block.length; from += 16_000) {
       const isLast = from + 16_000 >= block.length;
       const type = from === 0 ? HEADERS : CONTINUATION;
@@ -219,6 +221,27 @@ suite('the HTTP/2 of the API server', () => {
     }
     assert.match(await answer(client, 3), /limit is/);
     client.close();
+  });
+
+  test('large bodies on one connection wait for their turn, and all are answered', TIMEOUT, async () => {
+    const session = connect(url, { maxSessionMemory: 500 });
+    const body = Buffer.alloc(HTTP_LIMITS.maxBodyBytes);
+    const send = async (path: string, more: Record<string, string> = {}): Promise<number> => {
+      const stream = session.request({ ':method': 'POST', ':path': path, ...more }).end(body);
+      let sizeBytes = 0;
+      for await (const chunk of stream) sizeBytes += (chunk as Buffer).length;
+      return sizeBytes;
+    };
+    // Bodies that no handler reads must not hold up the others.
+    for (let i = 0; i < 15; i++) send('/wait').catch(() => undefined);
+    const announced = { 'content-length': String(body.length) };
+    const sizes = await Promise.all(Array.from({ length: 30 }, (_, i) => send('/echo', i % 2 === 0 ? announced : {})));
+    assert.deepEqual(sizes, Array(30).fill(body.length));
+    const before = aborted;
+    session.destroy();
+    await eventually('the waiting requests are aborted', () => aborted === before + 15 || undefined, {
+      timeoutMs: 5_000,
+    });
   });
 
   test('an answer before the end of the request resets the stream without an error', TIMEOUT, async () => {
