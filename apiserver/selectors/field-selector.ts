@@ -1,4 +1,5 @@
 import { badRequest } from '../errors.ts';
+import { groupBy } from '../scheme/lists.ts';
 
 export interface FieldRequirement {
   readonly field: string;
@@ -26,7 +27,36 @@ export function requiredValue(selector: FieldSelector, field: string): string | 
 
 /** `textOf` answers the text of a field; a missing one is ''. */
 export function matchesFields(selector: FieldSelector, textOf: (field: string) => string): boolean {
-  return selector.every(({ field, equal, value }) => (textOf(field) === value) === equal);
+  if (selector.length <= FEW_TERMS)
+    return selector.every(({ field, equal, value }) => (textOf(field) === value) === equal);
+  return rulesOf(selector).every(({ field, required, excluded }) => {
+    const text = textOf(field);
+    return !excluded.has(text) && (required.size === 0 || (required.size === 1 && required.has(text)));
+  });
+}
+
+const FEW_TERMS = 8;
+
+/** All requirements on one field. A kind has few fields, so the cost for each object does not grow with the selector. */
+interface Rule {
+  readonly field: string;
+  readonly required: ReadonlySet<string>;
+  readonly excluded: ReadonlySet<string>;
+}
+
+const knownRules = new WeakMap<FieldSelector, readonly Rule[]>();
+
+function rulesOf(selector: FieldSelector): readonly Rule[] {
+  let rules = knownRules.get(selector);
+  if (rules === undefined) {
+    rules = [...groupBy(selector, ({ field }) => field)].map(([field, terms]) => ({
+      field,
+      required: new Set(terms.filter(({ equal }) => equal).map(({ value }) => value)),
+      excluded: new Set(terms.filter(({ equal }) => !equal).map(({ value }) => value)),
+    }));
+    knownRules.set(selector, rules);
+  }
+  return rules;
 }
 
 function splitTerms(text: string): readonly string[] {

@@ -1,5 +1,5 @@
 import { badRequest } from '../errors.ts';
-import { isAmong } from '../scheme/lists.ts';
+import { ownOf } from '../scheme/json.ts';
 import { labelValue, qualifiedName } from '../scheme/names.ts';
 
 type Operator = 'in' | 'notin' | 'exists' | '!' | 'gt' | 'lt';
@@ -31,29 +31,66 @@ export const labelRequirements = (text: string): readonly LabelRequirement[] =>
  */
 export function parseLabelSelector(text: string): LabelSelector {
   if (text.trim() === '') return EVERYTHING;
-  const requirements = new Parser(text).requirements();
-  return {
-    everything: false,
-    matches: (labels) => requirements.every((requirement) => satisfies(requirement, labels)),
+  const rules = rulesOf(new Parser(text).requirements());
+  const all = [...rules];
+  const requiredCount = all.filter(([, { isRequired }]) => isRequired).length;
+  const byRules = (labels: Labels): boolean => all.every(([key, rule]) => satisfies(rule, ownOf(labels, key)));
+  // The cost for each object of a list must not grow with the selector.
+  const byLabels = (labels: Labels): boolean => {
+    let found = 0;
+    for (const [key, value] of Object.entries(labels)) {
+      const rule = rules.get(key);
+      if (rule !== undefined && !satisfies(rule, value)) return false;
+      if (rule?.isRequired === true) found++;
+    }
+    return found === requiredCount;
   };
+  return { everything: false, matches: rules.size <= FEW_KEYS ? byRules : byLabels };
 }
 
-function satisfies({ key, operator, values }: LabelRequirement, labels: Labels): boolean {
-  const value = Object.hasOwn(labels, key) ? labels[key] : undefined;
-  switch (operator) {
-    case 'in':
-      return value !== undefined && isAmong(values, value);
-    case 'notin':
-      return value === undefined || !isAmong(values, value);
-    case 'exists':
-      return value !== undefined;
-    case '!':
-      return value === undefined;
-    case 'gt':
-      return isInteger(value) && Number(value) > Number(values[0]);
-    case 'lt':
-      return isInteger(value) && Number(value) < Number(values[0]);
+const FEW_KEYS = 8;
+
+/** All requirements of a selector on one key. */
+interface Rule {
+  isRequired: boolean;
+  isForbidden: boolean;
+  /** Undefined: any value. */
+  allowed: ReadonlySet<string> | undefined;
+  readonly excluded: Set<string>;
+  above: number | undefined;
+  below: number | undefined;
+}
+
+function rulesOf(requirements: readonly LabelRequirement[]): ReadonlyMap<string, Rule> {
+  const rules = new Map<string, Rule>();
+  for (const { key, operator, values } of requirements) {
+    const rule: Rule = rules.get(key) ?? {
+      isRequired: false,
+      isForbidden: false,
+      allowed: undefined,
+      excluded: new Set(),
+      above: undefined,
+      below: undefined,
+    };
+    rules.set(key, rule);
+    const bound = Number(values[0]);
+    rule.isRequired ||= operator !== 'notin' && operator !== '!';
+    rule.isForbidden ||= operator === '!';
+    if (operator === 'in') rule.allowed = new Set(values.filter((value) => rule.allowed?.has(value) ?? true));
+    else if (operator === 'notin') for (const value of values) rule.excluded.add(value);
+    else if (operator === 'gt') rule.above = Math.max(bound, rule.above ?? bound);
+    else if (operator === 'lt') rule.below = Math.min(bound, rule.below ?? bound);
   }
+  return rules;
+}
+
+function satisfies(rule: Rule, value: string | undefined): boolean {
+  if (value === undefined) return !rule.isRequired;
+  if (rule.isForbidden || rule.allowed?.has(value) === false || rule.excluded.has(value)) return false;
+  const { above = Number.NEGATIVE_INFINITY, below = Number.POSITIVE_INFINITY } = rule;
+  return (
+    (rule.above ?? rule.below) === undefined || (isInteger(value) && Number(value) > above && Number(value) < below)
+  );
 }
 
 const isInteger = (text: string | undefined): text is string => text !== undefined && /^[+-]?\d+$/.test(text);
