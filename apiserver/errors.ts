@@ -239,7 +239,7 @@ export function invalid(
   found: readonly FieldError[],
 ): ApiError {
   largeQuotes.clear();
-  const errors = firstErrors(found);
+  const errors = firstThatFit(found, ({ field, message }) => field.length + message.length);
   // Each text appears once, however many causes have it (field.ErrorList.ToAggregate).
   const texts = [...new Set(errors.map((e) => `${e.field}: ${e.message}`))];
   if (errors.length < found.length) texts.push(`and ${found.length - errors.length} more errors`);
@@ -256,15 +256,16 @@ export function invalid(
 /** Bounds of one Status. Without them a body of 3 MB could cause a response of gigabytes. */
 export const STATUS_LIMITS = { maxCauses: 1000, maxCharacters: 1024 * 1024 } as const;
 
-/** The errors that fit into one Status; at least the first. */
-function firstErrors(errors: readonly FieldError[]): readonly FieldError[] {
+/** Returns the errors that fit into one Status; at least the first. `lengthOf`: the characters of an error. */
+export function firstThatFit<T>(errors: Iterable<T>, lengthOf: (error: T) => number): readonly T[] {
+  const first: T[] = [];
   let characters = 0;
-  const end = errors.findIndex(({ field, message }, i) => {
-    const isFull = i >= STATUS_LIMITS.maxCauses || characters > STATUS_LIMITS.maxCharacters;
-    characters += field.length + message.length;
-    return isFull;
-  });
-  return end < 0 ? errors : errors.slice(0, end);
+  for (const error of errors) {
+    first.push(error);
+    characters += lengthOf(error);
+    if (first.length >= STATUS_LIMITS.maxCauses || characters > STATUS_LIMITS.maxCharacters) break;
+  }
+  return first;
 }
 
 /**

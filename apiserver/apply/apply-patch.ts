@@ -49,7 +49,7 @@ export function applyPatch(
 }
 
 function checkPatch(kind: ManagedKind, patch: KubeObject): void {
-  const { apiVersion = '', kind: name = '' } = patch;
+  const [apiVersion, name] = [textAt(patch, 'apiVersion'), textAt(patch, 'kind')];
   const type = `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${name}`;
   if (apiVersion !== kind.apiVersion || name !== kind.kind) throw badRequest(`invalid object type: ${type}`);
   if (isObject(patch.metadata) && (patch.metadata.managedFields ?? null) !== null)

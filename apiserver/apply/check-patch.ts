@@ -1,7 +1,18 @@
-import { writeJson } from '../scheme/exact-json.ts';
+import { firstThatFit } from '../errors.ts';
+import { goSyntax, goText, goTypeOf } from '../scheme/go-values.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
-import { fieldSchema, formBySchema, formOf, ItemError, isAtomic, itemElement, itemSchema, listKeys } from './parts.ts';
+import {
+  fieldSchema,
+  formBySchema,
+  formOf,
+  ItemError,
+  isAtomic,
+  itemElement,
+  itemSchema,
+  listKeys,
+  RAW_EXTENSION,
+} from './parts.ts';
 import { elementText, fieldElement } from './path-element.ts';
 
 /**
@@ -11,7 +22,7 @@ import { elementText, fieldElement } from './path-element.ts';
 export function patchFaults(schema: Schema, patch: JsonObject): readonly string[] {
   const faults: string[] = [];
   check(schema, patch, '', faults);
-  return faults;
+  return firstThatFit(faults, (fault) => fault.length);
 }
 
 function check(schema: Schema, value: Json, path: string, faults: string[]): void {
@@ -62,9 +73,10 @@ function checkItems(schema: Schema, list: readonly Json[], path: string, faults:
   }
 }
 
-/** Texts and numbers alike are taken: quantities, moments, what no schema describes. */
+/** Reports whether any value is accepted: quantities, times, raw JSON, and what no schema describes. */
 const isUntyped = (schema: Schema): boolean => {
-  const { type, properties, additionalProperties } = shapeOf(schema);
+  const { name, type, properties, additionalProperties } = shapeOf(schema);
+  if (name === RAW_EXTENSION) return true;
   return type === undefined && properties === undefined && additionalProperties === undefined;
 };
 
@@ -82,27 +94,4 @@ function scalarFault({ type, format }: Schema, value: Json): string | undefined 
   return isObject(value) || isArray(value) ? `expected any scalar, got ${goValue(value)}` : undefined;
 }
 
-function goTypeOf(value: Json): string {
-  if (isArray(value)) return '[]interface {}';
-  if (isObject(value)) return 'map[string]interface {}';
-  if (typeof value === 'boolean') return 'bool';
-  return typeof value === 'string' ? 'string' : Number.isInteger(value) ? 'int64' : 'float64';
-}
-
-const goValue = (value: Json): string => `&{${isObject(value) || isArray(value) ? goMap(value) : String(value)}}`;
-
-/** Go's %#v. */
-function goSyntax(value: Json): string {
-  if (isArray(value)) return `[]interface {}{${value.map(goSyntax).join(', ')}}`;
-  if (!isObject(value)) return value === null ? 'interface {}(nil)' : writeJson(value);
-  const names = Object.keys(value).sort();
-  return `map[string]interface {}{${names.map((name) => `${writeJson(name)}:${goSyntax(value[name] as Json)}`).join(', ')}}`;
-}
-
-/** Go's %v of maps and lists. */
-export function goMap(value: Json): string {
-  if (isArray(value)) return `[${value.map(goMap).join(' ')}]`;
-  if (!isObject(value)) return typeof value === 'string' ? value : value === null ? '<nil>' : writeJson(value);
-  const names = Object.keys(value).sort();
-  return `map[${names.map((name) => `${name}:${goMap(value[name] as Json)}`).join(' ')}]`;
-}
+const goValue = (value: Json): string => `&{${goText(value)}}`;

@@ -52,6 +52,8 @@ function wholeSet(schema: Schema, value: Json): FieldSet {
   return set;
 }
 
+const MAX_SHORTCUT_DEPTH = 8;
+
 class Walk {
   readonly found: Comparison = { removed: fieldSet(), modified: fieldSet(), added: fieldSet() };
   readonly #path: PathElement[] = [];
@@ -90,7 +92,8 @@ class Walk {
 
   #field(schema: Schema, name: string, before: Json | undefined, after: Json | undefined): void {
     // Most fields are equal, which can be seen without their schema and without names for the items of lists.
-    if (before !== undefined && after !== undefined && sameJson(before, after)) return;
+    // Each level would compare the same values again, so this is done near the top only.
+    if (this.#path.length < MAX_SHORTCUT_DEPTH && sameJson(before, after)) return;
     this.#below(fieldElement(name), fieldSchema(schema, name) ?? {}, before, after);
   }
 

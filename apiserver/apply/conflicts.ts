@@ -1,5 +1,5 @@
-import { ApiError, type StatusCause } from '../errors.ts';
-import { difference, type FieldSet, isEmpty, pathsOf, pathText } from './field-set.ts';
+import { ApiError, firstThatFit, type StatusCause } from '../errors.ts';
+import { countPaths, difference, type FieldSet, isEmpty, pathsOf, pathText } from './field-set.ts';
 import type { Manager } from './managers.ts';
 import type { Conflict } from './ownership.ts';
 
@@ -11,19 +11,34 @@ export const withoutAllowed = (conflicts: readonly Conflict[], allowed: FieldSet
 
 /** 409 with a cause a field. Source: managedfields NewConflictError. */
 export function conflictError(conflicts: readonly Conflict[]): ApiError {
-  const found = conflicts
-    .map(({ manager, fields }) => ({ name: managerText(manager), paths: pathsOf(fields).map(pathText) }))
-    .sort((a, b) => (a.name < b.name ? -1 : 1));
-  const causes: StatusCause[] = found.flatMap(({ name, paths }) =>
-    paths.map((field) => ({ reason: 'FieldManagerConflict', message: `conflict with ${name}`, field })),
-  );
+  const found = firstThatFit(conflictingFields(conflicts), ({ name, field }) => name.length + field.length);
+  const causes: StatusCause[] = found.map(({ name, field }) => ({
+    reason: 'FieldManagerConflict',
+    message: `conflict with ${name}`,
+    field,
+  }));
+  const count = conflicts.reduce((sum, { fields }) => sum + countPaths(fields), 0);
+  const lines = found.flatMap(({ name, field, isFirst }) => [
+    ...(isFirst ? [`conflicts with ${name}:`] : []),
+    `- ${field}`,
+  ]);
+  if (found.length < count) lines.push(`and ${count - found.length} more`);
   const text =
-    causes.length === 1
-      ? `1 conflict: ${causes[0]?.message}: ${causes[0]?.field}`
-      : `${causes.length} conflicts: ${found
-          .flatMap(({ name, paths }) => [`conflicts with ${name}:`, ...paths.map((path) => `- ${path}`)])
-          .join('\n')}`;
+    count === 1 ? `1 conflict: ${causes[0]?.message}: ${causes[0]?.field}` : `${count} conflicts: ${lines.join('\n')}`;
   return new ApiError(409, 'Conflict', `Apply failed with ${text}`, { causes });
+}
+
+function* conflictingFields(
+  conflicts: readonly Conflict[],
+): Generator<{ readonly name: string; readonly field: string; readonly isFirst: boolean }> {
+  const named = conflicts.map(({ manager, fields }) => ({ name: managerText(manager), fields }));
+  for (const { name, fields } of named.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+    let isFirst = true;
+    for (const path of pathsOf(fields)) {
+      yield { name, field: pathText(path), isFirst };
+      isFirst = false;
+    }
+  }
 }
 
 function managerText({ manager, subresource, operation, apiVersion }: Manager): string {

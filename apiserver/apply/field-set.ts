@@ -1,5 +1,5 @@
 import { isObject, type Json, type JsonObject } from '../scheme/json.ts';
-import { compareElements, elementText, type PathElement, readElement } from './path-element.ts';
+import { elementText, type PathElement, readElement, sortElements } from './path-element.ts';
 
 /**
  * A set of fields, as a tree in the very form of FieldsV1: what managedFields holds needs no decoding. Below a step
@@ -16,9 +16,16 @@ export const NO_FIELDS: FieldSet = Object.freeze({});
 const LEAF: FieldSet = NO_FIELDS;
 const SELF = '.';
 
+/** Sets with many elements. V8 lists all keys of a large object even to find its first one. */
+const large = new WeakSet<FieldSet>();
+const LARGE_ELEMENTS = 64;
+
 export function isEmpty(set: FieldSet): boolean {
-  for (const _ in set) return false;
-  return true;
+  if (set === NO_FIELDS) return true;
+  if (large.has(set)) return false;
+  const { length } = Object.keys(set);
+  if (length > LARGE_ELEMENTS) large.add(set);
+  return length === 0;
 }
 
 const isMember = (node: FieldSet): boolean => node[SELF] !== undefined || isEmpty(node);
@@ -40,32 +47,19 @@ export function fieldSet(...paths: readonly (readonly PathElement[])[]): FieldSe
  */
 export function insert(set: FieldSet, path: readonly PathElement[], inner: FieldSet = LEAF): void {
   let node = set as Building;
-  for (const [i, element] of path.entries()) {
+  const last = path.length - 1;
+  for (let i = 0; i < last; i++) {
+    const element = path[i] as PathElement;
     const next = node[element];
-    const isLast = i === path.length - 1;
-    if (next === undefined) {
-      addPath(node, path, i, inner);
-      return;
-    }
-    if (isLast) {
-      if (!isEmpty(next)) (next as Building)[SELF] = LEAF;
-      return;
-    }
-    // The field was in the set by itself; with others below it that must be said.
-    if (isEmpty(next)) (next as Building)[SELF] = LEAF;
-    node = next as Building;
+    // A field that was in the set by itself stays in it when it gets others below it.
+    if (next === undefined || next === LEAF) node[element] = next === LEAF ? { [SELF]: LEAF } : {};
+    node = node[element] as Building;
   }
-}
-
-function addPath(node: Building, path: readonly PathElement[], from: number, inner: FieldSet): void {
-  let place = node;
-  for (let i = from; i < path.length - 1; i++) {
-    const next: Building = {};
-    place[path[i] as PathElement] = next;
-    place = next;
-  }
-  // A leaf may get fields below it later.
-  place[path[path.length - 1] as PathElement] = inner === LEAF ? {} : inner;
+  const element = path[last];
+  if (element === undefined) return;
+  const known = node[element];
+  if (known === undefined) node[element] = inner;
+  else if (known !== LEAF) (known as Building)[SELF] = LEAF;
 }
 
 export function has(set: FieldSet, path: readonly PathElement[]): boolean {
@@ -94,6 +88,13 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   if (a === b || isEmpty(b)) return a;
   if (isEmpty(a)) return b;
   return mergeChildren(a, b, {});
+}
+
+/** The union of many sets. Adding them one by one would copy the growing result each time. */
+export function unionOf(sets: readonly FieldSet[]): FieldSet {
+  if (sets.length <= 1) return sets[0] ?? NO_FIELDS;
+  const half = sets.length >> 1;
+  return union(unionOf(sets.slice(0, half)), unionOf(sets.slice(half)));
 }
 
 function mergeChildren(a: FieldSet, b: FieldSet, out: Building): FieldSet {
@@ -135,11 +136,12 @@ export function isSameSet(a: FieldSet, b: FieldSet): boolean {
   return more === 0;
 }
 
-/** True when a path is in both sets. */
+/** True when a path is in both sets. The cost depends on `a` alone, so that many sets can be compared with one `b`. */
 export function overlaps(a: FieldSet, b: FieldSet): boolean {
-  for (const element in b) {
-    const [left, right] = [a[element], b[element] as FieldSet];
-    if (element === SELF || left === undefined) continue;
+  if (b === NO_FIELDS) return false;
+  for (const element in a) {
+    const [left, right] = [a[element] as FieldSet, b[element]];
+    if (element === SELF || right === undefined) continue;
     if ((isMember(left) && isMember(right)) || overlaps(left, right)) return true;
   }
   return false;
@@ -183,24 +185,21 @@ function without(a: FieldSet, b: FieldSet, whole: boolean, out: Building): Field
 }
 
 /** Every path in the set: those of a level first, then those below them, each in the order of their steps. */
-export function pathsOf(set: FieldSet): readonly (readonly PathElement[])[] {
-  const paths: (readonly PathElement[])[] = [];
-  collect(set, [], paths);
-  return paths;
-}
-
-function collect(set: FieldSet, prefix: readonly PathElement[], paths: (readonly PathElement[])[]): void {
+export function* pathsOf(set: FieldSet, prefix: readonly PathElement[] = []): Generator<readonly PathElement[]> {
   const elements = elementsOf(set);
-  for (const element of elements) if (isMember(set[element] as FieldSet)) paths.push([...prefix, element]);
-  for (const element of elements) collect(set[element] as FieldSet, [...prefix, element], paths);
+  for (const element of elements) if (isMember(set[element] as FieldSet)) yield [...prefix, element];
+  for (const element of elements) yield* pathsOf(set[element] as FieldSet, [...prefix, element]);
 }
 
-function elementsOf(set: FieldSet): readonly PathElement[] {
-  const elements = Object.keys(set).filter((element) => element !== SELF);
-  if (elements.length < 2) return elements;
-  // Names have the order of their texts.
-  return elements.every((element) => element.startsWith('f:')) ? elements.sort() : elements.sort(compareElements);
+export function countPaths(set: FieldSet): number {
+  let count = 0;
+  for (const [element, node] of Object.entries(set))
+    if (element !== SELF) count += Number(isMember(node)) + countPaths(node);
+  return count;
 }
+
+const elementsOf = (set: FieldSet): readonly PathElement[] =>
+  sortElements(Object.keys(set).filter((element) => element !== SELF));
 
 /** A path as messages name it: `.spec.template.spec.containers[name="web"].image`. */
 export const pathText = (path: readonly PathElement[]): string => path.map(elementText).join('');

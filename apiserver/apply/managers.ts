@@ -1,5 +1,5 @@
 import { isArray, isObject, type JsonObject, type KubeObject, textAt } from '../scheme/json.ts';
-import { type FieldSet, isEmpty, NO_FIELDS, readFieldSet, union } from './field-set.ts';
+import { type FieldSet, isEmpty, NO_FIELDS, readFieldSet, unionOf } from './field-set.ts';
 import { storedSet } from './stored-set.ts';
 
 /** One entry of metadata.managedFields. */
@@ -28,27 +28,30 @@ export const isSameManager = (a: ManagerId, b: ManagerId): boolean =>
   a.subresource === b.subresource &&
   (a.operation === 'Apply' || a.apiVersion === b.apiVersion);
 
+/** A text that is equal for entries that are one manager. */
+export const managerKey = ({ manager, operation, subresource, apiVersion }: ManagerId): string =>
+  JSON.stringify([manager, operation, subresource, operation === 'Apply' ? '' : apiVersion]);
+
 /** The managers in the metadata of a stored object. Their sets are in their one form already. */
 export const storedManagers = (object: KubeObject): readonly Manager[] =>
   entriesOf(object).map((entry) => managerOf(entry, (entry['fieldsV1'] ?? NO_FIELDS) as FieldSet));
 
 /** The managers that a client sent; undefined when they cannot be read. Source: managedfields DecodeManagedFields. */
 export function sentManagers(object: KubeObject): readonly Manager[] | undefined {
-  const managers: Manager[] = [];
+  const managers = new Map<string, Manager>();
   for (const entry of entriesOf(object)) {
     const { operation, fieldsType, apiVersion } = entry;
     const isReadable = (operation === 'Apply' || operation === 'Update') && fieldsType === 'FieldsV1' && apiVersion;
     if (!isReadable) return undefined;
     try {
       const { entry: _, ...manager } = managerOf(entry, readFieldSet(entry['fieldsV1']));
-      const same = managers.findIndex((other) => isSameManager(other, manager));
-      managers.splice(same < 0 ? managers.length : same, 1, manager);
+      managers.set(managerKey(manager), manager);
     } catch (error) {
       if (error instanceof SyntaxError) return undefined;
       throw error;
     }
   }
-  return managers;
+  return [...managers.values()];
 }
 
 function entriesOf(object: KubeObject): readonly JsonObject[] {
@@ -115,20 +118,35 @@ export function capUpdaters(managers: readonly Manager[]): readonly Manager[] {
   const updaters = managers.filter(({ operation }) => operation === 'Update').sort(byAge);
   if (updaters.length <= MAX_UPDATERS) return managers;
   const result = new Set(managers);
-  const firsts = new Map<string, Manager>();
+  const ancient = (apiVersion: string): ManagerId => ({
+    manager: ANCIENT,
+    operation: 'Update',
+    apiVersion,
+    subresource: '',
+  });
+  const earlier = new Map(
+    updaters.filter((one) => isSameManager(one, ancient(one.apiVersion))).map((one) => [one.apiVersion, one]),
+  );
+  const buckets = new Map<string, Manager[]>();
+  let excess = updaters.length - MAX_UPDATERS;
   for (const manager of updaters) {
-    if (result.size <= managers.length - (updaters.length - MAX_UPDATERS)) break;
-    const { apiVersion, time } = manager;
-    const first = firsts.get(apiVersion);
-    if (first === undefined) {
-      firsts.set(apiVersion, manager);
-      continue;
+    if (excess === 0) break;
+    const bucket = buckets.get(manager.apiVersion);
+    if (bucket === undefined) buckets.set(manager.apiVersion, [manager]);
+    else {
+      bucket.push(manager);
+      excess--;
     }
-    const id: ManagerId = { manager: ANCIENT, operation: 'Update', apiVersion, subresource: '' };
-    const before = [...result].find((other) => other !== manager && isSameManager(other, id)) ?? first;
-    result.delete(before);
-    result.delete(manager);
-    result.add({ ...id, time, fields: union(before.fields, manager.fields) });
+  }
+  for (const [apiVersion, bucket] of buckets) {
+    if (bucket.length < 2) continue;
+    const merged = [...new Set([...bucket, earlier.get(apiVersion)])].filter((one) => one !== undefined);
+    for (const manager of merged) result.delete(manager);
+    result.add({
+      ...ancient(apiVersion),
+      time: bucket.at(-1)?.time,
+      fields: unionOf(merged.map(({ fields }) => fields)),
+    });
   }
   return [...result];
 }

@@ -36,7 +36,7 @@ function mergeLists(schema: Schema, live: Json, patch: Json): Json | undefined {
   const merged: Json[] = [];
   for (const element of mergedOrder([...under.keys()], [...over.keys()])) {
     const [old = [], next] = [under.get(element), over.get(element)?.[0]];
-    if (next === undefined) merged.push(...old);
+    if (next === undefined) for (const item of old) merged.push(item);
     else {
       // Items that share a name are replaced together.
       const value = mergeValues(itemSchema(schema), old.length === 1 ? old[0] : undefined, next);

@@ -1,4 +1,4 @@
-import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
+import { isArray, isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
 import { keyElement, type PathElement, valueElement } from './path-element.ts';
 
@@ -11,7 +11,7 @@ export type Form = 'map' | 'list' | 'whole';
 
 /** The schema of parts that a schema does not describe: maps by field, all else as a whole. */
 const UNKNOWN: Schema = Object.freeze({});
-const RAW_EXTENSION = 'io.k8s.apimachinery.pkg.runtime.RawExtension';
+export const RAW_EXTENSION = 'io.k8s.apimachinery.pkg.runtime.RawExtension';
 
 /** Undefined for null and for what is absent: it takes the form of the value that it is compared with. */
 export function formOf(value: Json | undefined): Form | undefined {
@@ -83,8 +83,8 @@ function keyedElement(schema: Schema, keys: readonly string[], item: Json): Path
   if (!isObject(item)) throw new ItemError('associative list with keys may not have non-map elements');
   const found: [string, Json][] = [];
   for (const key of keys) {
-    const { default: byDefault, unset } = shapeOf(schema).properties?.[key] ?? {};
-    const value = item[key] ?? byDefault ?? unset;
+    const { default: byDefault, unset } = ownOf(shapeOf(schema).properties ?? {}, key) ?? {};
+    const value = ownOf(item, key) ?? byDefault ?? unset;
     // Without this key it is another item than with it.
     if (value !== undefined && value !== null) found.push([key, value]);
   }

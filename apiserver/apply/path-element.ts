@@ -11,8 +11,10 @@ export type PathElement = string;
 /** Steps to fields by the fields' names: the same ones are taken for every object. */
 const known = new Map<string, PathElement>();
 const MAX_KNOWN = 16_384;
+const MAX_KNOWN_LENGTH = 128;
 
 export function fieldElement(name: string): PathElement {
+  if (name.length > MAX_KNOWN_LENGTH) return `f:${name}`;
   let element = known.get(name);
   if (element === undefined) {
     if (known.size >= MAX_KNOWN) known.clear();
@@ -88,28 +90,30 @@ function valueText(value: Json): string {
 }
 
 const TYPES = 'fkvi';
-/**
- * One text without signs that come before a quote: such steps have the order of their own texts, and need no parsing.
- */
-const PLAIN = /^[kv]:(?:\{"[\w.-]+":)?"[\w./-]*"\}?$/;
 
 /**
- * The order in which FieldsV1 and messages have them: names, keys, values, indices. Source: fieldpath
- * PathElement.Compare.
+ * Sorts steps as FieldsV1 and messages have them: names, keys, values, indices. Source: fieldpath PathElement.Compare.
  */
-export function compareElements(a: PathElement, b: PathElement): number {
-  if (a === b) return 0;
-  const [typeA, typeB] = [a[0] as string, b[0] as string];
-  if (typeA !== typeB) return TYPES.indexOf(typeA) - TYPES.indexOf(typeB);
-  if (typeA === 'f') return a < b ? -1 : 1;
-  if (typeA === 'i') return Number(a.slice(2)) - Number(b.slice(2));
-  if (PLAIN.test(a) && PLAIN.test(b)) return a < b ? -1 : 1;
-  const [valueA, valueB] = [readJson(a.slice(2)), readJson(b.slice(2))];
-  return typeA === 'v' ? compareValues(valueA, valueB) : compareKeys(valueA as JsonObject, valueB as JsonObject);
+export function sortElements(elements: PathElement[]): readonly PathElement[] {
+  if (elements.length < 2 || elements.every((element) => element[0] === 'f')) return elements.sort();
+  return elements
+    .map((element) => {
+      const [type, text] = [element.charAt(0), element.slice(2)];
+      const value = type === 'f' ? text : readJson(text);
+      return {
+        element,
+        rank: TYPES.indexOf(type),
+        value,
+        keys: type === 'k' ? Object.entries(value as JsonObject) : [],
+      };
+    })
+    .sort((a, b) => a.rank - b.rank || compareKeys(a.keys, b.keys) || compareValues(a.value, b.value))
+    .map(({ element }) => element);
 }
 
-function compareKeys(a: JsonObject, b: JsonObject): number {
-  const [keysA, keysB] = [Object.entries(a), Object.entries(b)];
+type Keys = readonly (readonly [name: string, value: Json | undefined])[];
+
+function compareKeys(keysA: Keys, keysB: Keys): number {
   for (const [i, [name, value]] of keysA.entries()) {
     const other = keysB[i];
     if (other === undefined) return 1;
@@ -124,7 +128,7 @@ function compareValues(a: Json, b: Json): number {
   const [rankA, rankB] = [rankOf(a), rankOf(b)];
   if (rankA !== rankB) return rankA - rankB;
   if (typeof a === 'string') return compareTexts(a, b as string);
-  return Number(a) - Number(b);
+  return typeof a === 'object' || b === null || typeof b === 'object' ? 0 : Number(a > b) - Number(a < b);
 }
 
 const rankOf = (value: Json): number =>

@@ -1,6 +1,7 @@
 import type { KubeObject } from '../scheme/json.ts';
+import { groupBy } from '../scheme/lists.ts';
 import type { Schema } from '../scheme/schema.ts';
-import { contains, difference, type FieldSet, intersection, isEmpty, union } from './field-set.ts';
+import { contains, difference, type FieldSet, intersection, isEmpty, union, unionOf } from './field-set.ts';
 import { fieldsOf } from './fields-of.ts';
 import type { ManagedKind } from './managed-kind.ts';
 import { isSameManager, type Manager } from './managers.ts';
@@ -27,7 +28,7 @@ export function prune(kind: ManagedKind, merged: KubeObject, managers: readonly 
   return kind.inVersion(result, kind.apiVersion)?.object ?? merged;
 }
 
-/** Puts back what others manage, or the applier states anew; in its last version first. */
+/** Puts back what others manage, or the applier states again; in its last version first. */
 function addBackOwned(
   kind: ManagedKind,
   merged: KubeObject,
@@ -35,10 +36,10 @@ function addBackOwned(
   managers: readonly Manager[],
   firstVersion: string,
 ): KubeObject {
-  const owned = new Map<string, FieldSet>([[firstVersion, {}]]);
-  for (const { apiVersion, fields } of managers) owned.set(apiVersion, union(owned.get(apiVersion) ?? {}, fields));
+  const byVersion = groupBy(managers, ({ apiVersion }) => apiVersion);
   let result = pruned;
-  for (const [version, fields] of owned) {
+  for (const version of new Set([firstVersion, ...byVersion.keys()])) {
+    const fields = unionOf((byVersion.get(version) ?? []).map((manager) => manager.fields));
     const [whole, left] = [kind.inVersion(merged, version), kind.inVersion(result, version)];
     if (whole === undefined || left === undefined || isEmpty(fields)) continue;
     result = withOwned(whole.schema, whole.object, left.object, fields);

@@ -1,4 +1,4 @@
-import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
+import { isArray, isObject, type Json, type JsonObject, setOwn } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { below, type FieldSet, hasMember, isEmpty } from './field-set.ts';
 import { fieldSchema, isAtomic, isBare, isNamed, itemElement, itemSchema, listKeys } from './parts.ts';
@@ -25,7 +25,8 @@ function fromMap(schema: Schema, object: JsonObject, fields: FieldSet): Json {
     if (hasMember(fields, element)) continue;
     const inner = below(fields, element);
     hadMatches ||= !isEmpty(inner);
-    kept[name] = isEmpty(inner) ? value : emptied(value, removeFrom(fieldSchema(schema, name) ?? {}, value, inner));
+    const of = fieldSchema(schema, name) ?? {};
+    setOwn(kept, name, isEmpty(inner) ? value : emptied(value, removeFrom(of, value, inner)));
   }
   return hadMatches || !isBare(kept) ? kept : null;
 }

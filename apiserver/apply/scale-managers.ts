@@ -1,6 +1,6 @@
 import { difference, type FieldSet, fieldSet, has, isEmpty } from './field-set.ts';
 import { namedFields } from './managed-kind.ts';
-import { isSameManager, type Manager, withFields } from './managers.ts';
+import { type Manager, managerKey, withFields } from './managers.ts';
 import { fieldElement } from './path-element.ts';
 
 /**
@@ -29,19 +29,18 @@ export function managersAfterScale(
   apiVersion: string,
 ): readonly Manager[] {
   const replicas = fieldSet(pathOf(place));
-  const left = scale.filter(({ fields }) => has(fields, pathOf('spec.replicas')));
+  const owners = scale.filter(({ fields }) => has(fields, pathOf('spec.replicas')));
+  const left = new Map(owners.map((manager) => [managerKey(manager), manager]));
   const result: Manager[] = [];
   for (const manager of parents) {
-    const kept = left.findIndex((other) => isSameManager(other, manager));
-    if (kept >= 0 || !has(manager.fields, pathOf(place))) {
+    if (left.delete(managerKey(manager)) || !has(manager.fields, pathOf(place))) {
       result.push(manager);
-      if (kept >= 0) left.splice(kept, 1);
       continue;
     }
     const fields = difference(manager.fields, replicas);
     if (!isEmpty(fields)) result.push(withFields(manager, fields));
   }
   // The moment of a new manager is not recorded.
-  for (const manager of left) result.push({ ...withFields(manager, replicas), apiVersion, time: undefined });
+  for (const manager of left.values()) result.push({ ...withFields(manager, replicas), apiVersion, time: undefined });
   return result;
 }

@@ -1,9 +1,9 @@
 import type { JsonObject } from '../scheme/json.ts';
-import { shareFieldSet } from '../scheme/shared-field-sets.ts';
+import { fieldSetCharacters, shareFieldSet } from '../scheme/shared-field-sets.ts';
 import { type FieldSet, isSameSet, sorted } from './field-set.ts';
 
-/** How many sets are compared with a new one, and for how many managers. */
-const LIMITS = { sets: 4, managers: 256 } as const;
+/** How many sets are compared with a new one, for how many managers, and the largest set that is remembered. */
+const LIMITS = { sets: 4, managers: 256, characters: 32 * 1024 } as const;
 
 /** The last sets of a manager: what one program writes mostly has the same fields. */
 const recent = new Map<string, FieldSet[]>();
@@ -18,6 +18,7 @@ export function storedSet(fields: FieldSet, manager: string): JsonObject {
   const equal = known.find((set) => isSameSet(set, fields));
   if (equal !== undefined) return shareFieldSet(equal as JsonObject);
   const stored = shareFieldSet(sorted(fields) as JsonObject);
+  if (manager.length + fieldSetCharacters(stored) > LIMITS.characters) return stored;
   if (recent.size >= LIMITS.managers) recent.clear();
   recent.set(manager, [stored as FieldSet, ...known.slice(0, LIMITS.sets - 1)]);
   return stored;

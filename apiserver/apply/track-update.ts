@@ -7,6 +7,7 @@ import {
   isSameManager,
   type Manager,
   type ManagerId,
+  managerKey,
   sentManagers,
   setManagers,
   storedManagers,
@@ -76,7 +77,7 @@ function managersBefore(kind: ManagedKind, live: KubeObject | undefined, next: K
 }
 
 const areDistinct = (managers: readonly Manager[]): boolean =>
-  managers.every((manager, i) => managers.findIndex((other) => isSameManager(other, manager)) === i);
+  managers.length < 2 || new Set(managers.map(managerKey)).size === managers.length;
 
 /** `managedFields: [{}]`: all managers are to be forgotten. */
 const isReset = (sent: Json): boolean =>

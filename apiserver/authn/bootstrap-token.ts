@@ -52,7 +52,7 @@ function groupsOf(
 /** A time that cannot be read counts as past. */
 function hasExpired(expiration: string, nowMs: number): boolean {
   if (expiration === '') return false;
-  const read = readMoment(expiration, { isMicro: true });
+  const read = readMoment(expiration, { isMicro: false });
   return 'fault' in read || !(Date.parse(read.text) > nowMs);
 }
 

@@ -2,7 +2,7 @@ import type { CustomResourceDefinitionVersion, JSONSchemaProps } from '../api/ap
 import { goQuoted } from '../errors.ts';
 import type { Strategy, Subresource } from '../registry/definition.ts';
 import { applyDefaults, copyJson } from '../scheme/defaults.ts';
-import { isObject, type KubeObject } from '../scheme/json.ts';
+import { assignOwn, isObject, type KubeObject } from '../scheme/json.ts';
 import { evaluateRules } from './rule-evaluation.ts';
 import { type RuleNode, ruleTree } from './rule-tree.ts';
 import { scaleErrors, scaleStatusErrors, scaleSubresource } from './scale.ts';
@@ -84,7 +84,7 @@ const STATUS: Subresource = {
     const status = next['status'];
     const managedFields = next.metadata?.managedFields;
     for (const name of Object.keys(next)) delete next[name];
-    Object.assign(next, old);
+    assignOwn(next, old);
     const metadata = { ...old.metadata };
     if (managedFields === undefined) delete metadata.managedFields;
     else metadata.managedFields = managedFields;

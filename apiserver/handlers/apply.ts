@@ -2,9 +2,16 @@ import { applyPatch } from '../apply/apply-patch.ts';
 import { ApiError, badRequest, conflict } from '../errors.ts';
 import { managedView, writerOf } from '../registry/managed-fields.ts';
 import { groupResource } from '../registry/object-meta.ts';
-import { conform, type FieldValidation, parseBody } from '../scheme/decode.ts';
+import {
+  conform,
+  decodingCause,
+  type FieldValidation,
+  parseBody,
+  type WantedKind,
+  warningsOf,
+} from '../scheme/decode.ts';
 import { copyJson } from '../scheme/defaults.ts';
-import { isArray, isObject, type KubeObject, textAt } from '../scheme/json.ts';
+import { isObject, jsonTypeOf, type KubeObject, textAt } from '../scheme/json.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
 import { checkPlace } from './check-place.ts';
 import { objectReply, writeForms } from './object-reply.ts';
@@ -37,7 +44,7 @@ export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
     const applier = { ...writerOf(options, deps.clock.wallMs()), force };
     const applied = await withConversions(() => applyPatch(kind, live, copyJson(patch), applier));
     judge(call, faults, options.fieldValidation);
-    const { object } = conform(applied, shown.wanted, live && { known: live });
+    const object = decodeApplied(applied, shown.wanted, live);
     checkPlace(definition, object, { namespace, name });
     return stored === undefined ? object : view.write(stored, object);
   };
@@ -58,17 +65,31 @@ function readPatch(body: Buffer): { readonly patch: KubeObject; readonly faults:
     parsed = parseBody(body, 'yaml', '');
   } catch (error) {
     if (error instanceof ApiError) {
-      const why = error.message.replace(/^.*json parse error: /, '');
+      const why = error.message.replace(/^.*?json parse error: /, '');
       throw badRequest(`error decoding YAML: error converting YAML to JSON: ${why}`);
     }
     throw error;
   }
+  if (parsed.value === null) return { patch: {}, faults: [] };
   if (!isObject(parsed.value)) {
-    const found = isArray(parsed.value) ? 'array' : typeof parsed.value === 'boolean' ? 'bool' : typeof parsed.value;
+    const found = jsonTypeOf(parsed.value);
     const why = `json: cannot unmarshal ${found} into Go value of type map[string]interface {}`;
     throw badRequest(`error decoding YAML: error unmarshaling JSON: while decoding JSON: ${why}`);
   }
   return { patch: parsed.value, faults: parsed.faults };
+}
+
+/** Errors: ApiError 400; for a built-in kind 500, as kube-apiserver reports a value that does not fit its Go type. */
+function decodeApplied(applied: KubeObject, wanted: WantedKind, live: KubeObject | undefined): KubeObject {
+  try {
+    return conform(applied, wanted, live && { known: live }).object;
+  } catch (error) {
+    if (!(error instanceof ApiError) || !wanted.builtIn) throw error;
+    const type = `${wanted.group}/${wanted.version}, Kind=${wanted.kind}`;
+    const what = `${textAt(applied, 'metadata', 'namespace')}/${textAt(applied, 'metadata', 'name')}; ${type}`;
+    const why = `unable to convert unstructured object to ${type}: ${decodingCause(error)}`;
+    throw new ApiError(500, '', `failed to convert new object (${what}) to proper version: ${why}`);
+  }
 }
 
 /** A new object has no identity yet. Errors: ApiError 409. */
@@ -84,5 +105,5 @@ function judge({ context }: ResourceCall, faults: readonly string[], fieldValida
   if (faults.length === 0 || fieldValidation === 'Ignore') return;
   const text = `error strict decoding YAML: error converting YAML to JSON: ${faults.join(', ')}`;
   if (fieldValidation === 'Strict') throw badRequest(text);
-  context.warn(text);
+  for (const warning of warningsOf(faults)) context.warn(warning);
 }

@@ -17,6 +17,8 @@ export interface Layout {
   readonly schema: Schema;
 }
 
+/** Strings such as `yes` and `0644` are quoted, because Kubernetes' clients read YAML 1.1. */
+const YAML_OPTIONS = { aliasDuplicateObjects: false, compat: 'yaml-1.1' } as const;
 const NEWLINE = Buffer.from('\n');
 
 /** An answer of one JSON document that is at hand. */
@@ -30,7 +32,7 @@ function lay(json: Buffer, { mediaType, pretty, schema }: Layout): Buffer {
   const small = json.length <= HANDLER_LIMITS.maxPrettyBytes;
   // Every JSON text is a YAML text: what is too long to be laid out stays as it is.
   if (mediaType === 'application/yaml' && json.length <= HANDLER_LIMITS.maxYamlBytes)
-    return Buffer.from(yaml().stringify(readJson(json.toString('utf8')), { aliasDuplicateObjects: false }));
+    return Buffer.from(yaml().stringify(readJson(json.toString('utf8')), YAML_OPTIONS));
   if (pretty && small) return Buffer.from(`${writeJson(readJson(json.toString('utf8')), 2)}\n`);
   return json.at(-1) === 0x0a ? json : Buffer.concat([json, NEWLINE]);
 }

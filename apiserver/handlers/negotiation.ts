@@ -1,4 +1,5 @@
 import { ApiError } from '../errors.ts';
+import { ownOf } from '../scheme/json.ts';
 
 /** The format of the answer. `as`: a form of the object other than its own kind. */
 export interface OutputForm {
@@ -92,7 +93,7 @@ const BODY_TYPES: Readonly<Record<string, BodyType>> = {
 
 /** How a body is written. Nothing means JSON. Errors: ApiError 415. */
 export function negotiateBody(contentType: string | undefined, builtIn: boolean): BodyType {
-  const found = BODY_TYPES[mediaTypeName(contentType)];
+  const found = ownOf(BODY_TYPES, mediaTypeName(contentType));
   if (found === undefined || (found === 'protobuf' && !builtIn)) {
     throw unsupportedMediaType(
       Object.keys(BODY_TYPES).filter((type) => type !== '' && (builtIn || !type.includes('protobuf'))),

@@ -1,32 +1,38 @@
 import type { Json } from '../scheme/json.ts';
-import { sameJson } from './json-patch.ts';
+
+/** Returns the merge key of an item, or the item itself in a list of scalars. */
+export type Identity = (item: Json) => Json;
 
 /**
- * Orders a merged list by `$setElementOrder`: elements named in `wanted` come in that order; those that only the server
- * has keep their order and their place relative to the named ones. `identity` is an element's merge key (or itself).
- * Source: strategicpatch normalizeElementOrder and mergeSortedSlice.
+ * Orders a merged list: the items that `wanted` names come in that order; those that only the server has keep their
+ * order and their place relative to the named ones. Source: strategicpatch normalizeElementOrder and mergeSortedSlice.
  */
 export function orderElements(
   merged: readonly Json[],
-  identity: (item: Json) => Json,
-  wanted: readonly Json[],
-  serverOrder: readonly Json[],
+  identity: Identity,
+  { wanted, server }: { readonly wanted: readonly Json[]; readonly server: readonly Json[] },
 ): Json[] {
-  const placeIn = (order: readonly Json[], item: Json): number => order.findIndex((id) => sameJson(id, identity(item)));
-  const named = merged.filter((item) => placeIn(wanted, item) >= 0);
-  const serverOnly = merged.filter((item) => placeIn(wanted, item) < 0);
-  named.sort((a, b) => placeIn(wanted, a) - placeIn(wanted, b));
-  serverOnly.sort((a, b) => placeIn(serverOrder, a) - placeIn(serverOrder, b));
+  const [wantedPlaces, serverPlaces] = [placesOf(wanted, identity), placesOf(server, identity)];
+  const inWanted = (item: Json): number => wantedPlaces.get(identity(item)) ?? -1;
+  const onServer = (item: Json): number => serverPlaces.get(identity(item)) ?? -1;
+  const named = merged.filter((item) => inWanted(item) >= 0).sort((a, b) => inWanted(a) - inWanted(b));
+  const serverOnly = merged.filter((item) => inWanted(item) < 0).sort((a, b) => onServer(a) - onServer(b));
   const result: Json[] = [];
   let i = 0;
   for (const item of named) {
-    const place = placeIn(serverOrder, item);
-    while (i < serverOnly.length && place >= 0) {
-      const left = placeIn(serverOrder, serverOnly[i] as Json);
-      if (left < 0 || left >= place) break;
-      result.push(serverOnly[i++] as Json);
+    for (; i < serverOnly.length; i++) {
+      const place = onServer(serverOnly[i] as Json);
+      if (place < 0 || place >= onServer(item)) break;
+      result.push(serverOnly[i] as Json);
     }
     result.push(item);
   }
-  return [...result, ...serverOnly.slice(i)];
+  return result.concat(serverOnly.slice(i));
+}
+
+/** Returns the index of the first item with each identity. */
+export function placesOf(items: readonly Json[], identity: Identity): Map<Json, number> {
+  const places = new Map<Json, number>();
+  for (const [i, item] of items.entries()) if (!places.has(identity(item))) places.set(identity(item), i);
+  return places;
 }

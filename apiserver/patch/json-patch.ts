@@ -1,168 +1,164 @@
 import { badRequest, patchDoesNotFit, tooLarge } from '../errors.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import { writeJson } from '../scheme/exact-json.ts';
-import { isArray, isObject, type Json, ownOf, setOwn } from '../scheme/json.ts';
+import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, ownOf, setOwn } from '../scheme/json.ts';
+import { SCHEME_LIMITS } from '../scheme/limits.ts';
 import { PATCH_LIMITS } from './limits.ts';
 
-interface Operation {
-  readonly op: string;
-  readonly path: readonly string[];
-  readonly from: readonly string[];
-  readonly value: Json | undefined;
-}
-
 /**
- * Applies a JSON patch (RFC 6902) to a private copy of `document`. Errors: ApiError 400 for a malformed patch, 413 for
- * too many operations, 422 when an operation (or a `test`) does not fit.
+ * Applies a JSON patch to a private copy of `document`, in the dialect of evanphx/json-patch v4, which Kubernetes uses.
+ * Unlike RFC 6902, it takes an absent member or `value` for null (so `replace` sets a member that is not set), and counts
+ * negative indices from the end. Errors: ApiError 400 for a malformed patch, 413 for too many operations, 422 when an
+ * operation fails.
  */
 export function applyJsonPatch(document: Json, patch: Json): Json {
   const operations = readOperations(patch);
-  const root: { value: Json } = { value: copyJson(document) };
-  let copiedBytes = 0;
-  for (const operation of operations) {
-    if (operation.op === 'copy') {
-      copiedBytes += writeJson(find(root.value, operation.from, 'copy')).length;
-      if (copiedBytes > PATCH_LIMITS.maxCopyBytes) throw patchDoesNotFit('the sum of copied bytes is too large');
-    }
-    applyOperation(root, operation);
-  }
-  return root.value;
+  const patched = new PatchedDocument(copyJson(document));
+  for (const operation of operations) patched.apply(operation);
+  checkDepth(patched.root);
+  return patched.root;
 }
 
-function readOperations(patch: Json): readonly Operation[] {
-  if (!isArray(patch)) throw badRequest('json: cannot unmarshal object into Go value of type jsonpatch.Patch');
-  if (patch.length > PATCH_LIMITS.maxJsonPatchOperations) {
-    throw tooLarge(
-      `Request entity too large: The allowed maximum operations in a JSON patch is ${PATCH_LIMITS.maxJsonPatchOperations}, got ${patch.length}`,
-    );
-  }
-  return patch.map((operation) => {
-    if (!isObject(operation)) throw badRequest('json: a JSON patch operation must be an object');
-    return {
-      op: String(operation['op']),
-      path: pointer(operation['path']),
-      from: operation['from'] === undefined ? [] : pointer(operation['from']),
-      value: operation['value'],
-    };
-  });
-}
-
-function pointer(text: Json | undefined): readonly string[] {
-  if (typeof text !== 'string') throw patchDoesNotFit('missing path');
-  if (text === '') return [];
-  if (!text.startsWith('/')) throw patchDoesNotFit(`path ${JSON.stringify(text)} does not start with /`);
-  return text
-    .slice(1)
+/** The names and indices of a JSON pointer. Text before the first slash is ignored. */
+export const pointerSteps = (pointer: string): string[] =>
+  pointer
     .split('/')
-    .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
+    .slice(1)
+    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+
+function readOperations(patch: Json): readonly JsonObject[] {
+  if (patch === null) return [];
+  const mismatch = (value: Json, type: string): Error =>
+    badRequest(`json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type jsonpatch.${type}`);
+  if (!isArray(patch)) throw mismatch(patch, 'Patch');
+  const operations = patch.map((operation) => {
+    if (operation !== null && !isObject(operation)) throw mismatch(operation, 'Operation');
+    return operation ?? {};
+  });
+  const { maxJsonPatchOperations: most } = PATCH_LIMITS;
+  if (operations.length <= most) return operations;
+  throw tooLarge(
+    `Request entity too large: The allowed maximum operations in a JSON patch is ${most}, got ${operations.length}`,
+  );
 }
 
-function applyOperation(root: { value: Json }, { op, path, from, value }: Operation): void {
-  switch (op) {
-    case 'add':
-      add(root, path, required(value, 'add'));
-      return;
-    case 'replace':
-      find(root.value, path, 'replace');
-      put(root, path, required(value, 'replace'));
-      return;
-    case 'remove':
-      remove(root, path);
-      return;
-    case 'move': {
-      const moved = find(root.value, from, 'move');
-      if (path.length > from.length && from.every((part, i) => path[i] === part)) {
-        throw patchDoesNotFit('a value cannot be moved into itself');
+/** A member of an object or an item of a list, which need not exist. */
+interface Place {
+  readonly parent: JsonObject | Json[];
+  readonly key: string;
+}
+
+class PatchedDocument {
+  root: Json;
+  #copiedBytes = 0;
+  #shiftedItems = 0;
+
+  constructor(root: Json) {
+    this.root = root;
+  }
+
+  apply(operation: JsonObject): void {
+    const { op, value = null } = operation;
+    const place = (field: 'path' | 'from'): Place => this.#placeOf(operation, field);
+    switch (op) {
+      case 'add':
+        this.#add(place('path'), copyJson(value));
+        return;
+      case 'remove':
+        this.#remove(place('path'));
+        return;
+      case 'replace':
+        if (operation['path'] !== '') replace(place('path'), copyJson(value));
+        else if (typeof value === 'object') this.root = copyJson(value);
+        else throw patchDoesNotFit('replace operation value must be object or array');
+        return;
+      case 'move': {
+        const moved = this.#remove(place('from'));
+        this.#add(place('path'), moved);
+        return;
       }
-      remove(root, from);
-      add(root, path, moved);
-      return;
+      case 'copy':
+        this.#add(place('path'), this.#copy(valueAt(place('from'))));
+        return;
+      case 'test':
+        if (sameJson(value, operation['path'] === '' ? this.root : valueAt(place('path')))) return;
+        throw patchDoesNotFit(`testing value ${operation['path']} failed: test failed`);
+      default:
+        throw patchDoesNotFit(`Unexpected kind: ${typeof op === 'string' ? op : 'unknown'}`);
     }
-    case 'copy':
-      add(root, path, copyJson(find(root.value, from, 'copy')));
-      return;
-    case 'test':
-      if (!sameJson(lookup(root.value, path) ?? null, value ?? null)) {
-        throw patchDoesNotFit(`testing value /${path.join('/')} failed: test failed`);
-      }
-      return;
-    default:
-      throw patchDoesNotFit(`Unexpected kind: ${op}`);
+  }
+
+  #placeOf(operation: JsonObject, field: 'path' | 'from'): Place {
+    const { op, [field]: pointer } = operation;
+    if (typeof pointer !== 'string') throw patchDoesNotFit(`${op} operation failed to decode ${field}: missing value`);
+    const steps = pointerSteps(pointer);
+    const key = steps.pop();
+    let parent: Json | undefined = this.root;
+    for (const step of steps) {
+      if (isArray(parent)) parent = parent[indexOf(step, parent.length) ?? -1];
+      else parent = isObject(parent) ? ownOf(parent, step) : undefined;
+    }
+    if (key !== undefined && (isArray(parent) || isObject(parent))) return { parent, key };
+    const shown = op === 'add' || op === 'remove' ? `"${pointer}"` : pointer;
+    throw patchDoesNotFit(`${op} operation does not apply: doc is missing path: ${shown}: missing value`);
+  }
+
+  #add({ parent, key }: Place, value: Json): void {
+    if (!isArray(parent)) setOwn(parent, key, value);
+    else if (key === '-') parent.push(value);
+    else parent.splice(this.#shift(parent, checkedIndex(key, parent.length + 1)), 0, value);
+  }
+
+  #remove(place: Place): Json {
+    const { parent, key } = place;
+    const value = valueAt(place);
+    if (isArray(parent)) parent.splice(this.#shift(parent, checkedIndex(key, parent.length)), 1);
+    else if (ownOf(parent, key) !== undefined) delete parent[key];
+    else throw patchDoesNotFit(`Unable to remove nonexistent key: ${key}: missing value`);
+    return value;
+  }
+
+  /** Counts the items behind `index`, which have to move, and returns `index`. */
+  #shift(list: readonly Json[], index: number): number {
+    this.#shiftedItems += list.length - index;
+    if (this.#shiftedItems <= PATCH_LIMITS.maxShiftedItems) return index;
+    throw tooLarge('Request entity too large: the JSON patch has too many operations on long lists');
+  }
+
+  #copy(value: Json): Json {
+    checkDepth(value);
+    this.#copiedBytes += Buffer.byteLength(writeJson(value));
+    if (this.#copiedBytes <= PATCH_LIMITS.maxCopyBytes) return copyJson(value);
+    throw patchDoesNotFit('the sum of copied bytes is too large');
   }
 }
 
-const required = (value: Json | undefined, op: string): Json => {
-  if (value === undefined) throw patchDoesNotFit(`${op} operation without a value`);
-  return copyJson(value);
-};
+const valueAt = ({ parent, key }: Place): Json =>
+  (isArray(parent) ? parent[checkedIndex(key, parent.length)] : ownOf(parent, key)) ?? null;
 
-function lookup(document: Json, path: readonly string[]): Json | undefined {
-  let current: Json | undefined = document;
-  for (const part of path) {
-    if (isArray(current)) current = current[index(part, current.length - 1)];
-    else if (isObject(current)) current = ownOf(current, part);
-    else return undefined;
-  }
-  return current;
+function replace({ parent, key }: Place, value: Json): void {
+  if (isArray(parent)) parent[checkedIndex(key, parent.length)] = value;
+  else setOwn(parent, key, value);
 }
 
-function find(document: Json, path: readonly string[], op: string): Json {
-  const found = lookup(document, path);
-  if (found === undefined)
-    throw patchDoesNotFit(`${op} operation does not apply: doc is missing key: ${pathText(path)}: missing value`);
-  return found;
+/** Returns the index that a step names among `count` places, or undefined. */
+function indexOf(step: string, count: number): number | undefined {
+  if (!/^[+-]?\d+$/.test(step)) return undefined;
+  const index = Number(step) < 0 ? count + Number(step) : Number(step);
+  return index >= 0 && index < count ? index : undefined;
 }
 
-const pathText = (path: readonly string[]): string =>
-  path.map((part) => `/${part.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
-
-/** The container of the last part of a path. */
-function parentOf(root: { value: Json }, path: readonly string[], op: string): Json {
-  const parent = lookup(root.value, path.slice(0, -1));
-  if (parent === undefined || parent === null)
-    throw patchDoesNotFit(`${op} operation does not apply: doc is missing path: "${pathText(path)}": missing value`);
-  return parent;
+function checkedIndex(step: string, count: number): number {
+  const index = indexOf(step, count);
+  if (index === undefined) throw patchDoesNotFit(`Unable to access invalid index: ${step}: invalid index referenced`);
+  return index;
 }
 
-function add(root: { value: Json }, path: readonly string[], value: Json): void {
-  if (path.length === 0) {
-    root.value = value;
-    return;
-  }
-  const parent = parentOf(root, path, 'add');
-  const last = path.at(-1) as string;
-  if (isArray(parent)) parent.splice(last === '-' ? parent.length : index(last, parent.length), 0, value);
-  else if (isObject(parent)) setOwn(parent, last, value);
-  else throw patchDoesNotFit(`add operation does not apply: doc is missing path: "${pathText(path)}": missing value`);
-}
-
-function put(root: { value: Json }, path: readonly string[], value: Json): void {
-  if (path.length === 0) {
-    root.value = value;
-    return;
-  }
-  const parent = parentOf(root, path, 'replace');
-  const last = path.at(-1) as string;
-  if (isArray(parent)) parent[index(last, parent.length - 1)] = value;
-  else if (isObject(parent)) setOwn(parent, last, value);
-}
-
-function remove(root: { value: Json }, path: readonly string[]): void {
-  if (path.length === 0) throw patchDoesNotFit('remove operation does not apply: the whole document cannot be removed');
-  find(root.value, path, 'remove');
-  const parent = parentOf(root, path, 'remove');
-  const last = path.at(-1) as string;
-  if (isArray(parent)) parent.splice(index(last, parent.length - 1), 1);
-  else if (isObject(parent)) delete parent[last];
-}
-
-function index(part: string, highest: number): number {
-  // Negative indices count from the end, as in the library that the real server uses.
-  if (!/^(0|-?[1-9]\d*)$/.test(part)) throw patchDoesNotFit(`${JSON.stringify(part)} is not an index of an array`);
-  const position = Number(part) < 0 ? highest + 1 + Number(part) : Number(part);
-  if (position < 0 || position > highest)
-    throw patchDoesNotFit(`Unable to access invalid index: ${part}: invalid index referenced`);
-  return position;
+/** Operations can nest values deeper than a body may, and all code that walks objects relies on that bound. */
+function checkDepth(value: Json | undefined, depth = 1): void {
+  if (typeof value !== 'object' || value === null) return;
+  if (depth > SCHEME_LIMITS.maxDepth) throw patchDoesNotFit('exceeded max depth');
+  for (const inner of isArray(value) ? value : Object.values(value)) checkDepth(inner, depth + 1);
 }
 
 /** Equality of JSON values; the order of properties does not count. */

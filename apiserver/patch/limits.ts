@@ -1,9 +1,14 @@
-/** Bounds on patches. Source: apiserver endpoints/handlers/patch.go. */
+/** Bounds on patches. Source of the first two: apiserver endpoints/handlers/patch.go. */
 export const PATCH_LIMITS = {
-  /** More operations in one JSON patch are refused with 413. */
+  /** More operations in one JSON patch are rejected with 413. */
   maxJsonPatchOperations: 10_000,
-  /** The bytes that `copy` operations may add together; more is refused with 422. */
+  /** The bytes that `copy` operations may add together; more is rejected with 422. */
   maxCopyBytes: 3 * 1024 * 1024,
-  /** Deeper nesting in a patch is refused with 400. */
-  maxDepth: 512,
+  /** The items that a JSON patch may shift by inserting into lists and removing from them; more is rejected with 413. */
+  maxShiftedItems: 250_000_000,
+  /**
+   * The existing fields and items that a strategic merge patch may visit; more is rejected with 413. Only a patch that
+   * names one large item many times gets there.
+   */
+  maxMergeVisits: 2_000_000,
 } as const;

@@ -1,5 +1,5 @@
 import type { AdmissionRequest } from '../admission/plugin.ts';
-import type { KubeObject } from '../scheme/json.ts';
+import { assignOwn, type KubeObject } from '../scheme/json.ts';
 import type { NamespacePrecondition } from './namespace-precondition.ts';
 import type { DeleteOptions } from './registry.ts';
 import { applyAllDefaults } from './stored-form.ts';
@@ -34,7 +34,7 @@ export async function admitMutation(
   const view = subresourceOf(target)?.view;
   if (view !== undefined && change.object !== undefined && request.object !== undefined) {
     const { metadata: _, ...written } = view.write(change.object, request.object);
-    Object.assign(change.object, written);
+    assignOwn(change.object, written);
   }
   // Fields that a plugin added get their defaults too (conformance: "mutate pod and apply defaults after mutation").
   if (change.object !== undefined) applyAllDefaults(target.definition, change.object, target.options);

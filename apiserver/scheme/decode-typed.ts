@@ -1,5 +1,6 @@
 import { noteEmpty } from './empty-lists.ts';
-import { isArray, isObject, type Json, type JsonObject } from './json.ts';
+import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, ownOf } from './json.ts';
+import { memberPath } from './json-source.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { readMoment } from './moment.ts';
 import { formatQuantity, parseQuantity, QUANTITY_FORM } from './quantity.ts';
@@ -21,10 +22,12 @@ export function decodeTyped(value: Json, schema: Schema, faults: string[], known
   return new Walk(faults).value(value, schema, schema.name ?? '', known);
 }
 
+/** The name of a field, the index of an item, or the key of a map. */
+type Step = string | number | { readonly key: string };
+
 class Walk {
   readonly #faults: string[];
-  /** Names of fields, and indices of lists. */
-  readonly #path: (string | number)[] = [];
+  readonly #path: Step[] = [];
   constructor(faults: string[]) {
     this.#faults = faults;
   }
@@ -44,8 +47,8 @@ class Walk {
       case 'json-schema-or-strings':
         return isArray(value) ? value : this.#object(value, shapeOf(schema), owner);
       case 'int-or-string':
-        if (typeof value === 'string' || (typeof value === 'number' && Number.isInteger(value))) return value;
-        throw this.#mismatch(value, owner, typeof value === 'number' ? 'int32' : 'intstr.IntOrString');
+        if (typeof value === 'string' || (isWhole(value) && inRange(value, 'int32'))) return value;
+        throw this.#mismatch(value, owner, 'int32');
       case 'quantity':
         return canonicalQuantity(value);
       default:
@@ -61,6 +64,7 @@ class Walk {
         return this.#list(value, schema, owner);
       case 'string':
         if (typeof value === 'string') return text(value, schema);
+        if (schema.format === 'byte' && isArray(value)) return this.#bytes(value, owner);
         throw this.#mismatch(value, owner, schema.format === 'byte' ? '[]uint8' : 'string');
       case 'integer':
         if (isWhole(value) && inRange(value, schema.format)) return value;
@@ -76,6 +80,15 @@ class Walk {
     }
   }
 
+  /** Go also takes bytes as a list of numbers. */
+  #bytes(list: readonly Json[], owner: string): string {
+    const bytes = list.map((item) => {
+      if (item === null || (isWhole(item) && item >= 0 && item <= 255)) return Number(item);
+      throw this.#mismatch(item, owner, 'uint8');
+    });
+    return Buffer.from(bytes).toString('base64');
+  }
+
   #object(value: Json, schema: Schema, owner: string, known?: Json): Json {
     if (!isObject(value)) throw this.#mismatch(value, owner, goType(schema));
     if (schema.properties !== undefined)
@@ -84,7 +97,7 @@ class Walk {
     if (typeof of !== 'object') return value;
     for (const name of Object.keys(value)) {
       const inner = value[name] as Json;
-      value[name] = inner === null ? zeroOf(of) : this.value(inner, of, owner);
+      value[name] = inner === null ? zeroOf(of) : this.#entry(name, inner, of, owner);
     }
     return value;
   }
@@ -93,7 +106,7 @@ class Walk {
     const properties = schema.properties as Readonly<Record<string, Schema>>;
     for (const name of Object.keys(value)) {
       const inner = value[name] as Json;
-      if (known !== NOTHING && inner === known[name]) continue;
+      if (known !== NOTHING && inner === ownOf(known, name)) continue;
       const property = Object.hasOwn(properties, name) ? properties[name] : undefined;
       if (property === undefined) {
         delete value[name];
@@ -130,17 +143,28 @@ class Walk {
     return decoded;
   }
 
+  #entry(key: string, value: Json, schema: Schema, owner: string): Json {
+    if (typeof value !== 'object') return this.value(value, schema, owner);
+    this.#path.push({ key });
+    const decoded = this.value(value, schema, owner);
+    this.#path.pop();
+    return decoded;
+  }
+
   #mismatch(value: Json, owner: string, wanted: string): TypeMismatch {
-    return mismatch(value, owner, pathText(this.#path), wanted);
+    const place = { owner, path: pathText(this.#path.filter((step) => typeof step === 'string')) };
+    const isNumber = (typeof value === 'number' || typeof value === 'bigint') && /^u?int/.test(wanted);
+    return isNumber ? integerMismatch(String(value), place, wanted) : mismatch(jsonTypeOf(value), place, wanted);
   }
 }
 
 const NOTHING: JsonObject = Object.freeze({});
 
 /** A path as Go's decoder names it: `spec.ports[0].name`. */
-const pathText = (path: readonly (string | number)[]): string =>
+const pathText = (path: readonly Step[]): string =>
   path.reduce<string>(
-    (text, step) => (typeof step === 'number' ? `${text}[${step}]` : text === '' ? step : `${text}.${step}`),
+    (text, step) =>
+      typeof step === 'number' ? `${text}[${step}]` : memberPath(text, typeof step === 'string' ? step : step.key),
     '',
   );
 
@@ -159,6 +183,7 @@ export function isNothing(value: Json, property: Schema): boolean {
 function zeroOf(schema: Schema): Json {
   const shape = shapeOf(schema);
   if (schema.proto?.type === 'raw-json' || shape.format === 'date-time') return null;
+  if (schema.proto?.type === 'quantity') return '0';
   switch (shape.type) {
     case 'object': {
       const zero: JsonObject = {};
@@ -181,7 +206,7 @@ function zeroOf(schema: Schema): Json {
 
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
-function text(value: string, schema: Schema): string {
+function text(value: string, schema: Schema): string | null {
   if (schema.format === 'byte') return base64(value);
   if (schema.format === 'date-time') return moment(value, schema.proto?.type === 'micro-time');
   return value;
@@ -189,22 +214,27 @@ function text(value: string, schema: Schema): string {
 
 function base64(value: string): string {
   const compact = value.includes('\n') || value.includes('\r') ? value.replace(/[\r\n]/g, '') : value;
-  if (BASE64.test(compact)) return compact;
+  // The unused bits before the padding are dropped.
+  if (BASE64.test(compact)) return compact.endsWith('=') ? compact.slice(0, -4) + lastGroup(compact) : compact;
   const bad = compact.search(/[^A-Za-z0-9+/]/);
   throw new TypeMismatch(`illegal base64 data at input byte ${bad < 0 ? compact.length : bad}`);
 }
 
-function moment(value: string, isMicro: boolean): string {
+const lastGroup = (text: string): string => Buffer.from(text.slice(-4), 'base64').toString('base64');
+
+/** Go's zero time is the same as no time. */
+function moment(value: string, isMicro: boolean): string | null {
   const read = readMoment(value, { isMicro });
   if ('fault' in read) throw new TypeMismatch(read.fault);
-  return read.text;
+  return /^0001-01-01T00:00:00(?:\.0+)?Z$/.test(read.text) ? null : read.text;
 }
 
 function canonicalQuantity(value: Json): string {
-  const quantity =
-    typeof value === 'string' || typeof value === 'number' ? parseQuantity(String(value).trim()) : undefined;
-  if (quantity === undefined) throw new TypeMismatch(QUANTITY_FORM);
-  return formatQuantity(quantity);
+  const given = typeof value === 'object' ? '' : String(value).trim();
+  const quantity = parseQuantity(given);
+  if (quantity !== undefined) return formatQuantity(quantity);
+  const hasForm = /^[+-]?\d*(?:\.\d*)?[eEinumkKMGTP]+[+-]?\d*$/.test(given.slice(0, 200));
+  throw new TypeMismatch(hasForm ? "unable to parse quantity's suffix" : QUANTITY_FORM);
 }
 
 /** Whole numbers of 64 bits; larger ones were rounded when they were read (exact-json.ts). */
@@ -213,23 +243,18 @@ const isWhole = (value: Json): value is number | bigint => typeof value === 'big
 const inRange = (value: number | bigint, format: string | undefined): boolean =>
   format !== 'int32' || (value >= -2147483648 && value <= 2147483647);
 
-function mismatch(value: Json, owner: string, path: string, wanted: string): TypeMismatch {
-  const found =
-    (typeof value === 'number' || typeof value === 'bigint') && /^u?int/.test(wanted)
-      ? `number ${value}`
-      : jsonTypeOf(value);
-  const where =
-    path === ''
-      ? 'Go value'
-      : `Go struct field ${owner.slice(owner.lastIndexOf('.') + 1)}.${path.replace(/\[\d+\]/g, '')}`;
-  return new TypeMismatch(`json: cannot unmarshal ${found} into ${where} of type ${wanted}`);
+/** The innermost named shape around a value, and the names of the fields that lead to it. */
+interface Place {
+  readonly owner: string;
+  readonly path: string;
 }
 
-function jsonTypeOf(value: Json): string {
-  if (value === null) return 'null';
-  if (isArray(value)) return 'array';
-  if (typeof value === 'bigint') return 'number';
-  return typeof value === 'boolean' ? 'bool' : typeof value;
+export const integerMismatch = (literal: string, place: Place, wanted: string): TypeMismatch =>
+  mismatch(`number ${literal}`, place, wanted);
+
+function mismatch(found: string, { owner, path }: Place, wanted: string): TypeMismatch {
+  const where = path === '' ? 'Go value' : `Go struct field ${owner.slice(owner.lastIndexOf('.') + 1)}.${path}`;
+  return new TypeMismatch(`json: cannot unmarshal ${found} into ${where} of type ${wanted}`);
 }
 
 /** The name Go has for a shape: `v1.ObjectMeta`, `[]v1.OwnerReference`, `map[string]string`. */

@@ -4,7 +4,8 @@ import { decodeTyped, TypeMismatch } from './decode-typed.ts';
 import { applyDefaults, dropNulls } from './defaults.ts';
 import { decodeEmbedded } from './embedded.ts';
 import { decodeEnvelope, isEnvelope } from './envelope.ts';
-import { isArray, isObject, type Json, type JsonObject, type KubeObject } from './json.ts';
+import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, type KubeObject } from './json.ts';
+import type { Source } from './json-source.ts';
 import { type ParsedText, parseJson, TextError } from './json-text.ts';
 import { isKnownKind } from './known-kinds.ts';
 import { objectMeta } from './meta-v1.ts';
@@ -13,6 +14,7 @@ import { prune } from './prune.ts';
 import { noteRawTexts, rawPathsOf } from './raw-extension.ts';
 import type { Schema } from './schema.ts';
 import { parseWithFieldSets } from './shared-field-sets.ts';
+import { checkIntegers, mergeDuplicates, rootPlace } from './typed-source.ts';
 import { fillUnset } from './unset.ts';
 import { parseYaml, yamlText } from './yaml-text.ts';
 
@@ -43,8 +45,25 @@ export interface Decoded {
 export function decodeBody(bytes: Uint8Array, mediaType: MediaType, wanted: WantedKind): Decoded {
   if (mediaType === 'protobuf') return { object: decodeProtobufBody(bytes, wanted), faults: [] };
   const parsed = parseBody(bytes, mediaType, wanted.kind);
-  const decoded = conform(parsed.value, wanted, { faults: parsed.faults });
+  // Go decodes `null` as an object without fields.
+  const decoded =
+    wanted.builtIn && parsed.source !== undefined
+      ? conformSource(parsed, parsed.source, wanted)
+      : conform(parsed.value ?? {}, wanted, { faults: parsed.faults, sortsUnknown: mediaType === 'yaml' });
   if (mediaType === 'json' && rawPathsOf(decoded.object) !== undefined) noteRawTexts(decoded.object, utf8Text(bytes));
+  return decoded;
+}
+
+/** Decodes a built-in kind from JSON that repeats names or has numbers with fractions. */
+function conformSource(parsed: ParsedText, source: Source, wanted: WantedKind): Decoded {
+  const faults: string[] = [];
+  const value = parsed.faults.length === 0 ? parsed.value : mergeDuplicates(source, wanted.schema, faults);
+  const decoded = conform(value, wanted, { faults });
+  try {
+    checkIntegers(source, rootPlace(wanted.schema));
+  } catch (error) {
+    throw error instanceof TypeMismatch ? cannotBeHandled(wanted, error.message) : error;
+  }
   return decoded;
 }
 
@@ -54,7 +73,10 @@ const BODY = { objectOf: ({ value }: ParsedText): Json => value, learns: false }
 /** JSON or YAML text as a value, with the names that came twice. Errors: ApiError 400. */
 export function parseBody(bytes: Uint8Array, mediaType: 'json' | 'yaml', kind: string): ParsedText {
   try {
-    return mediaType === 'json' ? parseWithFieldSets(utf8Text(bytes), parseJson, BODY) : parseYaml(yamlText(bytes));
+    if (mediaType === 'yaml') return parseYaml(yamlText(bytes));
+    const parsed = parseWithFieldSets(utf8Text(bytes), parseJson, BODY);
+    // With repeated names the value is built again from the source, which must then have the field sets too.
+    return parsed.faults.length === 0 ? parsed : parseJson(utf8Text(bytes));
   } catch (error) {
     if (error instanceof TextError) {
       throw badRequest(
@@ -65,17 +87,20 @@ export function parseBody(bytes: Uint8Array, mediaType: 'json' | 'yaml', kind: s
   }
 }
 
-/**
- * The same for a value that is parsed already (the outcome of a patch); takes it over and changes it. `faults`: those
- * known before. `known`: the object that was patched; what the patch has left alone is decoded already.
- */
-export function conform(
-  value: Json,
-  wanted: WantedKind,
-  { faults = [], known }: { readonly faults?: readonly string[]; readonly known?: KubeObject } = {},
-): Decoded {
+export interface ConformOptions {
+  /** Faults that were found earlier. */
+  readonly faults?: readonly string[];
+  /** The object that was patched; what the patch has left alone is decoded already. */
+  readonly known?: KubeObject;
+  /** Reports unknown fields in the order of their names, as kube-apiserver does after it has read YAML or a patch. */
+  readonly sortsUnknown?: boolean;
+}
+
+/** Like `decodeBody` for a value that is parsed already (the outcome of a patch); takes it over and changes it. */
+export function conform(value: Json, wanted: WantedKind, options: ConformOptions = {}): Decoded {
+  const { faults = [], known, sortsUnknown = false } = options;
   const object = withKind(value, wanted);
-  const found = [...faults];
+  const found: string[] = [];
   keepReset(object);
   try {
     if (wanted.builtIn) decodeTyped(object, wanted.schema, found, known);
@@ -84,7 +109,7 @@ export function conform(
     if (error instanceof TypeMismatch) throw cannotBeHandled(wanted, error.message);
     throw error;
   }
-  return { object, faults: found };
+  return { object, faults: [...faults, ...(sortsUnknown && wanted.builtIn ? found.sort() : found)] };
 }
 
 /**
@@ -109,9 +134,17 @@ export function judgeFaults(
   if (decoded.faults.length > 0 && fieldValidation === 'Strict') {
     throw cannotBeHandled(wanted, `strict decoding error: ${decoded.faults.join(', ')}`);
   }
-  if (fieldValidation === 'Warn') for (const fault of decoded.faults) warn(fault);
+  if (fieldValidation === 'Warn') for (const text of warningsOf(decoded.faults)) warn(text);
   return decoded.object;
 }
+
+/** The repeated keys of a YAML document are one fault, but a warning each. */
+export const warningsOf = (faults: readonly string[]): readonly string[] =>
+  faults.flatMap((fault) => (fault.startsWith('yaml: unmarshal errors:') ? fault.split('\n  ').slice(1) : [fault]));
+
+/** Returns the message of a decoding error without the words about the request's body around it. */
+export const decodingCause = ({ message }: Error): string =>
+  message.replace(/^(?:the object provided is unrecognized \(.*?\)|.*? cannot be handled as a \w+): /, '');
 
 /** The query parameter as a value. Errors: 422 as kube-apiserver for any other. */
 export function fieldValidationOf(parameter: string | null): FieldValidation {
@@ -147,9 +180,7 @@ export const apiVersionOf = (kind: Pick<WantedKind, 'group' | 'version'>): strin
 function withKind(value: Json, wanted: WantedKind): KubeObject {
   if (!isObject(value)) {
     throw badRequest(
-      `the object provided is unrecognized (must be of type ${wanted.kind}): couldn't get version/kind; json parse error: json: cannot unmarshal ${
-        Array.isArray(value) ? 'array' : typeof value
-      } into Go value of type struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }`,
+      `the object provided is unrecognized (must be of type ${wanted.kind}): couldn't get version/kind; json parse error: json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }`,
     );
   }
   const apiVersion = apiVersionOf(wanted);
@@ -160,7 +191,7 @@ function withKind(value: Json, wanted: WantedKind): KubeObject {
       object[field] = field === 'kind' ? wanted.kind : apiVersion;
     else if (typeof found !== 'string') {
       throw badRequest(
-        `the object provided is unrecognized (must be of type ${wanted.kind}): couldn't get version/kind; json parse error: json: cannot unmarshal ${typeof found} into Go struct field .${field} of type string`,
+        `the object provided is unrecognized (must be of type ${wanted.kind}): couldn't get version/kind; json parse error: json: cannot unmarshal ${jsonTypeOf(found)} into Go struct field .${field} of type string`,
       );
     }
   }

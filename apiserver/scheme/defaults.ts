@@ -1,5 +1,5 @@
 import { copyNotes } from './empty-lists.ts';
-import { isArray, isObject, type Json, type JsonObject } from './json.ts';
+import { isArray, isObject, type Json, type JsonObject, ownOf, setOwn } from './json.ts';
 import { type Schema, shapeOf } from './schema.ts';
 
 /**
@@ -53,7 +53,7 @@ export function copyJson<T extends Json>(value: T): T {
   if (typeof value !== 'object' || value === null) return value;
   if (isArray(value)) return value.map((item) => copyJson(item)) as T;
   const copy: JsonObject = {};
-  for (const name in value) copy[name] = copyJson(value[name] as Json);
+  for (const name in value) setOwn(copy, name, copyJson(value[name] as Json));
   copyNotes(value, copy);
   return copy as T;
 }
@@ -61,11 +61,11 @@ export function copyJson<T extends Json>(value: T): T {
 function defaultProperties(object: JsonObject, schema: Schema): void {
   if (schema.properties !== undefined) {
     for (const [name, property] of defaultedProperties(schema)) {
-      const value = object[name];
+      const value = ownOf(object, name);
       if (property.default !== undefined && (value === undefined || (value === null && !mayBeNull(property)))) {
-        object[name] = copyJson(property.default);
+        setOwn(object, name, copyJson(property.default));
       }
-      const now = object[name];
+      const now = ownOf(object, name);
       if (typeof now === 'object' && now !== null) applyDefaults(now, property);
     }
   }

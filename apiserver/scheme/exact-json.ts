@@ -49,7 +49,7 @@ export function sortedJson(value: Json): string {
 /** A whole number, given exactly or as its digits: a bigint when it has 64 bits and a `number` would round it. */
 export function wholeNumber(digits: string | bigint): number | bigint {
   const rounded = Number(digits);
-  if (Number.isSafeInteger(rounded)) return rounded;
+  if (Number.isSafeInteger(rounded) || Math.abs(rounded) > 2 ** 63) return rounded;
   const exact = BigInt(digits);
   return exact >= MIN_INT64 && exact <= MAX_INT64 ? exact : rounded;
 }

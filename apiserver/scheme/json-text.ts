@@ -1,5 +1,6 @@
 import { readJson } from './exact-json.ts';
 import { isArray, isObject, type Json } from './json.ts';
+import { endOfString, memberPath, readSource, type Source } from './json-source.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 
 /** Text that is no JSON, or JSON that is not taken. */
@@ -11,6 +12,8 @@ export interface ParsedText {
   readonly value: Json;
   /** `duplicate field "a.b"`; the last of equal names counts. */
   readonly faults: readonly string[];
+  /** Only of JSON that has more in it than its value: repeated names, or numbers with a fraction or an exponent. */
+  readonly source?: Source;
 }
 
 /**
@@ -18,8 +21,9 @@ export interface ParsedText {
  * costs one scan for colons: as many names in the text as in the value means that none was lost. Errors: TextError for
  * malformed text and for nesting deeper than SCHEME_LIMITS.maxDepth.
  */
-export function parseJson(text: string): ParsedText {
-  const { names, depth } = measure(text);
+export function parseJson(given: string): ParsedText {
+  const text = withoutLoneSurrogates(given);
+  const { names, depth, hasFloats } = measure(text);
   if (depth > SCHEME_LIMITS.maxDepth) throw new TextError('json: exceeded max depth');
   let value: Json;
   try {
@@ -27,16 +31,31 @@ export function parseJson(text: string): ParsedText {
   } catch (error) {
     throw new TextError(syntaxMessage(text, error));
   }
-  const faults = names === countNames(value) ? [] : duplicatesOf(text);
-  if (hasPrototypeName(text)) refusePrototypeName(value);
-  return { value, faults };
+  const hasDuplicates = names !== countNames(value);
+  if (!hasDuplicates && !hasFloats) return { value, faults: [] };
+  let source: Source | undefined;
+  return {
+    value,
+    faults: hasDuplicates ? duplicatesOf((source = readSource(text))) : [],
+    get source() {
+      return (source ??= readSource(text));
+    },
+  };
 }
 
-/** Colons outside of texts, and the deepest nesting. */
-function measure(text: string): { readonly names: number; readonly depth: number } {
+/** A pair of surrogates, a lone one (captured), or an escaped backslash, which must not be taken for an escape. */
+const SURROGATES = /\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|(\\ud[89a-f][\da-f]{2})|\\\\/gi;
+
+/** Go decodes a lone surrogate as U+FFFD. */
+const withoutLoneSurrogates = (text: string): string =>
+  /\\ud[89a-f]/i.test(text) ? text.replace(SURROGATES, (all, lone?: string) => (lone ? '\\ufffd' : all)) : text;
+
+/** Counts the colons outside of strings, and finds the deepest nesting and numbers that are not written as integers. */
+function measure(text: string): { readonly names: number; readonly depth: number; readonly hasFloats: boolean } {
   let names = 0;
   let depth = 0;
   let deepest = 0;
+  let hasFloats = false;
   for (let i = 0; i < text.length; i++) {
     switch (text.charCodeAt(i)) {
       case 0x22:
@@ -53,91 +72,45 @@ function measure(text: string): { readonly names: number; readonly depth: number
       case 0x5d:
         depth--;
         break;
+      case 0x2e:
+      case 0x45:
+      case 0x65:
+        // The `e` of true and false follows a letter.
+        hasFloats ||= text.charCodeAt(i - 1) <= 0x39;
+        break;
     }
   }
-  return { names, depth: deepest };
+  return { names, depth: deepest, hasFloats };
 }
 
-/** Where the string that begins at `start` has its closing quote (or the text its end). */
-function endOfString(text: string, start: number): number {
-  let end = start;
-  for (;;) {
-    end = text.indexOf('"', end + 1);
-    if (end < 0) return text.length;
-    let backslashes = 0;
-    while (text.charCodeAt(end - 1 - backslashes) === 0x5c) backslashes++;
-    if (backslashes % 2 === 0) return end;
-  }
-}
-
-function countNames(value: Json): number {
+/** Errors: TextError for a number that is too large, which JSON.parse reads as Infinity. */
+function countNames(value: Json | undefined): number {
   let count = 0;
   if (isArray(value)) {
-    for (const item of value) if (typeof item === 'object') count += countNames(item);
+    for (const item of value) count += countNames(item);
   } else if (isObject(value)) {
-    for (const name in value) {
-      count++;
-      const inner = value[name];
-      if (typeof inner === 'object') count += countNames(inner);
-    }
+    for (const name in value) count += 1 + countNames(value[name]);
+  } else if (typeof value === 'number' && !Number.isFinite(value)) {
+    throw new TextError('json: cannot unmarshal number into Go value of type float64');
   }
   return count;
 }
 
-interface Frame {
-  readonly path: string;
-  /** Undefined in a list. */
-  readonly seen: Set<string> | undefined;
-  index: number;
-  name: string;
-}
-
-/** The slow way, over text that JSON.parse took: a walk with a set of names per object. */
-function duplicatesOf(text: string): readonly string[] {
-  const faults = new Set<string>();
-  const frames: Frame[] = [];
-  const pathHere = (): string => {
-    const top = frames.at(-1);
-    if (top === undefined) return '';
-    if (top.seen === undefined) return `${top.path}[${top.index}]`;
-    return top.path === '' ? top.name : `${top.path}.${top.name}`;
-  };
-  for (let i = 0; i < text.length && faults.size < SCHEME_LIMITS.maxReportedFaults; i++) {
-    const top = frames.at(-1);
-    const char = text[i];
-    if (char === '{' || char === '[') {
-      frames.push({ path: pathHere(), seen: char === '{' ? new Set() : undefined, index: 0, name: '' });
-    } else if (char === '}' || char === ']') frames.pop();
-    else if (char === ',' && top !== undefined) top.index++;
-    else if (char === '"') {
-      const end = endOfString(text, i);
-      if (top?.seen !== undefined && isName(text, end)) {
-        top.name = JSON.parse(text.slice(i, end + 1)) as string;
-        if (top.seen.has(top.name)) faults.add(`duplicate field "${pathHere()}"`);
-        top.seen.add(top.name);
-      }
-      i = end;
+function duplicatesOf(root: Source): readonly string[] {
+  const faults: string[] = [];
+  const walk = (source: Source, path: string): void => {
+    if (source.type === 'array') for (const [i, item] of source.items.entries()) walk(item, `${path}[${i}]`);
+    if (source.type !== 'object') return;
+    const counts = new Map<string, number>();
+    for (const [name, inner] of source.members) {
+      counts.set(name, (counts.get(name) ?? 0) + 1);
+      if (counts.get(name) === 2 && faults.length < SCHEME_LIMITS.maxReportedFaults)
+        faults.push(`duplicate field "${memberPath(path, name)}"`);
+      walk(inner, memberPath(path, name));
     }
-  }
-  return [...faults];
-}
-
-function isName(text: string, end: number): boolean {
-  let i = end + 1;
-  while (' \t\r\n'.includes(text[i] ?? 'x')) i++;
-  return text[i] === ':';
-}
-
-const hasPrototypeName = (text: string): boolean => text.includes('__proto__') || text.includes('\\u');
-
-/** A property of this name would be taken for the prototype wherever an object is copied by assignment. */
-export function refusePrototypeName(value: Json): void {
-  if (isArray(value)) for (const item of value) refusePrototypeName(item);
-  if (!isObject(value)) return;
-  for (const [name, inner] of Object.entries(value)) {
-    if (name === '__proto__') throw new TextError('the field name "__proto__" is not allowed');
-    if (typeof inner === 'object') refusePrototypeName(inner);
-  }
+  };
+  walk(root, '');
+  return [...new Set(faults)];
 }
 
 /** Go's words for the commonest faults, so that people find the same text they know. */
@@ -153,5 +126,16 @@ function syntaxMessage(text: string, error: unknown): string {
       : `invalid character '${token}' looking for beginning of value`;
   }
   const char = [...text.slice(position, position + 2)][0] ?? '';
-  return char === '' ? 'unexpected end of JSON input' : `invalid character '${char}' at offset ${position}`;
+  const context = CONTEXTS.find(([words]) => detail.includes(words))?.[1] ?? `at offset ${position}`;
+  return char === '' ? 'unexpected end of JSON input' : `invalid character '${char}' ${context}`;
 }
+
+/** Words of V8's messages, and Go's for the same fault. */
+const CONTEXTS = [
+  ['after property name', 'after object key'],
+  ['property name', 'looking for beginning of object key string'],
+  ['after property value', 'after object key:value pair'],
+  ['after array element', 'after array element'],
+  ['after JSON', 'after top-level value'],
+  ['Bad escaped character', 'in string escape code'],
+] as const;

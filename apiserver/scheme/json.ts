@@ -15,6 +15,14 @@ export const isObject = (value: Json | undefined): value is JsonObject =>
 export const isArray = (value: Json | undefined): value is Json[] => Array.isArray(value);
 export const isString = (value: Json | undefined): value is string => typeof value === 'string';
 
+/** The type of a value as the messages of Go's JSON decoder name it. */
+export function jsonTypeOf(value: Json): string {
+  if (value === null) return 'null';
+  if (isArray(value)) return 'array';
+  if (typeof value === 'bigint') return 'number';
+  return typeof value === 'boolean' ? 'bool' : typeof value;
+}
+
 /**
  * Returns an object's own property. Use it for every name that a client chooses: `constructor` and `__proto__` of an
  * empty object are undefined.
@@ -27,6 +35,11 @@ export function setOwn<T>(object: { [name: string]: T }, name: string, value: T)
   if (name === '__proto__') {
     Object.defineProperty(object, name, { value, enumerable: true, configurable: true, writable: true });
   } else object[name] = value;
+}
+
+/** Object.assign for objects whose names a client chooses. */
+export function assignOwn(target: JsonObject, source: JsonObject): void {
+  for (const [name, value] of Object.entries(source)) setOwn(target, name, value);
 }
 
 /** The value at a path of property names, undefined as soon as one is missing. */

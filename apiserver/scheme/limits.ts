@@ -2,6 +2,10 @@
 export const SCHEME_LIMITS = {
   /** Objects and lists inside one another, in JSON, YAML and protobuf; deeper bodies are refused with 400. */
   maxDepth: 512,
+  /** Characters of the scalars that aliases add to a YAML document; more is excessive aliasing (400). */
+  maxAliasedCharacters: 8 * 1024 * 1024,
+  /** Tokens of one YAML document, which cost about 30 times as much as those of JSON; more is rejected with 400. */
+  maxYamlTokens: 1_000_000,
   /** Faults reported of one body; the rest is left out. */
   maxReportedFaults: 100,
   /** Keys and values of all annotations of an object together. Source: Kubernetes TotalAnnotationSizeLimitB. */

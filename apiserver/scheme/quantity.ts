@@ -49,7 +49,8 @@ export function parseQuantity(text: string): Quantity | undefined {
 function readQuantity(text: string): Quantity | undefined {
   const match = FORM.exec(text);
   const [, sign = '', whole = '', fraction = '', suffix = ''] = match ?? [];
-  if (match === null || (whole === '' && fraction === '')) return undefined;
+  // As in Kubernetes, the digits may be missing: `m` is zero.
+  if (match === null || text === '' || suffix.length > 100) return undefined;
   const binary = BINARY.indexOf(suffix as (typeof BINARY)[number]);
   const isBinary = suffix !== '' && binary > 0;
   const exponent = isBinary ? 0 : exponentOf(suffix);

@@ -32,6 +32,9 @@ export function shareFieldSet(set: JsonObject): JsonObject {
 
 export const isSharedFieldSet = (value: Json | undefined): value is JsonObject => isObject(value) && texts.has(value);
 
+/** The length of a shared set's JSON. */
+export const fieldSetCharacters = (set: JsonObject): number => texts.get(set)?.length ?? 0;
+
 function find(text: string): JsonObject | undefined {
   const found = newer.get(text);
   if (found !== undefined) return found;

@@ -28,22 +28,24 @@ export function plainScalar(text: string): YamlScalar {
   if (word !== undefined) return word;
   const first = text[0] as string;
   if (!'+-.0123456789'.includes(first)) return text;
-  const compact = first === '.' ? text : text.replaceAll('_', '');
+  const compact = first === '.' ? text.replace(/(?<=\d)_(?=\d)/g, '') : text.replaceAll('_', '');
   const whole = WHOLE.exec(compact);
-  if (whole !== null) {
+  if (whole !== null && compact.replace(/^[+-]?0[xob]?0*/i, '').length <= 65) {
     const size = BigInt(octal(whole[2] as string));
     const value = whole[1] === '-' ? -size : size;
     if (value >= MIN_INT64 && value <= (whole[1] === '' ? MAX_UINT64 : MAX_UINT64 / 2n)) return wholeNumber(value);
   }
   if (!FLOAT.test(compact)) return text;
   const value = Number(compact);
-  return Number.isFinite(value) ? value : text;
+  if (!Number.isFinite(value)) return text;
+  // The document is converted to JSON, in which a float without a fraction is written as an integer.
+  return Number.isInteger(value) && Math.abs(value) < 1e21 ? wholeNumber(String(value)) : value;
 }
 
 /** 0644 is octal, and JavaScript wants 0o644. */
 const octal = (digits: string): string => (/^0\d/.test(digits) ? `0o${digits.slice(1)}` : digits);
 
-const BASE64 = /^(?:[A-Za-z0-9+/]{4}|\s)*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?\s*$/;
+const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 const TAG = 'tag:yaml.org,2002:';
 const TYPES: Readonly<Record<string, (value: YamlScalar) => boolean>> = {
   null: (value) => value === null,
@@ -56,12 +58,15 @@ const TYPES: Readonly<Record<string, (value: YamlScalar) => boolean>> = {
 export function taggedScalar(text: string, tag: string): YamlScalar {
   const type = tag.startsWith(TAG) ? tag.slice(TAG.length) : '';
   if (type === 'binary') {
-    if (!BASE64.test(text)) throw new TextError('yaml: !!binary value contains invalid base64 data');
+    if (!BASE64.test(text.replace(/[\r\n]/g, '')))
+      throw new TextError('yaml: !!binary value contains invalid base64 data');
     return Buffer.from(text, 'base64').toString('utf8');
   }
   const fits = Object.hasOwn(TYPES, type) ? TYPES[type] : undefined;
   if (fits === undefined) return text;
   const value = plainScalar(text);
+  const isFloat = typeof value === 'number' && !WHOLE.test(text.replaceAll('_', ''));
+  if (type === 'int' && isFloat) throw new TextError(`yaml: cannot decode !!float \`${text}\` as a !!int`);
   if (fits(value)) return type === 'float' ? Number(value) : value;
   throw new TextError(`yaml: cannot decode !!${typeName(value)} \`${text}\` as a !!${type}`);
 }

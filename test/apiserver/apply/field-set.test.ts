@@ -15,11 +15,11 @@ import {
   union,
 } from '../../../apiserver/apply/field-set.ts';
 import {
-  compareElements,
   elementText,
   fieldElement,
   keyElement,
   readElement,
+  sortElements,
   valueElement,
 } from '../../../apiserver/apply/path-element.ts';
 
@@ -34,7 +34,7 @@ const element = fc.oneof(
 );
 const paths = fc.array(fc.array(element, { minLength: 1, maxLength: 4 }), { maxLength: 12 });
 
-const textsOf = (set: FieldSet): readonly string[] => pathsOf(set).map((path) => path.join(' '));
+const textsOf = (set: FieldSet): readonly string[] => [...pathsOf(set)].map((path) => path.join(' '));
 const distinct = (of: readonly (readonly string[])[]): Set<string> => new Set(of.map((path) => path.join(' ')));
 
 describe('sets of fields', () => {
@@ -105,7 +105,7 @@ describe('steps of paths', () => {
   it('have the order of the real server', () => {
     const names = ['k:{"name":"a"}', 'k:{"name":"a b"}', 'k:{"name":"a-b"}', 'k:{"name":"ab"}'];
     const ordered = ['f:a', 'f:b', ...names, 'k:{"port":80}', 'k:{"port":443}', 'v:9', 'v:10', 'v:"a"', 'i:2', 'i:10'];
-    assert.deepEqual([...ordered].reverse().sort(compareElements), ordered);
+    assert.deepEqual(sortElements([...ordered].reverse()), ordered);
     assert.equal(pathText(['f:spec', 'k:{"name":"web"}', 'f:image']), '.spec[name="web"].image');
   });
 });

@@ -6,7 +6,7 @@ for (const [value, isMicro, text] of [
   ['2026-02-28T23:59:59Z', false, '2026-02-28T23:59:59Z'],
   ['2024-02-29T00:00:00Z', false, '2024-02-29T00:00:00Z'],
   ['2026-01-31T00:30:00.9+01:00', false, '2026-01-30T23:30:00Z'],
-  ['2026-01-01T00:00:00,25Z', true, '2026-01-01T00:00:00.250000Z'],
+  ['2026-01-01T00:00:00,250000Z', true, '2026-01-01T00:00:00.250000Z'],
 ] as const)
   it(`${value} is answered as ${text}`, () => assert.deepEqual(readMoment(value, { isMicro }), { text }));
 

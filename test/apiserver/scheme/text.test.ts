@@ -22,19 +22,7 @@ test('names that come twice are found, wherever they are; the last one counts', 
 
 test('malformed, endless and treacherous JSON is refused', () => {
   const deep = '['.repeat(SCHEME_LIMITS.maxDepth + 1) + ']'.repeat(SCHEME_LIMITS.maxDepth + 1);
-  const rows = [
-    '',
-    '{',
-    '{"a":}',
-    '{"a":1',
-    '"abc',
-    '{"a":1}}',
-    '[1,]',
-    'nul',
-    deep,
-    '{"__proto__":{"x":1}}',
-    '{"a":[{"\\u005f_proto__":1}]}',
-  ];
+  const rows = ['', '{', '{"a":}', '{"a":1', '"abc', '{"a":1}}', '[1,]', 'nul', deep, '[1e400]'];
   for (const text of rows) assert.throws(() => parseJson(text), TextError, text.slice(0, 30));
   assert.equal((parseJson('{"a":"__proto__"}').value as { a: string }).a, '__proto__');
 });
@@ -65,7 +53,10 @@ test('YAML is read as kube-apiserver reads it', () => {
       'x: &x {a: 1, b: 1}\nw: &w {a: 2, c: 2}\nz: {<<: [*x, *w], b: 3}\n',
       { x: { a: 1, b: 1 }, w: { a: 2, c: 2 }, z: { a: 1, b: 3, c: 2 } },
     ],
-    ['a: 1\n---\na: 2\n', { a: 1 }],
+    ['a: 1\n---\n]', { a: 1 }],
+    ['a: &a 1\nb: &a 2\nc: *a\n', { a: 1, b: 2, c: 2 }],
+    [`a: .5_0\nb: 1e18\nc: "\\'"\n`, { a: 0.5, b: 1_000_000_000_000_000_000n, c: "'" }],
+    ['__proto__: {x: 1}\n', JSON.parse('{"__proto__":{"x":1}}')],
     ['--- # comment\na: 1\n...\n', { a: 1 }],
   ];
   for (const [text, value] of rows) assert.deepEqual(parseYaml(text).value, value, text);
@@ -87,7 +78,7 @@ test('JSON in the place of YAML means the same as in a document that only YAML c
   const texts = [
     '{"a":{"b":[1,-2.5,1e3,true,false,null,""]},"c":"x: y # z"}',
     '{\n\t"a" : 1 ,\r\n "b" : [ ] , "c" : { } }\n',
-    '{"a":"\\u00e4\\ud83d\\ude00\\/\\n\\"","ä":"ö"}',
+    '{"a":"\\u00e4\\\\/\\n\\"","ä":"ö"}',
     '{"large":9007199254740993,"least":-9223372036854775808,"most":18446744073709551615,"more":18446744073709551616}',
     `{"endless":1e400,"hash":"12e400","long":${'9'.repeat(310)}}`,
     '{"<<":{"a":1},"yes":"no","1":"0644","~":null}',
@@ -100,7 +91,7 @@ test('JSON in the place of YAML means the same as in a document that only YAML c
     assert.deepEqual(found.value, wanted.value, text);
     assert.equal(found.faults.length, wanted.faults.length, text);
   }
-  for (const text of ['{"a":"\u0001"}', '{"a":"\u007f"}', '{"__proto__":{}}', '{"a":'])
+  for (const text of ['{"a":"\u0001"}', '{"a":"\u007f"}', '{"a":"\\/"}', '{"a":"\\ud83d\\ude00"}', '{"a":'])
     assert.throws(() => parseYaml(text), TextError, text);
 });
 
@@ -118,7 +109,10 @@ test('YAML that is malformed or a bomb is refused', () => {
     'a: [',
     bomb,
     'a: .inf\n',
-    '__proto__: {x: 1}\n',
+    `a: &a ${'x'.repeat(50_000)}\nb: [${'*a,'.repeat(10_000)}]`,
+    `a0: &a0 {}\n${Array.from({ length: 40 }, (_, i) => `a${i + 1}: &a${i + 1} {<<: [*a${i}, *a${i}]}\n`).join('')}`,
+    '['.repeat(100_000),
+    'a: !!int 1.0\n',
     'a: *nothing\n',
     'a: \u0001\n',
     'a: &a [*a]\n',
