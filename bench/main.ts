@@ -13,6 +13,7 @@ import { generatorText, growthTable } from './report/page.ts';
 import { jsonOf, type Results } from './report/results.ts';
 import { save } from './report/save.ts';
 import { table } from './report.ts';
+import { benchRequestCost } from './request-cost/main.ts';
 import { sidesAgainst, withSides } from './servers.ts';
 import { WORKLOADS, type Workload } from './workloads.ts';
 
@@ -95,6 +96,7 @@ try {
   // The API servers and whole clusters have command lines of their own.
   if (arguments_[0]?.startsWith('kube')) process.exitCode = await benchKube(arguments_);
   else if (arguments_[0] === 'cluster') process.exitCode = await benchCluster(arguments_);
+  else if (arguments_[0] === 'request-cost') process.exitCode = await benchRequestCost(arguments_);
   else await main(arguments_);
 } catch (error) {
   if (!(error instanceof UsageError)) throw error;
