@@ -6,7 +6,7 @@ export interface ActiveAlarm {
   readonly name: 'NOSPACE' | 'CORRUPT';
 }
 
-/** The alarms that a member's status tells, in the form that etcd writes them in `errors`. */
+/** Parses the alarms from the `errors` of a Status response, in etcd's format. */
 export function alarmsOf(status: StatusResponse): readonly ActiveAlarm[] {
   return status.errors.flatMap((text) =>
     [...text.matchAll(/memberID:(\d+) alarm:(NOSPACE|CORRUPT)/g)].map(([, memberId, name]) => ({

@@ -1,18 +1,18 @@
 import { RPC_LIMITS } from './limits.ts';
 
-/** What a server grants on one gRPC connection, and how it finds out that the client is gone. Milliseconds. */
+/** The limits and keepalive settings of one gRPC connection. Times are in milliseconds. */
 export interface ConnectionOptions {
-  /** Calls at once (etcd's --max-concurrent-streams); RPC_LIMITS.maxStreamsPerConnection at most. */
+  /** Maximum concurrent calls (etcd's --max-concurrent-streams), capped at RPC_LIMITS.maxStreamsPerConnection. */
   readonly maxStreams: number;
-  /** A client that pings more often is told to calm down (--grpc-keepalive-min-time). */
+  /** A client that pings more often gets ENHANCE_YOUR_CALM (--grpc-keepalive-min-time). */
   readonly keepaliveMinTimeMs: number;
-  /** Silence after which the client is pinged (--grpc-keepalive-interval); 0: never. */
+  /** Idle time after which the client is pinged (--grpc-keepalive-interval); 0 disables pings. */
   readonly keepaliveTimeMs: number;
-  /** How long it may take to answer (--grpc-keepalive-timeout). */
+  /** How long the client may take to answer a ping (--grpc-keepalive-timeout). */
   readonly keepaliveTimeoutMs: number;
 }
 
-/** What holds unless a flag says otherwise. */
+/** The defaults, which flags can override. */
 export const CONNECTION_DEFAULTS: ConnectionOptions = {
   maxStreams: RPC_LIMITS.maxStreamsPerConnection,
   keepaliveMinTimeMs: RPC_LIMITS.keepaliveMinTimeMs,

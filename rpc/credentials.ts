@@ -2,9 +2,9 @@ import type { CallCredentials } from '../client/kv-client.ts';
 import type { CallContext } from './service.ts';
 
 /**
- * The call as services see it: with the credentials that it brought. `trustsCertificates`: clients must show a
- * certificate, so that its name may stand for a user. Source of names and order: etcd server/auth/store.go,
- * AuthInfoFromCtx and AuthInfoFromTLS.
+ * Returns the context with the call's credentials. If `trustsCertificates` is set, clients must present a certificate,
+ * and its common name can identify a user.
+ * Source: etcd server/auth/store.go, AuthInfoFromCtx and AuthInfoFromTLS (metadata names and precedence).
  */
 export function withCredentials(context: CallContext, trustsCertificates: boolean): CallContext {
   const credentials = credentialsOf(context, trustsCertificates);
@@ -21,7 +21,7 @@ function credentialsOf(context: CallContext, trustsCertificates: boolean): CallC
   const token = context.metadata('token') ?? context.metadata('authorization');
   if (token !== undefined) return { token: token.startsWith(BEARER) ? token.slice(BEARER.length) : token };
   if (!trustsCertificates) return undefined;
-  // A gateway in front shows its own certificate for every caller.
+  // A gateway presents its own certificate on behalf of every caller, so ignore it.
   if (context.metadata('grpcgateway-accept') !== undefined) return undefined;
   const { certificateName } = context;
   return certificateName === undefined ? undefined : { certificateName };

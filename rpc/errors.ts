@@ -2,7 +2,7 @@ import { StoreError } from '../base/store-error.ts';
 import { GrpcCode, type GrpcStatus, statusOf } from '../client/status.ts';
 import { WireError } from '../proto/reader.ts';
 
-/** A refusal that only the edge makes, with its own status. */
+/** An error with its own gRPC status, raised by the RPC layer rather than the store. */
 export class RpcError extends Error {
   override readonly name = 'RpcError';
   readonly status: GrpcStatus;
@@ -14,8 +14,7 @@ export class RpcError extends Error {
 }
 
 /**
- * What a failed call looks like on the wire; undefined for a defect of ours, which must be logged and tells clients
- * nothing.
+ * Returns the gRPC status of an error, or undefined for an internal bug, which must be logged and hidden from clients.
  */
 export function wireStatusOf(error: unknown): GrpcStatus | undefined {
   if (error instanceof StoreError) return statusOf(error);
@@ -26,7 +25,7 @@ export function wireStatusOf(error: unknown): GrpcStatus | undefined {
   return undefined;
 }
 
-/** A method that the service has but this server does not serve, in grpc-go's words. */
+/** Returns grpc-go's error for a method that this server does not implement. */
 export function unimplemented(method: string): RpcError {
   return new RpcError(GrpcCode.UNIMPLEMENTED, `method ${method} not implemented`);
 }

@@ -28,12 +28,14 @@ interface Call {
   on(event: 'cancelled', listener: () => void): unknown;
 }
 
-/** gRPC by @grpc/grpc-js: framing, flow control, deadlines. Messages pass through as bytes. */
+/**
+ * Serves gRPC with @grpc/grpc-js, which handles framing, flow control and deadlines. Messages pass through as bytes.
+ */
 export async function grpcJsTransport(
   handlers: readonly MethodHandler[],
   options: GrpcTransportOptions,
 ): Promise<GrpcTransport> {
-  const grpc = await import('@grpc/grpc-js'); // few processes need it
+  const grpc = await import('@grpc/grpc-js'); // loaded lazily, since few processes need it
   const { metrics, logger, connections } = options;
   const isPinged = connections.keepaliveTimeMs > 0;
   const server = new grpc.Server({
@@ -127,7 +129,7 @@ function finish(
     },
     (error: unknown) => {
       const { code, text } = failed(error);
-      // grpc-js makes the status out of an `error` event's code and details.
+      // grpc-js builds the status from the code and details of an `error` event.
       call.emit('error', Object.assign(new StoreError('UNKNOWN', text), { code, details: text }));
     },
   );
@@ -163,7 +165,7 @@ function responsesTo(call: Writable, signal: CancelSignal, metrics: MethodMetric
   };
 }
 
-/** A cancelled call never drains. */
+/** Resolves on drain or on cancellation, because a cancelled call never drains. */
 function untilDrained(call: Writable, signal: CancelSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
@@ -177,7 +179,7 @@ function untilDrained(call: Writable, signal: CancelSignal): Promise<void> {
   });
 }
 
-/** The client's messages until it closes its half; ends early when the call is cancelled. */
+/** Yields the client's messages until it half-closes or the call is cancelled. */
 async function* requestsFrom(call: Readable, signal: CancelSignal, metrics: MethodMetrics): AsyncGenerator<Uint8Array> {
   let wake: (() => void) | undefined;
   let ended = false;

@@ -13,22 +13,22 @@ export interface GrpcTransportOptions {
   readonly connections: ConnectionOptions;
 }
 
-/** Serves handlers to connections that were accepted elsewhere. */
+/** Serves handlers on connections that were accepted elsewhere. */
 export interface GrpcTransport {
   /** Takes over a connection that is about to speak HTTP/2. */
   accept(connection: Duplex): void;
-  /** Tells clients to go elsewhere; resolves when their calls have ended or their connections are gone. */
+  /** Asks clients to reconnect elsewhere. Resolves when their calls have ended or their connections are closed. */
   close(): Promise<void>;
 }
 
 /**
- * The status of a call that failed with `error`. A defect of ours is logged and tells clients nothing; `isAbandoned`:
- * the answer is not wanted any more, which is then the more likely reason.
+ * Returns the status of a failed call. An unexpected error is logged and hidden from the client, unless the call was
+ * cancelled (`isAbandoned`), which is then the likelier cause.
  */
 export function failedCallStatus(path: string, error: unknown, isAbandoned: boolean, logger: Logger): GrpcStatus {
   const status = wireStatusOf(error);
   if (status !== undefined) return status;
   if (isAbandoned) return statusOf(new StoreError('REQUEST_CANCELED'));
-  logger.error({ path, error }, 'a call failed on a defect of the server');
+  logger.error({ path, error }, 'a call failed with an internal error');
   return { code: GrpcCode.INTERNAL, text: 'internal error' };
 }

@@ -5,18 +5,21 @@ import { EMPTY_RANGE_REQUEST } from '../proto/gen/etcd.ts';
 import { alarmsOf } from './alarms.ts';
 import { RPC_LIMITS } from './limits.ts';
 
-/** One check: resolves when all is well, or to what is not. Names and texts are etcd's (api/etcdhttp/health.go). */
+/**
+ * A health check. `run` resolves to undefined on success, or to the reason for failure. Names and messages are etcd's
+ * (api/etcdhttp/health.go).
+ */
 export interface HealthCheck {
   readonly name: string;
   readonly run: () => Promise<string | undefined>;
 }
 
-/** What /livez asks: whether this process can read at all. */
+/** Returns the /livez checks: whether this process can read at all. */
 export function livenessChecks(kv: KvClient): readonly HealthCheck[] {
   return [{ name: 'serializable_read', run: () => read(kv, true) }];
 }
 
-/** What /readyz asks: whether this member can serve the cluster's clients. */
+/** Returns the /readyz checks: whether this member can serve clients. */
 export function readinessChecks(kv: KvClient): readonly HealthCheck[] {
   return [
     {
@@ -37,7 +40,7 @@ export function readinessChecks(kv: KvClient): readonly HealthCheck[] {
   ];
 }
 
-/** The older /health: the reason why not, undefined when healthy. */
+/** Runs the legacy /health check. Returns the reason for failure, or undefined if healthy. */
 export function healthReason(
   kv: KvClient,
   options: { readonly serializable: boolean; readonly excludedAlarms: ReadonlySet<string> },

@@ -4,7 +4,7 @@ import { HealthService, ServingStatus } from '../proto/gen/etcd.ts';
 import { RpcError } from './errors.ts';
 import { type MethodHandler, serverStream, unary } from './service.ts';
 
-/** Whether the server as a whole takes calls; watchers of the health service are told when that changes. */
+/** Whether the server accepts calls. Watchers of the health service are notified of changes. */
 export class ServingState {
   #serving = true;
   readonly #listeners = new Set<() => void>();
@@ -33,7 +33,7 @@ export class ServingState {
   }
 }
 
-/** grpc.health.v1.Health, of the server as a whole: like etcd it knows no service by name. */
+/** grpc.health.v1.Health for the server as a whole. Like etcd, it knows no individual services. */
 export function healthService(state: ServingState): readonly MethodHandler[] {
   const statusOf = (service: string): number => {
     if (service !== '') return ServingStatus.SERVICE_UNKNOWN;

@@ -2,9 +2,9 @@ import type { IncomingMessage } from 'node:http';
 import { TLSSocket } from 'node:tls';
 
 /**
- * The text for a request that asks a host name which is not ours, as a page does whose name was made to resolve to this
- * server (DNS rebinding, CVE-2018-5702); undefined when it may pass. TLS is beyond that: the certificate says who we
- * are. Source: etcd embed/serve.go, accessController.
+ * Returns the error message for a request whose Host is not allowed, or undefined if it is. This stops a web page whose
+ * name was made to resolve to this server (DNS rebinding, CVE-2018-5702). TLS requests are exempt, because the
+ * certificate identifies the server. Source: etcd embed/serve.go, accessController.
  */
 export function foreignHostText(hosts: readonly string[] | undefined, request: IncomingMessage): string | undefined {
   if (hosts === undefined || request.socket instanceof TLSSocket) return undefined;
@@ -23,7 +23,7 @@ This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-201
 `;
 }
 
-/** Without the port; an address of IPv6 without its brackets. What is neither is taken whole. */
+/** Strips the port, and the brackets of an IPv6 address. A value without a port is returned unchanged. */
 function hostnameOf(host: string): string {
   const [, bracketed, plain] = /^(?:\[([^\]]*)\]|([^:]*)):[^:]*$/.exec(host) ?? [];
   return bracketed ?? plain ?? host;

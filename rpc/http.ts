@@ -36,16 +36,16 @@ export interface HttpOptions {
   readonly registry: Registry;
   readonly metrics: RpcMetrics;
   readonly logger: Logger;
-  /** The API as JSON and what browsers may call; without it there are only /metrics and the health checks. */
+  /** The API settings. If unset, only /metrics and the health checks are served. */
   readonly api?: {
-    /** Without it there is no /v3. */
+    /** If undefined, /v3 is not served. */
     readonly gateway: JsonGateway | undefined;
     readonly cors: CorsOrigins;
     readonly hostWhitelist: readonly string[] | undefined;
   };
 }
 
-/** /health, /livez, /readyz, /metrics and, with the API, /version and /v3, as etcd answers them. */
+/** Serves /health, /livez, /readyz, /metrics and, with the API, /version and /v3, as etcd does. */
 export function httpTransport(options: HttpOptions): HttpTransport {
   const { logger } = options;
   const routes = routesOf(options);
@@ -56,12 +56,12 @@ export function httpTransport(options: HttpOptions): HttpTransport {
   };
   const server = createServer(takesOnly(wantsWebSocket), (request, response) => {
     serve(routes, options, request, response).catch((error: unknown) => {
-      logger.error({ path: request.url, error }, 'an HTTP request failed on a defect of the server');
+      logger.error({ path: request.url, error }, 'an HTTP request failed with an internal error');
       if (response.headersSent) response.destroy();
       else send(response, text(500, 'Internal Server Error\n'));
     });
   });
-  server.requestTimeout = 0; // Bodies that stream have no end; each kind of request bounds its own.
+  server.requestTimeout = 0; // streaming bodies never end; each request type has its own timeout
   server.timeout = RPC_LIMITS.httpIdleTimeoutMs;
   takeUpgrades(server, wantsWebSocket, (request, socket, head) => serveWebSocket(server, request, socket, head));
   server.on('clientError', (_error, socket) => {
@@ -134,7 +134,7 @@ function rejectionOf({ api }: HttpOptions, request: IncomingMessage): (Answer & 
 async function answer(routes: ReadonlyMap<string, Route>, url: URL | null, request: IncomingMessage): Promise<Answer> {
   const route = url === null ? undefined : routes.get(url.pathname);
   if (url === null || route === undefined) return text(404, '404 page not found\n');
-  // As etcd, whose metrics come from a handler that does not look: monitoring probes ask with HEAD.
+  // As in etcd, /metrics accepts any method, because monitoring probes use HEAD.
   if (request.method !== 'GET' && url.pathname !== '/metrics') return text(405, 'Method Not Allowed\n');
   return route(url.searchParams);
 }
@@ -149,7 +149,7 @@ async function health(kv: KvClient, query: URLSearchParams, metrics: RpcMetrics,
   return text(503, `${JSON.stringify({ health: 'false', reason })}\n`);
 }
 
-/** The checks together under /type and each alone under /type/name. */
+/** Returns routes for all checks under /type and for each one under /type/name. */
 function checkRoutes(
   type: 'livez' | 'readyz',
   checks: readonly HealthCheck[],

@@ -23,7 +23,7 @@ export function kvService(
       return kv.deleteRange(request, context);
     }),
     unary(KVService.Txn, (request, context, sizeBytes) => {
-      // Only what goes through the log is bounded: a transaction of reads does not.
+      // The size limit applies only to requests that go through the log, so not to read-only transactions.
       if (writes(request)) checkSize(sizeBytes);
       return kv.txn(request, context);
     }),

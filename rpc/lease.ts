@@ -9,10 +9,9 @@ export function leaseService(kv: KvClient): readonly MethodHandler[] {
     unary(LeaseService.LeaseRevoke, (request, context) => kv.leaseRevoke(request, context)),
     unary(LeaseService.LeaseTimeToLive, (request, context) => kv.leaseTimeToLive(request, context)),
     unary(LeaseService.LeaseLeases, (_request, context) => kv.leaseLeases(context)),
-    // One renewal after the other, answered in order; a lease that is gone answers TTL 0, anything else ends the
-    // stream.
+    // Renewals are handled in order. A missing lease gets TTL 0, and any error ends the stream.
     bidi(LeaseService.LeaseKeepAlive, async (requests, responses, context) => {
-      // Not the signal: a renewal whose answer is not wanted any more does no harm, and is over soon.
+      // Omit the signal: a cancelled renewal is harmless and finishes quickly.
       const { credentials } = context;
       const options = credentials === undefined ? undefined : { credentials };
       for await (const { ID } of requests) {

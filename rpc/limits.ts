@@ -1,41 +1,39 @@
 import { assert } from '../base/assert.ts';
 
-/** Bounds of the edge. Sizes in bytes, times in milliseconds. */
+/** The limits of the RPC layer. Sizes are in bytes, and times in milliseconds. */
 export const RPC_LIMITS = {
-  /** A write larger than this is refused with "etcdserver: request is too large" (etcd's --max-request-bytes). */
+  /** A larger write is rejected with "etcdserver: request is too large" (etcd's --max-request-bytes). */
   maxRequestBytes: 1_572_864,
-  /** What etcd lets a gRPC message exceed it by, before gRPC itself refuses the message. */
+  /** The amount by which etcd lets a gRPC message exceed `maxRequestBytes` before gRPC itself rejects it. */
   grpcOverheadBytes: 512 * 1024,
-  /** A message beyond this is not even collected: the transport refuses it with a text of its own. */
+  /** A larger message is not even buffered. The transport rejects it with its own message. */
   maxCollectedBytes: 8 * 1024 * 1024,
-  /** Calls under way on one connection; the client's further ones wait. */
+  /** Maximum concurrent calls per connection. The client queues further ones. */
   maxStreamsPerConnection: 100_000,
-  /** Connections to one listener; further ones are closed at once. */
+  /** Maximum connections per listener. Further ones are closed immediately. */
   maxConnections: 20_000,
-  /** A connection must say what it speaks (after its TLS handshake) within this. */
+  /** A connection must send the bytes that identify its protocol within this time after any TLS handshake. */
   firstBytesTimeoutMs: 10_000,
   tlsHandshakeTimeoutMs: 10_000,
-  /** A client may ping this often (etcd's --grpc-keepalive-min-time). */
+  /** The minimum interval between a client's pings (etcd's --grpc-keepalive-min-time). */
   keepaliveMinTimeMs: 5_000,
-  /** Silent gRPC connections are pinged, and closed when no answer comes. */
+  /** Idle gRPC connections are pinged, and closed if they do not respond. */
   keepaliveTimeMs: 30_000,
   keepaliveTimeoutMs: 20_000,
-  /** An HTTP/1.1 connection that says nothing for this long is closed. */
+  /** An HTTP/1.1 connection that is idle for this long is closed. */
   httpIdleTimeoutMs: 30_000,
-  /** etcd's request timeout at its default election timeout: how long a health check may read. */
+  /** The timeout of a health check's read: etcd's request timeout at its default election timeout. */
   healthReadTimeoutMs: 7_000,
-  /** The lease of a lock or candidate that brings none, in seconds (etcd's concurrency.defaultSessionTTL). */
+  /** The TTL of the lease granted to a lock or candidate without one (etcd's concurrency.defaultSessionTTL). */
   sessionTtlSeconds: 60,
-  /** How long entering and leaving the queue of a lock may take when the caller has left. */
+  /** The timeout for entering or leaving a lock's queue, which continues even if the caller cancels. */
   undoTimeoutMs: 7_000,
-  /** A snapshot whose client takes nothing for this long ends: it keeps old data of the store on disk. */
+  /** A snapshot is aborted if its client reads nothing for this long, because it pins old data on disk. */
   snapshotStallMs: 60_000,
-  /**
-   * Versions of clients that are counted by themselves, and how long one may be; all further ones are counted together.
-   */
+  /** Maximum distinct client versions in the metrics, and their maximum length. The rest are counted as "other". */
   maxClientVersions: 100,
   maxClientVersionLength: 64,
-  /** How long calls may finish when the server closes. */
+  /** How long running calls may take to finish when the server closes. */
   drainMs: 1_000,
 } as const;
 

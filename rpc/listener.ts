@@ -5,25 +5,25 @@ import type { TlsSource } from '../io/node/tls/source.ts';
 import { RPC_LIMITS } from './limits.ts';
 
 export interface Listener {
-  /** Where it really listens: `http(s)://host:port`, the port chosen if 0 was asked for, or `unix://path`. */
+  /** The bound URL: `http(s)://host:port`, with the chosen port if 0 was requested, or `unix://path`. */
   readonly url: string;
   readonly connections: number;
-  /** Takes no more connections; those that are open stay. */
+  /** Stops accepting connections. Open ones are unaffected. */
   stop(): void;
-  /** Closes what is still open. */
+  /** Closes the remaining connections. */
   destroy(): void;
 }
 
-/** One URL to listen on, and what takes its connections. The first bytes of each say which protocol it speaks. */
+/** A URL to listen on and the handlers for its connections. The first bytes of a connection select the protocol. */
 export interface ListenOptions {
   /** `http://host:port` or `https://host:port`, where port 0 picks one, or `unix://path`, without TLS. */
   readonly url: string;
   readonly tls: TlsSource | undefined;
-  /** Called for each client that failed the handshake, or was refused after it. */
+  /** Called for each client that fails the TLS handshake or is rejected after it. */
   readonly onRejected: (rejected: RejectedConnection) => void;
-  /** Takes connections of gRPC; without it they are closed. */
+  /** Handles gRPC connections. If undefined, they are closed. */
   readonly onHttp2: ((socket: Socket) => void) | undefined;
-  /** Takes connections of HTTP/1.1; without it they are closed. */
+  /** Handles HTTP/1.1 connections. If undefined, they are closed. */
   readonly onHttp1: ((socket: Socket) => void) | undefined;
   readonly onConnections: (change: 1 | -1) => void;
 }
@@ -31,7 +31,7 @@ export interface ListenOptions {
 /** No HTTP/1.1 method starts like HTTP/2's preface. */
 const HTTP2_PREFACE = Buffer.from('PRI');
 
-/** Listens for gRPC and HTTP/1.1 on one port. Rejects with the system's error when the address cannot be had. */
+/** Listens for gRPC and HTTP/1.1 on one port. Rejects with the system's error if the address cannot be bound. */
 export async function listen(options: ListenOptions): Promise<Listener> {
   const { protocol, hostname, port } = new URL(options.url);
   const path = /^unix:\/\/(.+)$/.exec(options.url)?.[1];
@@ -65,7 +65,7 @@ export async function listen(options: ListenOptions): Promise<Listener> {
       server.close();
     },
     destroy: () => {
-      // Later, since TLS may be at work on one of them now: Node would crash.
+      // Defer this, because Node crashes if a socket is destroyed while TLS is processing it.
       setImmediate(() => {
         for (const socket of sockets) socket.destroy();
       });
@@ -78,7 +78,7 @@ function tlsServer(
   accept: (socket: Socket) => void,
 ): NetServer {
   if (source === undefined) throw new TypeError('an https URL needs a certificate and its key');
-  // HTTP/1.1 comes first: clients that speak both (curl, browsers) want no gRPC, and gRPC clients offer h2 alone.
+  // Prefer HTTP/1.1: clients that offer both (curl, browsers) do not want gRPC, and gRPC clients offer only h2.
   const protocols = [...(onHttp1 === undefined ? [] : ['http/1.1']), ...(onHttp2 === undefined ? [] : ['h2'])];
   const handshakeTimeoutMs = RPC_LIMITS.tlsHandshakeTimeoutMs;
   return createSecureServer({ source, protocols, onRejected, handshakeTimeoutMs }, (socket) => {
@@ -87,7 +87,7 @@ function tlsServer(
   });
 }
 
-/** Waits for enough bytes to tell the protocol, puts them back and hands the connection over. */
+/** Reads enough bytes to identify the protocol, puts them back, and hands the connection over. */
 function sniff(socket: Socket, options: ListenOptions): void {
   let seen = Buffer.alloc(0);
   const timer = setTimeout(() => socket.destroy(), RPC_LIMITS.firstBytesTimeoutMs);
@@ -110,8 +110,7 @@ function sniff(socket: Socket, options: ListenOptions): void {
 }
 
 /**
- * A process that was killed leaves its socket, on which no process can listen again. Source: etcd
- * transport.NewUnixListener.
+ * Removes the socket file of a killed process, which would prevent listening. Source: etcd transport.NewUnixListener.
  */
 function removeOldSocket(path: string): void {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() === true) rmSync(path);
@@ -125,7 +124,7 @@ function listening(
     server.once('error', reject);
     server.listen(address, () => {
       server.off('error', reject);
-      server.on('error', () => undefined); // A failed accept is the client's loss.
+      server.on('error', () => undefined); // a failed accept affects only that client
       resolve();
     });
   });

@@ -10,7 +10,7 @@ export function maintenanceService(kv: KvClient): readonly MethodHandler[] {
     unary(MaintenanceService.Status, (_request, context) => kv.status(context)),
     unary(MaintenanceService.HashKV, (request, context) => kv.hashKv(request, context)),
     unary(MaintenanceService.Alarm, (request, context) => kv.alarm(request, context)),
-    // Space is given back in the background: there is nothing to stop the world for, and it has succeeded already.
+    // Succeeds immediately, because space is reclaimed in the background.
     unary(MaintenanceService.Defragment, (_request, context) => kv.defragment(context)),
     unary(MaintenanceService.Hash, (_request, context) => kv.hash(context)),
     serverStream(MaintenanceService.Snapshot, (_request, responses, context) => sendSnapshot(kv, responses, context)),
@@ -19,7 +19,7 @@ export function maintenanceService(kv: KvClient): readonly MethodHandler[] {
   ];
 }
 
-/** The next piece is made when the transport has taken the one before. */
+/** Streams a snapshot, producing each piece only after the transport has accepted the previous one. */
 async function sendSnapshot(
   kv: KvClient,
   responses: ResponseStream<SnapshotResponse>,

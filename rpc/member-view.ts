@@ -1,8 +1,8 @@
-/** What the edge must know of its member at once, without a call. */
+/** The member state that the RPC layer needs synchronously. */
 export interface MemberView {
   hasLeader(): boolean;
   isLearner(): boolean;
 }
 
-/** For an edge before a cluster elsewhere, whose own members do the checks. */
+/** The view for a server in front of a remote cluster, whose members perform the checks themselves. */
 export const REMOTE_MEMBER: MemberView = { hasLeader: () => true, isLearner: () => false };

@@ -3,19 +3,19 @@ import { GrpcCode } from '../client/status.ts';
 
 /** Counters of one method. */
 export interface MethodMetrics {
-  /** The moment, to be given to `handled`. */
+  /** Counts a call and returns its start time, to be passed to `handled`. */
   started(): number;
   received(sizeBytes: number): void;
   sent(sizeBytes: number): void;
   handled(code: number, startedMs: number): void;
 }
 
-/** Seconds that a call may take. Source: the default buckets of Prometheus' Go client, which etcd has. */
+/** The bucket bounds in seconds. Source: the defaults of Prometheus' Go client, which etcd uses. */
 const DURATION_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-/** What was counted of one method: plain numbers, since several change with every call. `methodsText` reads them. */
+/** The counters of one method, as plain numbers because every call updates several. `methodsText` formats them. */
 export class MethodCounts implements MethodMetrics {
-  /** As they stand between braces. */
+  /** The formatted labels, without braces. */
   readonly labels: string;
   startedCalls = 0;
   receivedMessages = 0;
@@ -73,8 +73,8 @@ const CODE_NAMES: ReadonlyMap<number, string> = new Map([
 ]);
 
 /**
- * What was counted, in the text format of Prometheus. A method that was never called is there with zeros, under every
- * code: so the first error of all is a rise that an alert sees. Names, labels and the zeros are those of etcd.
+ * Formats the counters in the Prometheus text format. A method that was never called is listed with zeros for every
+ * code, so that an alert sees its first error as an increase. The names, labels and zeros match etcd's.
  */
 export function methodsText(methods: readonly MethodCounts[]): string {
   const each = (name: string, help: string, count: (method: MethodCounts) => number): string =>
@@ -87,10 +87,10 @@ export function methodsText(methods: readonly MethodCounts[]): string {
     each('grpc_server_msg_sent_total', 'Messages sent.', (method) => method.sentMessages),
     head('grpc_server_handled_total', 'Calls that ended, by status.', 'counter'),
     ...methods.map(handledText),
-    head('grpc_server_handling_seconds', 'How long calls took, streams until their end.', 'histogram'),
+    head('grpc_server_handling_seconds', 'Duration of calls, including the whole life of streams.', 'histogram'),
     ...methods.map(durationsText),
-    total('etcd_network_client_grpc_received_bytes_total', 'Bytes of messages of clients.', (m) => m.receivedBytes),
-    total('etcd_network_client_grpc_sent_bytes_total', 'Bytes of messages to clients.', (m) => m.sentBytes),
+    total('etcd_network_client_grpc_received_bytes_total', 'Bytes received from gRPC clients.', (m) => m.receivedBytes),
+    total('etcd_network_client_grpc_sent_bytes_total', 'Bytes sent to gRPC clients.', (m) => m.sentBytes),
   ].join('');
 }
 

@@ -18,18 +18,18 @@ const SERVED_BY_LEARNERS: ReadonlySet<string> = new Set([
   MaintenanceService.Snapshot.path,
 ]);
 
-/** What stands before every method. */
+/** The dependencies of the checks that precede every method. */
 export interface MethodGuard {
   readonly member: MemberView;
   readonly trustsCertificates?: boolean;
-  /** Told of every call that is let in, with the version that the client names. */
+  /** Called for every admitted call with the client's API version. */
   readonly onClient?: (type: 'unary' | 'stream', version: string) => void;
 }
 
 /**
- * Puts before a method what etcd does before every call: it finds the caller's credentials and checks that the call can
- * be served: a caller may insist on a leader (metadata `hasleader`), and a learner answers only serializable reads,
- * Status and Snapshot. Source: etcd api/v3rpc/interceptor.go.
+ * Wraps a method with etcd's per-call checks and extracts the caller's credentials. A caller may require a leader
+ * (metadata `hasleader`), and a learner serves only serializable reads, Status and Snapshot.
+ * Source: etcd api/v3rpc/interceptor.go.
  */
 export function guardedMethod(
   handler: MethodHandler,
@@ -90,7 +90,7 @@ function checkSize({ length }: Uint8Array, maxBytes: number): void {
   if (length > maxBytes) throw messageTooLarge(length, maxBytes);
 }
 
-/** Not a generator, which would cost three promises more for each request. */
+/** Checks the size of each request. It is not a generator, which would cost three more promises per request. */
 function sized(requests: AsyncIterable<Uint8Array>, maxBytes: number): AsyncIterable<Uint8Array> {
   return {
     [Symbol.asyncIterator]: () => {

@@ -3,10 +3,10 @@ import { RPC_LIMITS } from './limits.ts';
 import { MethodCounts, type MethodMetrics, methodsText } from './method-counts.ts';
 import type { MethodHandler } from './service.ts';
 
-/** What the edge counts, under the names that dashboards for etcd use. One per registry. */
+/** The RPC layer's metrics, under the names that etcd dashboards use. Create one per registry. */
 export class RpcMetrics {
   readonly #methods = new Map<string, MethodCounts>();
-  /** Requests by the version that their client names. */
+  /** Request counts by client API version. */
   readonly #requests = new Map<string, { unary: number; stream: number }>();
   readonly #healthSuccess: Counter;
   readonly #healthFailures: Counter;
@@ -23,7 +23,7 @@ export class RpcMetrics {
     const requests = this.#requests;
     new Counter({
       name: 'etcd_server_client_requests_total',
-      help: 'Requests, by what clients call themselves.',
+      help: 'Client requests by API version.',
       labelNames: ['type', 'client_api_version'],
       registers,
       collect() {
@@ -52,7 +52,7 @@ export class RpcMetrics {
     });
   }
 
-  /** The counters of one method, the same for every transport. */
+  /** Returns the counters of a method, which all transports share. */
   of(handler: MethodHandler): MethodMetrics {
     let counts = this.#methods.get(handler.path);
     if (counts === undefined) {
@@ -63,9 +63,7 @@ export class RpcMetrics {
     return counts;
   }
 
-  /**
-   * Counts a request by the version that its client names, which is none of ours to trust: only so many are told apart.
-   */
+  /** Counts a request by client API version. The version is untrusted, so the number of distinct labels is limited. */
   clientRequest(type: 'unary' | 'stream', version: string): void {
     let counts = this.#requests.get(version);
     if (counts === undefined) {

@@ -2,7 +2,7 @@ import { AuthService } from '../proto/gen/etcd.ts';
 import { unimplemented } from './errors.ts';
 import { type MethodHandler, refused } from './service.ts';
 
-/** The services of etcd that this server knows and does not serve: every method says so. */
+/** Returns handlers that fail with UNIMPLEMENTED for the Auth service, for a server that cannot manage users. */
 export function servicesNotServed(): readonly MethodHandler[] {
   return Object.entries(AuthService).map(([name, method]) => refused(method, () => unimplemented(name)));
 }

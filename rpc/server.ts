@@ -20,55 +20,51 @@ import { RpcMetrics } from './metrics.ts';
 import { etcdHandlers } from './services.ts';
 
 export interface EtcdServerOptions {
-  /** The store that is served. Stays open when the server closes. */
+  /** The store to serve. It stays open when the server closes. */
   readonly kv: KvClient;
-  /** Users and roles of the store; omitted where they cannot be managed. */
+  /** The store's users and roles. Omit it if they cannot be managed. */
   readonly auth?: AuthClient;
-  /** The store as the server's own health checks read it, with the rights of the store itself; `kv` unless given. */
+  /** A client with the store's own permissions, for the health checks. Defaults to `kv`. */
   readonly ownKv?: KvClient;
-  /** Omitted for an edge before a cluster elsewhere. */
+  /** Omit it for a server in front of a remote cluster. */
   readonly member?: MemberView;
   /** `http://host:port` or `https://host:port` (which needs `tls`); port 0 picks a free one. */
   readonly listenUrls: readonly string[];
-  /**
-   * Where HTTP is served instead of on `listenUrls`, which then speak gRPC alone (etcd's --listen-client-http-urls).
-   */
+  /** URLs that serve HTTP instead of `listenUrls`, which then serve only gRPC (etcd's --listen-client-http-urls). */
   readonly listenHttpUrls?: readonly string[];
-  /** Where /metrics and the health checks are served as well, and nothing else (etcd's --listen-metrics-urls). */
+  /** Additional URLs that serve only /metrics and the health checks (etcd's --listen-metrics-urls). */
   readonly listenMetricsUrls?: readonly string[];
   /** Origins that browsers may call from (etcd's --cors); all when omitted. */
   readonly cors?: readonly string[];
   readonly tls?: TlsSource;
-  /**
-   * The common name in a client's certificate stands for a user when it brings no token (etcd's --client-cert-auth).
-   */
+  /** Whether a certificate's common name identifies the user of a call without a token (etcd's --client-cert-auth). */
   readonly trustsCertificates?: boolean;
-  /** Host names that HTTP without TLS may be asked by (etcd's --host-whitelist); all when omitted. */
+  /** The Host names allowed for HTTP without TLS (etcd's --host-whitelist). If omitted, all are allowed. */
   readonly hostWhitelist?: readonly string[] | undefined;
-  /** The API as JSON under /v3 (etcd's --enable-grpc-gateway); true unless given. */
+  /** Whether to serve the API as JSON under /v3 (etcd's --enable-grpc-gateway). Defaults to true. */
   readonly servesGateway?: boolean;
-  /** CONNECTION_DEFAULTS unless given. */
+  /** Defaults to CONNECTION_DEFAULTS. */
   readonly connections?: ConnectionOptions;
-  /** The greatest request that writes (etcd's --max-request-bytes); RPC_LIMITS.maxRequestBytes unless given. */
+  /** Maximum size of a write request (etcd's --max-request-bytes). Defaults to RPC_LIMITS.maxRequestBytes. */
   readonly maxRequestBytes?: number;
   readonly logger: Logger;
-  /** The transport of gRPC; `own` unless given. */
+  /** The gRPC transport. Defaults to `own`. */
   readonly transport?: TransportName;
-  /** Where /metrics comes from, and where this edge counts. One server per registry. */
+  /** The registry that /metrics serves and that this server registers its metrics in. Use one server per registry. */
   readonly registry: Registry;
 }
 
 export interface EtcdServer {
-  /** Where it listens, in the order of `listenUrls`, with the ports that were picked. */
+  /** The bound URLs, in the order of `listenUrls`, with the chosen ports. */
   readonly urls: readonly string[];
   /** The same for `listenHttpUrls` and `listenMetricsUrls`. */
   readonly httpUrls: readonly string[];
   readonly metricsUrls: readonly string[];
-  /** Stops listening, lets calls finish for a moment, then ends them. */
+  /** Stops listening, gives running calls a moment to finish, then ends them. */
   close(): Promise<void>;
 }
 
-/** Serves the etcd v3 API by gRPC and by HTTP, both on each URL. Rejects when an address cannot be had. */
+/** Serves the etcd v3 API over gRPC and HTTP on each URL. Rejects if an address cannot be bound. */
 export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer> {
   const { kv, logger, registry } = options;
   const metrics = new RpcMetrics(registry);
@@ -133,7 +129,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
   }
 }
 
-/** Our own bound holds whatever a flag says. */
+/** Caps the configured stream limit at the built-in maximum. */
 function grantedTo(options: ConnectionOptions = CONNECTION_DEFAULTS): ConnectionOptions {
   return { ...options, maxStreams: Math.min(options.maxStreams, RPC_LIMITS.maxStreamsPerConnection) };
 }

@@ -7,43 +7,38 @@ import { WireError } from '../proto/reader.ts';
 import { RpcError } from './errors.ts';
 import { RPC_LIMITS } from './limits.ts';
 
-/**
- * What a service sees of one call, whatever transport brought it. `timeoutMs` is there when the caller set a deadline.
- */
+/** A service's view of one call, independent of the transport. `timeoutMs` is set if the caller has a deadline. */
 export interface CallContext extends CallOptions {
-  /**
-   * Fires when the answer is not wanted any more: the call was cancelled, its deadline has passed or its connection is
-   * gone.
-   */
+  /** Fires when the call is cancelled, its deadline passes or its connection closes. */
   readonly signal: CancelSignal;
-  /** The common name in the certificate that the client has shown and that was verified. */
+  /** The common name in the client's verified certificate. */
   readonly certificateName?: string | undefined;
-  /** The first value of an ASCII metadata key, lower case. */
+  /** Returns the first value of an ASCII metadata key, given in lower case. */
   metadata(key: string): string | undefined;
 }
 
-/** Where a streaming method puts its responses. */
+/** The response stream of a streaming method. */
 export interface ResponseStream<Response> {
   /**
-   * Sends one response. Nothing more must be sent before the promise resolves; without one the transport wants more at
-   * once. `tail`: the bytes that the response ends in, when many share them.
+   * Sends one response. If it returns a promise, wait for it before sending more. `tail` is a suffix of the response
+   * that many responses share.
    */
   write(response: Response, tail?: Uint8Array): Promise<void> | undefined;
 }
 
 /**
- * One method as transports serve it: bytes in, bytes out, without gRPC's framing. Failures are thrown; `wireStatusOf`
- * says what they look like. A stream that returns has ended well.
+ * A method as transports serve it: bytes in and bytes out, without gRPC framing. Errors are thrown and mapped by
+ * `wireStatusOf`. A streaming handler that returns has succeeded.
  */
 export type MethodHandler = Served & {
-  /** A request beyond this is refused with RESOURCE_EXHAUSTED; DEFAULT_MAX_MESSAGE_BYTES unless given. */
+  /** A larger request is rejected with RESOURCE_EXHAUSTED. Defaults to DEFAULT_MAX_MESSAGE_BYTES. */
   readonly maxMessageBytes?: number;
 };
 
-/** What etcd takes at its default --max-request-bytes. */
+/** The largest message that etcd accepts at its default --max-request-bytes. */
 export const DEFAULT_MAX_MESSAGE_BYTES = RPC_LIMITS.maxRequestBytes + RPC_LIMITS.grpcOverheadBytes;
 
-/** The refusal of a message that is longer than allowed, in grpc-go's words. */
+/** Returns grpc-go's error for an oversized message. */
 export function messageTooLarge(sizeBytes: number, maxBytes: number): RpcError {
   return new RpcError(
     GrpcCode.RESOURCE_EXHAUSTED,
@@ -76,7 +71,7 @@ type Served =
       ) => Promise<void>;
     };
 
-/** Makes the handler of a method of one request and one response. */
+/** Creates the handler of a unary method. */
 export function unary<Request, Response>(
   method: Method<Request, Response>,
   serve: (request: Request, context: CallContext, sizeBytes: number) => Promise<Response>,
@@ -94,7 +89,7 @@ export function unary<Request, Response>(
   };
 }
 
-/** Makes the handler of a method that answers one request with a stream. */
+/** Creates the handler of a server-streaming method. */
 export function serverStream<Request, Response>(
   method: Method<Request, Response>,
   serve: (request: Request, responses: ResponseStream<Response>, context: CallContext) => Promise<void>,
@@ -107,7 +102,7 @@ export function serverStream<Request, Response>(
   };
 }
 
-/** Makes the handler of a method with a stream each way. */
+/** Creates the handler of a bidirectional streaming method. */
 export function bidi<Request, Response>(
   method: Method<Request, Response>,
   serve: (requests: AsyncIterable<Request>, responses: ResponseStream<Response>, context: CallContext) => Promise<void>,
@@ -119,7 +114,7 @@ export function bidi<Request, Response>(
   };
 }
 
-/** Makes the handler of a method to a refusal. */
+/** Creates a handler that always fails with `error`. */
 export function refused(
   method: Pick<Method<unknown, unknown>, 'path' | 'requestStream' | 'responseStream'>,
   error: () => RpcError,
@@ -132,7 +127,7 @@ export function refused(
   return { type: 'unary', path, call: () => Promise.reject(error()).then(() => EMPTY_BYTES) };
 }
 
-/** The requests of a stream. Errors: what is malformed, in grpc-go's words. */
+/** Decodes the requests of a stream. Errors: RpcError with grpc-go's message for a malformed request. */
 export function decoding<Request, Response>(
   method: Method<Request, Response>,
   requests: AsyncIterable<Uint8Array>,
@@ -141,7 +136,7 @@ export function decoding<Request, Response>(
     [Symbol.asyncIterator]: () => {
       const messages = requests[Symbol.asyncIterator]();
       return {
-        // Not a generator, which would cost three promises more for each request.
+        // Not a generator, which would cost three more promises per request.
         next: async () => {
           const { done, value } = await messages.next();
           return done ? { done, value: undefined } : { done: false, value: decodeStreamed(method, value) };
@@ -155,7 +150,7 @@ export function decoding<Request, Response>(
   };
 }
 
-/** grpc-go has other words for what is malformed on a stream. */
+/** Decodes a streamed request. grpc-go uses a different error message for streams than for unary calls. */
 function decodeStreamed<Request, Response>(method: Method<Request, Response>, bytes: Uint8Array): Request {
   try {
     return method.decodeRequest(bytes);

@@ -14,19 +14,19 @@ import { servicesNotServed } from './not-served.ts';
 import type { MethodHandler } from './service.ts';
 import { watchService } from './watch.ts';
 
-/** What is served, and what calls to it depend on. */
+/** The store to serve and the settings for its calls. */
 export interface ServedStore extends MethodGuard {
   readonly kv: KvClient;
-  /** Omitted where users and roles cannot be managed. */
+  /** Undefined if users and roles cannot be managed. */
   readonly auth: AuthClient | undefined;
   readonly state: ServingState;
-  /** Clients must show certificates, whose common names may stand for users. */
+  /** Whether clients must present certificates, whose common names can identify users. */
   readonly trustsCertificates: boolean;
-  /** The greatest request that writes (etcd's --max-request-bytes). */
+  /** Maximum size of a write request (etcd's --max-request-bytes). */
   readonly maxRequestBytes: number;
 }
 
-/** Every method that the server answers, for whichever transport serves them. */
+/** Returns the handlers of all methods, for any transport. */
 export function etcdHandlers(store: ServedStore): readonly MethodHandler[] {
   const { kv, auth, state, maxRequestBytes } = store;
   const maxMessageBytes = maxRequestBytes + RPC_LIMITS.grpcOverheadBytes;

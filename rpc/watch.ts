@@ -25,9 +25,10 @@ export function watchService(kv: KvClient): readonly MethodHandler[] {
 }
 
 /**
- * One stream of watchers. A batch is pulled only when the previous one was taken by the transport, so a client that
- * does not read slows only its own watchers. The client's half-close ends nothing: watchers go on until the call does.
- * Source: etcd api/v3rpc/watch.go, where the end of recvLoop is no result.
+ * Serves one watch stream. A batch is pulled only after the transport has accepted the previous one, so a client that
+ * does not read slows only its own watchers. A half-close does not end the stream: watchers continue until the call
+ * ends.
+ * Source: etcd api/v3rpc/watch.go, where the end of recvLoop does not end the call.
  */
 async function serveWatch(
   kv: KvClient,
@@ -72,12 +73,12 @@ async function passRequests(requests: AsyncIterable<WatchRequest>, stream: Watch
       case 'progressRequest':
         stream.requestProgress();
         break;
-      case undefined: // A kind of request that we do not know: passed over, as in etcd.
+      case undefined: // As in etcd, unknown request types are ignored.
     }
   }
 }
 
-/** What watchers share is encoded once: the same array of events is the same bytes, and so is the same header. */
+/** Caches of encodings by object identity, so that events and headers that watchers share are encoded once. */
 const eventBytes = new WeakMap<readonly Event[], Uint8Array>();
 const headerBytes = new WeakMap<ResponseHeader, Uint8Array>();
 
@@ -96,8 +97,8 @@ const WATCH_ID = 2 << 3;
 const FRAGMENT = 7 << 3;
 
 /**
- * The responses of one stream. Fields may come in any order: the header, then what is the watcher's own, then the
- * events.
+ * Encodes a stream's responses from shared parts. Protobuf allows any field order, so each is the header, then the
+ * watcher's own fields, then the events.
  */
 function sharing(responses: ResponseStream<Uint8Array>): ResponseStream<WatchResponse> {
   return {
@@ -122,7 +123,7 @@ function sharing(responses: ResponseStream<Uint8Array>): ResponseStream<WatchRes
   };
 }
 
-/** Larger ids, which a client has to choose itself, are left to the general encoder. */
+/** Larger ids, which only a client can choose, use the general encoder. */
 const MAX_SMALL_ID = 2 ** 28 - 1;
 
 function putVarint(target: Uint8Array, at: number, value: number): number {

@@ -5,9 +5,8 @@ import { RPC_LIMITS } from '../limits.ts';
 import type { CallContext } from '../service.ts';
 
 /**
- * Runs what etcd builds from its own client: a refusal of the store keeps its text but loses its code (UNKNOWN), except
- * that of a caller that is gone or out of time. Source: etcd v3lock and v3election, which return clientv3's errors as
- * they are.
+ * Runs work that etcd implements on its own client. A store error keeps its message but gets the code UNKNOWN, unless
+ * the call was cancelled or timed out. Source: etcd v3lock and v3election, which return clientv3's errors unchanged.
  */
 export async function asClientOfTheStore<T>(work: () => Promise<T>): Promise<T> {
   try {
@@ -19,12 +18,12 @@ export async function asClientOfTheStore<T>(work: () => Promise<T>): Promise<T> 
   }
 }
 
-/** For steps that must be made, or undone, even when the caller has left. */
+/** Returns a context for steps that must be completed or undone even if the caller has cancelled. */
 export function withoutCaller(context: CallContext): CallContext {
   return { ...context, signal: new AbortController().signal, timeoutMs: RPC_LIMITS.undoTimeoutMs };
 }
 
-/** Fails when the answer is not wanted any more. */
+/** Throws if the caller has cancelled. */
 export function checkCaller(context: CallContext): void {
   if (context.signal.aborted) throw new StoreError('REQUEST_CANCELED');
 }

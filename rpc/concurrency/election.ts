@@ -33,7 +33,7 @@ import {
   untilFirst,
 } from './queue.ts';
 
-/** v3electionpb.Election. The leader is whose key stands first; the key's value is what the leader proclaims. */
+/** v3electionpb.Election. The owner of the oldest key is the leader, and the key's value is its proclaimed value. */
 export function electionService(kv: KvClient): readonly MethodHandler[] {
   return [
     unary(ElectionService.Campaign, (request, context) => asClientOfTheStore(() => campaign(kv, request, context))),
@@ -69,7 +69,9 @@ async function campaign(kv: KvClient, request: CampaignRequest, context: CallCon
   }
 }
 
-/** etcd does not look: there, a candidate whose lease ended while it waited is told that it leads. */
+/**
+ * Fails if the candidate's lease expired while it waited. etcd omits this check and reports such a candidate as leader.
+ */
 async function checkStillThere(kv: KvClient, place: Place, context: CallContext): Promise<void> {
   const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: place.key }, context);
   if (kvs.length === 0) throw new RpcError(GrpcCode.UNKNOWN, 'election: session expired');
@@ -90,7 +92,7 @@ async function leader(kv: KvClient, { name }: LeaderRequest, context: CallContex
   return first;
 }
 
-/** Every leader in turn and what each proclaims; values that were overwritten before anybody looked may be left out. */
+/** Streams each leader and its proclaimed values. Values that were overwritten before they were read may be skipped. */
 async function observe(
   kv: KvClient,
   { name }: LeaderRequest,
@@ -109,7 +111,7 @@ async function observe(
   }
 }
 
-/** The next candidate of an election without one; undefined when what happened was compacted meanwhile. */
+/** Waits for the first candidate of an empty election. Returns undefined if the history was compacted meanwhile. */
 async function firstPut(
   kv: KvClient,
   prefix: string,
@@ -125,13 +127,13 @@ async function firstPut(
   for await (const { header, events } of eventsOf(kv, request, context)) {
     const bytes = events[0]?.kv;
     if (bytes === undefined || header === undefined) continue;
-    // A batch may hold several puts: what follows is read from behind this one.
+    // A batch may hold several puts, so resume directly after this one.
     return { header: { ...header, revision: decodeKeyValue(bytes).modRevision }, kv: bytes };
   }
   return undefined;
 }
 
-/** What the leader proclaims until its key is gone. */
+/** Streams the leader's proclaimed values until its key is deleted. */
 async function passValues(
   kv: KvClient,
   key: string,

@@ -5,8 +5,8 @@ import type { CallContext } from '../service.ts';
 import { checkCaller } from './callers.ts';
 
 /**
- * What happens from a revision on, response by response. Ends when that revision was compacted: the caller reads again.
- * Errors: REQUEST_CANCELED when the caller has left, WATCH_CANCELED, and what the store's watch fails with.
+ * Yields watch responses from a revision on. Ends if that revision is compacted, and the caller must then read again.
+ * Errors: REQUEST_CANCELED if the caller cancels, WATCH_CANCELED, and those of the store's watch.
  */
 export async function* eventsOf(
   kv: KvClient,

@@ -40,7 +40,7 @@ async function lock(kv: KvClient, request: LockRequest, context: CallContext): P
   }
 }
 
-/** A caller whose lease ended while it waited has not got the lock. */
+/** Confirms that the lock is held. It is not if the caller's lease expired while it waited. */
 async function held(kv: KvClient, place: Place, context: CallContext): Promise<LockResponse> {
   const { header, kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: place.key }, context);
   if (kvs.length === 0) throw new RpcError(GrpcCode.UNKNOWN, 'mutex: session is expired');

@@ -25,9 +25,9 @@ import { checkCaller, withoutCaller } from './callers.ts';
 import { eventsOf } from './events.ts';
 
 /**
- * A queue is a prefix with one key for each session: `<name>/<lease id in hexadecimal>`. The order is that of the keys'
- * creation, and the first is the holder. A key goes with its lease, so a caller that died is waited for no longer than
- * its TTL. Source: etcd client/v3/concurrency.
+ * A place in a queue. A queue is a prefix with one key per session, `<name>/<lease id in hexadecimal>`, ordered by
+ * create revision; the first is the holder. A key is deleted with its lease, so a dead caller blocks the others for at
+ * most its TTL. Source: etcd client/v3/concurrency.
  */
 export interface Place {
   readonly prefix: string;
@@ -35,21 +35,21 @@ export interface Place {
   readonly createRevision: number;
 }
 
-/** The prefix of a queue, which keeps `a` and `a/b` apart. */
+/** Returns the key prefix of a queue. The trailing slash separates it from queues whose names merely start the same. */
 export function prefixOf(name: string): string {
   return `${name}/`;
 }
 
-/** How a place was taken: the transaction's answer, and what stood there when the session was in the queue already. */
+/** The result of taking a place. `previous` is the existing key if the session was already in the queue. */
 export interface Taken {
   readonly place: Place;
   readonly header: ResponseHeader | undefined;
   readonly previous: KeyValue | undefined;
-  /** The queue's first key in the transaction's view. */
+  /** The queue's first key as of the transaction. */
   readonly first: KeyValue | undefined;
 }
 
-/** Takes a place at the end of the queue, or finds the one that the session has. */
+/** Takes a place at the end of the queue, or returns the session's existing place. */
 export async function takePlace(
   kv: KvClient,
   queue: { readonly name: string; readonly lease: bigint; readonly value: Uint8Array },
@@ -66,7 +66,7 @@ export async function takePlace(
   };
   checkSize(request);
   checkCaller(context);
-  // Not cut off when the caller leaves: a place can only be given back when it is known whether there is one.
+  // Ignore cancellation here: a place can be released only if it is known whether it was taken.
   const response = await kv.txn(request, withoutCaller(context));
   const previous = response.succeeded ? undefined : keyValueIn(response, 0);
   return {
@@ -77,7 +77,7 @@ export async function takePlace(
   };
 }
 
-/** Waits until every place before this one is free. */
+/** Waits until all earlier places are released. */
 export async function untilFirst(kv: KvClient, place: Place, context: CallContext): Promise<void> {
   for (;;) {
     checkCaller(context);
@@ -99,7 +99,7 @@ export async function untilFirst(kv: KvClient, place: Place, context: CallContex
   }
 }
 
-/** The key that was created first, as the queue stands now. */
+/** Returns the oldest key in the queue. */
 export async function firstPlace(
   kv: KvClient,
   prefix: string,
@@ -109,7 +109,7 @@ export async function firstPlace(
   return { header: response.header, kv: response.kvs[0] };
 }
 
-/** Gives a place back after a failure; what cannot be given back now goes with its lease. */
+/** Releases a place after a failure. If that fails too, the key is deleted when its lease expires. */
 export async function abandonPlace(kv: KvClient, place: Place, context: CallContext): Promise<void> {
   try {
     await leavePlace(kv, place, withoutCaller(context));
@@ -124,7 +124,7 @@ export function leavePlace(kv: KvClient, place: Omit<Place, 'prefix'>, context: 
   return ifStillThere(kv, place, { case: 'requestDeleteRange', requestDeleteRange }, context);
 }
 
-/** Does something with a place if it is still the one that was taken. */
+/** Runs an operation if the place's key still has its original create revision. */
 export function ifStillThere(
   kv: KvClient,
   place: Omit<Place, 'prefix'>,
@@ -136,7 +136,7 @@ export function ifStillThere(
   return kv.txn(txn, context);
 }
 
-/** The session's lease: the one given, or a new one, which is not kept alive. */
+/** Returns the given lease, or grants a new one that is not kept alive. */
 export async function sessionLease(kv: KvClient, lease: bigint, context: CallContext): Promise<bigint> {
   if (lease !== 0n) return lease;
   return (await kv.leaseGrant({ TTL: RPC_LIMITS.sessionTtlSeconds, ID: 0n }, context)).ID;

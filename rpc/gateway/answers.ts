@@ -3,13 +3,13 @@ import type { CancelSignal } from '../../base/cancel.ts';
 import { GrpcCode, type GrpcStatus } from '../../client/status.ts';
 import { httpStatusOf, statusJson } from './http-status.ts';
 
-/** One message as the whole answer. */
+/** Sends one message as the whole response. */
 export function answerJson(response: ServerResponse, json: string): void {
   response.setHeader('Grpc-Metadata-Content-Type', 'application/grpc');
   end(response, 200, json);
 }
 
-/** A status as the whole answer. */
+/** Sends an error status as the whole response. */
 export function answerError(response: ServerResponse, status: GrpcStatus): void {
   if (status.code === GrpcCode.UNAUTHENTICATED) response.setHeader('WWW-Authenticate', headerText(status.text));
   end(response, httpStatusOf(status.code), statusJson(status));
@@ -21,7 +21,7 @@ function end(response: ServerResponse, status: number, json: string): void {
   response.end(json);
 }
 
-/** The answer of a method that streams: a line for each message. */
+/** The response of a streaming method, with one line per message. */
 export class LineStream {
   readonly #response: ServerResponse;
   readonly #signal: CancelSignal;
@@ -31,7 +31,7 @@ export class LineStream {
     this.#signal = signal;
   }
 
-  /** Sends one message; resolves when the client has taken what is before it, or has gone. */
+  /** Sends one message. Resolves when the client has read the earlier ones or disconnected. */
   async message(json: string): Promise<void> {
     if (this.#signal.aborted || this.#response.destroyed) return;
     if (!this.#response.headersSent) this.#response.setHeader('Grpc-Metadata-Content-Type', 'application/grpc');
@@ -39,7 +39,7 @@ export class LineStream {
     if (!this.#response.write(`{"result":${htmlSafe(json)}}\n`)) await this.#drained();
   }
 
-  /** Ends with a status, as the last line or, when there was none, as the answer. */
+  /** Ends the response with an error line. If no message was sent, the error also sets the HTTP status. */
   fail(status: GrpcStatus): void {
     if (this.#response.destroyed) return;
     this.#start(httpStatusOf(status.code));
@@ -69,7 +69,7 @@ export class LineStream {
   }
 }
 
-/** In lines, the gateway of etcd writes text so that it can stand in HTML. */
+/** Escapes HTML characters, as etcd's gateway does in streamed responses. */
 function htmlSafe(json: string): string {
   return json.replace(/[<>&\u2028\u2029]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

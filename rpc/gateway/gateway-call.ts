@@ -23,7 +23,7 @@ export interface Route {
   readonly metrics: MethodMetrics;
 }
 
-/** One call: JSON in, the handler's bytes, JSON out. */
+/** One gateway call: converts JSON requests for the handler, and its responses back to JSON. */
 export class GatewayCall {
   readonly #route: Route;
   readonly #request: IncomingMessage;
@@ -61,7 +61,7 @@ export class GatewayCall {
     return failedCallStatus(this.#route.handler.path, error, this.#call.isAbandoned(), logger);
   }
 
-  /** Whether what goes wrong is told in the form of streams: once a method that streams has its request. */
+  /** Whether errors use the streaming format, which applies once a streaming method has its request. */
   #isStreaming = false;
 
   async #run(): Promise<void> {
@@ -89,7 +89,7 @@ export class GatewayCall {
     this.#lines.end();
   }
 
-  /** The first value of the body; an empty body is an empty message. */
+  /** Reads the first JSON value of the body. An empty body is an empty message. */
   async #oneRequest(): Promise<Uint8Array> {
     let late = false;
     const timer = setTimeout(() => {
@@ -100,7 +100,7 @@ export class GatewayCall {
       const { done, value } = await jsonValues(this.#body()).next();
       const bytes = done ? EMPTY_BYTES : messageFromJson(this.#route.method.request, value);
       this.#route.metrics.received(bytes.length);
-      // From here on, silence is the answer that takes its time.
+      // From here on the client is waiting for the response, so the idle timeout must not apply.
       this.#request.socket.setTimeout(0);
       return bytes;
     } catch (error) {
@@ -112,8 +112,8 @@ export class GatewayCall {
   }
 
   /**
-   * The values of the body. One that is no request ends them, and with them a stream of keep-alives, as in etcd. A
-   * watch that begins with one is refused, where etcd never answers.
+   * Yields the requests in the body. As in etcd, an invalid value ends the requests, and so ends a keep-alive stream. A
+   * watch whose first value is invalid is rejected, whereas etcd never responds.
    */
   async *#requests(): AsyncGenerator<Uint8Array> {
     let isFirst = true;
@@ -141,12 +141,12 @@ export class GatewayCall {
     };
   }
 
-  /** The body, whose end of being looked at is not the end of the connection. */
+  /** Returns an iterator over the body that does not close the connection when iteration stops. */
   #body(): AsyncIterable<Uint8Array> {
     return { [Symbol.asyncIterator]: () => this.#request.iterator({ destroyOnReturn: false }) };
   }
 
-  /** What was not read would be read and thrown away before the connection's next request. */
+  /** Closes the connection after the response if the body is unread, instead of draining it for the next request. */
   #neverReuseUnreadConnection(): void {
     if (!this.#request.complete && !this.#response.headersSent) this.#response.setHeader('Connection', 'close');
   }

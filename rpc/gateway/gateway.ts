@@ -12,15 +12,15 @@ import { openCall } from './open-call.ts';
 
 /** Serves the API as JSON over HTTP. */
 export interface JsonGateway {
-  /** Whether a path is the gateway's to answer. */
+  /** Reports whether the gateway handles a path. */
   owns(pathname: string): boolean;
-  /** Answers a request; resolves when the answer was given or the client has gone. */
+  /** Handles a request. Resolves when the response is sent or the client disconnects. */
   serve(pathname: string, request: IncomingMessage, response: ServerResponse): Promise<void>;
 }
 
 /**
- * The same handlers that gRPC serves, posted to as JSON: every method of the tables that names a path. Source: etcd's
- * google.api.http routes and grpc-gateway v2.
+ * Serves the gRPC handlers as JSON over POST, for every method that has a path in the .proto files.
+ * Source: etcd's google.api.http routes and grpc-gateway v2.
  */
 export function jsonGateway(handlers: readonly MethodHandler[], metrics: RpcMetrics, logger: Logger): JsonGateway {
   const routes = routesOf(handlers, metrics);
@@ -58,7 +58,7 @@ function routesOf(handlers: readonly MethodHandler[], metrics: RpcMetrics): Read
   return new Map(
     JSON_METHODS.flatMap((method) => {
       const handler = byPath.get(method.path);
-      if (handler === undefined) throw new RpcError(GrpcCode.INTERNAL, `nothing serves ${method.path}`);
+      if (handler === undefined) throw new RpcError(GrpcCode.INTERNAL, `no handler for ${method.path}`);
       const route: Route = { method, handler, metrics: metrics.of(handler) };
       return method.post.map((path): [string, Route] => [path, route]);
     }),

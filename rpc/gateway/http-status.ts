@@ -1,7 +1,7 @@
 import { GrpcCode, type GrpcStatus } from '../../client/status.ts';
 import { jsonString } from './wire-to-json.ts';
 
-/** Every status of gRPC in HTTP. Source: grpc-gateway runtime, HTTPStatusFromCode. */
+/** The HTTP status of each gRPC code. Source: grpc-gateway runtime, HTTPStatusFromCode. */
 const HTTP_STATUS: Readonly<Record<keyof typeof GrpcCode, number>> = {
   OK: 200,
   CANCELLED: 499,
@@ -26,12 +26,12 @@ const BY_CODE: ReadonlyMap<number, number> = new Map(
   Object.entries(GrpcCode).map(([name, code]) => [code, HTTP_STATUS[name as keyof typeof GrpcCode]]),
 );
 
-/** The HTTP status of a code of gRPC; 500 for one that gRPC does not have. */
+/** Returns the HTTP status of a gRPC code, or 500 for an unknown code. */
 export function httpStatusOf(code: number): number {
   return BY_CODE.get(code) ?? 500;
 }
 
-/** google.rpc.Status in JSON. */
+/** Encodes a google.rpc.Status as JSON. */
 export function statusJson({ code, text }: GrpcStatus): string {
   const message = text === '' ? '' : `,"message":${jsonString(text)}`;
   return `{"code":${code}${message}}`;

@@ -1,6 +1,6 @@
 import { GATEWAY_LIMITS } from './limits.ts';
 
-/** Input that is not JSON. The message is that of Go's encoding/json, which etcd's gateway gives to clients. */
+/** Invalid JSON. The message is that of Go's encoding/json, which etcd's gateway returns to clients. */
 export class JsonSyntaxError extends Error {
   override readonly name = 'JsonSyntaxError';
 }
@@ -37,13 +37,13 @@ type State =
   | 'exponentDigits'
   | 'done';
 
-/** Where a value may be whole when the input ends. */
+/** The states in which a value is complete if the input ends. */
 const ENDS: ReadonlySet<State> = new Set<State>(['afterValue', 'zero', 'integer', 'fraction', 'exponentDigits']);
 
-/** Finds where one JSON value ends in bytes that come piece by piece, and what is wrong with them. */
+/** Validates one JSON value incrementally and finds where it ends. */
 export class JsonScanner {
   #state: State = 'value';
-  /** What is open: `{` before a colon is 'key', behind one 'object'. */
+  /** The open containers. An object is 'key' before a colon and 'object' after it. */
   readonly #open: ('key' | 'object' | 'array')[] = [];
   #started = false;
   #hexLeft = 0;
@@ -52,7 +52,7 @@ export class JsonScanner {
   #closedByBracket = false;
 
   /**
-   * The index behind the value's last byte, undefined when the value goes on behind `bytes`. Errors: JsonSyntaxError.
+   * Returns the index after the value's last byte, or undefined if it continues past `bytes`. Errors: JsonSyntaxError.
    */
   scan(bytes: Uint8Array): number | undefined {
     for (let at = 0; at < bytes.length; at++) {
@@ -60,13 +60,15 @@ export class JsonScanner {
       if (this.#state === 'string' && c !== QUOTE && c !== BACKSLASH && c >= 0x20) continue;
       this.#step(c);
       if (this.#state !== 'done') continue;
-      // Objects and arrays end with their last byte; anything else with what comes behind it.
+      // Objects and arrays end at their closing bracket. Other values end at the byte that follows them.
       return this.#closedByBracket ? at + 1 : at;
     }
     return undefined;
   }
 
-  /** The input has ended: whether a value did with it (a number has no end of its own). Errors: JsonSyntaxError. */
+  /**
+   * Called at the end of the input. Reports whether that completes a value, such as a number. Errors: JsonSyntaxError.
+   */
   finish(): boolean {
     if (!this.#started) return false;
     if (!ENDS.has(this.#state) || this.#open.length > 0) throw new JsonSyntaxError('unexpected EOF');
@@ -194,7 +196,7 @@ export class JsonScanner {
   }
 }
 
-/** The next state in a number, undefined when the number ended before `c`. */
+/** Returns the next state in a number, or undefined if the number ended before `c`. */
 function numberStep(c: number, state: State): State | undefined {
   const digit = isDigit(c);
   const exponent = c === 0x65 || c === 0x45;
@@ -227,7 +229,7 @@ function invalid(c: number, context: string): JsonSyntaxError {
   return new JsonSyntaxError(`invalid character ${quoted(c)} ${context}`);
 }
 
-/** A byte as Go quotes the character of that number. */
+/** Quotes a byte as Go quotes the character with that code. */
 function quoted(c: number): string {
   if (c === 0x27) return `'\\''`;
   if (c === QUOTE) return `'"'`;

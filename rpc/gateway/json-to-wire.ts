@@ -3,10 +3,7 @@ import { type JsonEntry, type JsonNode, parseJson, positionOf, textOf } from './
 import { type Field, type Shape, shapeOf } from './shapes.ts';
 import { base64Of, enumOf, integerOf } from './values.ts';
 
-/**
- * JSON that is no message of the wanted type. The message is that of Go's protojson, which etcd's gateway gives to
- * clients.
- */
+/** JSON that does not match the message type. The message is that of Go's protojson, which etcd's gateway returns. */
 export class JsonValueError extends Error {
   override readonly name = 'JsonValueError';
 }
@@ -15,9 +12,11 @@ const INITIAL_BYTES = 256;
 const LENGTH_DELIMITED = 2;
 
 /**
- * The encoded message that JSON stands for: fields by either of their names, 64 bits as text or number, bytes as
- * base64, enums by name or number, null as absent, unknown fields and enum names left out. `source` is a byte string
- * that JsonScanner has let pass. Errors: JsonValueError. Source: protobuf's JSON mapping as protobuf-go reads it.
+ * Converts JSON to an encoded message. It accepts either name of a field, 64-bit integers as strings or numbers, bytes
+ * as base64, and enums by name or number. Null means absent, and unknown fields and enum names are ignored. `source` is
+ * a byte string that JsonScanner has validated.
+ * Errors: JsonValueError.
+ * Source: protobuf's JSON mapping, as implemented by protobuf-go.
  */
 export function messageFromJson(message: string, source: string): Uint8Array {
   const writer = new Writer(INITIAL_BYTES + source.length);

@@ -1,8 +1,6 @@
 import { bytesOf } from '../../base/bytes.ts';
 
-/**
- * A JSON value as it was written: numbers keep their digits, objects their order and repetitions, everything its place.
- */
+/** A JSON value that preserves its source: the digits of numbers, the order and duplicates of keys, and positions. */
 export type JsonNode =
   | { readonly kind: 'object'; readonly at: number; readonly entries: readonly JsonEntry[] }
   | { readonly kind: 'array'; readonly at: number; readonly items: readonly JsonNode[] }
@@ -10,17 +8,17 @@ export type JsonNode =
 
 export interface JsonEntry {
   readonly at: number;
-  /** With its quotes. */
+  /** The key, including its quotes. */
   readonly raw: string;
   readonly value: JsonNode;
 }
 
-/** The value in `source`, a byte string that JsonScanner has let pass; `at` counts its bytes. */
+/** Parses `source`, a byte string that JsonScanner has validated. Positions (`at`) are byte offsets. */
 export function parseJson(source: string): JsonNode {
   return new Parser(source).value();
 }
 
-/** Where byte `at` is, as protojson tells it: line and column from 1, columns in characters. */
+/** Formats byte offset `at` as protojson does: line and column from 1, with columns counted in characters. */
 export function positionOf(source: string, at: number): string {
   const before = source.slice(0, at);
   const line = before.split('\n').length;
@@ -28,7 +26,7 @@ export function positionOf(source: string, at: number): string {
   return `${line}:${column}`;
 }
 
-/** The text of a string's raw form; undefined when it is not UTF-8 or has half a surrogate pair. */
+/** Decodes a raw JSON string, or returns undefined if it is not UTF-8 or has an unpaired surrogate. */
 export function textOf(raw: string): string | undefined {
   const body = raw.slice(1, -1);
   let text = body;

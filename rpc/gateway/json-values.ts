@@ -4,8 +4,8 @@ import { JsonScanner } from './json-scanner.ts';
 import { GATEWAY_LIMITS } from './limits.ts';
 
 /**
- * The JSON values of a body, one after the other, as byte strings without the whitespace before them. What comes behind
- * the last value that is asked for is not looked at. Errors: JsonSyntaxError, RpcError when a value is too large.
+ * Yields the JSON values of a body as byte strings without leading whitespace. Input after the last requested value is
+ * not examined. Errors: JsonSyntaxError; RpcError if a value is too large.
  */
 export async function* jsonValues(body: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let scanner = new JsonScanner();

@@ -1,11 +1,11 @@
 import { RPC_LIMITS } from '../limits.ts';
 
-/** Bounds of JSON over HTTP. Sizes in bytes, times in milliseconds. */
+/** The limits of the JSON gateway. Sizes are in bytes, and times in milliseconds. */
 export const GATEWAY_LIMITS = {
-  /** One JSON value; what is larger is refused with RESOURCE_EXHAUSTED. Base64 takes 4/3 of what it carries. */
+  /** Maximum size of one JSON value; a larger one fails with RESOURCE_EXHAUSTED. Base64 expands data by 4/3. */
   maxValueBytes: RPC_LIMITS.maxCollectedBytes,
-  /** Objects and arrays inside each other. */
+  /** Maximum nesting of objects and arrays. */
   maxDepth: 1_000,
-  /** How long the one request of a call may take to arrive. */
+  /** The timeout for receiving a call's single request. */
   bodyTimeoutMs: 60_000,
 } as const;

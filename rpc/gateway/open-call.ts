@@ -3,25 +3,26 @@ import { GrpcCode } from '../../client/status.ts';
 import { RpcError } from '../errors.ts';
 import type { CallContext } from '../service.ts';
 
-/** A call under way over HTTP. */
+/** A call in progress over HTTP. */
 export interface OpenCall {
   readonly context: CallContext;
-  /** Whether its `Grpc-Timeout` has passed. */
+  /** Reports whether its `Grpc-Timeout` has passed. */
   isExpired(): boolean;
-  /** Whether the client has gone. */
+  /** Reports whether the client has disconnected. */
   isAbandoned(): boolean;
   close(): void;
 }
 
 const UNITS_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** Timers of Node end at this. */
+/** The longest delay that Node's timers support. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * What a request says of its call: `Grpc-Timeout`, `Authorization` and `Grpc-Metadata-*` as metadata. The signal fires
- * when the client is gone before its answer was. Errors: RpcError INVALID_ARGUMENT. Source: grpc-gateway runtime,
- * context.go.
+ * Builds a call's context from its request: the deadline from `Grpc-Timeout`, and metadata from `Authorization` and
+ * `Grpc-Metadata-*`. The signal fires at the deadline or if the client disconnects before the response is complete.
+ * Errors: RpcError INVALID_ARGUMENT.
+ * Source: grpc-gateway runtime, context.go.
  */
 export function openCall(request: IncomingMessage, response: ServerResponse): OpenCall {
   const timeoutMs = timeoutOf(headerOf(request, 'grpc-timeout'));

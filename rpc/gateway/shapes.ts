@@ -1,17 +1,17 @@
 import { JSON_ENUMS, JSON_MESSAGES } from '../../proto/gen/etcd-json.ts';
 import type { JsonField } from '../../proto/json-fields.ts';
 
-/** A field with what the mapping looks up once. */
+/** A field with its precomputed lookups. */
 export interface Field extends JsonField {
   /** `rangeEnd` for range_end. */
   readonly jsonName: string;
-  /** Where it stands in its message: the order of the output. */
+  /** The field's position in its message, which determines the output order. */
   readonly index: number;
   readonly numberOf: (name: string) => number | undefined;
   readonly nameOf: (number: number) => string | undefined;
 }
 
-/** A message's fields by what each side knows of them. */
+/** A message's fields, indexed by name for JSON and by number for the wire. */
 export interface Shape {
   readonly name: string;
   readonly byName: ReadonlyMap<string, Field>;
@@ -19,7 +19,7 @@ export interface Shape {
   readonly numbers: ReadonlySet<number>;
 }
 
-/** The shape of a message of the public API. A name that is not in the tables is a mistake of ours. */
+/** Returns the shape of a public API message. An unknown name is a programming error. */
 export function shapeOf(name: string): Shape {
   const shape = SHAPES.get(name);
   if (shape === undefined) throw new TypeError(`no message ${name}`);

@@ -9,10 +9,10 @@ const RANGES = {
 
 const NUMBER = /^(-?)(0|[1-9][0-9]*)(?:\.([0-9]+))?(?:[eE]([+-]?[0-9]+))?$/;
 
-/** More digits than any of 64 bits has: an exponent beyond it is not even looked at. */
+/** The maximum digits of a 64-bit integer. Longer numbers are rejected without expanding their exponent. */
 const MAX_DIGITS = 20;
 
-/** The integer that a JSON number stands for (`1.50e1` is 15); undefined when it is none, or not of the type. */
+/** Returns the integer value of a JSON number (`1.50e1` is 15), or undefined if it is not an integer of that type. */
 export function integerOf(type: keyof typeof RANGES, text: string): bigint | undefined {
   const [, sign = '', whole = '', fraction = '', exponent = '0'] = NUMBER.exec(text) ?? [];
   if (whole === '') return undefined;
@@ -26,7 +26,7 @@ export function integerOf(type: keyof typeof RANGES, text: string): bigint | und
   return value >= min && value <= max ? value : undefined;
 }
 
-/** The bytes of base64, either alphabet, padded or not; undefined when it is neither. */
+/** Decodes standard or URL-safe base64, with or without padding. Returns undefined if it is invalid. */
 export function base64Of(text: string): Uint8Array | undefined {
   const digits = /[\r\n]/.test(text) ? text.replace(/[\r\n]/g, '') : text;
   const alphabet = /[-_]/.test(digits) ? /[^A-Za-z0-9_-]/ : /[^A-Za-z0-9+/]/;
@@ -40,7 +40,7 @@ export function base64Of(text: string): Uint8Array | undefined {
   return Buffer.from(digits, 'base64');
 }
 
-/** The number of an enum's value by name or number. A name that is not known stands for nothing. */
+/** Returns the number of an enum value given by name or number. The caller ignores an unknown name. */
 export function enumOf(field: Field, kind: string, text: string): number | 'unknown name' | undefined {
   if (kind === 'string') return field.numberOf(text) ?? 'unknown name';
   if (kind !== 'number') return undefined;

@@ -2,15 +2,16 @@ import { Reader } from '../../proto/reader.ts';
 import { type Field, type Shape, shapeOf } from './shapes.ts';
 
 /**
- * The JSON of an encoded message, without a space: fields by their names in the table, 64 bits as text, bytes as
- * base64, enums by name, and nothing that is unset. Errors: WireError. Source: etcd's gateway (UseProtoNames, no
- * EmitUnpopulated).
+ * Converts an encoded message to compact JSON, with .proto field names, 64-bit integers as strings, bytes as base64,
+ * and enums by name. Unset fields are omitted.
+ * Errors: WireError.
+ * Source: etcd's gateway (UseProtoNames, no EmitUnpopulated).
  */
 export function jsonFromMessage(message: string, bytes: Uint8Array): string {
   return objectOf(new Reader(bytes), shapeOf(message));
 }
 
-/** A text in JSON. */
+/** Encodes a string as JSON. */
 export function jsonString(text: string): string {
   return JSON.stringify(text);
 }
@@ -31,7 +32,7 @@ function objectOf(reader: Reader, shape: Shape): string {
     else if (field.repeated) appendTo(values, field.index, value);
     else {
       values[field.index] = isUnset(field, value) ? undefined : value;
-      takeTurn(field, oneofs, values);
+      selectOneofMember(field, oneofs, values);
     }
   }
   return `{${membersOf(shape, values)}}`;
@@ -53,8 +54,8 @@ function appendTo(values: (string | string[] | undefined)[], index: number, valu
   else values[index] = [value];
 }
 
-/** The last member of a oneof that came is the one that counts. */
-function takeTurn(field: Field, oneofs: Map<string, number>, values: (string | string[] | undefined)[]): void {
+/** Clears the previous member of the field's oneof, because the last one wins. */
+function selectOneofMember(field: Field, oneofs: Map<string, number>, values: (string | string[] | undefined)[]): void {
   if (field.oneof === undefined) return;
   const before = oneofs.get(field.oneof);
   if (before !== undefined && before !== field.index) values[before] = undefined;
@@ -71,12 +72,12 @@ function isUnset(field: Field, value: string): boolean {
 const VARINT = 0;
 const LENGTH_DELIMITED = 2;
 
-/** Repeated numbers come packed, or one by one. */
+/** Reports whether a repeated numeric field is packed. It may also be sent element by element. */
 function isPacked(tag: number, { repeated, type }: Field): boolean {
   return repeated === true && (tag & 7) === LENGTH_DELIMITED && !['message', 'string', 'bytes'].includes(type);
 }
 
-/** Undefined when the field came with a wire type that is not its own. */
+/** Reads a field as JSON, or returns undefined if it has the wrong wire type. */
 function fieldValue(reader: Reader, tag: number, field: Field): string | undefined {
   const wireType = tag & 7;
   if (wireType === VARINT) return numberOf(reader, field);

@@ -1,19 +1,19 @@
 import { GRPC_LIMITS } from './limits.ts';
 
-/** What waits to run. */
+/** A call that is waiting to run. */
 export interface Runnable {
   run(): void;
 }
 
 /**
- * How many unary calls of one connection run at once: as many as their answers may take memory, judged by the answers
- * before them. The others wait in order.
+ * Limits the concurrent unary calls of one connection by the memory that their responses need, estimated from earlier
+ * responses. The other calls wait in order.
  */
 export class Admission<Call extends Runnable> {
   readonly #waiting = new Set<Call>();
   #running = 0;
   #expectedAnswerBytes = 0;
-  /** Of answers that are made and not yet sent. */
+  /** The size of the responses that are produced but not yet sent. */
   #queuedAnswerBytes = 0;
 
   admit(call: Call): void {
@@ -25,7 +25,7 @@ export class Admission<Call extends Runnable> {
     }
   }
 
-  /** The call does not want to run any more. */
+  /** Removes a waiting call. */
   dismiss(call: Call): void {
     this.#waiting.delete(call);
   }
@@ -36,13 +36,13 @@ export class Admission<Call extends Runnable> {
     this.#next();
   }
 
-  /** More bytes of answers wait to be sent, or fewer. */
+  /** Adjusts the size of the unsent responses. */
   holdAnswer(changeBytes: number): void {
     this.#queuedAnswerBytes += changeBytes;
     if (changeBytes < 0) this.#next();
   }
 
-  /** Lets those run that there is room for. */
+  /** Starts as many waiting calls as the limits allow. */
   #next(): void {
     for (const call of this.#waiting) {
       if (!this.#hasRoom()) return;

@@ -28,36 +28,35 @@ export interface Route {
   readonly metrics: MethodMetrics;
 }
 
-/** What a call needs of its connection. */
+/** The interface that a call needs from its connection. */
 export interface CallHost {
   readonly session: Session;
   /** The common name in the client's verified certificate. */
   readonly certificateName: string | undefined;
   readonly deadlines: Deadlines;
   readonly logger: Logger;
-  /** Lets a unary call run, at once or when others have ended: calls `run`. */
+  /** Calls `run` on a unary call, immediately or after others have finished. */
   admit(call: Call): void;
-  /** A call that was admitted will not run. */
+  /** Withdraws a call that was passed to `admit` and has not run. */
   dismiss(call: Call): void;
-  /** A service begins to work on a call, and is done with it; `answerBytes`: the size of a unary call's answer. */
+  /** Called when a handler starts and when it finishes. `answerBytes` is the size of a unary response. */
   onRunning(): void;
   onSettled(call: Call, answerBytes: number): void;
-  /** More bytes of requests wait to be taken, or fewer. */
+  /** Adjusts the size of the buffered requests. */
   hold(changeBytes: number): void;
-  /** More bytes of requests wait than the connection may have. */
+  /** Reports whether the buffered requests exceed the connection's limit. */
   isOverfull(maxMessageBytes: number): boolean;
-  /** More bytes of unary answers wait to be sent, or fewer. */
+  /** Adjusts the size of the unsent unary responses. */
   holdAnswer(changeBytes: number): void;
 }
 
-/** A call with less time than this has none left, as with grpc-go. */
-const LEAST_TIMEOUT_MS = 0.05;
-/** What a message that waits counts besides its bytes. */
+/** As in grpc-go, a call with a shorter timeout has already expired. */
+const MIN_TIMEOUT_MS = 0.05;
+/** The overhead counted for each buffered message. */
 const MESSAGE_OVERHEAD_BYTES = PREFIX_BYTES + GRPC_LIMITS.heldMessageOverheadBytes;
 
 /**
- * One gRPC call: what its service sees of it, and what its stream is told. The call itself is the signal that it was
- * abandoned.
+ * One gRPC call. It is the handler's context, response stream and cancel signal, and it receives its stream's events.
  */
 export class Call
   extends Cancellation
@@ -70,10 +69,10 @@ export class Call
   readonly #route: Route;
   readonly #head: RequestHead;
   readonly #reader: MessageReader;
-  /** Bytes of requests, as they count for the connection, and of the answer of a unary call. */
+  /** The request bytes that this call counts towards the connection's limit. */
   #heldBytes = 0;
   #answerBytes = 0;
-  /** The one request of a call that does not stream them, from when it came until its service has it. */
+  /** The single request of a call that does not stream requests, until the handler takes it. */
   #request: ReceivedMessage | undefined;
   #hasRequest = false;
   readonly #requests: RequestQueue | undefined;
@@ -81,7 +80,7 @@ export class Call
   #isStarted = false;
   #areHeadersSent = false;
   #startedMs = 0;
-  /** Its end was sent, or it was abandoned. */
+  /** Whether the status was sent or the call was abandoned. */
   #isOver = false;
   #onRoom: (() => void) | undefined;
 
@@ -111,7 +110,7 @@ export class Call
     return undefined;
   }
 
-  /** Begins when the headers are here: a call that streams its requests runs from now on. */
+  /** Starts the call once its headers are received. A call that streams requests runs immediately. */
   open(): void {
     const { encoding, timeoutMs } = this.#head;
     if (!isKnownEncoding(encoding)) {
@@ -121,7 +120,7 @@ export class Call
       return;
     }
     if (timeoutMs !== undefined) {
-      if (timeoutMs < LEAST_TIMEOUT_MS) {
+      if (timeoutMs < MIN_TIMEOUT_MS) {
         this.onDeadline();
         return;
       }
@@ -131,7 +130,7 @@ export class Call
   }
 
   onHeaders(): void {
-    // Trailers of a request mean nothing.
+    // Request trailers are ignored.
   }
 
   onData(bytes: Buffer): void {
@@ -142,7 +141,7 @@ export class Call
     const { missingBytes, maxMessageBytes } = this.#reader;
     if (missingBytes > 0) this.#host.session.admit(this.#stream, missingBytes);
     if (this.#host.isOverfull(maxMessageBytes)) {
-      const text = 'grpc: too many bytes of requests wait on the connection';
+      const text = 'grpc: too many request bytes are buffered on the connection';
       this.fail({ code: GrpcCode.RESOURCE_EXHAUSTED, text });
     }
   }
@@ -166,7 +165,7 @@ export class Call
   onEnd(): void {
     if (this.#isOver) return;
     if (!this.#reader.isAtBoundary) {
-      // As grpc-go has it, which wraps what a stream fails with and not what a unary call does.
+      // grpc-go wraps this error for streams but not for unary calls.
       this.fail({ code: this.isUnary ? GrpcCode.UNKNOWN : GrpcCode.INTERNAL, text: 'unexpected EOF' });
     } else if (this.#requests !== undefined) {
       this.#requests.end();
@@ -175,7 +174,7 @@ export class Call
     }
   }
 
-  /** The answer that waited to be sent is on its way. */
+  /** Called when the queued response has been sent. */
   onSent(): void {
     if (this.#answerBytes > 0) this.#host.holdAnswer(-this.#answerBytes);
     this.#answerBytes = 0;
@@ -200,14 +199,14 @@ export class Call
     this.fail(statusOf(new StoreError('DEADLINE_EXCEEDED')));
   }
 
-  /** Ends the call with a status that its service has no say in. */
+  /** Ends the call with a status, independently of its handler. */
   fail(status: GrpcStatus): void {
     if (this.#isOver) return;
     this.#end(status);
     this.#abandon();
   }
 
-  /** Sends one response; the promise is that of `ResponseStream`. */
+  /** Sends one response. See `ResponseStream` for the returned promise. */
   write(response: Uint8Array, tail: Uint8Array = EMPTY_BYTES): Promise<void> | undefined {
     if (this.#isOver) return undefined;
     this.#route.metrics.sent(response.length + tail.length);
@@ -217,7 +216,7 @@ export class Call
     });
   }
 
-  /** Hands the call to its service. */
+  /** Runs the handler. */
   run(): void {
     const { handler, metrics } = this.#route;
     this.#isStarted = true;
@@ -316,7 +315,7 @@ export class Call
     if (this.#deadlineSlot !== undefined) this.#host.deadlines.remove(this, this.#deadlineSlot);
   }
 
-  /** Tells the service, if it has begun, that the answer is not wanted any more. */
+  /** Cancels the handler, or withdraws the call if it has not started. */
   #abandon(): void {
     if (!this.#isStarted) this.#host.dismiss(this);
     this.#request = undefined;
@@ -329,10 +328,7 @@ export class Call
 const NO_MESSAGE: ReceivedMessage = { bytes: new Uint8Array(0), flag: 0 };
 const NO_REQUESTS = new RequestQueue(({ bytes }) => bytes);
 
-/**
- * The status of a call to a path that no method has, in grpc-go's words. `services`: the full names of those that
- * exist.
- */
+/** Returns grpc-go's status for an unknown path. `services` has the full names of the known services. */
 export function unknownPathStatus(path: string, services: ReadonlySet<string>): GrpcStatus {
   const name = path.startsWith('/') ? path.slice(1) : path;
   const slash = name.lastIndexOf('/');

@@ -27,17 +27,17 @@ export interface Shared {
   readonly deadlines: Deadlines;
   readonly logger: Logger;
   /**
-   * The latest call is kept for the sake of its hidden class and of those of all that it holds, its connection among them
-   * (docs/decisions/hidden-classes.md).
+   * The latest call, retained to keep alive its hidden class and those of everything that it references, including its
+   * connection (docs/decisions/hidden-classes.md).
    */
   latestCall: Call | undefined;
   onClosed(session: Session): void;
 }
 
 /**
- * One client's connection: its requests become calls, within bounds on what they hold. Frames and streams are the
- * session's, whose options are this object itself: a server may have very many connections, and each closure would be
- * kept for each of them.
+ * One client connection. It turns requests into calls and limits the memory that they hold; the session handles frames
+ * and streams. This object is itself the session's options, because a server may have very many connections and
+ * closures would be allocated for each.
  */
 export class Connection implements CallHost, SessionOptions {
   readonly session: Session;
@@ -45,9 +45,9 @@ export class Connection implements CallHost, SessionOptions {
   readonly #shared: Shared;
   readonly #admission = new Admission<Call>();
   readonly #pings: PingPolicy;
-  /** Calls that a service works on, abandoned ones included. */
+  /** Calls whose handler is running, including abandoned ones. */
   #running = 0;
-  /** Bytes of requests that no call has taken. */
+  /** Request bytes that no handler has taken yet. */
   #heldBytes = 0;
 
   constructor(socket: Duplex, shared: Shared) {
@@ -57,7 +57,7 @@ export class Connection implements CallHost, SessionOptions {
     this.session = new Session(socket, this, shared.sessions);
   }
 
-  // The options of the session, and what it tells.
+  // SessionOptions: the session's settings and callbacks.
 
   get role(): 'server' {
     return 'server';
@@ -93,10 +93,10 @@ export class Connection implements CallHost, SessionOptions {
   }
 
   onDefect(error: unknown): void {
-    this.#shared.logger.error({ error }, 'a connection failed on a defect of the server');
+    this.#shared.logger.error({ error }, 'a connection failed with an internal error');
   }
 
-  // What calls ask for.
+  // CallHost: the interface for calls.
 
   get deadlines(): Deadlines {
     return this.#shared.deadlines;

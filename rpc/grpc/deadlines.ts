@@ -1,20 +1,20 @@
 import { GRPC_LIMITS } from './limits.ts';
 
-/** What has a deadline. */
+/** An object with a deadline. */
 export interface Timed {
   onDeadline(): void;
 }
 
 const GRAIN_MS = GRPC_LIMITS.deadlineGrainMs;
 
-/** The deadlines of all calls: one timer, which runs only while there are any. */
+/** Tracks the deadlines of all calls with one timer, which runs only while there are any. */
 export class Deadlines {
   readonly #slots = new Map<number, Set<Timed>>();
   #timer: NodeJS.Timeout | undefined;
-  /** The slot that was looked at last. */
+  /** The last slot that was checked. */
   #looked = 0;
 
-  /** Returns what `remove` needs. */
+  /** Adds a deadline and returns the slot to pass to `remove`. */
   add(timed: Timed, timeoutMs: number): number {
     const slot = Math.ceil((performance.now() + timeoutMs) / GRAIN_MS);
     const timeds = this.#slots.get(slot);

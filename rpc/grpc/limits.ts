@@ -5,38 +5,41 @@ import { RPC_LIMITS } from '../limits.ts';
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Bounds of one gRPC connection, those of HTTP/2 included. Sizes in bytes, times in milliseconds. */
+/** The limits of one gRPC connection, including those of HTTP/2. Sizes are in bytes, and times in milliseconds. */
 export const GRPC_LIMITS = {
   ...HTTP2_LIMITS,
-  /** A gRPC message beyond this is refused with RESOURCE_EXHAUSTED as soon as its length is known. */
+  /** A larger message is rejected with RESOURCE_EXHAUSTED as soon as its length is known. */
   maxMessageBytes: RPC_LIMITS.maxRequestBytes + RPC_LIMITS.grpcOverheadBytes,
-  /** A stream's receive window, which is raised to fit a longer message that was announced. */
+  /** A stream's receive window. It is enlarged to fit a longer announced message. */
   streamWindowBytes: MIB,
   /**
-   * Requests that were received but that no call has taken; the call that goes beyond it ends with RESOURCE_EXHAUSTED.
+   * Maximum size of received requests that no call has taken. The call that exceeds it fails with RESOURCE_EXHAUSTED.
    */
   maxHeldRequestBytes: 32 * MIB,
-  /** What a held message costs besides its bytes. */
+  /** The overhead counted for each buffered message. */
   heldMessageOverheadBytes: 64,
-  /** Unary calls at work; further ones wait their turn. */
+  /** Maximum running unary calls. Further calls wait. */
   maxRunningCalls: 8_192,
-  /**
-   * Answers that wait to be sent, plus the expected ones of calls at work; when there are more, calls wait their turn.
-   */
+  /** Maximum size of unsent responses plus the expected responses of running calls. Beyond it, calls wait. */
   maxAnswerBytes: 64 * MIB,
-  /** Calls that start whatever the size of the answers before them. */
+  /** This many calls may run regardless of the expected size of their responses. */
   minRunningCalls: 16,
-  /** A stream with this much queued is not written to further until it drains. */
+  /** Writes to a stream pause at this many queued bytes, until it drains. */
   streamQueueBytes: 64 * KIB,
-  /** Pings more often than this without a call are bad; at the third bad one the connection ends (grpc-go's policy). */
+  /**
+   * Without an active call, more frequent pings count as strikes. The third closes the connection (grpc-go's policy).
+   */
   minPingIntervalIdleMs: 7_200_000,
   maxPingStrikes: 2,
-  /** How exact deadlines are: never early, up to this late. */
+  /** The resolution of deadlines. They never fire early, and at most this late. */
   deadlineGrainMs: 10,
 } as const;
 
 assert(
   GRPC_LIMITS.connectionWindowBytes > 2 * GRPC_LIMITS.maxMessageBytes,
-  'a large message leaves room for other calls',
+  'the connection window must exceed twice the largest message',
 );
-assert(GRPC_LIMITS.maxHeldRequestBytes > GRPC_LIMITS.connectionWindowBytes, 'what the window lets in can be held');
+assert(
+  GRPC_LIMITS.maxHeldRequestBytes > GRPC_LIMITS.connectionWindowBytes,
+  'maxHeldRequestBytes must exceed the connection window',
+);

@@ -6,12 +6,12 @@ import type { ReceivedMessage } from './request-queue.ts';
 const PLAIN = 0;
 const COMPRESSED = 1;
 
-/** True for the values of grpc-encoding that `plainMessage` understands; empty is none. */
+/** Reports whether `plainMessage` supports a grpc-encoding. The empty string means no compression. */
 export function isKnownEncoding(encoding: string): boolean {
   return encoding === '' || encoding === 'gzip';
 }
 
-/** The message without its compression. Errors: RpcError, as grpc-go has them. */
+/** Returns the decompressed message. Errors: RpcError with grpc-go's messages. */
 export function plainMessage(
   { bytes, flag }: ReceivedMessage,
   encoding: string,

@@ -2,15 +2,15 @@ import { ConnectionError, ErrorCode } from '../../http2/protocol.ts';
 import { GRPC_LIMITS } from './limits.ts';
 
 /**
- * How often a client may ping, in grpc-go's way (keepalive.EnforcementPolicy): a ping is bad when it follows the last
- * one too soon and nothing was sent on a stream in between. Errors: ConnectionError ENHANCE_YOUR_CALM "too_many_pings".
+ * Limits client pings as grpc-go's keepalive.EnforcementPolicy does. A ping is a strike if it follows the previous one
+ * too soon and nothing was sent on a stream in between. Errors: ConnectionError ENHANCE_YOUR_CALM "too_many_pings".
  */
 export class PingPolicy {
   readonly #minIntervalMs: number;
   #lastAtMs = Number.NEGATIVE_INFINITY;
   #strikes = 0;
 
-  /** `minIntervalMs`: while there are calls. */
+  /** `minIntervalMs` applies while there are active calls. */
   constructor(minIntervalMs: number) {
     this.#minIntervalMs = minIntervalMs;
   }

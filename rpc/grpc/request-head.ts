@@ -2,22 +2,22 @@ import { GrpcCode, type GrpcStatus } from '../../client/status.ts';
 import { FieldKind, type HeaderField } from '../../http2/header-field.ts';
 import { ErrorCode, StreamError } from '../../http2/protocol.ts';
 
-/** What a call is to be answered with before any service sees it. */
+/** The response to a call that is rejected before it reaches a service. */
 export interface Refusal {
   readonly httpStatus: number;
   readonly status: GrpcStatus;
 }
 
-/** The headers of a request, as far as the transport understands them. */
+/** The parsed headers of a request. */
 export interface RequestHead {
   readonly path: string;
-  /** How long the client waits, in milliseconds. */
+  /** The client's timeout. */
   readonly timeoutMs: number | undefined;
-  /** How compressed messages are compressed; empty for not at all. */
+  /** The compression algorithm, or empty for none. */
   readonly encoding: string;
-  /** -1 when there is none. */
+  /** -1 if the header is absent. */
   readonly contentLength: number;
-  /** Fields of the caller's own. */
+  /** The caller's custom metadata. */
   readonly metadata: readonly HeaderField[];
   readonly refusal: Refusal | undefined;
 }
@@ -25,17 +25,18 @@ export interface RequestHead {
 const NO_METADATA: readonly HeaderField[] = [];
 const CONTENT_TYPE = 'application/grpc';
 
-/** The values by kind, while one head is read. */
+/** Scratch space for the header values by kind, reused for each request. */
 const seenByKind: (string | undefined)[] = new Array(FieldKind.MALFORMED).fill(undefined);
 
 /**
- * Reads the first `count` fields of a request. Errors: StreamError PROTOCOL_ERROR for what RFC 9113 §8 calls malformed;
- * what is HTTP but not gRPC is a refusal in grpc-go's words (internal/transport/http2_server.go).
+ * Parses the first `count` header fields of a request. Valid HTTP that is not gRPC gets a `refusal` with grpc-go's
+ * message (internal/transport/http2_server.go).
+ * Errors: StreamError PROTOCOL_ERROR if the request is malformed according to RFC 9113 §8.
  */
 export function parseRequestHead(streamId: number, fields: readonly HeaderField[], count: number): RequestHead {
   const malformed = (what: string): StreamError => new StreamError(streamId, ErrorCode.PROTOCOL_ERROR, what);
   const seen = seenByKind;
-  for (let kind = 0; kind < seen.length; kind++) seen[kind] = undefined; // fill() leaves the compiled code
+  for (let kind = 0; kind < seen.length; kind++) seen[kind] = undefined; // fill() would call into the runtime
   let pseudoFields = 0;
   let metadata: HeaderField[] | undefined;
   for (let i = 0; i < count; i++) {
@@ -101,7 +102,7 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map([
   ['n', 1e-6],
 ]);
 
-/** The milliseconds of a grpc-timeout, or what is wrong with it in grpc-go's words. */
+/** Returns a grpc-timeout in milliseconds, or grpc-go's error message. */
 function parseTimeout(text: string): number | string {
   if (text.length < 2) return `transport: timeout string is too short: ${JSON.stringify(text)}`;
   if (text.length > 9) return `transport: timeout string is too long: ${JSON.stringify(text)}`;

@@ -1,4 +1,4 @@
-/** A message as it came. */
+/** A message as received, possibly compressed. */
 export interface ReceivedMessage {
   readonly bytes: Uint8Array;
   readonly flag: number;
@@ -7,8 +7,8 @@ export interface ReceivedMessage {
 const DONE: IteratorResult<Uint8Array, undefined> = { done: true, value: undefined };
 
 /**
- * The requests of a streaming call, for one reader. Its bound is the stream's window: the client's bytes are credited
- * only when `open` is asked for them.
+ * The requests of a streaming call, for a single reader. The stream's flow control window bounds the queue, because
+ * bytes are credited only when `open` is called for them.
  */
 export class RequestQueue implements AsyncIterable<Uint8Array>, AsyncIterator<Uint8Array, undefined> {
   readonly #open: (message: ReceivedMessage) => Uint8Array | Promise<Uint8Array>;
@@ -17,7 +17,9 @@ export class RequestQueue implements AsyncIterable<Uint8Array>, AsyncIterator<Ui
   #isEnded = false;
   #wake: (() => void) | undefined;
 
-  /** `open` takes a message off the connection's hands; what it throws is what the reader gets. */
+  /**
+   * `open` releases a message from the connection's accounting and returns its content. Its errors reach the reader.
+   */
   constructor(open: (message: ReceivedMessage) => Uint8Array | Promise<Uint8Array>) {
     this.#open = open;
   }
@@ -28,13 +30,13 @@ export class RequestQueue implements AsyncIterable<Uint8Array>, AsyncIterator<Ui
     this.#wakeReader();
   }
 
-  /** No more comes; what is here can still be read. */
+  /** Ends the input. Queued messages can still be read. */
   end(): void {
     this.#isEnded = true;
     this.#wakeReader();
   }
 
-  /** Nothing more is to be read. */
+  /** Ends the input and discards the queued messages. */
   cut(): void {
     this.#messages = [];
     this.#taken = 0;

@@ -5,51 +5,51 @@ import { putUint32 } from '../../http2/protocol.ts';
 import type { Session } from '../../http2/session.ts';
 import type { Stream, WriteFields } from '../../http2/stream.ts';
 
-/** A longer text is cut. */
+/** Longer status messages are truncated. */
 const MAX_STATUS_TEXT = 1_024;
 
-/** The status of a call that went well. */
+/** The status of a successful call. */
 export const OK: GrpcStatus = { code: GrpcCode.OK, text: '' };
 
-// All answers have the same fields: they are one byte each from the second answer on.
+// All responses have the same headers, so HPACK encodes each in one byte after the first response.
 const HEADERS: FieldSet = [
   [':status', '200'],
   ['content-type', 'application/grpc'],
 ];
 const OK_TRAILERS: FieldSet = [['grpc-status', '0']];
 
-/** Writes the fields before the first message. */
+/** Writes the response headers. */
 export const writeHeaders: WriteFields = (encoder) => encoder.keepAll(HEADERS);
 const writeOk: WriteFields = (encoder) => encoder.keepAll(OK_TRAILERS);
 
-/** The fields that tell how a call has ended. */
+/** Returns a writer for a call's trailers. */
 export function statusWriter(status: GrpcStatus): WriteFields {
   return status === OK ? writeOk : (encoder) => putStatus(encoder, status);
 }
 
-/**
- * The bytes before a message: it is not compressed, and its length. Written anew for each message, and copied when it
- * is sent.
- */
+/** The message prefix: the compression flag (always 0) and the length. It is reused, and copied when it is sent. */
 const prefix = new Uint8Array(PREFIX_BYTES);
 
-/** Sends the headers of an answer, once, before its first message. */
+/** Sends the response headers. Call it once, before the first message. */
 export function sendHeaders(session: Session, stream: Stream): void {
   session.headers(stream, writeHeaders, false);
 }
 
-/** Sends one message, which ends in `tail`; false when the stream's queue is full and `onRoom` will tell. */
+/**
+ * Sends `message` and `tail` as one message. Returns false if the stream's queue is full; `onRoom` reports when it
+ * drains.
+ */
 export function sendMessage(session: Session, stream: Stream, message: Uint8Array, tail: Uint8Array): boolean {
   putUint32(prefix, 1, message.length + tail.length);
   return session.framed(stream, prefix, message, tail);
 }
 
-/** Ends an answer whose headers were sent, after what is queued. */
+/** Sends the trailers after the queued messages. The headers must have been sent. */
 export function sendStatus(session: Session, stream: Stream, status: GrpcStatus): void {
   session.trailers(stream, statusWriter(status));
 }
 
-/** Answers with nothing but a status; `acceptEncoding` tells which compressions are understood. */
+/** Sends a trailers-only response. `acceptEncoding` adds the list of supported compressions. */
 export function refuse(
   session: Session,
   stream: Stream,
@@ -73,10 +73,7 @@ function putStatus(encoder: HpackEncoder, { code, text }: GrpcStatus): void {
   if (text !== '') encoder.once('grpc-message', percentEncoded(text.slice(0, MAX_STATUS_TEXT)));
 }
 
-/**
- * A text as the value of grpc-message: UTF-8, of which only printable ASCII stands for itself. Source: gRPC over
- * HTTP/2.
- */
+/** Percent-encodes a grpc-message: every UTF-8 byte except printable ASCII. Source: gRPC over HTTP/2. */
 function percentEncoded(text: string): string {
   if (/^[ -$&-~]*$/.test(text)) return text;
   return Array.from(Buffer.from(text, 'utf8'), (byte) =>

@@ -5,7 +5,7 @@ import type { Route } from './call.ts';
 import { Connection, type Shared } from './connection.ts';
 import { Deadlines } from './deadlines.ts';
 
-/** gRPC on sessions of our own HTTP/2. */
+/** Serves gRPC on Keelson's own HTTP/2 implementation. */
 export function grpcTransport(handlers: readonly MethodHandler[], options: GrpcTransportOptions): GrpcTransport {
   const { metrics, logger, connections } = options;
   const routes = new Map<string, Route>(

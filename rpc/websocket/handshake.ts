@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 
-/** Whether a request asks to become a WebSocket. */
+/** Reports whether a request asks for a WebSocket upgrade. */
 export function asksForWebSocket({ headers }: IncomingMessage): boolean {
   return hasToken(headers.connection, 'upgrade') && hasToken(headers.upgrade, 'websocket');
 }
@@ -25,8 +25,8 @@ export const BAD_HANDSHAKE = [
 ].join('\r\n');
 
 /**
- * The client's credentials, as the `Authorization` of the call: `Sec-WebSocket-Protocol: Bearer, TOKEN`, since a
- * browser can set no other field, or a cookie `token`. Source: grpc-websocket-proxy, which etcd uses.
+ * Returns the call's `Authorization` header from a `token` cookie or from `Sec-WebSocket-Protocol: Bearer, TOKEN`, the
+ * only header that a browser can set. Source: grpc-websocket-proxy, which etcd uses.
  */
 export function authorizationOf(headers: IncomingHttpHeaders): string | undefined {
   const cookie = /(?:^|;\s*)token=([^;]*)/.exec(headers.cookie ?? '');

@@ -7,10 +7,10 @@ import { authorizationOf, BAD_HANDSHAKE, handshakeKey } from './handshake.ts';
 const NEWLINE = Buffer.from('\n');
 
 /**
- * Serves a call of the JSON gateway over a WebSocket: what the client sends is the body of a POST to the same path, one
- * value a message, and every line of the answer is a message back. The call goes to `server` through memory, as any
- * other that came by a socket. When it ends so does the connection. Source: grpc-websocket-proxy, which etcd puts
- * before its gateway.
+ * Serves a JSON gateway call over a WebSocket. The client's messages, one JSON value each, form the body of a POST to
+ * the same path, and each line of the response is sent back as a message. The POST reaches `server` over an in-memory
+ * connection. The WebSocket closes when the call ends.
+ * Source: grpc-websocket-proxy, which etcd puts in front of its gateway.
  */
 export function serveWebSocket(server: Server, request: IncomingMessage, socket: Duplex, head: Buffer): void {
   socket.on('error', () => socket.destroy());
@@ -47,13 +47,13 @@ export function serveWebSocket(server: Server, request: IncomingMessage, socket:
   call.flushHeaders();
 }
 
-/** A POST whose connection never leaves the process. */
+/** Starts a POST over an in-memory connection. */
 function postTo(server: Server, { url, headers, socket }: IncomingMessage): ClientRequest {
   const [near, far] = duplexPair();
-  // Unlike those of a socket, the ends of a pair do not notice that the other one has gone.
+  // Unlike a socket, one end of a duplex pair does not notice when the other is destroyed.
   near.once('close', () => far.destroy());
   far.once('close', () => near.destroy());
-  // What the server asks of a connection besides; silence is ended where the WebSocket's own socket is.
+  // Add the socket members that the server uses. Idle timeouts apply to the WebSocket's own socket instead.
   const { remoteAddress } = socket;
   server.emit('connection', Object.assign(far, { setTimeout: () => far, remoteAddress }));
   const authorization = authorizationOf(headers);
