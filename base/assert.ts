@@ -1,14 +1,14 @@
-/** An invariant of ours was broken: a programmer's error, never a user's. The process that sees one must stop. */
+/** A violated invariant. It is always a programming error, never a user's, and the process must stop. */
 export class AssertionError extends Error {
   override readonly name = 'AssertionError';
 }
 
-/** Stops on a broken invariant; stays on in production. */
+/** Throws if an invariant is violated. Assertions stay enabled in production. */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }
 
-/** For a message that is made from values: `if (…) broken(…)` makes it only when it is needed. */
+/** Reports a violated invariant. `if (…) broken(…)` builds the message only on failure. */
 export function broken(message: string): never {
   throw new AssertionError(message);
 }

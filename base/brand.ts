@@ -1,9 +1,6 @@
 declare const brand: unique symbol;
 
-/**
- * A primitive that cannot be mixed up with another of the same shape: `Index` is not `Revision`, though both are
- * numbers.
- */
+/** A primitive with a distinct type, so that an `Index` cannot be used as a `Revision` although both are numbers. */
 export type Brand<Base, Name extends string> = Base & { readonly [brand]: Name };
 
 /** Position in the Raft log; the first entry is 1, 0 means none. */

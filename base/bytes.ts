@@ -1,12 +1,12 @@
 /**
- * Bytes and the strings that stand for them. A *byte string* is a flat latin1 string: one char per byte, so `<` orders
- * it as the bytes order, it hashes as a Map key, and costs half of what a Buffer costs. Keys are byte strings
- * everywhere below the wire; values stay bytes.
+ * Conversions between bytes and strings. A *byte string* is a flat latin1 string with one character per byte. It sorts
+ * with `<` in byte order, works as a Map key, and costs half as much as a Buffer. Keys are byte strings everywhere
+ * except on the wire; values remain bytes.
  */
 
 /**
- * The functions of Node's Buffer that this room uses. Pure rooms compile without Node's types; Buffer has no I/O and no
- * clock in it.
+ * The parts of Node's Buffer that this module uses. Pure modules compile without Node's types, and Buffer itself is
+ * pure.
  */
 interface BufferLike {
   from(
@@ -24,29 +24,29 @@ const NodeBuffer = (globalThis as unknown as { Buffer: BufferLike }).Buffer;
 
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
-/** The byte string of `bytes`. */
+/** Converts bytes to a byte string. */
 export function byteString(bytes: Uint8Array): string {
   return bytes.length === 0 ? '' : NodeBuffer.from(bytes.buffer, bytes.byteOffset, bytes.length).latin1Slice();
 }
 
 const { latin1Slice } = NodeBuffer.prototype;
 
-/** The byte string of `bytes[start, end)`, without a view in between. */
+/** Converts `bytes[start, end)` to a byte string without creating a view. */
 export function byteStringAt(bytes: Uint8Array, start: number, end: number): string {
   return latin1Slice.call(bytes, start, end);
 }
 
-/** The bytes of a byte string. */
+/** Converts a byte string to bytes. */
 export function bytesOf(byteString: string): Uint8Array {
   return NodeBuffer.from(byteString, 'latin1');
 }
 
-/** The UTF-8 bytes of a text. */
+/** Encodes text as UTF-8. */
 export function utf8Bytes(text: string): Uint8Array {
   return NodeBuffer.from(text, 'utf8');
 }
 
-/** The text of UTF-8 bytes; what is not UTF-8 becomes U+FFFD. */
+/** Decodes UTF-8. Invalid sequences become U+FFFD. */
 export function utf8Text(bytes: Uint8Array): string {
   return bytes.length === 0 ? '' : NodeBuffer.from(bytes.buffer, bytes.byteOffset, bytes.length).utf8Slice();
 }
@@ -55,32 +55,32 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return NodeBuffer.concat(parts);
 }
 
-/** Negative, zero or positive as `a` sorts before, with or after `b`, byte by byte. */
+/** Returns a negative number, zero or a positive number if `a` sorts before, equal to or after `b` in byte order. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return NodeBuffer.compare(a, b);
 }
 
-/** The smallest key behind `key`: where a scan goes on. */
+/** Returns the smallest key greater than `key`, at which a scan resumes. */
 export function keyBehind(key: Uint8Array): Uint8Array {
   const behind = new Uint8Array(key.length + 1);
   behind.set(key);
   return behind;
 }
 
-/** Two hexadecimal digits for each byte, for people. */
+/** Formats bytes as hexadecimal. */
 export function hexOf(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-/** Small pieces lie side by side in memory of this size, each at a multiple of eight. */
+/** Small allocations share a buffer of this size, each aligned to eight bytes. */
 const SHARED_BYTES = 32 * 1024;
 const MAX_SMALL_BYTES = SHARED_BYTES / 8;
 let shared = new ArrayBuffer(SHARED_BYTES);
 let sharedEnd = 0;
 
 /**
- * Bytes whose content is undefined until written. Plain arrays: a Buffer takes six calls to make and four for a view of
- * it, which a young process feels.
+ * Allocates uninitialized bytes. It returns a plain Uint8Array, because creating a Buffer takes six calls and a view of
+ * one takes four, which is noticeable before the code is optimized.
  */
 export function allocateBytes(sizeBytes: number): Uint8Array {
   if (sizeBytes > MAX_SMALL_BYTES) {
@@ -97,8 +97,8 @@ export function allocateBytes(sizeBytes: number): Uint8Array {
 }
 
 /**
- * The end of the range of all keys that start with `prefix`: the prefix with its last byte below 0xff raised by one.
- * A prefix of nothing but 0xff (or an empty one) has no end: the single zero byte, etcd's "from here on".
+ * Returns the end of the range of keys that start with `prefix`, by incrementing its last byte below 0xff. If there is
+ * no such byte, returns a single zero byte, which etcd interprets as no upper bound.
  */
 export function prefixEnd(prefix: string): string {
   for (let i = prefix.length - 1; i >= 0; i--) {

@@ -1,6 +1,5 @@
 /**
- * How a caller tells that it has given up. Every AbortSignal is one; a server's own, for each of its calls, costs a
- * tenth of one.
+ * Signals that a caller has cancelled. Every AbortSignal implements it; `Cancellation` costs a tenth as much per call.
  */
 export interface CancelSignal {
   readonly aborted: boolean;
@@ -8,7 +7,7 @@ export interface CancelSignal {
   removeEventListener(type: 'abort', listener: () => void): void;
 }
 
-/** A signal that its owner fires, once; each listener is called once. */
+/** A signal that its owner can fire once. Each listener is called at most once. */
 export class Cancellation implements CancelSignal {
   /** Nearly every signal has one listener. */
   #first: (() => void) | undefined;

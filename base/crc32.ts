@@ -1,6 +1,6 @@
-/** CRC-32 (ISO 3309, reflected polynomial 0xedb88320: that of zlib, gzip and PNG), in native code. */
+/** CRC-32 (ISO 3309, reflected polynomial 0xedb88320, as in zlib, gzip and PNG), computed in native code. */
 
-/** The function of Node that this room uses: it is pure, and needs no type of Node's. */
+/** The part of node:zlib that this module uses. It is pure, and declared here to avoid Node's types. */
 interface ZlibLike {
   crc32(bytes: Uint8Array, previous: number): number;
 }
@@ -8,11 +8,11 @@ const { process } = globalThis as unknown as { process: { getBuiltinModule(id: '
 const zlib = process.getBuiltinModule('node:zlib');
 
 /**
- * The checksum of `bytes`, an unsigned 32-bit integer. Pieces chain: `crc32(b, crc32(a))` is the checksum of a followed
- * by b. A call costs some 0.1 us and then 0.2 ns a byte: from about 200 bytes on it is faster than `crc32c`, of 10 KiB
- * and more four times.
+ * Returns the checksum of `bytes` as an unsigned 32-bit integer. Calls chain: `crc32(b, crc32(a))` is the checksum of a
+ * followed by b. A call costs about 0.1 µs plus 0.2 ns per byte, so it is faster than `crc32c` from about 200 bytes,
+ * and four times as fast from 10 KiB.
  */
 export function crc32(bytes: Uint8Array, previous = 0): number {
-  // zlib takes no bytes at no address for a wish to start anew, and answers 0.
+  // zlib treats an empty input with a null pointer as a reset and returns 0.
   return bytes.length === 0 ? previous : zlib.crc32(bytes, previous);
 }

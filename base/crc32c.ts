@@ -1,15 +1,16 @@
-/** CRC-32C (Castagnoli, reflected polynomial 0x82f63b78; RFC 3720 appendix B.4), eight bytes a step. */
+/** CRC-32C (Castagnoli, reflected polynomial 0x82f63b78; RFC 3720 appendix B.4), computed eight bytes at a time. */
 
 const POLYNOMIAL = 0x82f63b78;
 /**
- * Eight tables of 256, one after the other: the k-th has the effect of a byte that k more bytes follow. One array is
+ * Eight consecutive tables of 256 entries. Table k has the effect of a byte that is followed by k more. One array is
  * twice as fast as eight.
  */
 const TABLES = buildTables();
 
 /**
- * The checksum of `bytes`, an unsigned 32-bit integer. Pieces chain: `crc32c(b, crc32c(a))` is the checksum of a
- * followed by b. No function reads a byte: until it is compiled, it would be called hundreds of times for a small value.
+ * Returns the checksum of `bytes` as an unsigned 32-bit integer. Calls chain: `crc32c(b, crc32c(a))` is the checksum of
+ * a followed by b. Bytes are read inline, because a helper would cost hundreds of calls per small value until it is
+ * optimized.
  */
 export function crc32c(bytes: Uint8Array, previous = 0): number {
   let crc = ~previous;

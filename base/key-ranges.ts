@@ -1,14 +1,14 @@
 import { OrderedMap } from './ordered-map.ts';
 
-/** Greater than every byte string: the end of a range that has none. */
+/** The end of an unbounded range. It is greater than every byte string. */
 const NO_END = '\u0100';
 
-/** A set of byte strings made of ranges; overlapping ones are joined, so asking takes O(log n). */
+/** A set of byte strings, stored as ranges. Overlapping ranges are merged, so a lookup takes O(log n). */
 export class KeyRanges {
-  /** Start of a range -> its exclusive end. Invariant: ranges neither overlap nor touch. */
+  /** Maps the start of each range to its exclusive end. Invariant: ranges neither overlap nor touch. */
   readonly #ends = new OrderedMap<string>();
 
-  /** Adds [from, to); `to` undefined: everything from `from` on. An empty range adds nothing. */
+  /** Adds [from, to). An undefined `to` means no upper bound, and an empty range adds nothing. */
   add(from: string, to: string | undefined): void {
     let start = from;
     let end = to ?? NO_END;
@@ -31,10 +31,7 @@ export class KeyRanges {
     return range !== undefined && key < range.end;
   }
 
-  /**
-   * Whether every key of [from, to) is in the set (`to` undefined: every key from `from` on); `from` itself must be in
-   * any case.
-   */
+  /** Reports whether the set contains `from` and every key in [from, to). An undefined `to` means no upper bound. */
   covers(from: string, to: string | undefined): boolean {
     const range = this.#lastAtOrBefore(from);
     return range !== undefined && from < range.end && (to ?? NO_END) <= range.end;

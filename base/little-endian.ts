@@ -1,9 +1,9 @@
 /**
- * Integers in bytes, lowest byte first. Node's `writeUInt32LE` checks its arguments in functions of their own, which a
- * process that has just started calls thousands of times before they are compiled.
+ * Little-endian integer access. Node's `writeUInt32LE` validates its arguments in separate functions, which a newly
+ * started process calls thousands of times before they are optimized.
  */
 
-/** Writes an unsigned 32-bit integer; returns the place behind it. */
+/** Writes an unsigned 32-bit integer and returns the offset after it. */
 export function writeUint32(bytes: Uint8Array, at: number, value: number): number {
   bytes[at] = value;
   bytes[at + 1] = value >>> 8;

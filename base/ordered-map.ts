@@ -1,13 +1,13 @@
 import { assert } from './assert.ts';
 
-/** Entries of a leaf and children of an inner node. */
+/** Maximum entries per leaf and children per inner node. */
 const MAX_FANOUT = 64;
-/** A node that shrinks below this is joined with its neighbour. */
+/** A node that shrinks below this is merged with its neighbour. */
 const MIN_FANOUT = 16;
 
 /**
- * A leaf has `values`, an inner node `children`; `keys[i]` of an inner node is at most every key under `children[i + 1]`
- *  and greater than every key under `children[i]`.
+ * A leaf has `values` and an inner node has `children`. In an inner node, `keys[i]` is <= every key under
+ * `children[i + 1]` and > every key under `children[i]`.
  */
 class Node<V> {
   keys: string[];
@@ -27,8 +27,8 @@ class Node<V> {
 }
 
 /**
- * An ordered map of byte strings with order statistics: a B+tree whose nodes know how many entries lie under them, so
- * that counting a range and finding its n-th entry take O(log n). Not to be changed while a cursor is in use.
+ * An ordered map with byte string keys, implemented as an order-statistic B+tree. Each node stores its subtree's size,
+ * so counting a range and finding its n-th entry take O(log n). The map must not change while a cursor is in use.
  */
 export class OrderedMap<V> {
   #root: Node<V> = new Node<V>([], [], undefined, 0);
@@ -71,7 +71,7 @@ export class OrderedMap<V> {
     this.#root = new Node<V>([], [], undefined, 0);
   }
 
-  /** How many keys are smaller than `key`. */
+  /** Returns the number of keys smaller than `key`. */
   rank(key: string): number {
     let rank = 0;
     let node = this.#root;
@@ -83,21 +83,21 @@ export class OrderedMap<V> {
     return rank + lowerBound(node.keys, key);
   }
 
-  /** How many keys lie in [from, to); `to` undefined: all from `from` on. */
+  /** Returns the number of keys in [from, to). An undefined `to` means no upper bound. */
   count(from: string, to: string | undefined): number {
     const end = to === undefined ? this.size : this.rank(to);
     return Math.max(0, end - this.rank(from));
   }
 
-  /** A cursor that stands on the first key at or after `from`. */
+  /** Returns a cursor at the first key >= `from`. */
   cursor(from: string): Cursor<V> {
     const leaf = leafOf(this.#root, from);
     return new Cursor<V>(leaf, lowerBound(leaf.keys, from));
   }
 
-  /** A cursor that stands on the entry with `rank` smaller keys, 0 <= rank <= size. */
+  /** Returns a cursor at the entry with the given rank, 0 <= rank <= size. */
   cursorAt(rank: number): Cursor<V> {
-    assert(rank >= 0 && rank <= this.size, 'a rank lies within the map');
+    assert(rank >= 0 && rank <= this.size, 'the rank must be within the map');
     let node = this.#root;
     let left = rank;
     while (node.children !== undefined) {
@@ -112,7 +112,9 @@ export class OrderedMap<V> {
     return new Cursor<V>(node, left);
   }
 
-  /** Returns the new right neighbour when `node` had to be split. `rightmost`: nothing lies right of this node. */
+  /**
+   * Inserts into a subtree and returns the new right sibling if `node` splits. `rightmost` is true on the right edge.
+   */
   #insert(node: Node<V>, key: string, value: V, rightmost: boolean): Node<V> | undefined {
     if (node.children === undefined) return this.#insertIntoLeaf(node, key, value, rightmost);
     const i = upperBound(node.keys, key);
@@ -146,7 +148,7 @@ export class Cursor<V> {
   #leaf: Node<V>;
   #index: number;
 
-  /** Only OrderedMap makes cursors. */
+  /** Only OrderedMap creates cursors. */
   constructor(leaf: Node<V>, index: number) {
     this.#leaf = leaf;
     this.#index = index;
@@ -157,12 +159,12 @@ export class Cursor<V> {
     return this.#index < this.#leaf.keys.length;
   }
 
-  /** The key it stands on; only while valid. */
+  /** The current key. Defined only while `valid`. */
   get key(): string {
     return this.#leaf.keys[this.#index] as string;
   }
 
-  /** The value it stands on; only while valid. */
+  /** The current value. Defined only while `valid`. */
   get value(): V {
     return this.#leaf.values[this.#index] as V;
   }
@@ -180,7 +182,7 @@ export class Cursor<V> {
   }
 }
 
-/** The index of the first key that is not smaller. */
+/** Returns the index of the first key >= `key`. */
 function lowerBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
@@ -192,7 +194,7 @@ function lowerBound(keys: readonly string[], key: string): number {
   return low;
 }
 
-/** The index of the first key that is greater. */
+/** Returns the index of the first key > `key`. */
 function upperBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
@@ -216,7 +218,7 @@ function smallestKey<V>(node: Node<V>): string {
   return leaf.keys[0] as string;
 }
 
-/** Keys that come in order leave full leaves behind them. */
+/** Returns the index at which to split a leaf. When keys are appended in order, the old leaf stays full. */
 function splitPoint(length: number, appended: boolean): number {
   return appended ? length - 1 : length >>> 1;
 }
@@ -266,7 +268,7 @@ function remove<V>(node: Node<V>, key: string): V | undefined {
   return removed;
 }
 
-/** Makes one node of the children `i` and `i + 1`, or two of even size when one cannot hold them. */
+/** Merges children `i` and `i + 1`, or redistributes them evenly if they do not fit in one node. */
 function join<V>(parent: Node<V>, i: number): void {
   const siblings = parent.children as Node<V>[];
   const left = siblings[i] as Node<V>;

@@ -1,4 +1,4 @@
-/** Everything the store can refuse. `client/status.ts` gives each its gRPC status and etcd's exact text. */
+/** All errors of the store. `client/status.ts` maps each to its gRPC status and etcd's exact message. */
 export type StoreErrorCode =
   | 'KEY_EMPTY'
   | 'KEY_NOT_FOUND'
@@ -63,11 +63,11 @@ export type StoreErrorCode =
   | 'INTERNAL'
   | 'UNKNOWN';
 
-/** An operating error of the store: a code of the closed union, and what the message needs. */
+/** An operational error of the store, with a code from the closed union and optional details. */
 export class StoreError extends Error {
   override readonly name = 'StoreError';
   readonly code: StoreErrorCode;
-  /** With COMPACTED: the oldest revision that is still there. */
+  /** For COMPACTED, the oldest revision that is still available. */
   readonly compactRevision: number | undefined;
 
   constructor(code: StoreErrorCode, detail?: string, options?: { readonly compactRevision?: number }) {

@@ -1,20 +1,23 @@
 import { byteString, compareBytes, utf8Bytes, utf8Text } from './bytes.ts';
 
-/** A text, or why the bytes are none: one phrase with the line, the cause and what to do, and without the content. */
+/**
+ * Decoded text, or a phrase with the line, cause and remedy of a decoding failure. The phrase never includes the
+ * content.
+ */
 export type UserText = { readonly text: string } | { readonly fault: string };
 
 const ADVICE = 'save it as UTF-8';
 
 /**
- * Reads the bytes of a file that a person or an editor wrote: UTF-8 or UTF-16, with a byte-order mark or without. The
- * text that is returned has no marks, and every line of it ends with "\n" alone. Other encodings are never guessed: the
- * same byte is another letter in each.
+ * Decodes a file that a user saved: UTF-8 or UTF-16, with or without a byte-order mark. The result has no byte-order
+ * marks and uses "\n" line endings. Other encodings are never guessed, because they map the same byte to different
+ * letters.
  */
 export function userText(bytes: Uint8Array): UserText {
   const [first = -1, second = -1] = bytes;
   const startsWith = (...mark: readonly number[]): boolean => mark.every((byte, at) => bytes[at] === byte);
   if (startsWith(0xff, 0xfe, 0, 0) || startsWith(0, 0, 0xfe, 0xff)) return { fault: `the file is UTF-32: ${ADVICE}` };
-  // Without a mark, the zero half of a first ASCII character tells. Source: YAML 1.2, §5.2.
+  // Without a byte-order mark, the zero byte of a leading ASCII character identifies UTF-16. Source: YAML 1.2, §5.2.
   if (startsWith(0xff, 0xfe) || (first > 0 && second === 0)) return utf16Text(bytes, 0);
   if (startsWith(0xfe, 0xff) || (first === 0 && second > 0)) return utf16Text(bytes, 1);
   const text = utf8Text(bytes);
@@ -26,20 +29,19 @@ export function userText(bytes: Uint8Array): UserText {
     return { fault: `line ${line} is not UTF-8 (byte 0x${byte}; an older code page of Windows?): ${ADVICE}` };
   }
   const zero = text.indexOf('\0');
-  if (zero >= 0) return { fault: `line ${lineOf(text, zero)} has a zero byte: this is no text file` };
+  if (zero >= 0) return { fault: `line ${lineOf(text, zero)} has a zero byte: this is not a text file` };
   return { text: plain(text) };
 }
 
 /**
- * Reads the bytes of a file with PEM blocks. Tools write comments around the blocks in any encoding, so text that is
- * not UTF-8 is taken byte by byte.
+ * Decodes a PEM file. Tools write comments around the blocks in any encoding, so undecodable input is read as latin1.
  */
 export function pemText(bytes: Uint8Array): string {
   const read = userText(bytes);
   return 'text' in read ? read.text : plain(byteString(bytes));
 }
 
-/** `bigEndian`: 1 when the high byte of every unit comes first. */
+/** Decodes UTF-16. `bigEndian` is 1 if the high byte of each code unit comes first. */
 function utf16Text(bytes: Uint8Array, bigEndian: 0 | 1): UserText {
   if (bytes.length % 2 !== 0) return { fault: `the file is UTF-16 and ends within a character: ${ADVICE}` };
   let text = '';
@@ -50,7 +52,9 @@ function utf16Text(bytes: Uint8Array, bigEndian: 0 | 1): UserText {
   return { text: plain(text) };
 }
 
-/** Joined files have a mark in their middle; DOS ends a text with Ctrl-Z. */
+/**
+ * Normalizes line endings and removes byte-order marks, which concatenated files have mid-text, and a final DOS Ctrl-Z.
+ */
 function plain(text: string): string {
   const lines = text.replace(/\r\n?/g, '\n').replace(/^\uFEFF+/gm, '');
   return lines.endsWith('\u001a') ? lines.slice(0, -1) : lines;

@@ -32,9 +32,9 @@ import type {
 import type { CallOptions } from './kv-client.ts';
 
 /**
- * Users, roles and their rights. Once authentication is enabled, only users with the role root may do any of this, but
- * every client may authenticate, and look at the user that they are and the roles that they have. Errors of all:
- * AUTH_USER_EMPTY, AUTH_INVALID_TOKEN, AUTH_OLD_REVISION, AUTH_PERMISSION_DENIED.
+ * Manages users, roles and permissions. Once authentication is enabled, these calls require the root role, except that
+ * any client may authenticate and read its own user and roles.
+ * Errors of all methods: AUTH_USER_EMPTY, AUTH_INVALID_TOKEN, AUTH_OLD_REVISION, AUTH_PERMISSION_DENIED.
  */
 export interface AuthClient {
   /** Errors: AUTH_ROOT_USER_MISSING, AUTH_ROOT_ROLE_MISSING. */

@@ -2,15 +2,15 @@ import type { CancelSignal } from '../base/cancel.ts';
 
 /** The options of one call. */
 export interface CallOptions {
-  /** Gives up waiting; a write's outcome is then unknown. Errors: REQUEST_CANCELED, DEADLINE_EXCEEDED. */
+  /** Cancels the wait, after which a write's outcome is unknown. Errors: REQUEST_CANCELED, DEADLINE_EXCEEDED. */
   readonly signal?: CancelSignal;
   readonly timeoutMs?: number;
   /**
-   * For reads: a server that has not answered after this time is left for another one; the time grows with each round.
-   * So one of several servers that stands still delays a read by this time only, and not by its whole deadline.
+   * For reads, the time after which an unresponsive server is abandoned for another one. It doubles with each round, so
+   * one stalled server delays a read by only this time instead of its whole deadline.
    */
   readonly attemptTimeoutMs?: number;
-  /** The name in which the call is made; a server without authentication ignores it. */
+  /** The caller's credentials. A server without authentication ignores them. */
   readonly credentials?: CallCredentials;
 }
 
@@ -18,6 +18,6 @@ export interface CallOptions {
 export interface CallCredentials {
   /** The token that Authenticate returned. */
   readonly token?: string;
-  /** The common name in its certificate, which was verified. A token counts more. */
+  /** The common name in the client's verified certificate. A token takes precedence. */
   readonly certificateName?: string;
 }

@@ -6,40 +6,40 @@ import type { Sessions } from '../http2/session-group.ts';
 import { CLIENT_LIMITS } from './limits.ts';
 import { trustOptions } from './trust.ts';
 
-/** Certificates as PEM, looked at for each connection. Without `ca` the system's roots are trusted. */
+/** TLS settings with PEM certificates, read for each connection. Without `ca`, the system's roots are trusted. */
 export interface ClientTls {
   readonly ca?: Uint8Array;
   readonly cert?: Uint8Array;
   readonly key?: Uint8Array;
-  /** Takes any server certificate. */
+  /** Accepts any server certificate. */
   readonly insecureSkipVerify?: boolean;
   /** The name to expect in the server's certificate instead of the endpoint's host. */
   readonly serverName?: string;
 }
 
-/** Where a server is and how it is spoken to. */
+/** A server's address and how to connect to it. */
 export interface Target {
   readonly to: { readonly host: string; readonly port: number } | { readonly path: string };
   /** The `:authority` of requests. */
   readonly authority: string;
-  /** Undefined: in plain text. */
+  /** Undefined for a plaintext connection. */
   readonly tls: ClientTls | undefined;
 }
 
-/** A call that waits for a connection. */
+/** A call that is waiting for a connection. */
 export interface Waiter {
-  /** There is one with room for a stream. */
+  /** Called with a session that can take another stream. */
   onReady(session: Session): void;
-  /** There is none to be had now. */
+  /** Called if no connection is available. */
   onRefused(why: string): void;
 }
 
-/** idle: no call has come. failed: the last attempt failed and the next waits for its time. */
+/** `idle`: no call has needed a connection. `failed`: the last attempt failed and the channel is backing off. */
 export type ChannelState = 'idle' | 'connecting' | 'ready' | 'failed';
 
 /**
- * The connection to one server: made when first needed, made again after a growing pause while that fails. A call that
- * comes while it fails is refused at once, one that comes while it is made waits.
+ * The connection to one server. It is opened on first use and retried with exponential backoff. A call waits while the
+ * channel is connecting, and fails immediately while it is in the failed state.
  */
 export class Channel {
   readonly target: Target;
@@ -64,23 +64,23 @@ export class Channel {
     return this.#state;
   }
 
-  /** Begins to connect, if nothing has begun. */
+  /** Starts connecting if the channel is idle. */
   connect(): void {
     if (this.#state === 'idle' && !this.#isClosed) this.#connect();
   }
 
-  /** Hands a session with room to `waiter`, now or when there is one. */
+  /** Passes a session with a free stream to `waiter`, now or when one is available. */
   enter(waiter: Waiter): void {
     this.connect();
     const session = this.#session;
     if (session?.hasRoom && this.#waiting.length === 0) waiter.onReady(session);
     else if (this.#state === 'failed' || this.#isClosed) this.#refuse(waiter, this.#problem());
     else if (this.#waiting.length >= CLIENT_LIMITS.maxWaitingCalls)
-      this.#refuse(waiter, 'too many calls wait for a connection');
+      this.#refuse(waiter, 'too many calls are waiting for a connection');
     else this.#waiting.push(waiter);
   }
 
-  /** A waiter waits no more. */
+  /** Removes a waiter. */
   leave(waiter: Waiter): void {
     this.#refused.delete(waiter);
     const at = this.#waiting.indexOf(waiter);
@@ -88,8 +88,8 @@ export class Channel {
   }
 
   /**
-   * In a turn of its own: a caller that tries again at once would otherwise keep everything else from running, the next
-   * attempt to connect included.
+   * Fails a waiter in a later turn. Otherwise a caller that retries immediately would starve the event loop, including
+   * the next connection attempt.
    */
   #refuse(waiter: Waiter, why: string): void {
     this.#refused.add(waiter);
@@ -98,7 +98,7 @@ export class Channel {
     });
   }
 
-  /** A stream of the session has ended: a waiting call may have its place. */
+  /** Called when a stream ends, so that a waiting call can take its place. */
   onRoom(): void {
     if (this.#waiting.length > 0) this.#admit();
   }
@@ -160,7 +160,7 @@ export class Channel {
           this.#sessions.remove(session);
           this.#lost(session);
         },
-        // The connection is lost with it, and all calls on it fail.
+        // This closes the connection and fails all of its calls.
         onDefect: (error) => {
           this.#lastProblem = String(error);
         },
@@ -171,7 +171,7 @@ export class Channel {
     this.#sessions.add(session);
   }
 
-  /** The server has told its settings: it speaks HTTP/2, and how many streams it takes is known. */
+  /** Called on the server's SETTINGS, which confirm HTTP/2 and give its stream limit. */
   #ready(session: Session): void {
     if (session !== this.#session) return;
     this.#state = 'ready';
@@ -185,7 +185,7 @@ export class Channel {
     }
   }
 
-  /** The session takes no new streams; what is open on it goes on as long as it can. */
+  /** Called when the session accepts no new streams. Its open streams continue as long as they can. */
   #lost(session: Session): void {
     if (session !== this.#session) return;
     this.#session = undefined;
@@ -203,13 +203,13 @@ export class Channel {
     if (this.#isClosed) return;
     this.#state = 'failed';
     this.#refuseAll();
-    // A part of the pause is chance, so that the clients of a server do not come back all at once.
+    // Add jitter, so that a server's clients do not all reconnect at once.
     const pauseMs = this.#backoffMs * (0.8 + Math.random() * 0.4);
     this.#backoffMs = Math.min(this.#backoffMs * 2, CLIENT_LIMITS.reconnectMaxMs);
     this.#retry = setTimeout(() => this.#again(), pauseMs).unref();
   }
 
-  /** Another attempt; calls that come meanwhile are still refused at once. */
+  /** Starts another attempt. Calls keep failing immediately until it succeeds. */
   #again(): void {
     if (this.#isClosed) return;
     this.#connect();
@@ -238,7 +238,7 @@ function open({ to, tls }: Target): Socket {
   });
 }
 
-/** Where `http://host:port`, `https://host:port`, `unix://path` or `host:port` (TLS when `tls` is given) is. */
+/** Parses `http://host:port`, `https://host:port`, `unix://path` or `host:port` (which uses TLS if `tls` is given). */
 export function targetOf(url: string, tls: ClientTls | undefined): Target {
   const match = /^(?:(https?|unixs?):\/\/)?(.+?)\/*$/.exec(url);
   const scheme = match?.[1];
@@ -253,5 +253,5 @@ export function targetOf(url: string, tls: ClientTls | undefined): Target {
   return { to, authority: tls?.serverName ?? address, tls: used };
 }
 
-/** True when a stream that ended so was not looked at by the server: it is safe to send its request again. */
+/** Reports whether a reset code guarantees that the server did not process the stream, so that it is safe to retry. */
 export const isUnprocessed = (code: ErrorCode): boolean => code === ErrorCode.REFUSED_STREAM;

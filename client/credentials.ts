@@ -5,14 +5,14 @@ import type { Metadata } from './grpc-stream.ts';
 import type { CallCredentials } from './kv-client.ts';
 import { CLIENT_LIMITS } from './limits.ts';
 
-/** Texts of etcd after which a new token helps. Source: etcd client/v3/retry_interceptor.go. */
+/** etcd's error messages that a new token can resolve. Source: etcd client/v3/retry_interceptor.go. */
 const STALE_TOKEN = new Set([
   'etcdserver: invalid auth token',
   'etcdserver: revision of auth store is old',
   'etcdserver: user name is empty',
 ]);
 
-/** The token of a store without authentication: none is sent. */
+/** The token for a store without authentication. It is not sent. */
 const NO_TOKEN = '';
 
 interface User {
@@ -20,12 +20,12 @@ interface User {
   readonly password: string;
 }
 
-/** What ends a call before its answer. */
+/** The conditions that end a call early. */
 type CallEndings = Pick<CallContext, 'deadlineMs' | 'signal'>;
 
 const NO_METADATA: Metadata = [];
 
-/** The metadata of every call: nothing, or the token that name and password earn. */
+/** Provides each call's auth metadata: none, or a token obtained with the user's name and password. */
 export class Credentials {
   readonly #user: User | undefined;
   #token: string | undefined;
@@ -35,9 +35,8 @@ export class Credentials {
   }
 
   /**
-   * The metadata of one call: with the token that came with it, or else with the one that name and password earn, for
-   * which the server is asked on `channel` when there is none yet, as long as the call itself may take. Errors:
-   * CallError.
+   * Returns a call's metadata, with the call's own token or else the user's. If there is no token yet, authenticates on
+   * `channel` within the call's deadline. Errors: CallError.
    */
   metadata(channel: Channel, call: CallCredentials | undefined, limits: CallEndings): Metadata | Promise<Metadata> {
     const token = call?.token ?? this.#token;
@@ -46,8 +45,8 @@ export class Credentials {
   }
 
   /**
-   * A store that has no authentication yet, or no longer, is used without a token, so that clients can have a user
-   * before it does. Source: etcd client/v3/client.go, getToken.
+   * Obtains a token. If authentication is disabled, calls are made without one, so that clients can be configured with
+   * a user before it is enabled. Source: etcd client/v3/client.go, getToken.
    */
   async #authenticate(channel: Channel, user: User, { deadlineMs, signal }: CallEndings): Promise<Metadata> {
     const request = { name: user.username, password: user.password };
@@ -63,7 +62,7 @@ export class Credentials {
     return withToken(token);
   }
 
-  /** True when a call that ended with `text` should be tried again with a new token. */
+  /** Discards the token if the error `text` means that it is stale, and reports whether the call should be retried. */
   forgetStale(text: string): boolean {
     if (this.#user === undefined || !STALE_TOKEN.has(text)) return false;
     this.#token = undefined;

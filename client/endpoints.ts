@@ -7,16 +7,16 @@ import { CLIENT_LIMITS } from './limits.ts';
 export interface Endpoint {
   readonly channel: Channel;
   /**
-   * When a read that ran out of time there gave it up; undefined once something got through. It may stand still on a
-   * connection that looks well.
+   * When a read last timed out on this endpoint; undefined once a call succeeds. A server can stall even though its
+   * connection looks healthy.
    */
   suspectSinceMs: number | undefined;
 }
 
-/** The purpose for which an endpoint is picked: a trial can be repeated elsewhere soon. */
+/** Why an endpoint is picked. A `trial` can soon be retried elsewhere, so it may go to a suspect endpoint. */
 export type Purpose = 'trial' | 'other';
 
-/** The servers of one cluster, used in turn; those that are connected come first. */
+/** The servers of one cluster, used round-robin. Connected ones are preferred. */
 export class Endpoints {
   readonly #endpoints: readonly Endpoint[];
   #turn = 0;
@@ -35,10 +35,7 @@ export class Endpoints {
     return this.#endpoints.length;
   }
 
-  /**
-   * The next server in turn, passing over those that cannot be reached or are under suspicion as long as there are
-   * others.
-   */
+  /** Returns the next endpoint, skipping unreachable and suspect ones as long as there are others. */
   pick(purpose: Purpose): Endpoint {
     const count = this.#endpoints.length;
     let best = this.#turn;
@@ -57,7 +54,7 @@ export class Endpoints {
   }
 }
 
-/** 0: as good as it gets. */
+/** Ranks an endpoint. Lower is better, and 0 is best. */
 function rankOf({ channel, suspectSinceMs }: Endpoint, purpose: Purpose): number {
   channel.connect();
   if (channel.state === 'failed') return 3;

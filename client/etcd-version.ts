@@ -1,9 +1,9 @@
 /**
- * The etcd whose behaviour this store has, and which it names to clients (Status, /version): clients such as
- * kube-apiserver and etcdctl switch features by it. Source of the behaviour: etcd 3.7, as in
- * docs/internals/differences.md. Raise it only together with the behaviour of the release it names.
+ * The etcd version whose behaviour this store implements and reports to clients (Status, /version). Clients such as
+ * kube-apiserver and etcdctl enable features based on it, so raise it only together with that release's behaviour. The
+ * differences from etcd 3.7 are in docs/internals/differences.md.
  */
 export const ETCD_SERVER_VERSION = '3.7.1';
 
-/** The version that all members of the cluster speak. */
+/** The cluster version that all members report. */
 export const ETCD_CLUSTER_VERSION = '3.7.0';

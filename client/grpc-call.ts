@@ -6,12 +6,12 @@ import { type CallEnd, GrpcStream, type Metadata } from './grpc-stream.ts';
 import type { CallOptions } from './kv-client.ts';
 import { GrpcCode, storeErrorOf } from './status.ts';
 
-/** A failed call, and whether the server can have seen it. */
+/** A failed call, and whether the server may have processed it. */
 export class CallError extends Error {
   override readonly name = 'CallError';
   readonly grpcCode: number;
   readonly storeError: StoreError;
-  /** True when the request never left this process or was refused unprocessed: repeating a write is then safe. */
+  /** Whether the request was never sent or was refused unprocessed, which makes it safe to retry a write. */
   readonly notSent: boolean;
 
   constructor({ code, text, isUnprocessed }: CallEnd) {
@@ -30,7 +30,7 @@ export interface CallContext {
   readonly signal: CancelSignal | undefined;
 }
 
-/** One unary call on one channel. Errors: CallError. */
+/** Makes a unary call on a channel. Errors: CallError. */
 export function callUnary<Request, Response>(
   channel: Channel,
   method: Method<Request, Response>,
@@ -40,7 +40,9 @@ export function callUnary<Request, Response>(
   return oneAnswer(channel, method, request, context, { isLast: true });
 }
 
-/** One request and one response on a two-way stream, as a lease is kept alive. Errors: CallError. */
+/**
+ * Sends one request on a bidirectional stream and returns the first response, as for a keep-alive. Errors: CallError.
+ */
 export function callOnce<Request, Response>(
   channel: Channel,
   method: Method<Request, Response>,
@@ -74,7 +76,7 @@ function oneAnswer<Request, Response>(
             return;
           }
           if (isLast) return;
-          // The one answer is here: what the server says at the end is of no interest.
+          // The only expected response has arrived, so the final status does not matter.
           resolve(answer.response);
           stream.end();
         },
@@ -96,8 +98,8 @@ function oneAnswer<Request, Response>(
 const NO_RESPONSE = 'the call ended without a response';
 
 /**
- * The responses of a call that answers with a stream, as fast as they are taken; leaving the loop cancels it. Errors:
- * CallError.
+ * Yields the responses of a server-streaming call at the consumer's pace. Ending the iteration cancels the call.
+ * Errors: CallError.
  */
 export async function* responsesOf<Request, Response>(
   channel: Channel,
@@ -144,11 +146,11 @@ export async function* responsesOf<Request, Response>(
     }
   } finally {
     signal?.removeEventListener('abort', onAbort);
-    stream.cancel(); // nothing happens when it has ended
+    stream.cancel(); // no effect if the call has ended
   }
 }
 
-/** The absolute end, in milliseconds, of a call that may take `timeoutMs` from now. */
+/** Returns a call's absolute deadline in milliseconds. */
 export function deadlineOf(options: CallOptions | undefined, defaultTimeoutMs: number): number {
   return Date.now() + (options?.timeoutMs ?? defaultTimeoutMs);
 }

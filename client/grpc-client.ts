@@ -67,14 +67,14 @@ export interface KvClientOptions {
 }
 
 /**
- * A client of any etcd v3 cluster. Connects when first used. Reads are repeated on another endpoint while the cluster
- * answers Unavailable; writes only when they surely were not processed, as etcd's own client does.
+ * Returns a client for any etcd v3 cluster, which connects on first use. As in etcd's own client, reads are retried on
+ * another endpoint after Unavailable, and writes only if they were definitely not processed.
  */
 export function connectKvClient(options: KvClientOptions): KvClient {
   return new GrpcKvClient(options);
 }
 
-/** A read may be repeated; a write whose outcome is unknown may not. */
+/** A read may be retried. A write with an unknown outcome may not. */
 type Repeatable = 'read' | 'write';
 
 class GrpcKvClient implements KvClient {
@@ -92,7 +92,7 @@ class GrpcKvClient implements KvClient {
     return this.#unary(KVService.Range, request, 'read', options);
   }
 
-  /** A stream that broke off has to be begun anew, which is the caller's to decide: it has taken a part. */
+  /** Is not retried, because the caller has already consumed part of a broken stream. */
   async *rangeStream(request: RangeRequest, options?: CallOptions): AsyncGenerator<RangeResponse, void> {
     for await (const { rangeResponse } of this.#responses(KVService.RangeStream, request, options)) {
       if (rangeResponse !== undefined) yield rangeResponse;
@@ -199,7 +199,7 @@ class GrpcKvClient implements KvClient {
     return this.#unary(MaintenanceService.Hash, {}, 'read', options);
   }
 
-  /** A snapshot that broke off has to be begun anew, which is the caller's to decide: it is of another moment then. */
+  /** Is not retried, because a new snapshot would be of a different state. */
   snapshot(options?: CallOptions): AsyncGenerator<SnapshotResponse, void> {
     return this.#responses(MaintenanceService.Snapshot, {}, options);
   }
@@ -221,7 +221,7 @@ class GrpcKvClient implements KvClient {
     );
   }
 
-  /** Calls whose answer is a stream: from one endpoint, without a time limit unless one is given. */
+  /** Makes a server-streaming call on one endpoint. It has no timeout unless one is given. */
   async *#responses<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
@@ -249,9 +249,9 @@ class GrpcKvClient implements KvClient {
     for (let attempt = 1; ; attempt++) {
       if (this.#closed) throw new StoreError('STOPPED', 'the client is closed');
       if (signal?.aborted) throw new StoreError('REQUEST_CANCELED');
-      const patience = repeatable === 'read' ? this.#patienceOf(attempt, options) : undefined;
-      const endpoint = this.#endpoints.pick(patience === undefined ? 'other' : 'trial');
-      const limits = { deadlineMs: Math.min(deadlineMs, patience ?? deadlineMs), signal };
+      const attemptEndMs = repeatable === 'read' ? this.#attemptDeadlineMs(attempt, options) : undefined;
+      const endpoint = this.#endpoints.pick(attemptEndMs === undefined ? 'other' : 'trial');
+      const limits = { deadlineMs: Math.min(deadlineMs, attemptEndMs ?? deadlineMs), signal };
       try {
         const known = this.#credentials.metadata(endpoint.channel, options?.credentials, limits);
         const metadata = known instanceof Promise ? await known : known;
@@ -260,29 +260,29 @@ class GrpcKvClient implements KvClient {
         return response;
       } catch (error) {
         if (!(error instanceof CallError)) throw error;
-        const ranOut = patience !== undefined && error.grpcCode === GrpcCode.DEADLINE_EXCEEDED;
+        const ranOut = attemptEndMs !== undefined && error.grpcCode === GrpcCode.DEADLINE_EXCEEDED;
         if (ranOut) endpoint.suspectSinceMs = performance.now();
         const mayRepeat = ranOut || this.#mayRepeat(error, repeatable, options?.credentials);
         const again = mayRepeat && attempt < CLIENT_LIMITS.maxAttempts;
         if (!again || Date.now() >= deadlineMs) throw error.storeError;
       }
-      // Each endpoint gets one chance before the first wait.
+      // Try each endpoint once before backing off.
       if (attempt >= this.#endpoints.count) await backoff(attempt - this.#endpoints.count, deadlineMs, signal);
     }
   }
 
   /**
-   * Until when one attempt of a read may take: twice as long each time round, so that a store that is only slow is
-   * waited for in the end.
+   * Returns the deadline of one read attempt. The timeout doubles each round, so that a merely slow store is eventually
+   * waited for.
    */
-  #patienceOf(attempt: number, options: CallOptions | undefined): number | undefined {
+  #attemptDeadlineMs(attempt: number, options: CallOptions | undefined): number | undefined {
     if (options?.attemptTimeoutMs === undefined || this.#endpoints.count < 2) return undefined;
     const round = Math.floor((attempt - 1) / this.#endpoints.count);
     return Date.now() + options.attemptTimeoutMs * 2 ** round;
   }
 
   #mayRepeat(error: CallError, repeatable: Repeatable, credentials: CallCredentials | undefined): boolean {
-    // A token that came with the call is not ours to renew.
+    // A token that the caller supplied cannot be renewed here.
     if (credentials?.token === undefined && this.#credentials.forgetStale(error.message)) return true;
     return error.grpcCode === GrpcCode.UNAVAILABLE && (repeatable === 'read' || error.notSent);
   }
@@ -309,7 +309,7 @@ class GrpcKvClient implements KvClient {
   }
 }
 
-/** A transaction that writes nothing may be repeated like a read. */
+/** Reports whether a transaction has no writes, and so may be retried like a read. */
 function onlyReads(request: TxnRequest): boolean {
   const isRead = (op: RequestOp): boolean =>
     op.request?.case === 'requestRange' || (op.request?.case === 'requestTxn' && onlyReads(op.request.requestTxn));

@@ -8,19 +8,19 @@ import { CLIENT_LIMITS } from './limits.ts';
 import { MessageReader, type MessageSink, PREFIX_BYTES } from './message-reader.ts';
 import { GrpcCode } from './status.ts';
 
-/** Fields of a call's own, in lower case. */
+/** A call's custom metadata, with lower-case names. */
 export type Metadata = readonly (readonly [name: string, value: string])[];
 
 /** How a call ended. */
 export interface CallEnd {
   readonly code: number;
   readonly text: string;
-  /** The server has surely not looked at the request. */
+  /** Whether the server definitely did not process the request. */
   readonly isUnprocessed: boolean;
 }
 
 export interface CallEvents {
-  /** One message of the answer; a view that may be kept. Its bytes count as waiting until `taken` says otherwise. */
+  /** Called with each response message, a view that may be retained. It counts against flow control until `taken`. */
   onMessage(message: Uint8Array): void;
   onEnd(end: CallEnd): void;
 }
@@ -28,7 +28,7 @@ export interface CallEvents {
 export interface CallOptions {
   readonly path: string;
   readonly metadata: Metadata;
-  /** Absolute, in milliseconds; undefined: it may take as long as it takes. */
+  /** The absolute deadline in milliseconds, or undefined for none. */
   readonly deadlineMs: number | undefined;
 }
 
@@ -40,12 +40,12 @@ export class GrpcStream implements StreamUser, Waiter, MessageSink {
   readonly #reader = new MessageReader(CLIENT_LIMITS.maxMessageBytes);
   #session: Session | undefined;
   #stream: Stream | undefined;
-  /** Messages that were sent before there was a stream. */
+  /** Messages queued before the stream was opened. */
   #early: Buffer[] = [];
   #isHalfClosed = false;
   #timer: NodeJS.Timeout | undefined;
   #isOver = false;
-  /** Bytes received that were neither taken nor given back to the server. */
+  /** Received bytes that the consumer has not taken. */
   #waitingBytes = 0;
   #owedBytes = 0;
   #httpStatus = 200;
@@ -63,7 +63,7 @@ export class GrpcStream implements StreamUser, Waiter, MessageSink {
   }
 
   /**
-   * Sends one message, now or as soon as there is a connection; `isLast` ends our half. Call `start` afterwards, once.
+   * Sends one message, now or once connected. `isLast` half-closes the stream. `start` must be called once afterwards.
    */
   send(message: Uint8Array, isLast = false): void {
     if (this.#isOver || this.#isHalfClosed) return;
@@ -76,7 +76,7 @@ export class GrpcStream implements StreamUser, Waiter, MessageSink {
     else this.#session.data(this.#stream, frame, isLast);
   }
 
-  /** Ends our half. */
+  /** Half-closes the stream. */
   end(): void {
     if (this.#isOver || this.#isHalfClosed) return;
     this.#isHalfClosed = true;
@@ -87,17 +87,17 @@ export class GrpcStream implements StreamUser, Waiter, MessageSink {
     this.#channel.enter(this);
   }
 
-  /** The bytes that wait to be sent. */
+  /** The number of bytes waiting to be sent. */
   get queuedBytes(): number {
     return this.#stream?.queuedBytes ?? this.#early.reduce((sum, frame) => sum + frame.length, 0);
   }
 
-  /** The answer is not wanted any more: `onEnd` tells CANCELLED. */
+  /** Cancels the call. `onEnd` is called with CANCELLED. */
   cancel(): void {
     this.#abandon(GrpcCode.CANCELLED, 'Cancelled on client');
   }
 
-  /** A message of so many bytes was taken. */
+  /** Records that the consumer has taken `sizeBytes` of messages. */
   taken(sizeBytes: number): void {
     this.#waitingBytes -= sizeBytes;
     this.#giveBack();
@@ -143,7 +143,7 @@ export class GrpcStream implements StreamUser, Waiter, MessageSink {
   }
 
   onGone(code: ErrorCode): void {
-    // A server may end a stream with a status and a reset after it; what it said counts.
+    // A server may send a status and then reset the stream. The status takes precedence.
     if (this.#status !== undefined) {
       this.onEnd();
       return;
@@ -157,7 +157,7 @@ export class GrpcStream implements StreamUser, Waiter, MessageSink {
   }
 
   onRoom(): void {
-    // Requests are small, and a caller that sends many looks at `queuedBytes`.
+    // Nothing to do: requests are small, and a caller that sends many checks `queuedBytes`.
   }
 
   onMessage(message: Uint8Array, flag: number): void {
@@ -175,7 +175,7 @@ export class GrpcStream implements StreamUser, Waiter, MessageSink {
     this.#abandon(GrpcCode.RESOURCE_EXHAUSTED, text);
   }
 
-  /** Lets the server go on as long as not too much waits to be taken. */
+  /** Returns flow control credit to the server, unless too much is waiting to be taken. */
   #giveBack(): void {
     if (this.#owedBytes === 0 || this.#waitingBytes >= CLIENT_LIMITS.flowControlWindowBytes) return;
     if (this.#stream !== undefined) this.#session?.consume(this.#stream, this.#owedBytes);
@@ -233,7 +233,7 @@ const STATUS_OF_RESET: ReadonlyMap<ErrorCode, readonly [number, string]> = new M
   [ErrorCode.INADEQUATE_SECURITY, [GrpcCode.PERMISSION_DENIED, 'Protocol not secure enough']],
 ]);
 
-/** The status of an answer that is not gRPC. Source: gRPC, HTTP to gRPC Status Code Mapping. */
+/** The gRPC codes for non-gRPC HTTP responses. Source: gRPC, HTTP to gRPC Status Code Mapping. */
 const STATUS_OF_HTTP: ReadonlyMap<number, number> = new Map([
   [400, GrpcCode.INTERNAL],
   [401, GrpcCode.UNAUTHENTICATED],
@@ -245,13 +245,13 @@ const STATUS_OF_HTTP: ReadonlyMap<number, number> = new Map([
   [504, GrpcCode.UNAVAILABLE],
 ]);
 
-/** At most eight digits and a unit. */
+/** Formats a grpc-timeout, which has at most eight digits and a unit. */
 function timeoutText(leftMs: number): string {
   const ms = Math.max(1, Math.ceil(leftMs));
   return ms < 1e8 ? `${ms}m` : `${Math.ceil(ms / 1000)}S`;
 }
 
-/** The value of grpc-message as a text. */
+/** Decodes a grpc-message value. */
 function percentDecoded(value: string): string {
   if (!value.includes('%')) return value;
   try {

@@ -12,15 +12,15 @@ import { CLIENT_LIMITS } from './limits.ts';
 import { GrpcCode, storeErrorOf } from './status.ts';
 
 /**
- * One Watch call of the etcd API. It does not reconnect: when the connection breaks `next` throws, and the watcher
- * resumes from the revision after its last one on a new stream. Responses are pulled, so that the HTTP/2 window holds
- * the server back when the consumer is slow.
+ * One Watch call of the etcd API. It does not reconnect: if the connection breaks, `next` throws, and the caller
+ * resumes on a new stream from the revision after its last one. Responses are pulled, so the HTTP/2 window applies
+ * backpressure to the server when the consumer is slow.
  */
 export class GrpcWatchStream implements WatchStream {
   #call: GrpcStream | undefined;
   /** Requests made before the call was open. */
   #early: WatchRequest[] = [];
-  /** Responses that were not pulled, still encoded, from `#head` on. */
+  /** Encoded responses. Those from `#head` on have not been pulled yet. */
   #messages: Uint8Array[] = [];
   #head = 0;
   #error: StoreError | undefined;

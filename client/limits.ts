@@ -1,41 +1,43 @@
 import { assert } from '../base/assert.ts';
 
-/** Bounds of the client. Times in milliseconds. */
+/** The limits of the client. Times are in milliseconds. */
 export const CLIENT_LIMITS = {
-  /** A call that names no timeout ends with DEADLINE_EXCEEDED after this. */
+  /** A call without its own timeout fails with DEADLINE_EXCEEDED after this time. */
   defaultTimeoutMs: 60_000,
-  /** Tries of a call that may be repeated, the first one included; the last failure is the answer. */
+  /** Maximum attempts of a retryable call, including the first. The last error is returned. */
   maxAttempts: 12,
-  /** The wait before the second try; doubles up to `maxBackoffMs`. */
+  /** The first retry delay. It doubles up to `maxBackoffMs`. */
   firstBackoffMs: 25,
   maxBackoffMs: 1_000,
   /**
-   * A server that let a read wait too long is left alone for so long, and by writes and watches until a read has got
-   * through to it.
+   * How long reads avoid a server after a read timed out on it. Writes and watches avoid it until a read succeeds
+   * there.
    */
   suspicionMs: 5_000,
-  /** A dead connection is noticed within time plus timeout. etcd refuses pings more often than every 5 s. */
+  /** A dead connection is detected within the sum of these. etcd rejects pings that are less than 5 s apart. */
   keepaliveTimeMs: 10_000,
   keepaliveTimeoutMs: 5_000,
-  /** A connection that is not made by then will not be. */
+  /** The timeout for establishing a connection. */
   connectTimeoutMs: 20_000,
   reconnectFirstMs: 100,
   reconnectMaxMs: 3_000,
-  /** HTTP/2 window of a stream and of the connection: a list of a few megabytes must not wait for acknowledgements. */
+  /**
+   * The HTTP/2 window of a stream and of the connection, large enough that a list of a few megabytes does not stall.
+   */
   flowControlWindowBytes: 4 * 1024 * 1024,
-  /** A longer message ends its call. Source: etcd clientv3, MaxCallRecvMsgSize. */
+  /** A longer message fails its call. Source: etcd clientv3, MaxCallRecvMsgSize. */
   maxMessageBytes: 2 ** 31 - 1,
   /**
-   * Requests of one watch stream that wait for the call, and their bytes afterwards; more end the stream with
-   * TOO_MANY_REQUESTS.
+   * Maximum requests queued on a watch stream before its call opens, and bytes queued afterwards. More end the stream
+   * with TOO_MANY_REQUESTS.
    */
   maxPendingWatchRequests: 10_000,
   maxPendingWatchBytes: 4 * 1024 * 1024,
-  /** Calls that wait for one connection, or for a stream on it; one more is refused. */
+  /** Maximum calls waiting for a connection or a free stream. Further calls fail. */
   maxWaitingCalls: 10_000,
-  /** Responses that one `next` of a watch stream hands over at most. */
+  /** Maximum responses returned by one `next` of a watch stream. */
   maxWatchBatch: 256,
 } as const;
 
 assert(CLIENT_LIMITS.keepaliveTimeMs > 5_000, 'etcd closes connections that ping more often than every 5 s');
-assert(CLIENT_LIMITS.firstBackoffMs < CLIENT_LIMITS.maxBackoffMs, 'the wait between tries grows');
+assert(CLIENT_LIMITS.firstBackoffMs < CLIENT_LIMITS.maxBackoffMs, 'firstBackoffMs must be less than maxBackoffMs');

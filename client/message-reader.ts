@@ -6,17 +6,17 @@ const FIRST_ALLOCATION_BYTES = 16 * 1024;
 
 /** The events of a reader. */
 export interface MessageSink {
-  /** `flag`: the byte before the length, 0 for a plain message and 1 for a compressed one. */
+  /** Called with each message. `flag` is 0 for a plain message and 1 for a compressed one. */
   onMessage(bytes: Uint8Array, flag: number): void;
   onTooLarge(sizeBytes: number): void;
 }
 
 /**
- * Finds gRPC's messages in the payloads of DATA frames. A message that is whole in one payload is a view of it; others
- * are gathered in memory that grows with what has really come, not with what was announced.
+ * Splits the payloads of DATA frames into gRPC messages. A message within one payload is a view of it. Others are
+ * copied into a buffer that grows with the bytes received, not with the announced length.
  */
 export class MessageReader {
-  /** A longer message is not taken. */
+  /** A longer message is rejected. */
   readonly maxMessageBytes: number;
   #flag = 0;
   /** The message's length; -1 while its prefix is not complete. */
@@ -34,17 +34,17 @@ export class MessageReader {
     return this.#length < 0 && this.#have === 0;
   }
 
-  /** The missing bytes of the message that has begun; 0 when their number is not known. */
+  /** The bytes missing from the current message, or 0 if its length is not known yet. */
   get missingBytes(): number {
     return this.#length < 0 ? 0 : this.#length - this.#have;
   }
 
-  /** The bytes that were gathered and not yet handed over. */
+  /** The buffered bytes of the current message. */
   get gatheredBytes(): number {
     return this.#length < 0 ? 0 : this.#have;
   }
 
-  /** Forgets what has been gathered and takes nothing more. */
+  /** Discards the buffered bytes and ignores further input. */
   stop(): void {
     this.#isStopped = true;
     this.#gathered = NOTHING;
@@ -113,7 +113,7 @@ export class MessageReader {
 
 const NOTHING = Buffer.alloc(0);
 
-/** Where the message ends that starts at `at`; 0 when it is not all there, or too long. */
+/** Returns the end of the message that starts at `at`, or 0 if it is incomplete. */
 function wholeMessageEnd(payload: Uint8Array, at: number, end: number): number {
   if (end - at < PREFIX_BYTES) return 0;
   const messageEnd = at + PREFIX_BYTES + uint32At(payload, at + 1);

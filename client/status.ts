@@ -29,13 +29,13 @@ export interface GrpcStatus {
 
 interface StatusRow {
   readonly code: number;
-  /** etcd's exact text, which clients compare; undefined where the error brings its own. */
+  /** etcd's exact message, which clients compare; undefined if the error supplies its own. */
   readonly text: string | undefined;
 }
 
 /**
- * Every refusal of the store as etcd puts it on the wire. A code without a row does not compile. Source: etcd
- * api/v3rpc/rpctypes/error.go; REQUEST_CANCELED and DEADLINE_EXCEEDED are what grpc-go makes of a context's end.
+ * The wire status of every store error, as etcd sends it. A code without a row does not compile. REQUEST_CANCELED and
+ * DEADLINE_EXCEEDED are grpc-go's statuses for an ended context. Source: etcd api/v3rpc/rpctypes/error.go.
  */
 export const STATUS_TABLE = {
   KEY_EMPTY: { code: GrpcCode.INVALID_ARGUMENT, text: 'etcdserver: key is not provided' },
@@ -76,7 +76,7 @@ export const STATUS_TABLE = {
   PEER_URL_EXISTS: { code: GrpcCode.FAILED_PRECONDITION, text: 'etcdserver: Peer URLs already exists' },
   MEMBER_URLS_INVALID: { code: GrpcCode.INVALID_ARGUMENT, text: 'etcdserver: given member URLs are invalid' },
   NOT_ENOUGH_STARTED_MEMBERS: {
-    // Unknown, as every etcd from 3.2 to 3.6 answers: its table maps this one to the client's form of the error.
+    // Every etcd from 3.2 to 3.6 returns Unknown, because its table maps this error to the client-side form.
     code: GrpcCode.UNKNOWN,
     text: 'etcdserver: re-configuration failed due to not enough started members',
   },
@@ -139,8 +139,8 @@ const CODE_OF_TEXT: ReadonlyMap<string, StoreErrorCode> = new Map([
 ]);
 
 /**
- * The codes for statuses whose text etcd does not have: the transport's own errors, and later servers'. UNAVAILABLE
- * becomes TIMEOUT_CONNECTION_LOST, the error that leaves a write's outcome open.
+ * The codes for statuses without a known etcd message, such as transport errors and those of newer servers. UNAVAILABLE
+ * becomes TIMEOUT_CONNECTION_LOST, which leaves a write's outcome unknown.
  */
 const CODE_OF_STATUS: ReadonlyMap<number, StoreErrorCode> = new Map([
   [GrpcCode.CANCELLED, 'REQUEST_CANCELED'],
@@ -152,13 +152,13 @@ const CODE_OF_STATUS: ReadonlyMap<number, StoreErrorCode> = new Map([
   [GrpcCode.DATA_LOSS, 'CORRUPT'],
 ]);
 
-/** The gRPC status of an error. */
+/** Returns the gRPC status of an error. */
 export function statusOf(error: StoreError): GrpcStatus {
   const row: StatusRow = STATUS_TABLE[error.code];
   return { code: row.code, text: row.text ?? error.message };
 }
 
-/** The refusal that a status from the wire stands for; the message keeps the wire's text. */
+/** Converts a gRPC status to a StoreError with the same message. */
 export function storeErrorOf(code: number, text: string): StoreError {
   if (text.includes('message larger than max')) return new StoreError('REQUEST_TOO_LARGE', text);
   return new StoreError(CODE_OF_TEXT.get(text) ?? CODE_OF_STATUS.get(code) ?? 'UNKNOWN', text);

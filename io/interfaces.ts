@@ -1,10 +1,13 @@
 /**
  * The interfaces through which a member reaches the operating system; the API server uses `Clock` and `Logger`.
- * `io/node` has the real implementations and `chaos/sim` the seeded ones, so that a whole cluster can run in one process
- * and be replayed. The source of random values is `base/random.ts`.
+ * `io/node` has the real implementations and `chaos/sim` the seeded ones, so that a whole cluster can run in one
+ * process and be replayed. The source of random values is `base/random.ts`.
  */
 
-/** Time. `nowMs` is monotonic (for timeouts and leases), `wallMs` is the calendar (for people and certificates). */
+/**
+ * A source of time. `nowMs` is monotonic, for timeouts and leases. `wallMs` is calendar time, for display and
+ * certificates.
+ */
 export interface Clock {
   nowMs(): number;
   wallMs(): number;
@@ -26,22 +29,22 @@ export interface WriteOptions {
   readonly mayBlock?: boolean;
 }
 
-/** A file held open. Offsets and sizes in bytes. Errors are DiskError; a file that was closed answers CLOSED. */
+/** An open file. Offsets and sizes are in bytes. Methods fail with DiskError, and with CLOSED after `close`. */
 export interface DiskFile {
-  /** Reads up to `sizeBytes`; shorter at the end of the file. */
+  /** Reads up to `sizeBytes`, or fewer at the end of the file. */
   read(offset: number, sizeBytes: number): Promise<Uint8Array>;
-  /** Fills `into` from `offset`; how many bytes there were: fewer at the end of the file. */
+  /** Fills `into` from `offset` and returns the number of bytes read, which is smaller at the end of the file. */
   readInto(offset: number, into: Uint8Array): Promise<number>;
-  /** The same, while everything else waits: for short work, and for callers that cannot wait. */
+  /** Like `readInto`, but synchronous. For short reads and callers that cannot wait. */
   readIntoNow(offset: number, into: Uint8Array): number;
   /**
-   * Writes all parts one after the other from `offset`. Nothing is durable before `sync`; with `durable` these bytes
-   * are when it resolves, and after a failure must be taken as lost: in one call of the system where the file was
-   * opened for it. `mayBlock`: the caller has nothing to do meanwhile, so a thread that is idle may wait for the disk
-   * itself.
+   * Writes the parts consecutively at `offset`. They are not durable before `sync`, unless `durable` is set: then they
+   * are durable when this resolves, in a single system call if the file was opened with `durableWrites`, and must be
+   * considered lost after a failure. `mayBlock` means that the caller has nothing else to do, so an idle thread may
+   * write synchronously.
    */
   write(offset: number, parts: readonly Uint8Array[], options?: WriteOptions): Promise<void>;
-  /** fdatasync: what was written is on the disk when this resolves. After a failure the data must be taken as lost. */
+  /** Makes all written data durable (fdatasync). After a failure, the data must be considered lost. */
   sync(): Promise<void>;
   /** Reserves space so that later writes do not change the file's size. */
   allocate(sizeBytes: number): Promise<void>;
@@ -50,16 +53,16 @@ export interface DiskFile {
   close(): Promise<void>;
 }
 
-/** Files of one data directory. Paths are absolute. Errors are DiskError. */
+/** The files of a data directory. Paths are absolute. Methods fail with DiskError. */
 export interface Disk {
-  /** With its missing parents; a directory that exists is fine. Durable when it resolves. */
+  /** Durably creates a directory and its missing parents. Does nothing if it exists. */
   makeDirectory(path: string): Promise<void>;
-  /** The names in a directory, sorted. */
+  /** Returns the sorted names in a directory. */
   list(path: string): Promise<readonly string[]>;
   exists(path: string): Promise<boolean>;
   /**
-   * `read` and `write` need the file to exist (NOT_FOUND), `create` needs it not to (EXISTS); the last two also read.
-   * `durableWrites`: there will be many, they should cost one call each.
+   * Opens a file. For `read` and `write` it must exist (NOT_FOUND), and for `create` it must not (EXISTS). Every mode
+   * allows reading. `durableWrites` prepares for many durable writes, so that each costs one system call.
    */
   open(
     path: string,
@@ -67,19 +70,19 @@ export interface Disk {
     options?: { readonly durableWrites?: boolean },
   ): Promise<DiskFile>;
   readFile(path: string): Promise<Uint8Array>;
-  /** Whole file, written beside and renamed, file and directory synced: the old or the new content, never half. */
+  /** Durably replaces a file by writing a temporary one and renaming it. A crash leaves the old or the new content. */
   writeFileAtomically(path: string, content: Uint8Array): Promise<void>;
-  /** Replaces `to` if it exists. Durable after `syncDirectory`, as every change of a name is. */
+  /** Renames, replacing `to` if it exists. Like every name change, it is durable only after `syncDirectory`. */
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
-  /** Nothing to remove is fine. */
+  /** Removes a path recursively. Does nothing if it does not exist. */
   removeTree(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
-  /** Takes the directory for this process; fails with code LOCKED when another process that lives has it. */
+  /** Locks the directory for this process. Fails with LOCKED if another running process holds it. */
   lock(path: string): Promise<{ release(): Promise<void> }>;
 }
 
-/** CORRUPT: what was read is not what was written. */
+/** CORRUPT means that the data read differs from the data written. */
 export type DiskErrorCode =
   | 'NOT_FOUND'
   | 'NOT_DIRECTORY'
@@ -91,7 +94,7 @@ export type DiskErrorCode =
   | 'CLOSED'
   | 'CORRUPT';
 
-/** A failure of the disk, with the path it happened at. */
+/** A disk failure and the path at which it occurred. */
 export class DiskError extends Error {
   override readonly name = 'DiskError';
   readonly code: DiskErrorCode;
@@ -106,10 +109,10 @@ export class DiskError extends Error {
 /** A two-way stream of bytes between members. */
 export interface Connection {
   readonly remote: string;
-  /** Queues bytes; returns false when more than `highWaterBytes` wait, until `onDrain`. */
+  /** Queues bytes. Returns false if more than `highWaterBytes` are queued; `onDrain` reports when to continue. */
   write(parts: readonly Uint8Array[]): boolean;
   close(): void;
-  /** A chunk is its receiver's to keep: nothing is read into it again. */
+  /** Sets the data listener. It may retain a chunk, because chunks are never reused. */
   onData(listener: (chunk: Uint8Array) => void): void;
   onDrain(listener: () => void): void;
   onClose(listener: (reason: string) => void): void;
@@ -125,7 +128,7 @@ export type NetworkErrorCode =
   | 'TLS'
   | 'IO';
 
-/** A failure to listen or to connect, with the address it happened at. */
+/** A failure to listen or connect, and the address at which it occurred. */
 export class NetworkError extends Error {
   override readonly name = 'NetworkError';
   readonly code: NetworkErrorCode;
@@ -146,15 +149,15 @@ export interface Network {
   connect(address: string, options: { readonly timeoutMs: number }): Promise<Connection>;
 }
 
-/** Password hashing, which is slow on purpose, away from the thread that serves. Errors: PasswordsBusyError. */
+/** Hashes passwords, which is deliberately slow, off the serving thread. Errors: PasswordsBusyError. */
 export interface Passwords {
-  /** A bcrypt hash of `2^cost` rounds. Only the first 72 bytes of a password count. */
+  /** Returns a bcrypt hash with `2^cost` rounds. Only the first 72 bytes of the password are used. */
   hash(password: string, cost: number): Promise<string>;
-  /** Whether `hash` is a bcrypt hash of the password; takes as long when it is not. */
+  /** Reports whether `hash` is a bcrypt hash of the password. A mismatch takes as long as a match. */
   matches(password: string, hash: string): Promise<boolean>;
 }
 
-/** Too many passwords wait to be hashed. */
+/** Too many passwords are waiting to be hashed. */
 export class PasswordsBusyError extends Error {
   override readonly name = 'PasswordsBusyError';
 }

@@ -2,33 +2,32 @@ import { type Command, decodeCommand, encodeCommand } from './gen/command.ts';
 import { WireError } from './reader.ts';
 
 /**
- * The newest format of commands (command.proto) that this code understands. What all members understand is the
- * cluster's format.
+ * The newest command format (command.proto) that this code understands. The cluster's format is the members' minimum.
  */
 export const COMMAND_FORMAT = 2;
 
-/** What every version understands: the cluster's format until it is raised. */
+/** The format that every version understands, and the cluster's format until it is raised. */
 export const FIRST_COMMAND_FORMAT = 1;
 
 export type CommandBody = NonNullable<Command['body']>;
 
-/** What a command carries beside its body. */
+/** The fields of a command besides its body. */
 export interface CommandOptions {
-  /** In whose name it is done; none when the store itself does it. */
+  /** The user on whose behalf the command runs. Undefined for the store's own commands. */
   readonly identity?: Command['identity'];
-  /** Bytes of live data that must not be exceeded by it; 0: no bound. */
+  /** The limit on live data that the command must not exceed; 0 means unlimited. */
   readonly quotaBytes?: number;
 }
 
-/** The data of a log entry. `id` is the proposer's, never used twice. */
+/** Encodes a command as the data of a log entry. The proposer must never reuse an `id`. */
 export function sealCommand(id: bigint, body: CommandBody, options: CommandOptions = {}): Uint8Array {
   const { identity, quotaBytes = 0 } = options;
   return encodeCommand({ format: formatOf(body), id, identity, body, quotaBytes });
 }
 
 /**
- * The format that first knew a command. One beyond the cluster's must not be proposed: an older member would refuse it,
- * and differ.
+ * Returns the format that introduced a command. A command newer than the cluster's format must not be proposed, because
+ * an older member could not apply it.
  */
 export function formatOf({ case: name }: CommandBody): number {
   return SINCE_FORMAT[name] ?? FIRST_COMMAND_FORMAT;
@@ -48,16 +47,16 @@ export type OpenedCommand =
       readonly identity: Command['identity'];
       readonly quotaBytes: number;
     }
-  /** The data of an entry that commands nothing: a new leader's first. */
+  /** An entry without a command, such as a new leader's first. */
   | { readonly type: 'empty' }
-  /** Of a format that is newer than this code: what it does is known to others. */
+  /** A command in a newer format than this code understands. */
   | { readonly type: 'newer'; readonly id: bigint; readonly format: number }
-  /** Nothing that this code understands; `id` is 0 when not even that could be read. */
+  /** An invalid command. `id` is 0 if it could not be decoded. */
   | { readonly type: 'unknown'; readonly id: bigint; readonly reason: string };
 
 /**
- * Reads the data of a log entry; never throws. Byte fields of the body are views of `data`. `newest`: the newest format
- * that is understood.
+ * Decodes the data of a log entry without throwing. Byte fields of the body are views of `data`. `newest` is the newest
+ * supported format.
  */
 export function openCommand(data: Uint8Array, newest = COMMAND_FORMAT): OpenedCommand {
   if (data.length === 0) return { type: 'empty' };

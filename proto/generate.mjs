@@ -1,7 +1,7 @@
-// Writes gen/*.ts from the field tables (*.proto): for every message an interface, an empty value, encodeX/decodeX for
-// whole messages and writeX/readX for nested ones; for every service the table of its methods. The public API's tables
-// also become gen/etcd-json.ts: the same fields and methods as data, for the mapping between JSON and the wire. `node
-// proto/generate.mjs` writes; with --check it only tells which files are stale and exits 1.
+// Generates gen/*.ts from *.proto. Each message gets an interface, an empty value, encodeX/decodeX for whole messages
+// and writeX/readX for nested ones, and each service gets a table of its methods. The public API also becomes
+// gen/etcd-json.ts, which has the same fields and methods as data for the JSON mapping. With --check, it only lists the
+// stale files and exits with 1.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,18 +9,18 @@ import protobuf from 'protobufjs';
 
 const folder = dirname(fileURLToPath(import.meta.url));
 
-/** Which tables make which file. A table that is not there is left out. */
+/** The .proto files behind each output file. Missing ones are skipped. */
 const OUTPUTS = {
   'gen/etcd.ts': ['kv.proto', 'auth.proto', 'rpc.proto', 'lock.proto', 'election.proto', 'health.proto'],
   'gen/peer.ts': ['peer.proto'],
   'gen/command.ts': ['command.proto'],
 };
 
-/** The file whose messages have JSON, and where their fields go as data. */
+/** The output file whose messages have a JSON mapping, and the file for that mapping. */
 const JSON_OF = 'gen/etcd.ts';
 const JSON_OUTPUT = 'gen/etcd-json.ts';
 
-/** How the scalar types look: TypeScript type, empty value, when a value is not empty, reader and writer method. */
+/** For each scalar type: its TypeScript type, empty value, non-empty test, and reader and writer methods. */
 const SCALARS = {
   bool: { type: 'boolean', empty: 'false', set: (v) => v, read: 'bool', write: 'bool', wire: 0 },
   int32: {
@@ -239,7 +239,7 @@ function emitRead(name, members, fields, known) {
   );
 }
 
-/** The properties of the interface in the order of the table: plain fields, and one for each oneof. */
+/** Returns the interface's properties in field order: plain fields, and one for each oneof. */
 function membersOf(fields) {
   const members = [];
   const seen = new Set();
@@ -314,7 +314,10 @@ function guarded(condition, statements) {
   return `  if (${condition}) {\n${statements}  }\n`;
 }
 
-/** Numbers are written packed, and read packed or one by one; everything else is one field per element. */
+/**
+ * Generates a repeated field. Numbers are written packed and read in either form; other types use one field per
+ * element.
+ */
 function repeatedField(name, number, tag, value) {
   const add = (read) => `${name}.push(${read});`;
   const packedTag = number * 8 + 2;
@@ -372,7 +375,7 @@ function messageValue(typeName) {
   };
 }
 
-/** `range_end` is rangeEnd; names that etcd writes in camel case already (`peerURLs`, `TTL`) stay. */
+/** Converts `range_end` to `rangeEnd`. Names without underscores (`peerURLs`, `TTL`) are unchanged. */
 function camelCase(name) {
   return name.replace(/_([a-zA-Z])/g, (_, letter) => letter.toUpperCase());
 }

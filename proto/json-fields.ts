@@ -1,30 +1,30 @@
 /** The wire types of fields that are neither messages nor enums. */
 export type ScalarType = 'bool' | 'int32' | 'uint32' | 'int64' | 'uint64' | 'string' | 'bytes';
 
-/** One field of a message, as a mapping between JSON and the wire needs it. */
+/** A field of a message, as the JSON mapping needs it. */
 export interface JsonField {
   readonly number: number;
-  /** As the table writes it: `range_end`. */
+  /** The name in the .proto file, such as `range_end`. */
   readonly name: string;
   readonly type: ScalarType | 'message' | 'enum';
-  /** The message or enum, when `type` says so. */
+  /** The name of the message or enum, for those two types. */
   readonly of?: string;
   readonly repeated?: true;
-  /** The oneof that it is a member of, by its full name. */
+  /** The full name of the oneof that the field belongs to. */
   readonly oneof?: string;
 }
 
-/** Messages by name, each with its fields in the order of the table. */
+/** The fields of each message, by message name and in .proto order. */
 export type JsonMessages = Readonly<Record<string, readonly JsonField[]>>;
 
-/** Enums by name: the numbers of their values. */
+/** The values of each enum, by enum name. */
 export type JsonEnums = Readonly<Record<string, Readonly<Record<string, number>>>>;
 
 /** A method that is served as JSON over HTTP. */
 export interface JsonMethod {
   /** `/package.Service/Name` */
   readonly path: string;
-  /** The HTTP paths it is posted to. */
+  /** The HTTP paths at which it accepts POST. */
   readonly post: readonly string[];
   readonly request: string;
   readonly response: string;

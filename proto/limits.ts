@@ -1,18 +1,16 @@
-/** Bounds of the wire format. */
+/** The limits of the wire format. */
 export const WIRE_LIMITS = {
   /**
-   * Messages inside messages. etcd lets transactions nest until their operations (128 by default) are used up, and each
-   * nesting is two messages, so this lies above 2 x 128. Deeper input is refused with WireError DEPTH.
+   * Maximum nesting of messages; deeper input fails with WireError DEPTH. etcd lets transactions nest until their
+   * operations (128 by default) are used up, and each level is two messages, so this exceeds 2 x 128.
    */
   maxDepth: 320,
-  /** A varint longer than this is refused with WireError OVERFLOW. */
+  /** A longer varint fails with WireError OVERFLOW. */
   maxVarintBytes: 10,
-  /**
-   * The scratch buffer that encoding starts in and keeps between messages; a larger message frees its buffer when done.
-   */
+  /** The initial size of the reused encoding buffer, and the size above which it is released after use. */
   scratchBytes: 64 * 1024,
   maxKeptScratchBytes: 1024 * 1024,
-  /** From here on, a message of encoded elements gets a buffer of its own size, and this much for its other fields. */
+  /** A message with this many bytes of pre-encoded elements gets its own buffer, with a margin for its other fields. */
   minBulkBytes: 4 * 1024,
   bulkMarginBytes: 512,
 } as const;

@@ -1,4 +1,4 @@
-/** One method of a gRPC service: where it is and how its messages are coded. Errors of the decoders: WireError. */
+/** A method of a gRPC service: its path and its codecs. The decoders throw WireError. */
 export interface Method<Request, Response> {
   /** `/package.Service/Name` */
   readonly path: string;

@@ -2,18 +2,15 @@ import { byteStringAt, compareBytes, EMPTY_BYTES, utf8Bytes, utf8Text } from '..
 import { WIRE_LIMITS } from './limits.ts';
 
 const TWO_32 = 2 ** 32;
-/** Where a bigint is put together: much faster than shifting it. */
+/** Scratch space for assembling a bigint, which is much faster than shifting. */
 const halves = new DataView(new ArrayBuffer(8));
-/** Below this length a loop beats the call into the runtime. */
+/** Below this length, a loop is faster than a call into the runtime. */
 const SHORT = 24;
 
-/** Why bytes are not a message. */
+/** The reasons why decoding can fail. */
 export type WireErrorCode = 'TRUNCATED' | 'LENGTH' | 'OVERFLOW' | 'WIRE_TYPE' | 'TAG' | 'GROUP' | 'DEPTH' | 'UTF8';
 
-/**
- * Bytes that are not the message they should be. The texts are those of etcd's own decoder, which clients see in a
- * status.
- */
+/** A malformed message. The error messages are those of etcd's decoder, which clients see in a status. */
 export class WireError extends Error {
   override readonly name = 'WireError';
   readonly code: WireErrorCode;
@@ -33,8 +30,8 @@ const END_GROUP = 4;
 const FIXED32 = 5;
 
 /**
- * Reads one protobuf message. Every read stays below the limit of the message that is open, and every failure is a
- * WireError: truncated input, a length or a varint that is too long, an unexpected wire type, too deep a nesting.
+ * Reads a protobuf message. No read goes past the end of the current (nested) message, and every failure is a
+ * WireError: truncated input, an oversized length or varint, an unexpected wire type, or excessive nesting.
  */
 export class Reader {
   #bytes: Uint8Array;
@@ -50,7 +47,7 @@ export class Reader {
     this.#limit = bytes.length;
   }
 
-  /** Begins another message. */
+  /** Starts reading another message. */
   reset(bytes: Uint8Array): void {
     this.#bytes = bytes;
     this.#position = 0;
@@ -58,12 +55,12 @@ export class Reader {
     this.#depth = 0;
   }
 
-  /** True while the open packed field has elements left. */
+  /** Reports whether the current packed field has more elements. */
   more(): boolean {
     return this.#position < this.#limit;
   }
 
-  /** The next field's tag: field number times eight plus wire type; 0 when the open message has no field left. */
+  /** Returns the next field's tag (field number * 8 + wire type), or 0 at the end of the current message. */
   tag(): number {
     if (this.#position >= this.#limit) return 0;
     const first = this.#bytes[this.#position] as number;
@@ -79,9 +76,7 @@ export class Reader {
     return tag;
   }
 
-  /**
-   * Opens the message that comes next; what it returns must be given to `leave` when the message was read to its end.
-   */
+  /** Enters a nested message. Pass the result to `leave` after reading it to its end. */
   enter(): number {
     if (++this.#depth > WIRE_LIMITS.maxDepth) throw new WireError('DEPTH', 'proto: exceeded maximum recursion depth');
     const outer = this.#limit;
@@ -110,13 +105,13 @@ export class Reader {
     return this.#low >>> 0;
   }
 
-  /** The nearest number: exact up to 2^53. */
+  /** Reads an int64 as the nearest number, which is exact up to 2^53. */
   int64(): number {
     this.#varint();
     return this.#high === 0 ? this.#low : (this.#high | 0) * TWO_32 + this.#low;
   }
 
-  /** The nearest number: exact up to 2^53. */
+  /** Reads a uint64 as the nearest number, which is exact up to 2^53. */
   uint64(): number {
     this.#varint();
     return this.#high === 0 ? this.#low : this.#high * TWO_32 + this.#low;
@@ -142,7 +137,7 @@ export class Reader {
     return new DataView(this.#bytes.buffer, this.#bytes.byteOffset + start, 8).getFloat64(0, true);
   }
 
-  /** A view of the message's bytes. */
+  /** Reads a bytes field as a view of the input. */
   bytes(): Uint8Array {
     const sizeBytes = this.#length();
     if (sizeBytes === 0) return EMPTY_BYTES;
@@ -174,8 +169,8 @@ export class Reader {
   }
 
   /**
-   * Steps over a field that the message does not have. A field that it has, coming with another wire type, is an error:
-   * `known` are the field numbers of the message `name`.
+   * Skips an unknown field. `known` has the field numbers of the message `name`; one of those with the wrong wire type
+   * is an error.
    */
   skip(tag: number, name: string, known: ReadonlySet<number>): void {
     if (known.has(tag >>> 3)) {
@@ -197,7 +192,7 @@ export class Reader {
           this.#advance(8);
           break;
         case DELIMITED:
-          // Not `+=` in one: it would add to the position from before the length was read.
+          // Do not use `+=` here: it would read the position before the length is consumed.
           this.#advance(this.#length());
           break;
         case START_GROUP:
@@ -281,10 +276,7 @@ function truncated(): WireError {
   return new WireError('TRUNCATED', 'unexpected EOF');
 }
 
-/**
- * A `string`, which proto3 wants to be UTF-8: a replacement character must be one that was sent. Words of Go's
- * protobuf.
- */
+/** Decodes a proto3 `string`, which must be valid UTF-8. The error message is that of Go's protobuf. */
 function utf8(bytes: Uint8Array): string {
   const text = utf8Text(bytes);
   if (text.includes('\ufffd') && compareBytes(utf8Bytes(text), bytes) !== 0) {

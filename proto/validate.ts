@@ -11,11 +11,11 @@ import {
 } from './gen/etcd.ts';
 
 /**
- * What is wrong with a request whatever the state is, found at the edge before anything is proposed. Each function
- * throws StoreError. Source: etcd server/etcdserver/api/v3rpc/key.go.
+ * State-independent request validation, run before anything is proposed. Each function throws StoreError.
+ * Source: etcd server/etcdserver/api/v3rpc/key.go.
  */
 
-/** Operations of a transaction, nested ones included along one way through it (etcd's --max-txn-ops). */
+/** Maximum operations of a transaction along any one path, including nested ones (etcd's --max-txn-ops). */
 export const MAX_TXN_OPS = 128;
 
 /** Errors: KEY_EMPTY, INVALID_SORT_OPTION. */
@@ -38,8 +38,9 @@ export function checkDeleteRangeRequest({ key }: DeleteRangeRequest): void {
 }
 
 /**
- * Errors: TOO_MANY_OPS, KEY_EMPTY, KEY_NOT_FOUND (an operation without content), DUPLICATE_KEY (a key put twice, or put
- * and deleted), and those of the operations. `maxOps` is shared with nested transactions: they get what is left of it.
+ * Validates a transaction. Nested transactions share the remainder of `maxOps`.
+ * Errors: TOO_MANY_OPS, KEY_EMPTY, KEY_NOT_FOUND (an empty operation), DUPLICATE_KEY (a key put twice, or put and
+ * deleted), and those of the operations.
  */
 export function checkTxnRequest(request: TxnRequest, maxOps = MAX_TXN_OPS): void {
   checkOps(request, maxOps);
@@ -80,9 +81,9 @@ interface Changes {
 }
 
 /**
- * The puts and deletes of a list of operations, refused where they meet. As in etcd's checkIntervals the branches of
- * one nested transaction may both put a key, and what is compared with deletes are: puts of this level with all
- * deletes, puts of a nested one with the deletes of this level and of those nested before it.
+ * Collects the puts and deletes of a list of operations, and rejects overlaps. As in etcd's checkIntervals, both
+ * branches of a nested transaction may put the same key. Puts at this level are checked against all deletes, and nested
+ * puts against the deletes of this level and of earlier nested transactions.
  */
 function collectChanges(ops: readonly RequestOp[]): Changes {
   const all: Changes = { puts: new Set(), deletes: new KeyRanges() };
@@ -117,7 +118,10 @@ function addPut({ puts, deletes }: Changes, key: string): void {
   puts.add(key);
 }
 
-/** etcd takes the end '\0' (from the key on) for an empty interval here: such a delete goes with any put. */
+/**
+ * Adds a delete. As in etcd, the open end '\0' counts as an empty interval here, so such a delete conflicts with no
+ * put.
+ */
 function addDelete({ deletes }: Changes, { key, rangeEnd }: DeleteRangeRequest): void {
   deletes.add(key, rangeEnd === '' ? `${key}\0` : rangeEnd);
 }

@@ -6,14 +6,14 @@ const TWO_32 = 2 ** 32;
 const TWO_63 = 2 ** 63;
 const TWO_64 = 2 ** 64;
 const MAX_VARINT = WIRE_LIMITS.maxVarintBytes;
-/** Where a bigint is taken apart: much faster than shifting it. */
+/** Scratch space for splitting a bigint, which is much faster than shifting. */
 const halves = new DataView(new ArrayBuffer(8));
-/** Below this length a loop beats the call into the runtime. */
+/** Below this length, a loop is faster than a call into the runtime. */
 const SHORT = 64;
 
 /**
- * Writes protobuf fields one after the other into a buffer that grows. A field is written as it is told: leaving out
- * zero values is the caller's part (the generated code does it).
+ * Writes protobuf fields into a growing buffer. It writes every field that it is given; the caller (the generated code)
+ * omits zero values.
  */
 export class Writer {
   #bytes: Uint8Array;
@@ -31,12 +31,12 @@ export class Writer {
     this.#position = 0;
   }
 
-  /** What was written; the writer must not be used any more. */
+  /** Returns the written bytes without copying. The writer must not be used afterwards. */
   take(): Uint8Array {
     return this.#bytes.subarray(0, this.#position);
   }
 
-  /** A copy of what was written. */
+  /** Returns a copy of the written bytes. */
   finish(): Uint8Array {
     const copy = allocateBytes(this.#position);
     copy.set(this.#bytes.subarray(0, this.#position));
@@ -59,9 +59,7 @@ export class Writer {
     this.#varint32(value >>> 0);
   }
 
-  /**
-   * Numbers outside of 64 bits become the nearest that fits, so the number read for 2^63 - 1 is written as that again.
-   */
+  /** Writes an int64, clamped to its range, so that the number read for 2^63 - 1 round-trips. */
   int64(tag: number, value: number): void {
     this.#begin(tag, 0);
     this.#int64(value);
@@ -81,7 +79,7 @@ export class Writer {
     this.#position += 8;
   }
 
-  /** Signed or unsigned: the lowest 64 bits of `value`. */
+  /** Writes the low 64 bits of `value`, signed or unsigned. */
   bigint(tag: number, value: bigint): void {
     this.#begin(tag, 0);
     this.#bigint(value);
@@ -109,15 +107,14 @@ export class Writer {
     else this.bytes(tag, utf8Bytes(value));
   }
 
-  /** Opens a nested message; what it returns must be given to `close` after the message's fields. */
+  /** Starts a nested message. Pass the result to `close` after writing its fields. */
   open(tag: number): number {
     this.#begin(tag, 0);
     return ++this.#position;
   }
 
   /**
-   * Writes the length of the message opened at `start`, moving it when the length takes more than the one byte kept for
-   * it.
+   * Writes the length of the message started at `start`, shifting the message if the length needs more than one byte.
    */
   close(start: number): void {
     const sizeBytes = this.#position - start;
@@ -133,7 +130,7 @@ export class Writer {
     this.#position += sizeBytes;
   }
 
-  /** Elements of a packed field, inside `open` and `close`. */
+  /** The `packed` methods write one element of a packed field, between `open` and `close`. */
   packedInt32(value: number): void {
     this.#reserve(MAX_VARINT);
     if (value >= 0) this.#varint32(value >>> 0);
@@ -150,7 +147,7 @@ export class Writer {
     this.#bigint(value);
   }
 
-  /** Makes room for a field with a varint and `sizeBytes` behind it, and writes its tag. */
+  /** Reserves space for a tag, a varint and `sizeBytes` more, and writes the tag. */
   #begin(tag: number, sizeBytes: number): void {
     if (this.#position + 2 * MAX_VARINT + sizeBytes > this.#bytes.length) this.#reserve(2 * MAX_VARINT + sizeBytes);
     if (tag < 0x80) this.#bytes[this.#position++] = tag;
@@ -203,7 +200,7 @@ export class Writer {
 let scratch = new Writer(WIRE_LIMITS.scratchBytes);
 let scratchTaken = false;
 
-/** The bytes of one message. */
+/** Encodes a message. */
 export function encode<T>(message: T, write: (writer: Writer, message: T) => void): Uint8Array {
   assert(!scratchTaken, 'encoding does not nest: a write function must not call an encode function');
   scratchTaken = true;
@@ -218,8 +215,8 @@ export function encode<T>(message: T, write: (writer: Writer, message: T) => voi
 }
 
 /**
- * The bytes of one message of which `bulkBytes` are already there, as the KeyValues of a list are: written once,
- * straight into the buffer that is returned.
+ * Encodes a message that contains `bulkBytes` of pre-encoded data, such as the KeyValues of a list. That data is copied
+ * only once, directly into the returned buffer.
  */
 export function encodeBulk<T>(message: T, write: (writer: Writer, message: T) => void, bulkBytes: number): Uint8Array {
   if (bulkBytes < WIRE_LIMITS.minBulkBytes) return encode(message, write);
@@ -228,7 +225,7 @@ export function encodeBulk<T>(message: T, write: (writer: Writer, message: T) =>
   return writer.take();
 }
 
-/** What encoded elements take in a message at most, tag and length of each included. */
+/** Returns an upper bound on the size of encoded elements in a message, including their tags and lengths. */
 export function bulkOf(elements: readonly Uint8Array[]): number {
   let sizeBytes = 0;
   for (const { length } of elements) sizeBytes += length + 8;
@@ -240,7 +237,7 @@ function isAscii(text: string): boolean {
   return true;
 }
 
-/** Bytes that `value` (below 2^32) takes as a varint. */
+/** Returns the varint size of `value`, which must be below 2^32. */
 export function varintSize(value: number): number {
   return value < 0x80 ? 1 : value < 0x4000 ? 2 : value < 0x20_0000 ? 3 : value < 0x1000_0000 ? 4 : 5;
 }

@@ -11,9 +11,7 @@ interface Content {
   size: number;
 }
 
-/**
- * A disk for a process that keeps nothing: what is written is there until the process ends. Paths are those of POSIX.
- */
+/** Returns an in-memory disk whose contents last until the process exits. It uses POSIX paths. */
 export function createMemoryDisk(): Disk {
   const files = new Map<string, Content>();
   const directories = new Set<string>(['/']);

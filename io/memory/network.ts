@@ -1,6 +1,6 @@
 import { type Connection, type Network, NetworkError } from '../interfaces.ts';
 
-/** Streams between the members of one process: addresses are names, and no port is taken. */
+/** Returns an in-memory network for members in one process. Addresses are just names, and no port is opened. */
 export function createMemoryNetwork(): Network {
   const listeners = new Map<string, (connection: Connection) => void>();
   return {
@@ -33,8 +33,8 @@ export function createMemoryNetwork(): Network {
 }
 
 /**
- * One end of a connection. Bytes arrive in a later turn, in order; none wait, because the receiver takes all of them at
- * once.
+ * One end of a connection. Bytes arrive in order in a later turn. There is no backpressure, because the receiver takes
+ * them all.
  */
 class MemoryConnection implements Connection {
   readonly remote: string;

@@ -1,6 +1,6 @@
 import { NetworkError } from '../interfaces.ts';
 
-/** Splits `host:port`; an IPv6 host stands in brackets. Fails with BAD_ADDRESS. */
+/** Parses `host:port`, with an IPv6 host in brackets. Fails with BAD_ADDRESS. */
 export function parseAddress(address: string): { readonly host: string; readonly port: number } {
   const match = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})$/.exec(address);
   const host = match?.[1] ?? match?.[2];

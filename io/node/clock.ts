@@ -1,6 +1,6 @@
 import type { Clock } from '../interfaces.ts';
 
-/** Node's timers overflow above 2^31 - 1 ms and would fire at once; longer waits are made of several. */
+/** Node's timers overflow above 2^31 - 1 ms and would fire immediately, so longer delays are chained. */
 const MAX_TIMER_MS = 2_147_483_647;
 
 /** The machine's clock. Timers keep the process alive until they fire or are cancelled. */

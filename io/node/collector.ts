@@ -1,31 +1,31 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
-/** Between two collections of the whole heap there may be so much garbage, buffers included. */
+/** The garbage, including buffers, to allow between two full collections. */
 const LEAST_GROWTH_BYTES = 64 * 1024 * 1024;
-/** In percent of the heap. */
+/** Maximum growth between full collections, in percent of the heap. */
 const MOST_GROWTH = 400;
 const SAMPLE_MS = 1000;
 const SAMPLES = 10;
 
 /**
- * Sets V8's collector for a process with a small heap, many buffers, and objects that live as long as a request. To be
- * called before code is compiled, since V8 uses compiled code again only under the flags that it was made with.
+ * Tunes V8's garbage collector for a process with a small heap, many buffers, and request-scoped objects. Call it
+ * before code is compiled, because V8 reuses cached code only under the flags that it was compiled with.
  */
 export function setCollector(): void {
-  // What is made by code whose first objects lived long would otherwise be made among the old ones, for good.
+  // Otherwise, an allocation site whose first objects were long-lived would allocate in the old generation forever.
   setFlagsFromString('--no-allocation-site-pretenuring');
   letHeapGrow();
 }
 
 /**
- * Spares the process most collections of its whole heap: V8 begins one when the heap and what buffers hold have grown
- * by a share of the heap, and a member's is some 16 MB.
+ * Avoids most full collections. V8 starts one when the heap and buffers have grown by a fraction of the heap, and a
+ * member's heap is only about 16 MB.
  */
 function letHeapGrow(): void {
   let growth = MOST_GROWTH;
   const set = (): void => setFlagsFromString(`--heap-growing-percent=${growth}`);
   set();
-  // The least of some samples: the heap after a collection, without the garbage that has come since.
+  // The minimum of several samples approximates the heap size directly after a collection.
   let samples: number[] = [];
   setInterval(() => {
     samples.push(heapBytes());
@@ -38,13 +38,13 @@ function letHeapGrow(): void {
   }, SAMPLE_MS).unref();
 }
 
-/** 0: a large heap grows as V8 likes. In steps, so that it hardly ever changes. */
+/** Returns the growth percentage, in coarse steps so that it rarely changes. 0 leaves a large heap to V8's default. */
 export function growthFor(heap: number): number {
   const growth = Math.min(MOST_GROWTH, 100 * Math.floor(LEAST_GROWTH_BYTES / heap));
   return growth < 100 ? 0 : growth;
 }
 
-/** Without what is young: that is collected by itself. */
+/** Returns the heap size without the young generation, which is collected separately. */
 function heapBytes(): number {
   let bytes = 0;
   for (const { space_name: name, space_used_size: used } of getHeapSpaceStatistics())

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { Connection } from '../interfaces.ts';
 import { formatAddress } from './address.ts';
 
-/** Bounds of one connection, see io/limits.ts. */
+/** The limits of one connection; see io/limits.ts. */
 export interface ConnectionBounds {
   readonly highWaterBytes: number;
   readonly maxQueuedBytes: number;
@@ -10,14 +10,15 @@ export interface ConnectionBounds {
   readonly keepAliveMs: number;
 }
 
-/** Writes of one turn are joined up to this size. */
+/** Writes in the same turn are concatenated up to this size. */
 const MAX_JOINED_BYTES = 64 * 1024;
-/** Its `then` queues a microtask without the async resource that Node makes for `queueMicrotask`. */
+/** Its `then` queues a microtask without the async resource that Node creates for `queueMicrotask`. */
 const SETTLED = Promise.resolve();
 
 /**
- * A connected TCP or TLS socket. Nothing is read before the first data listener; a close listener that comes late is
- * told all the same. Closing is abrupt: members agree on what arrived by their own protocol, never by a graceful end.
+ * A connected TCP or TLS socket. Nothing is read until there is a data listener, and a close listener that is added
+ * late is still called. Closing is abrupt: members rely on their own protocol, never on a graceful shutdown, to know
+ * what arrived.
  */
 export class NodeConnection implements Connection {
   readonly remote: string;
@@ -26,9 +27,9 @@ export class NodeConnection implements Connection {
   readonly #drainListeners: (() => void)[] = [];
   readonly #closeListeners: ((reason: string) => void)[] = [];
   #full = false;
-  /** The socket's timeout is set, which costs a timer's refresh with every read and write. */
+  /** Whether the socket's timeout is set. It costs a timer refresh on every read and write. */
   #isTimed = false;
-  /** Written, and not yet given to the socket. */
+  /** Written parts that are not yet passed to the socket. */
   #gathered: Uint8Array[] = [];
   #gatheredBytes = 0;
   #reason: string | undefined;
@@ -56,23 +57,20 @@ export class NodeConnection implements Connection {
       this.#gatheredBytes += part.length;
     }
     const waitingBytes = socket.writableLength + this.#gatheredBytes;
-    if (waitingBytes > this.#bounds.maxQueuedBytes) this.#end('too many bytes wait for the other side');
+    if (waitingBytes > this.#bounds.maxQueuedBytes) this.#end('too many bytes are queued for the peer');
     this.#full = waitingBytes > this.#bounds.highWaterBytes;
     return !this.#full;
   }
 
-  /**
-   * Earlier writes go to the system first: a last message, such as the reason of a refusal, is often all that the other
-   * side gets.
-   */
+  /** Flushes and closes. A final message, such as the reason for a rejection, is often all that the peer receives. */
   close(): void {
     this.#flush();
     this.#end('closed here');
   }
 
   /**
-   * Writes leave with one system call, once the current microtasks are done. Frames are small and many: to join them
-   * costs less than to hand each one to the stream.
+   * Sends the pending writes with one system call, after the current microtasks. Frames are small and numerous, so
+   * concatenating them is cheaper than writing each to the stream.
    */
   #flush(): void {
     const parts = this.#gathered;
@@ -82,7 +80,7 @@ export class NodeConnection implements Connection {
     this.#gatheredBytes = 0;
     const socket = this.#socket;
     if (socket.destroyed) return;
-    // A callback costs a tick of its own, and only a writer that was asked to wait needs one.
+    // A callback costs an extra tick, and is needed only if the writer is waiting for a drain.
     const afterWrite = this.#full ? this.#afterWrite : undefined;
     if (joined !== undefined) socket.write(joined, afterWrite);
     else {
@@ -111,16 +109,16 @@ export class NodeConnection implements Connection {
     else this.#closeListeners.push(listener);
   }
 
-  /** Node's own 'drain' speaks of the stream's mark, not of ours. */
+  /** Emits the drain event. Node's own 'drain' refers to the stream's high-water mark, not to ours. */
   readonly #afterWrite = (): void => {
     if (!this.#full || this.#reason !== undefined || this.#socket.writableLength > this.#bounds.highWaterBytes) return;
     this.#full = false;
     for (const listener of this.#drainListeners) listener();
   };
 
-  /** Silence is fine as long as nothing waits to be sent. */
+  /** Handles the socket's timeout. An idle connection is closed only if it has unsent bytes. */
   #onSilence(): void {
-    if (this.#socket.writableLength > 0) this.#end(`no byte left within ${this.#bounds.writeStallMs} ms`);
+    if (this.#socket.writableLength > 0) this.#end(`no bytes could be sent within ${this.#bounds.writeStallMs} ms`);
     this.#isTimed = false;
     this.#socket.setTimeout(0);
   }

@@ -14,7 +14,7 @@ const CODE_OF: Readonly<Record<string, DiskErrorCode>> = {
   EBADF: 'CLOSED',
 };
 
-/** A DiskError for what a call of node:fs failed with; a DiskError passes unchanged. */
+/** Converts a node:fs error to a DiskError. A DiskError is returned unchanged. */
 export function toDiskError(error: unknown, path: string): DiskError {
   if (error instanceof DiskError) return error;
   const code = errnoOf(error);
@@ -22,7 +22,7 @@ export function toDiskError(error: unknown, path: string): DiskError {
   return new DiskError((code !== undefined && CODE_OF[code]) || 'IO', path, detail);
 }
 
-/** The errno name (`ENOENT` …) of a system error; undefined for anything else. */
+/** Returns the errno name (`ENOENT` …) of a system error, or undefined for other values. */
 export function errnoOf(error: unknown): string | undefined {
   if (typeof error !== 'object' || error === null || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;

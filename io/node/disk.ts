@@ -13,8 +13,8 @@ const FILE_MODE = 0o600;
 const FLAGS = { read: 'r', create: 'wx+', write: 'r+' } as const;
 
 /**
- * Each write returns when it is on the disk. Windows has no such flag for Node, and on macOS it leaves the data in the
- * drive's cache: there writes are synced one by one, which for Node on macOS means F_FULLFSYNC.
+ * Open flags that make each write durable when it returns. Node has no such flag on Windows, and on macOS it leaves the
+ * data in the drive's cache. There, each write is followed by a sync, which Node implements as F_FULLFSYNC on macOS.
  */
 const DURABLE_FLAGS = process.platform === 'linux' ? constants.O_WRONLY | constants.O_DSYNC : undefined;
 
@@ -39,7 +39,7 @@ export const nodeDisk: Disk = {
   lock: (path) => guarded(path, () => lockDirectory(path)),
 };
 
-/** In one piece: a file that is read so may be a whole log. */
+/** Reads a file into a single buffer without intermediate copies, since it may be a whole log segment. */
 async function readWhole(path: string): Promise<Uint8Array> {
   const file = await nodeDisk.open(path, 'read');
   try {
@@ -57,17 +57,17 @@ async function guarded<T>(path: string, call: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Makes the directory and its missing parents; their names are durable when this resolves. */
+/** Durably creates the directory and its missing parents. */
 async function makeDirectory(path: string): Promise<void> {
   for (const made of await makeMissing(path)) await syncDirectory(dirname(made));
 }
 
-/** A parent that another process takes away again while this one is about to use it is made so many times. */
+/** Maximum attempts to create a parent directory that another process keeps removing. */
 const MAX_TRIES = 20;
 
 /**
- * The directories that it made, from the top down. By itself, because Node's own way never ends where a file system
- * refuses names with ENOENT, as /proc does (measured with Node 20).
+ * Creates the missing directories and returns them, top down. Node's recursive mkdir is not used, because it loops
+ * forever on a file system that rejects names with ENOENT, such as /proc (observed with Node 20).
  */
 async function makeMissing(path: string, tries = MAX_TRIES): Promise<readonly string[]> {
   const above = dirname(path);
@@ -79,8 +79,8 @@ async function makeMissing(path: string, tries = MAX_TRIES): Promise<readonly st
   } catch (error) {
     const found = await stat(path).catch(() => undefined);
     if (found?.isDirectory()) return made;
-    // A member that starts at the same moment, below the same new folder, tries that folder and removes it: it was gone
-    // already when this one came, or is gone by now.
+    // Another member starting under the same new parent may create and remove that parent as a probe, so it can vanish
+    // before or after this mkdir.
     const isGone = errnoOf(error) === 'ENOENT' || (errnoOf(error) === 'EEXIST' && found === undefined);
     if (isGone && tries > 1) return [...made, ...(await makeMissing(path, tries - 1))];
     if (found !== undefined) throw new DiskError('NOT_DIRECTORY', path, 'this is a file, not a directory');
@@ -119,18 +119,18 @@ async function writeFileAtomically(path: string, content: Uint8Array): Promise<v
     }
     await guarded(path, () => rename(temporary, path));
   } catch (error) {
-    await rm(temporary, { force: true }).catch(() => undefined); // the first failure is the one to report
+    await rm(temporary, { force: true }).catch(() => undefined); // report the original error
     throw error;
   }
   await syncDirectory(dirname(path));
 }
 
 async function syncDirectory(path: string): Promise<void> {
-  if (process.platform === 'win32') return; // a directory cannot be opened there; NTFS journals names itself
+  if (process.platform === 'win32') return; // directories cannot be opened there, and NTFS journals names
   await guarded(path, async () => {
     const directory = await openHandle(path, 'r');
     try {
-      await directory.sync(); // fsync: fdatasync promises nothing of the names in a directory
+      await directory.sync(); // fsync, because fdatasync does not cover directory entries
     } finally {
       await directory.close();
     }

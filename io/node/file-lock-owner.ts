@@ -1,8 +1,8 @@
 import { readFile, stat } from 'node:fs/promises';
 
 /**
- * The process that holds a file by flock(2), as etcd does its database; undefined when none does, or where there is no
- * /proc/locks.
+ * Returns the pid that holds a flock(2) on a file, as etcd does on its database. Returns undefined if there is none or
+ * /proc/locks is unavailable.
  */
 export async function fileLockOwner(path: string): Promise<number | undefined> {
   try {

@@ -9,14 +9,13 @@ type Callback<T> = (error: NodeJS.ErrnoException | null, value: T) => void;
 const ZEROS = new Uint8Array(IO_LIMITS.allocateChunkBytes);
 
 /**
- * One open file, on the callback API of node:fs: a promise per call instead of a FileHandle's several. A call that
- * still runs keeps the descriptor open: close() waits for it, so that a number that the system gives out again is never
- * written to by mistake.
+ * An open file. It uses the callback API of node:fs, which costs one promise per call instead of a FileHandle's
+ * several. close() waits for running calls, so that a reused descriptor number is never written to by mistake.
  */
 export class NodeFile implements DiskFile {
   readonly #path: string;
   readonly #descriptor: number;
-  /** The same file again, for writes that are durable when they return. */
+  /** A second descriptor of the same file, whose writes are durable when they return. */
   #durableDescriptor: number | undefined;
   #closed = false;
   #running = 0;
@@ -61,7 +60,9 @@ export class NodeFile implements DiskFile {
     }
   }
 
-  /** Opens the file once more for durable writes; without flags they are a write and a sync. Errors: DiskError. */
+  /**
+   * Opens the descriptor for durable writes. Without `flags`, those use a write and a sync instead. Errors: DiskError.
+   */
   async openDurably(flags: number | undefined): Promise<void> {
     if (flags === undefined) return;
     this.#durableDescriptor = await this.#call<number>((done) => open(this.#path, flags, done));
@@ -86,7 +87,7 @@ export class NodeFile implements DiskFile {
     return options?.durable && durable === undefined ? written.then(() => this.sync()) : written;
   }
 
-  /** A write of the log: one piece, nearly always with one call. */
+  /** Writes a single buffer, as the WAL does. This nearly always takes one system call. */
   #writeOne(descriptor: number, offset: number, piece: Uint8Array): Promise<void> {
     const start = (done: Callback<number>): void => write(descriptor, piece, 0, piece.length, offset, done);
     return this.#call<number>(start).then((written) => {
@@ -96,7 +97,7 @@ export class NodeFile implements DiskFile {
     });
   }
 
-  /** The same while everything else waits; what is left after a partial write goes the usual way. */
+  /** Writes a single buffer synchronously. The remainder of a partial write is written asynchronously. */
   async #writeNow(descriptor: number, offset: number, piece: Uint8Array): Promise<void> {
     if (this.#closed) throw this.#closedError();
     let written: number;
@@ -128,8 +129,8 @@ export class NodeFile implements DiskFile {
   }
 
   /**
-   * Writes zeros up to `sizeBytes`. Node has no fallocate, and a hole (ftruncate) would have its blocks allocated by
-   * the very writes that must be fast; zeros cost their bandwidth once, off the hot path.
+   * Writes zeros up to `sizeBytes`. Node has no fallocate, and a sparse file (ftruncate) would leave block allocation
+   * to the writes that must be fast. Zeros cost bandwidth only once, off the hot path.
    */
   async allocate(sizeBytes: number): Promise<void> {
     let at = await this.size();
@@ -183,7 +184,7 @@ export class NodeFile implements DiskFile {
   }
 }
 
-/** The rest of `parts` after their first `written` bytes. */
+/** Returns `parts` without their first `written` bytes. */
 function withoutFirst(parts: readonly Uint8Array[], written: number): Uint8Array[] {
   let skip = written;
   const left: Uint8Array[] = [];

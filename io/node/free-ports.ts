@@ -2,15 +2,15 @@ import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
 
 /**
- * Below the ports that systems give to outgoing connections: one of those could take the port before its program
- * listens, or while it is down.
+ * A range below the ephemeral ports, which an outgoing connection could take before the program listens or while it is
+ * down.
  */
 const [FIRST, LAST] = [10_000, 32_000];
 let next = randomInt(FIRST, LAST);
 
 /**
- * Ports that are free at this moment, all different, for programs that are told their port before they listen. Errors:
- * those of listening when `host` is no address of this machine.
+ * Returns distinct ports that are currently free, for programs that must be given their port before they listen. Throws
+ * the listen error if `host` is not an address of this machine.
  */
 export async function freePorts(count: number, host = '127.0.0.1'): Promise<readonly number[]> {
   const servers: Server[] = [];

@@ -4,8 +4,8 @@ import { stat } from 'node:fs';
 const kept: unknown[] = [];
 
 /**
- * Keeps one of each kind of object that Node makes for a moment and that the code of a busy member relies on: an
- * immediate, a tick, a call of the file system (docs/decisions/hidden-classes.md).
+ * Retains one instance of each short-lived Node object that a busy member's optimized code depends on: an immediate, a
+ * tick and a file system request (docs/decisions/hidden-classes.md).
  */
 export function keepHiddenClasses(): void {
   if (kept.length > 0) return;

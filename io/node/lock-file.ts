@@ -7,8 +7,8 @@ import { errnoOf } from './disk-error.ts';
 const LOCK_FILE = 'LOCK';
 
 /**
- * The process that holds a directory. `start` (clock ticks since boot) and `boot` tell a process from a later one with
- * the same pid.
+ * The process that holds a directory. `start` (clock ticks since boot) and `boot` distinguish it from a later process
+ * with the same pid.
  */
 interface Owner {
   readonly pid: number;
@@ -16,23 +16,19 @@ interface Owner {
   readonly boot: string;
   readonly token: string;
   /**
-   * It also had the directory's socket (lock-socket.ts): a process that has the socket now need not check whether this
-   * one lives.
+   * Whether it also held the directory's socket (lock-socket.ts). If so, a process that holds the socket now knows that
+   * this owner is dead.
    */
   readonly hasSocket?: boolean;
 }
 
-/**
- * Locks held by this very process: a restart inside a container gets the same pid again, so the pid alone proves
- * nothing.
- */
+/** The locks that this process holds. A restarted container reuses its pid, so the pid alone proves nothing. */
 const heldHere = new Set<string>();
 
 /**
- * Takes `directory` for this process by a file that names it. A lock whose process is gone is taken over. Fails with
- * LOCKED when its process lives. The file comes into being with its whole content (a link of a finished file), so it is
- * never half-read. A process id means something only where its owner runs: between containers it proves nothing
- * (lock-socket.ts does).
+ * Locks `directory` with a file that identifies this process. A lock whose process is gone is taken over, and one whose
+ * process is running fails with LOCKED. The file is created by linking a complete one, so it is never read
+ * half-written. A pid is meaningful only in its owner's namespace; lock-socket.ts covers containers.
  */
 export async function lockByFile(
   directory: string,
@@ -63,7 +59,7 @@ async function take(path: string, mine: string, hasSocket: boolean): Promise<voi
   throw new DiskError('LOCKED', path, 'several processes compete for this directory');
 }
 
-/** Moves the stale lock aside; if a competitor has replaced it meanwhile, its lock is put back. */
+/** Moves a stale lock aside. If a competing process has replaced it meanwhile, puts that process's lock back. */
 async function removeStale(path: string, stale: Owner | 'unreadable', aside: string): Promise<void> {
   try {
     await rename(path, aside);
@@ -112,7 +108,7 @@ async function isAlive(holder: Owner): Promise<boolean> {
     if (errnoOf(error) === 'ESRCH') return false;
   }
   const { state, start } = await statOf(holder.pid);
-  // Killed, and not yet reaped by its parent (a container's first process may never do it): it holds nothing any more.
+  // A zombie holds nothing. A container's init process may never reap it.
   if (state === 'Z' || state === 'X') return false;
   return start === '' || holder.start === '' || start === holder.start;
 }
@@ -126,7 +122,10 @@ async function thisProcess(): Promise<Owner> {
   };
 }
 
-/** `gone`: no lock file; `unreadable`: something that no version of this program wrote, or was torn by a power cut. */
+/**
+ * Reads the lock file. Returns `gone` if there is none, and `unreadable` if it is foreign or was torn by a power
+ * failure.
+ */
 async function ownerIn(path: string): Promise<Owner | 'gone' | 'unreadable'> {
   let text: string;
   try {
@@ -154,8 +153,8 @@ function parseOwner(text: string): Owner | undefined {
 }
 
 /**
- * Fields 3 (state) and 22 (start time) of /proc/<pid>/stat (proc(5)), counted after the name in parentheses; empty
- * where there is no /proc.
+ * Returns fields 3 (state) and 22 (start time) of /proc/<pid>/stat (proc(5)), counting from the parenthesized name.
+ * Both are empty if there is no /proc.
  */
 async function statOf(pid: number): Promise<{ readonly state: string; readonly start: string }> {
   try {

@@ -8,12 +8,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { DiskError } from '../interfaces.ts';
 import { errnoOf } from './disk-error.ts';
 
-/** How long a process that holds a directory may take to name itself; it holds it all the same. */
+/** How long to wait for a lock holder to identify itself. It counts as the holder even if it does not. */
 const ANSWER_MS = 3000;
-/** How often, and how long apart, a process looks again while others that want the same directory give way to it. */
+/** Attempts, and the pause between them, while competing processes withdraw. */
 const ROUNDS = 100;
 const ROUND_MS = 20;
-/** The address of a socket is cut silently beyond this: 104 bytes on macOS, 108 on Linux. */
+/** A longer socket address is silently truncated: the limit is 104 bytes on macOS and 108 on Linux. */
 const MAX_ADDRESS_BYTES = 100;
 
 const NAME = /^LOCK\.([0-9a-f]{16})\.socket$/;
@@ -31,20 +31,20 @@ const WITHOUT_SOCKETS: ReadonlySet<string | undefined> = new Set([
 
 interface Claim {
   readonly token: string;
-  /** `leaving`: it closes its socket. `unknown`: it lives and did not say. */
+  /** `leaving`: the process is closing its socket. `unknown`: it is alive but did not respond. */
   readonly state: 'holds' | 'asks' | 'leaving' | 'unknown';
   readonly who: string;
 }
 
 /**
- * Takes `directory` by a Unix socket in it, on which this process listens. The kernel closes the socket with the
- * process, so a lock is never stale; and it finds a socket by its inode, so every process that sees the directory sees
- * the lock, in whatever namespaces it runs (measured for those of processes, networks and mounts; only sockets without
- * a file belong to one network namespace).
+ * Locks `directory` by listening on a Unix socket in it. The kernel closes the socket when the process exits, so a lock
+ * is never stale. Sockets are found by inode, so every process that sees the directory sees the lock, whatever its
+ * namespaces (verified for PID, network and mount namespaces; only abstract sockets belong to one network namespace).
  *
- * Every process binds a socket of its own and looks for others that live afterwards: of two that come at once at least
- * one sees the other, and a process that sees another does not take the directory. Undefined: this file system has no
- * sockets. Errors: DiskError LOCKED.
+ * Each process binds its own socket and then looks for other live ones. Of two concurrent processes, at least one sees
+ * the other, and a process that sees another does not take the directory.
+ *
+ * Returns undefined if the file system does not support sockets. Errors: DiskError LOCKED.
  */
 export async function lockBySocket(directory: string): Promise<{ release(): Promise<void> } | undefined> {
   const near = await Nearby.of(directory);
@@ -81,7 +81,9 @@ async function takeTurns(directory: string, near: Nearby, own: OwnSocket): Promi
   throw new DiskError('LOCKED', directory, 'several processes compete for this directory');
 }
 
-/** Of several processes that ask at the same time one must stay, or none would get the directory. */
+/**
+ * Reports whether another claim wins. Among concurrent contenders the lowest token stays, so that one of them succeeds.
+ */
 function isStronger({ state, token }: Claim, own: { readonly token: string }): boolean {
   return state === 'asks' ? token < own.token : state !== 'leaving';
 }
@@ -90,7 +92,7 @@ function lockedBy(directory: string, { who }: Claim): DiskError {
   return new DiskError('LOCKED', directory, `${who} uses this directory; stop it first, or choose another directory`);
 }
 
-/** The socket of this process, which names this process to all that connect. */
+/** This process's lock socket. It sends the process's identity to every connection. */
 class OwnSocket {
   readonly token = randomBytes(8).toString('hex');
   readonly name = `LOCK.${this.token}.socket`;
@@ -103,8 +105,8 @@ class OwnSocket {
   }
 
   /**
-   * It gets its name when it listens already: under that name a socket that refuses is a dead one. False: there are no
-   * sockets here.
+   * Listens, then renames the socket to its final name, so that a socket with such a name that refuses connections is
+   * known to be dead. Returns false if sockets are not supported here.
    */
   async listen(near: Nearby): Promise<boolean> {
     const binding = `LOCK.${this.token}.binding`;
@@ -123,7 +125,7 @@ class OwnSocket {
       throw error;
     }
     this.#server = server.unref();
-    server.on('error', () => undefined); // of one connection that could not be accepted
+    server.on('error', () => undefined); // a failed accept affects only that connection
     try {
       await rename(join(this.#directory, binding), join(this.#directory, this.name));
     } catch (error) {
@@ -131,7 +133,7 @@ class OwnSocket {
       throw new DiskError('LOCKED', this.#directory, 'another process has just taken this directory');
     }
     if ((await near.ask(this.name)) !== undefined) return true;
-    await this.release(); // some file systems of virtual machines make the file, but connecting to it fails
+    await this.release(); // some VM file systems create the file but cannot connect to it
     return false;
   }
 
@@ -144,7 +146,7 @@ class OwnSocket {
   }
 }
 
-/** A directory under a path that is short enough for the addresses of sockets. */
+/** A path to a directory that is short enough for socket addresses. */
 class Nearby {
   readonly #path: string;
   readonly #handle: FileHandle | undefined;
@@ -155,8 +157,8 @@ class Nearby {
   }
 
   /**
-   * Undefined: the path is too long, and there is no /proc to shorten it; or Windows, where such sockets are none of
-   * the file system.
+   * Returns undefined if the path is too long and there is no /proc to shorten it, or on Windows, where such sockets
+   * are not files.
    */
   static async of(directory: string): Promise<Nearby | undefined> {
     if (process.platform === 'win32') return undefined;
@@ -171,7 +173,7 @@ class Nearby {
     return `${this.#path}/${name}`;
   }
 
-  /** The process that listens on a socket; undefined when it is gone. */
+  /** Returns the claim of the process that listens on a socket, or undefined if it is gone. */
   ask(name: string): Promise<Claim | undefined> {
     const token = NAME.exec(name)?.[1] ?? '';
     return new Promise((resolve, reject) => {
@@ -211,6 +213,6 @@ function claimIn(said: string): Omit<Claim, 'token'> {
     if ((state !== 'holds' && state !== 'asks') || typeof pid !== 'number') return unknown;
     return { state, who: host === hostname() ? `process ${pid}` : `process ${pid} on host ${String(host)}` };
   } catch {
-    return unknown; // it is busy, or was stopped by a signal
+    return unknown; // the process is busy or stopped by a signal
   }
 }

@@ -2,10 +2,9 @@ import { lockByFile } from './lock-file.ts';
 import { lockBySocket } from './lock-socket.ts';
 
 /**
- * Takes `directory` for this process until it releases it or ends, however it ends. Two locks are taken one after the
- * other: the socket holds across containers and namespaces of process ids; the file is what versions without the socket
- * look at, and all there is on a file system that has no sockets. Errors: DiskError LOCKED, which names the directory
- * and the process that has it.
+ * Locks `directory` until it is released or the process exits for any reason. It takes two locks in turn. The socket
+ * works across containers and PID namespaces. The file is for older versions and for file systems without sockets.
+ * Errors: DiskError LOCKED, which names the directory and its holder.
  */
 export async function lockDirectory(directory: string): Promise<{ release(): Promise<void> }> {
   const socket = await lockBySocket(directory);

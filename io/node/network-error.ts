@@ -14,7 +14,7 @@ const CODE_OF: Readonly<Record<string, NetworkErrorCode>> = {
   EACCES: 'PERMISSION',
 };
 
-/** A NetworkError for what node:net or node:tls failed with; a NetworkError passes unchanged. */
+/** Converts a node:net or node:tls error to a NetworkError. A NetworkError is returned unchanged. */
 export function toNetworkError(error: Error, address: string): NetworkError {
   if (error instanceof NetworkError) return error;
   const errno = errnoOf(error) ?? '';

@@ -13,15 +13,15 @@ export interface NodeNetworkOptions {
   readonly highWaterBytes?: number;
   readonly maxQueuedBytes?: number;
   readonly writeStallMs?: number;
-  /** TLS both ways, with the certificates that lie on disk at each handshake. */
+  /** Enables mutual TLS, with the certificates that are on disk at each handshake. */
   readonly tls?: TlsSource;
   readonly onRejected?: (rejected: RejectedConnection) => void;
 }
 
-/** TCP without TLS, with the bounds of io/limits.ts. */
+/** TCP without TLS, with the limits of io/limits.ts. */
 export const nodeNetwork: Network = createNodeNetwork();
 
-/** TCP, or TLS over it, between members. */
+/** Returns a peer network over TCP, optionally with TLS. */
 export function createNodeNetwork(options: NodeNetworkOptions = {}): Network {
   const bounds = { ...IO_LIMITS, ...options };
   return {
@@ -47,7 +47,7 @@ async function listen(
   return new Promise((resolve, reject) => {
     server.once('error', (error) => reject(toNetworkError(error, address)));
     server.listen({ host, port }, () => {
-      // Accept() ran out of descriptors: the connection is lost, the listener is not.
+      // If accept() runs out of descriptors, that connection is lost but the listener continues.
       server.on('error', () => undefined);
       resolve({ address: addressOf(server), close: () => closeAll(server, sockets) });
     });
@@ -65,7 +65,7 @@ function createListener(
 function closeAll(server: Server, sockets: ReadonlySet<Socket>): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve());
-    // Later, since TLS may be at work on one of them now: Node would crash.
+    // Defer this, because Node crashes if a socket is destroyed while TLS is processing it.
     setImmediate(() => {
       for (const socket of sockets) socket.destroy();
     });
@@ -77,10 +77,7 @@ function addressOf(server: Server): string {
   return formatAddress(bound.address, bound.port);
 }
 
-/**
- * A connected socket; with TLS, one whose handshake is done. Fails with TIMEOUT when that takes longer than
- * `timeoutMs`.
- */
+/** Connects and completes any TLS handshake. Fails with TIMEOUT after `timeoutMs`. */
 async function dial(address: string, tls: TlsSource | undefined, timeoutMs: number): Promise<Socket> {
   const { host, port } = parseAddress(address);
   const timeout = AbortSignal.timeout(timeoutMs);
@@ -92,7 +89,7 @@ async function dial(address: string, tls: TlsSource | undefined, timeoutMs: numb
     secureContext,
     ...(isIP(host) === 0 ? { servername: host } : {}),
     rejectUnauthorized: tls.settings.trustAnyServer !== true,
-    // Names in the subject do not count: that is looked at below.
+    // The identity is checked below, where names in the subject do not count.
     checkServerIdentity: () => undefined,
   });
   await connected(socket, 'secureConnect', address, timeout);
@@ -102,7 +99,7 @@ async function dial(address: string, tls: TlsSource | undefined, timeoutMs: numb
   throw new NetworkError('TLS', address, refusal);
 }
 
-/** Why a server whose certificate is of our CA is not the one that was meant. */
+/** Returns the reason to reject a server whose certificate chain is valid, if any. */
 async function serverRefusal(
   socket: TLSSocket,
   host: string,

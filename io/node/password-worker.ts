@@ -6,7 +6,7 @@ export type PasswordJob =
   | { readonly id: number; readonly type: 'hash'; readonly password: string; readonly cost: number }
   | { readonly id: number; readonly type: 'match'; readonly password: string; readonly hash: string };
 
-/** The result of a job; `error`: it could not be done at all. */
+/** The result of a job, or the error if it failed. */
 export type PasswordResult =
   | { readonly id: number; readonly result: string | boolean }
   | { readonly id: number; readonly error: string };

@@ -5,9 +5,9 @@ import { IO_LIMITS } from '../limits.ts';
 import type { PasswordJob, PasswordResult } from './password-worker.ts';
 
 /**
- * bcrypt in a thread of its own, one password at a time: neither the thread that serves nor the pool in which the disk
- * is synced ever waits for it. Passwords that matched are remembered for as long as the process lives, as a keyed
- * digest, so that a client which authenticates for every call costs one hash; what did not match is hashed every time.
+ * Runs bcrypt on a dedicated thread, one password at a time, so that it never delays the serving thread or the pool
+ * that syncs the disk. Matching passwords are cached in memory as keyed digests, so a client that authenticates for
+ * every call costs one hash. A wrong password is hashed every time.
  */
 export function createNodePasswords(): Passwords {
   return new ThreadedPasswords();
@@ -20,7 +20,7 @@ interface Waiting {
 
 class ThreadedPasswords implements Passwords {
   readonly #key = randomBytes(32);
-  /** Digests of a hash and the password that matched it; the one used longest ago comes first. */
+  /** Digests of each hash and its matching password, least recently used first. */
   readonly #matched = new Set<string>();
   readonly #waiting = new Map<number, Waiting>();
   #worker: Worker | undefined;
@@ -49,13 +49,13 @@ class ThreadedPasswords implements Passwords {
 
   #ask(job: (id: number) => PasswordJob): Promise<string | boolean> {
     if (this.#waiting.size >= IO_LIMITS.maxWaitingPasswords) {
-      return Promise.reject(new PasswordsBusyError(`${this.#waiting.size} passwords wait to be hashed`));
+      return Promise.reject(new PasswordsBusyError(`${this.#waiting.size} passwords are waiting to be hashed`));
     }
     const id = ++this.#lastId;
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { resolve, reject });
       const worker = this.#running();
-      worker.ref(); // the process must not end while a caller waits
+      worker.ref(); // keep the process alive while a caller waits
       worker.postMessage(job(id));
     });
   }
@@ -78,7 +78,7 @@ class ThreadedPasswords implements Passwords {
     else waiting?.resolve(answer.result);
   }
 
-  /** The next password starts another thread. */
+  /** Fails the jobs of a dead thread. The next job starts a new one. */
   #lost(worker: Worker, why: string): void {
     if (this.#worker !== worker) return;
     this.#worker = undefined;
@@ -88,7 +88,7 @@ class ThreadedPasswords implements Passwords {
   }
 }
 
-/** A password could not be hashed; says nothing of it. */
+/** A password could not be hashed. The message never includes the password. */
 class PasswordThreadError extends Error {
   override readonly name = 'PasswordThreadError';
 }

@@ -5,13 +5,13 @@ import { performance } from 'node:perf_hooks';
 export const POLLING_LIMITS = {
   usualWindowMs: 0.3,
   maxWindowMs: 1000,
-  /** Each message that came within the window earns one credit, up to this. */
+  /** Each message that arrives within the window earns one credit, up to this limit. */
   maxCredit: 32,
-  /** What a later one costs. The thread polls while it could pay for one. */
+  /** The cost of a late message. The thread polls only while it has enough credit for one. */
   missCost: 4,
 } as const;
 
-/** What polling needs of an event loop. */
+/** The event loop operations that polling needs. */
 export interface EventLoop {
   nowMs(): number;
   /** Calls back in the next turn, without sleeping before it. */
@@ -19,14 +19,14 @@ export interface EventLoop {
 }
 
 /**
- * Keeps a thread awake for a message that is about to come, as long as such messages do come at once. To wake a core
- * that sleeps takes longer than to answer a read. Why, at what price: docs/decisions/polling.md.
+ * Keeps a thread awake for an expected message, as long as such messages arrive promptly. Waking a sleeping core takes
+ * longer than answering a read. See docs/decisions/polling.md for the trade-off.
  */
 export class Polling {
   readonly #loop: EventLoop;
   readonly #windowMs: number;
   #credit = 0;
-  /** The end of the window of the message that is expected. */
+  /** The end of the window for the expected message. */
   #dueMs = Number.NEGATIVE_INFINITY;
   #isPolling = false;
   #sinceMs = 0;
@@ -37,12 +37,12 @@ export class Polling {
     this.#windowMs = windowMs;
   }
 
-  /** For how long the thread has been kept awake in all, including the work that it did meanwhile. */
+  /** The total time that the thread was kept awake, including the work that it did meanwhile. */
   get awakeMs(): number {
     return this.#endedMs + (this.#isPolling ? this.#loop.nowMs() - this.#sinceMs : 0);
   }
 
-  /** The message that was expected has come, and the next one is expected. */
+  /** Records that the expected message has arrived, and expects the next. */
   expect(): void {
     const { maxCredit, missCost } = POLLING_LIMITS;
     const nowMs = this.#loop.nowMs();
@@ -62,7 +62,10 @@ export class Polling {
   };
 }
 
-/** With a window of 0 the thread never polls. Nor does it with one core, where the sender could not run meanwhile. */
+/**
+ * Returns this thread's Polling. It never polls with a window of 0, or on a single core, where it would block the
+ * sender.
+ */
 export function pollingOfThisThread(windowMs: number): Polling {
   const loop: EventLoop = { nowMs: () => performance.now(), nextTurn: (run) => void setImmediate(run) };
   return new Polling(loop, availableParallelism() < 2 ? 0 : windowMs);

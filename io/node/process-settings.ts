@@ -1,6 +1,6 @@
 /**
- * Settings of a process that only its environment can give; every packaged way to run Keelson gives them, and a variable that
- * the user has set counts instead. docs/decisions/process-settings.md tells what each brings.
+ * Process settings that can be made only through the environment. Every packaged way to run Keelson sets them, unless
+ * the user has. docs/decisions/process-settings.md describes the effect of each.
  */
 export const PROCESS_SETTINGS = {
   UV_THREADPOOL_SIZE: '16',

@@ -1,8 +1,8 @@
 import type { Disk, DiskFile } from '../interfaces.ts';
 
 /**
- * The same disk, which no longer waits until what was written is durable: a crash of the machine (not of the process)
- * may lose the last writes, and so what was acknowledged. etcd's --unsafe-no-fsync, for tests that count milliseconds.
+ * Wraps a disk so that it never syncs. A machine crash, though not a process crash, may then lose acknowledged writes.
+ * This is etcd's --unsafe-no-fsync, for tests in which speed matters.
  */
 export function withoutSync(disk: Disk): Disk {
   const unsynced = (file: DiskFile): DiskFile => ({

@@ -1,39 +1,42 @@
 import { performance } from 'node:perf_hooks';
 
 export const WAITING_LIMITS = {
-  /** A longer write is not short. */
+  /** Larger writes are never made synchronously. */
   maxBytes: 4096,
-  /** How often it is looked at how busy the thread is. */
+  /** The interval at which the thread's utilization is sampled. */
   lookMs: 100,
-  /** A thread that worked for a greater share of the time between its waits has no time to wait. */
+  /** A thread that is busy for a greater fraction of the time between its waits does not write synchronously. */
   busyShare: 0.85,
   /** Writes that take longer on average are slow. */
   slowMs: 1,
   /**
-   * Quick writes earn credit for a slow one, up to this. A single slow write says little about the disk: the thread may
-   * have waited for a core.
+   * Fast writes earn credit for a slow one, up to this limit. One slow write says little about the disk, since the
+   * thread may have been waiting for a core.
    */
   maxCreditMs: 20,
-  /** After a write beyond its credit, the thread does not wait for so many times as long: a slow disk takes 1 % of it. */
+  /**
+   * After a write that exceeds the credit, synchronous writes pause for this multiple of its duration, so a slow disk
+   * blocks the thread at most 1 % of the time.
+   */
   restTimes: 100,
 } as const;
 
-/** What the thread has done so far, in milliseconds. */
+/** A sample of the thread's utilization, in milliseconds. */
 export interface ThreadLook {
   readonly atMs: number;
-  /** Not idle, waits included. */
+  /** The total non-idle time, including synchronous waits. */
   readonly activeMs: number;
 }
 
 /**
- * Decides whether a thread may wait for a short durable write itself. A thread of the pool has to be woken for one, and
- * wakes this one when it is done: on a member that has little to do that takes as long as the write. Why, at what
- * price: docs/decisions/waiting-thread.md.
+ * Decides whether a thread may make a short durable write synchronously. An asynchronous write must wake a pool thread,
+ * which must then wake this one; on a lightly loaded member that takes as long as the write itself. See
+ * docs/decisions/waiting-thread.md for the trade-off.
  */
 export class WaitingThread {
   readonly #look: () => ThreadLook;
   #last: ThreadLook;
-  /** Waited since the last look. */
+  /** The time spent in synchronous writes since the last sample. */
   #waitedMs = 0;
   #isBusy = false;
   #creditMs: number = WAITING_LIMITS.maxCreditMs;
@@ -44,7 +47,7 @@ export class WaitingThread {
     this.#last = look();
   }
 
-  /** Whether a write of so many bytes may be waited for at `nowMs`. */
+  /** Reports whether a write of `sizeBytes` may be made synchronously at `nowMs`. */
   mayWait(sizeBytes: number, nowMs: number): boolean {
     if (sizeBytes > WAITING_LIMITS.maxBytes || nowMs < this.#restUntilMs) return false;
     if (nowMs - this.#last.atMs >= WAITING_LIMITS.lookMs) this.#lookAgain();
@@ -69,7 +72,7 @@ export class WaitingThread {
   }
 }
 
-/** This thread. */
+/** The WaitingThread of the current thread. */
 export const thisThread = new WaitingThread(() => ({
   atMs: performance.now(),
   activeMs: performance.eventLoopUtilization().active,

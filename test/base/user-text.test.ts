@@ -30,7 +30,7 @@ const REFUSED: readonly (readonly [string, Buffer, RegExp])[] = [
   ['UTF-32', Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), /^the file is UTF-32/],
   ['half a character', Buffer.from([0xff, 0xfe, 0x61]), /ends within a character/],
   ['half a pair', Buffer.from('a\n\ud800b', 'utf16le'), /^line 2 is not UTF-16/],
-  ['binary', Buffer.from('ab\n\0c'), /^line 2 has a zero byte: this is no text file$/],
+  ['binary', Buffer.from('ab\n\0c'), /^line 2 has a zero byte: this is not a text file$/],
 ];
 for (const [name, bytes, why] of REFUSED)
   test(`refused: ${name}`, () => {

@@ -69,7 +69,7 @@ test('a connection whose other side never reads is closed', { timeout: 10_000 },
   const stalling = await pair(createNodeNetwork({ writeStallMs: 100 }));
   const stalled = closed(stalling.connection);
   stalling.connection.write([Buffer.alloc(50_000_000)]);
-  assert.match(await stalled, /no byte left within 100 ms/);
+  assert.match(await stalled, /no bytes could be sent within 100 ms/);
   await listener.close();
   await stalling.listener.close();
 });

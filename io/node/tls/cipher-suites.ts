@@ -1,8 +1,8 @@
 import { getCiphers } from 'node:tls';
 
 /**
- * Go's names of cipher suites (etcd's --cipher-suites) and OpenSSL's. Source: crypto/tls, tls.CipherSuites and
- * InsecureCipherSuites.
+ * Maps Go's cipher suite names (etcd's --cipher-suites) to OpenSSL's.
+ * Source: crypto/tls, tls.CipherSuites and InsecureCipherSuites.
  */
 const OPENSSL_NAME: Readonly<Record<string, string>> = {
   TLS_RSA_WITH_RC4_128_SHA: 'RC4-SHA',
@@ -31,14 +31,14 @@ const OPENSSL_NAME: Readonly<Record<string, string>> = {
   TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305: 'ECDHE-ECDSA-CHACHA20-POLY1305',
 };
 
-/** Go does not let these be chosen: TLS 1.3 always has them. */
+/** As in Go, these are not configurable: TLS 1.3 always enables them. */
 export const TLS13_CIPHERS: readonly string[] = [
   'TLS_AES_128_GCM_SHA256',
   'TLS_AES_256_GCM_SHA384',
   'TLS_CHACHA20_POLY1305_SHA256',
 ];
 
-/** OpenSSL's name of a cipher suite; why there is none otherwise. */
+/** Returns OpenSSL's name for a cipher suite, or the reason why it is unavailable. */
 export function cipherOf(goName: string): { readonly cipher: string } | { readonly fault: string } {
   if (TLS13_CIPHERS.includes(goName)) return { cipher: goName };
   const cipher = OPENSSL_NAME[goName];

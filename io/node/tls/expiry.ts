@@ -1,11 +1,11 @@
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
-/** Timers take no more than 2^31 ms. */
+/** The longest delay that Node's timers support. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Ends a connection when the certificate that the other side has shown, or one between it and the CA, runs out: a
- * client with a new one connects again. `onEnd` is told before.
+ * Closes a connection when the peer's certificate, or another in its chain, expires. A client with a new certificate
+ * then reconnects. `onEnd` is called first.
  */
 export function endWhenExpired(socket: TLSSocket, onEnd: () => void): void {
   const shown: Partial<DetailedPeerCertificate> | null = socket.getPeerCertificate(true);
@@ -26,7 +26,7 @@ export function endWhenExpired(socket: TLSSocket, onEnd: () => void): void {
   socket.once('close', () => clearTimeout(timer));
 }
 
-/** When the first certificate of a chain runs out. A root is its own issuer. */
+/** Returns the earliest expiry time in a chain. A root is its own issuer. */
 function endOfChain(certificate: DetailedPeerCertificate): number {
   let untilMs = Number.POSITIVE_INFINITY;
   const seen = new Set<DetailedPeerCertificate>();

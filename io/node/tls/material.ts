@@ -7,29 +7,29 @@ import { TLS13_CIPHERS } from './cipher-suites.ts';
 import { revokedSerials } from './revocation.ts';
 import { TlsFileError, type TlsFileRole, type TlsSettings, type TlsVersion } from './settings.ts';
 
-/** The contents of the files in the settings when they were read. */
+/** The loaded contents of the configured TLS files. */
 export interface TlsMaterial {
-  /** For clients that connect to us. */
+  /** The options for incoming connections. */
   readonly server: SecureContextOptions;
-  /** For connecting to others. */
+  /** The context for outgoing connections. */
   readonly client: SecureContext;
-  /** Serial numbers, as `serialOf` has them; undefined when nothing is revoked. */
+  /** Revoked serial numbers in the form of `serialOf`; undefined without a revocation list. */
   readonly revoked: ReadonlySet<string> | undefined;
-  /** The digest of all files: equal files have the same one. */
+  /** A digest of all files, for detecting changes. */
   readonly digest: string;
 }
 
-/** Reads the files and makes sure that they fit together. Errors: TlsFileError. */
+/** Reads the files and verifies that they match each other. Errors: TlsFileError. */
 export function loadTlsMaterial(settings: TlsSettings): TlsMaterial {
   const { certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile } = settings;
   const shared: SecureContextOptions & { ca?: string } = {
     ...(trustedCaFile === undefined ? {} : { ca: certificatesIn('trustedCaFile', trustedCaFile) }),
-    // An intermediate alone is enough, as in Go.
+    // As in Go, an intermediate certificate can be a trust anchor.
     allowPartialTrustChain: true,
     minVersion: versionOf(settings.minVersion),
     ...(settings.maxVersion === undefined ? {} : { maxVersion: versionOf(settings.maxVersion) }),
     ...(settings.ciphers === undefined ? {} : { ciphers: `${TLS13_CIPHERS.join(':')}:${settings.ciphers}` }),
-    // Every connection is judged by the certificates of now: none is resumed, and none negotiates anew.
+    // Disable resumption and renegotiation, so that every connection is checked against the current certificates.
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   };
   const own = pairIn(['certFile', certFile], ['keyFile', keyFile]);
@@ -38,7 +38,7 @@ export function loadTlsMaterial(settings: TlsSettings): TlsMaterial {
       ? own
       : pairIn(['dialCertFile', dialCertFile], ['dialKeyFile', dialKeyFile]);
   const server = { ...shared, ...own };
-  createSecureContext(server); // fails here, not at the first handshake
+  createSecureContext(server); // fail now rather than at the first handshake
   const revoked = crlFile === undefined ? undefined : revokedIn(crlFile);
   const digest = createHash('sha256');
   for (const part of [own.cert, own.key, shown.cert, shown.key, shared.ca ?? '', [...(revoked ?? [])].join()])
@@ -58,7 +58,7 @@ function pairIn(cert: NamedFile, key: NamedFile): { readonly cert: string; reado
   } catch {
     throw new TlsFileError(...key, missingPemText(keyText, 'private key'));
   }
-  if (!isPair) throw new TlsFileError(...key, `the private key is not the certificate's of ${cert[1]}`);
+  if (!isPair) throw new TlsFileError(...key, `the private key does not match the certificate in ${cert[1]}`);
   return { cert: certPem, key: keyPem ?? '' };
 }
 
@@ -78,7 +78,8 @@ function certificatesIn(role: TlsFileRole, path: string): string {
 
 function revokedIn(path: string): ReadonlySet<string> {
   const revoked = revokedSerials(read('crlFile', path));
-  if (revoked === undefined) throw new TlsFileError('crlFile', path, 'is no certificate revocation list, PEM or DER');
+  if (revoked === undefined)
+    throw new TlsFileError('crlFile', path, 'is not a certificate revocation list, PEM or DER');
   return revoked;
 }
 

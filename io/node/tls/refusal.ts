@@ -5,17 +5,17 @@ import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { serialOf } from './revocation.ts';
 import type { TlsSettings } from './settings.ts';
 
-/** Resolves names; the system's resolver unless a test has its own. */
+/** Resolves names. Defaults to the system's resolver; tests supply their own. */
 export interface Resolver {
-  /** The names of an address; none when it has none. */
+  /** Returns the names of an address, if any. */
   namesOf(address: string): Promise<readonly string[]>;
-  /** The addresses of a name; none when it has none. */
+  /** Returns the addresses of a name, if any. */
   addressesOf(name: string): Promise<readonly string[]>;
 }
 
 /**
- * Why the other side of a handshake that went well is not let in all the same; undefined when it is. Source: etcd
- * listener_tls.go and listener.go (CRL, allowed CN and hostname, SAN of the address).
+ * Returns the reason to reject a peer after a successful handshake, if any.
+ * Source: etcd listener_tls.go and listener.go (CRL, allowed CN and hostname, SAN of the address).
  */
 export async function refusalOf(
   socket: TLSSocket,
@@ -25,7 +25,7 @@ export async function refusalOf(
   const shown = shownBy(socket);
   const { allowedNames = [], allowedHostnames = [] } = settings;
   if (shown === undefined) {
-    return allowedNames.length + allowedHostnames.length > 0 ? 'no certificate was shown' : undefined;
+    return allowedNames.length + allowedHostnames.length > 0 ? 'no certificate was presented' : undefined;
   }
   const certificate = new X509Certificate(shown.raw);
   for (const serial of serialsIn(shown)) {
@@ -39,27 +39,28 @@ export async function refusalOf(
   return settings.checkRemoteAddress === true ? addressRefusal(certificate, addressOf(socket), resolver) : undefined;
 }
 
-/** Whether a certificate is for a host name or an address, by its alternative names alone, as Go has it. */
+/** Reports whether a certificate is valid for a host name or address. As in Go, only alternative names count. */
 export function isGoodFor(certificate: X509Certificate, host: string): boolean {
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
   return certificate.checkHost(host, { subject: 'never', partialWildcards: false }) !== undefined;
 }
 
-/** The other side's certificate; undefined when it has shown none. */
+/** Returns the peer's certificate, or undefined if it presented none. */
 export function certificateOf(socket: TLSSocket): X509Certificate | undefined {
   const shown = shownBy(socket);
   return shown === undefined ? undefined : new X509Certificate(shown.raw);
 }
 
 /**
- * Not getPeerX509Certificate(): in a client it takes the certificate out of the chain, and answers only once (Node 20).
+ * Returns the peer's certificate chain. On a client, getPeerX509Certificate() would remove the certificate from the
+ * chain and work only once (Node 20).
  */
 function shownBy(socket: TLSSocket): DetailedPeerCertificate | undefined {
   const shown: Partial<DetailedPeerCertificate> | null = socket.getPeerCertificate(true);
   return shown?.raw === undefined ? undefined : (shown as DetailedPeerCertificate);
 }
 
-/** The shown certificate and those that lead from it to the CA, which is its own issuer. */
+/** Returns the serial numbers of the chain, up to and including the self-issued CA. */
 function serialsIn(shown: DetailedPeerCertificate): readonly string[] {
   const serials: string[] = [];
   for (let one: DetailedPeerCertificate | undefined = shown; one !== undefined; one = one.issuerCertificate) {
@@ -70,14 +71,14 @@ function serialsIn(shown: DetailedPeerCertificate): readonly string[] {
   return serials;
 }
 
-/** The common name; of several the last one, as in Go. */
+/** Returns the common name. If there are several, returns the last, as Go does. */
 function commonNameIn({ subject }: DetailedPeerCertificate): string {
   const name: unknown = subject?.CN;
   const last: unknown = Array.isArray(name) ? name.at(-1) : name;
   return typeof last === 'string' ? last : '';
 }
 
-/** A certificate without addresses and names is good from everywhere. */
+/** Checks the peer's address against its certificate. One without addresses and names is accepted from anywhere. */
 async function addressRefusal(
   certificate: X509Certificate,
   address: string,
@@ -89,7 +90,10 @@ async function addressRefusal(
   return `"${address}" does not match any of ${[...addresses, ...names].map((name) => `"${name}"`).join(', ')}`;
 }
 
-/** First the names of the address, then the addresses of the names; wildcards only work the first way. */
+/**
+ * Reports whether `address` matches one of `names`, by reverse and then forward lookup. Wildcards match only in
+ * reverse.
+ */
 async function hasOneOf(address: string, names: readonly string[], resolver: Resolver): Promise<boolean> {
   const own = await resolver.namesOf(address);
   const isNamed = names.some((name) =>
@@ -113,7 +117,7 @@ function alternativeNamesIn({ subjectAltName = '' }: X509Certificate): {
   return { addresses: valuesOf('IP Address'), names: valuesOf('DNS') };
 }
 
-/** IPv4 as such, also on a socket that is IPv6. */
+/** Returns the remote address, with an IPv4-mapped IPv6 address converted to IPv4. */
 function addressOf({ remoteAddress = '' }: TLSSocket): string {
   return remoteAddress.replace(/^::ffff:(?=\d+\.)/, '');
 }

@@ -2,9 +2,9 @@ import { type DerElement, DerError, derChildren, derElement } from '../../../bas
 import { pemText } from '../../../base/user-text.ts';
 
 /**
- * The serial numbers in a certificate revocation list, DER or PEM, as `serialOf` has them. As etcd's, it is read for
- * the numbers alone: neither its signature nor its dates are looked at, and a number counts for certificates of any
- * issuer. Undefined when it is no list. Source: RFC 5280 §5.1; etcd listener_tls.go, checkCRL.
+ * Returns the serial numbers (see `serialOf`) in a DER or PEM certificate revocation list, or undefined if it is
+ * malformed. As in etcd, only the numbers are used: the signature and dates are not checked, and a number applies to
+ * certificates of any issuer. Source: RFC 5280 §5.1; etcd listener_tls.go, checkCRL.
  */
 export function revokedSerials(file: Uint8Array): ReadonlySet<string> | undefined {
   const bytes = derOf(Buffer.from(file));
@@ -16,7 +16,7 @@ export function revokedSerials(file: Uint8Array): ReadonlySet<string> | undefine
   }
 }
 
-/** A serial number in hexadecimal without leading zeros. */
+/** Normalizes a serial number to lower-case hexadecimal without leading zeros. */
 export function serialOf(hex: string): string {
   return hex.toLowerCase().replace(/^0+/, '');
 }

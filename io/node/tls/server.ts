@@ -7,17 +7,17 @@ import type { TlsMaterial } from './material.ts';
 import { type Resolver, refusalOf } from './refusal.ts';
 import type { TlsSource } from './source.ts';
 
-/** A client that was refused, and why. */
+/** A rejected client and the reason. */
 export interface RejectedConnection {
   readonly remote: string;
-  /** The name that the client asked for; '' when it did not. */
+  /** The server name that the client requested (SNI), or ''. */
   readonly serverName: string;
   readonly reason: string;
 }
 
 export interface SecureServerOptions {
   readonly source: TlsSource;
-  /** By preference; none are offered when empty. */
+  /** The ALPN protocols in order of preference. If empty, none are offered. */
   readonly protocols: readonly string[];
   readonly onRejected: (rejected: RejectedConnection) => void;
   readonly handshakeTimeoutMs?: number;
@@ -26,10 +26,10 @@ export interface SecureServerOptions {
 }
 
 /**
- * A server on which `accept` is told of connections whose handshake went well and whose other side may come in.
- * Handshakes are bounded in time (GHSA-6vch-q96h-7gc3) and number: of too many the oldest is ended, which is hardly
- * ever an honest one. Revocations hold on every port that is served so (GHSA-3wh4-j44w-pg92: etcd forgot one), and
- * certificates are those that lie on disk when a connection comes.
+ * Returns a TLS server that calls `accept` for each connection that completes the handshake and passes the peer checks.
+ * Handshakes are limited in time (GHSA-6vch-q96h-7gc3) and number; beyond the limit the oldest is aborted, which is
+ * rarely a legitimate one. Revocations apply on every port served this way (GHSA-3wh4-j44w-pg92: etcd missed one). Each
+ * connection uses the certificates that are on disk when it arrives.
  */
 export function createSecureServer(options: SecureServerOptions, accept: (socket: TLSSocket) => void): Server {
   const { handshakeTimeoutMs = IO_LIMITS.handshakeTimeoutMs, maxHandshakes = IO_LIMITS.maxHandshakes } = options;
@@ -38,7 +38,7 @@ export function createSecureServer(options: SecureServerOptions, accept: (socket
   let applied = '';
   let revoked: ReadonlySet<string> | undefined;
 
-  // Never bound: it makes secure sockets of plain ones.
+  // This server never listens. It only wraps plain sockets in TLS.
   const inner = createTlsServer({
     requestCert: source.settings.requireClientCertificate,
     rejectUnauthorized: source.settings.requireClientCertificate,
@@ -66,7 +66,7 @@ export function createSecureServer(options: SecureServerOptions, accept: (socket
     if (oldest !== undefined) end(oldest, 'too many handshakes at once');
     const timer = setTimeout(() => end(key, `no handshake within ${handshakeTimeoutMs} ms`), handshakeTimeoutMs);
     handshakes.set(key, { raw, timer });
-    // TLS tells why it closed a connection right after it has.
+    // Defer this, because TLS reports its own reason just after it closes a connection.
     raw.once('close', () => setImmediate(end, key, 'the client closed the connection during the handshake'));
     apply(await source.current());
     if (!raw.destroyed) inner.emit('connection', raw);
@@ -92,24 +92,21 @@ export function createSecureServer(options: SecureServerOptions, accept: (socket
     }
   };
 
-  /** Ends a handshake that is still under way; of one that is not there is nothing to do. */
+  /** Aborts a handshake. Does nothing if it has already finished. */
   const end = (key: string, reason: string, secure?: TLSSocket): void => {
     const handshake = handshakes.get(key);
     if (handshake === undefined) return;
     handshakes.delete(key);
     clearTimeout(handshake.timer);
     onRejected({ remote: key, serverName: serverNameOf(secure), reason });
-    // Not the socket beneath while TLS is at work on it: Node would crash.
+    // Node crashes if the underlying socket is destroyed while TLS is processing it.
     (secure ?? handshake.raw).destroy();
   };
 
   return createServer({ pauseOnConnect: true }, (raw) => void begin(raw));
 }
 
-/**
- * Node's servers do not pass `allowPartialTrustChain` on to the context that they make (20.20), so that the context is
- * told here.
- */
+/** Sets `allowPartialTrustChain` directly, because Node's servers do not pass it on to their context (20.20). */
 function trustPartialChains(server: Server): void {
   const { _sharedCreds: shared } = server as Server & {
     readonly _sharedCreds?: { readonly context?: { setAllowPartialTrustChain?(): void } };
@@ -122,14 +119,14 @@ interface Handshake {
   readonly timer: NodeJS.Timeout;
 }
 
-/** Only one connection has the other side's address and port at a time. */
+/** Returns the remote address and port, which identify a connection. */
 function keyOf({ remoteAddress = '?', remotePort = 0 }: Socket): string {
   return formatAddress(remoteAddress, remotePort);
 }
 
 /**
- * The plain socket, which remembers its other side when it is closed; Node gives no public way to it. For the log
- * alone.
+ * Returns the underlying socket, which keeps its remote address after closing. Node has no public accessor. For logs
+ * only.
  */
 function beneath(socket: TLSSocket): Socket {
   const { _parent: plain } = socket as TLSSocket & { readonly _parent?: Socket };
@@ -141,7 +138,7 @@ function serverNameOf(socket: TLSSocket | undefined): string {
   return typeof servername === 'string' ? servername : '';
 }
 
-/** OpenSSL's reason alone, without its source files. */
+/** Returns OpenSSL's reason without its source file names. */
 function reasonOf(error: Error & { readonly reason?: unknown }, socket: TLSSocket): string {
   const why: unknown = socket.authorizationError ?? error.reason ?? error.message;
   return String(why);

@@ -1,37 +1,41 @@
-/** A version of TLS, in etcd's words. */
+/** A TLS version, as etcd names it. */
 export type TlsVersion = 'TLS1.2' | 'TLS1.3';
 
-/** Where certificates and keys lie (PEM), and which clients they let in. The files are read again when they change. */
+/**
+ * The paths of PEM certificates and keys, and the rules for accepting peers. The files are reloaded when they change.
+ */
 export interface TlsSettings {
   readonly certFile: string;
   readonly keyFile: string;
-  /** The certificate for outgoing connections; `certFile` and `keyFile` unless given. */
+  /** The certificate and key for outgoing connections. They default to `certFile` and `keyFile`. */
   readonly dialCertFile?: string;
   readonly dialKeyFile?: string;
-  /** The authorities that sign the certificates of others; the roots that Node brings unless given. */
+  /** The CAs that sign peers' certificates. Defaults to Node's bundled roots. */
   readonly trustedCaFile?: string;
-  /** Certificates that count no more, by serial number; PEM or DER. */
+  /** A certificate revocation list, PEM or DER. */
   readonly crlFile?: string;
-  /** Clients must show a certificate of the trusted CA. */
+  /** Whether clients must present a certificate signed by a trusted CA. */
   readonly requireClientCertificate: boolean;
-  /** Common names, of which a certificate must have one; any when empty. */
+  /** The allowed common names. If empty, any is allowed. */
   readonly allowedNames?: readonly string[];
-  /** Host names or addresses, for one of which a certificate must be good; any when empty. */
+  /** A certificate must be valid for one of these host names or addresses. If empty, any is allowed. */
   readonly allowedHostnames?: readonly string[];
-  /** The addresses or names in a certificate must be those of the client. Source: etcd listener_tls.go, checkSAN. */
+  /**
+   * Whether a certificate's addresses or names must match the client's address. Source: etcd listener_tls.go, checkSAN.
+   */
   readonly checkRemoteAddress?: boolean;
-  /** Takes any certificate of the server it connects to: self-signed ones have no CA. */
+  /** Accepts any server certificate on outgoing connections, because self-signed ones have no CA. */
   readonly trustAnyServer?: boolean;
   readonly minVersion: TlsVersion;
   readonly maxVersion?: TlsVersion;
-  /** For TLS 1.2, in OpenSSL's words (`cipher-suites.ts`); OpenSSL's own unless given. */
+  /** The TLS 1.2 ciphers, by their OpenSSL names (`cipher-suites.ts`). Defaults to OpenSSL's list. */
   readonly ciphers?: string;
 }
 
-/** The files of settings, by what they are for. */
+/** The settings that name a file. */
 export type TlsFileRole = 'certFile' | 'keyFile' | 'dialCertFile' | 'dialKeyFile' | 'trustedCaFile' | 'crlFile';
 
-/** A file of certificates or keys that cannot be used. `message` is one line without the file's content. */
+/** An unusable certificate or key file. `message` is one line and never includes the file's content. */
 export class TlsFileError extends Error {
   override readonly name = 'TlsFileError';
   readonly role: TlsFileRole;

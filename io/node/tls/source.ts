@@ -5,25 +5,25 @@ import type { TlsSettings } from './settings.ts';
 /** The result of reading changed files, for the log. */
 export type TlsFact =
   | { readonly type: 'reloaded'; readonly files: readonly string[] }
-  /** They cannot be used; what was read before still is. */
+  /** The files are unusable, and the previous ones remain in use. */
   | { readonly type: 'reloadFailed'; readonly reason: string };
 
-/** A file this young may change once more without its times showing it. */
+/** A file that was modified this recently may change again without a visible change of its timestamps. */
 const SETTLED_MS = 100;
 
 /**
- * Certificates, keys, the CA and revocations as they lie on disk now: before a handshake it looks whether a file has
- * changed, and reads them again. Files that do not fit together (one of two replaced, half written) change nothing: the
- * next handshake looks again.
+ * Provides the certificates, keys, CA and revocation list that are currently on disk. Before each handshake it checks
+ * the files and reloads them if one has changed. Inconsistent files (one of a pair replaced, or half-written) are
+ * ignored, and the next handshake checks again.
  */
 export class TlsSource {
   readonly settings: TlsSettings;
   readonly #files: readonly string[];
   readonly #onFact: (fact: TlsFact) => void;
   #material: TlsMaterial;
-  /** The state of the files when they were read; undefined: not known, so that they are read again. */
+  /** The files' signature at the last load. If undefined, they are reloaded. */
   #seen: string | undefined;
-  /** Why they could not be used when they were last looked at; told once. */
+  /** The reason why the last reload failed, so that it is reported only once. */
   #failed: string | undefined;
   #looking: Promise<void> | undefined;
 
@@ -38,7 +38,7 @@ export class TlsSource {
     this.#material = loadTlsMaterial(settings);
   }
 
-  /** Handshakes that begin together share one look. */
+  /** Returns the current material. Concurrent handshakes share one check of the files. */
   async current(): Promise<TlsMaterial> {
     this.#looking ??= this.#look().finally(() => {
       this.#looking = undefined;
