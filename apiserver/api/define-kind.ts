@@ -3,9 +3,13 @@ import type { ResourceDefinition, Strategy, Subresource } from '../registry/defi
 import type { RequestContext } from '../request.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
+import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import { fillUnset } from '../scheme/unset.ts';
 import type { ColumnOf } from './columns.ts';
+import { ratcheting } from './core/pod-spec/ratcheting.ts';
+import { resourceListRounding } from './core/resource-lists.ts';
+import { metadataChecksOf } from './metadata-checks.ts';
 
 /** How objects of a kind are deleted; see the functions of the same names in Strategy. */
 export interface DeletionRules<T> {
@@ -53,7 +57,8 @@ export interface KindFacts<T> {
     | 'allowUnconditionalUpdate'
     | 'validateName'
     | 'dependents'
-    | 'repeatedMetadataRules'
+    | 'deletionWarning'
+    | 'resetFields'
     | 'returnsDeleted'
   > &
     DeletionRules<T>;
@@ -61,6 +66,7 @@ export interface KindFacts<T> {
     Pick<
       ResourceDefinition,
       | 'unknownFieldSelector'
+      | 'rejectsNamespaceSelector'
       | 'internalAnnotations'
       | 'storagePath'
       | 'storageVersion'
@@ -95,13 +101,13 @@ export function defineKind<T>(shape: Shape<T>, facts: KindFacts<T>): ResourceDef
     schema: shape,
     storageVersion: gvk.version,
     storagePath: plural,
-    subresources,
+    subresources: subresources.map(withRatcheting),
     columns: columns as ResourceDefinition['columns'],
     ...(facts.rowConditions === undefined
       ? {}
       : { rowConditions: facts.rowConditions as (object: KubeObject) => readonly JsonObject[] }),
     fieldSelectors: fieldSelectors as ResourceDefinition['fieldSelectors'],
-    strategy: strategyOf(shape, facts),
+    strategy: { metadataChecks: metadataChecksOf(gvk), ...strategyOf(shape, facts) },
     stored: true,
     builtIn: true,
     strategicMerge: true,
@@ -109,14 +115,24 @@ export function defineKind<T>(shape: Shape<T>, facts: KindFacts<T>): ResourceDef
   };
 }
 
+const withRatcheting = (subresource: Subresource): Subresource =>
+  subresource.validateUpdate === undefined
+    ? subresource
+    : { ...subresource, validateUpdate: ratcheting(subresource.validateUpdate) };
+
 /** Decoded objects of a shape have its type. The casts here say so to the compiler, once for all kinds. */
 function strategyOf<T>(shape: Shape<T>, facts: KindFacts<T>): Strategy {
   const of = facts as KindFacts<KubeObject>;
   const hasStatus = of.subresources?.some(({ name }) => name === 'status') === true;
   const { generationOf, warnings, defaults, validate = () => [] } = of;
+  const round = resourceListRounding(shape);
+  const setDefaults = (object: KubeObject): void => {
+    defaults?.(object);
+    round?.(object);
+  };
   return {
     ...of.strategy,
-    ...(defaults === undefined ? {} : { defaults }),
+    ...(defaults === undefined && round === undefined ? {} : { defaults: setDefaults }),
     ...(warnings === undefined ? {} : { warnings }),
     ...(generationOf === undefined ? {} : { generationOf: (object) => generationOf(object) as Json }),
     ...(of.firstGeneration === undefined ? {} : { firstGeneration: of.firstGeneration }),
@@ -129,7 +145,7 @@ function strategyOf<T>(shape: Shape<T>, facts: KindFacts<T>): Strategy {
       of.prepareForUpdate?.(object, old, nowMs);
     },
     validate,
-    validateUpdate: of.validateUpdate ?? validate,
+    validateUpdate: ratcheting(of.validateUpdate ?? validate),
     validatesUpdatesWhole: true,
   };
 }
@@ -147,24 +163,34 @@ export function keepField(field: string, object: JsonObject, old: JsonObject): v
   else object[field] = copyJson(old[field]);
 }
 
-/**
- * `/status`: changes the status only, and metadata but for the labels and owners that `keep` names. `validate`
- * validates the changed object.
- */
+/** The metadata that a status endpoint resets. Source: apimachinery meta/v1 ResetObjectMetaForStatus. */
+export const USER_METADATA = [
+  'labels',
+  'annotations',
+  'finalizers',
+  'ownerReferences',
+  'deletionTimestamp',
+  'selfLink',
+] as const;
+
+/** For `statusOf`: the endpoint changes the status and no metadata, and its managers own nothing else. */
+export const ONLY_STATUS = { keepMetadata: USER_METADATA, resetFields: ['spec', 'metadata'] } as const;
+
+/** `/status`: changes the status, and the metadata that `keepMetadata` does not name. */
 export function statusOf<T>(
   _shape: Shape<T>,
   rules: {
     /** Top-level fields that stay as they are. Default: spec. */
     readonly keep?: readonly (keyof T & string)[];
     /** Parts of metadata that stay as they are. */
-    readonly keepMetadata?: readonly ('labels' | 'annotations' | 'ownerReferences' | 'finalizers')[];
+    readonly keepMetadata?: readonly (keyof ObjectMeta)[];
     /**
      * Fields for which an update through this endpoint records no manager. Default: those that it leaves as they are.
      */
     readonly resetFields?: readonly string[];
     readonly prepare?: (object: T, old: T, nowMs: number) => void;
     readonly validate?: (object: T, old: T) => readonly FieldError[];
-    /** In place of the kind's own warnings. */
+
     readonly warnings?: (object: T, old: T) => readonly string[];
   } = {},
 ): Subresource {

@@ -2,6 +2,7 @@ import { ApiError, badRequest, timeout } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { REGISTRY_LIMITS } from '../registry/limits.ts';
 import { metaOf } from '../registry/object-meta.ts';
+import type { DeleteOptions } from '../registry/registry.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { documentReply, listReply } from './encode.ts';
 import { formFor } from './forms.ts';
@@ -22,12 +23,19 @@ export async function deleteOne(call: ResourceCall): Promise<Reply> {
   const { definition, deps } = call;
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'] });
   const options = await readDeleteOptions(call);
+  warnOfOrphans(call, options);
   const { namespace, name } = placeOf(call);
   const { object, gone } = await deps.registry.delete(definition, namespace, name, options);
   if (gone && definition.strategy.returnsDeleted !== true)
     return documentReply(200, JSON.stringify(deletedStatus(definition, object)), layoutOf(call, output));
   // 202 only for clients that said that they do not wait for dependents. Source: apiserver handlers/delete.go.
   return objectReply(call, !gone && options.orphanDependents === false ? 202 : 200, object, output);
+}
+
+function warnOfOrphans({ definition, context }: ResourceCall, options: DeleteOptions): void {
+  const { deletionWarning } = definition.strategy;
+  const hasPolicy = options.propagationPolicy !== undefined || options.orphanDependents !== undefined;
+  if (deletionWarning !== undefined && !hasPolicy) context.warn(deletionWarning);
 }
 
 function deletedStatus(definition: ResourceDefinition, object: KubeObject): JsonObject {
@@ -51,6 +59,7 @@ export async function deleteCollection(call: ResourceCall): Promise<Reply> {
   validateListOptions(options);
   const selection = select(definition, placeOf(call).namespace, options);
   const deletion = await readDeleteOptions(call);
+  warnOfOrphans(call, deletion);
   if (deletion.preconditions?.uid !== undefined)
     throw badRequest('preconditions cannot name one object of a collection');
   const { objects, meta } = await readPage(call, options, selection);

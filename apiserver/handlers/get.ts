@@ -1,11 +1,11 @@
 import type { CachedObject } from '../cache/types.ts';
-import { notFound } from '../errors.ts';
+import { badRequest, notFound } from '../errors.ts';
 import { groupResource } from '../registry/object-meta.ts';
 import { documentReply } from './encode.ts';
 import { formFor } from './forms.ts';
 import { freshen } from './list.ts';
 import { objectReply } from './object-reply.ts';
-import { revision, text } from './query.ts';
+import { flag, revision, text } from './query.ts';
 import type { Reply } from './reply.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { includeObjectOf } from './table.ts';
@@ -13,6 +13,8 @@ import { viewOf } from './view.ts';
 
 /** GET on one object. Without a resourceVersion it is linearizable; with one it comes from the cache. */
 export async function get(call: ResourceCall): Promise<Reply> {
+  if (flag(call.context.query, 'export') === true)
+    throw badRequest('the export parameter, deprecated since v1.14, is no longer supported');
   if (call.subresource?.view !== undefined) return getView(call);
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'] });
   const includeObject = includeObjectOf(call.context.query);

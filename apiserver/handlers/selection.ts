@@ -58,7 +58,8 @@ export function select(
 const META_FIELDS = new Set(['metadata.name', 'metadata.namespace']);
 
 function checkField(definition: ResourceDefinition, field: string): void {
-  if (field === 'metadata.name' || field === 'metadata.namespace') return;
+  if (field === 'metadata.name') return;
+  if (field === 'metadata.namespace' && definition.rejectsNamespaceSelector !== true) return;
   if (Object.hasOwn(definition.fieldSelectors, field)) return;
   if (definition.unknownFieldSelector !== undefined) throw badRequest(definition.unknownFieldSelector(field));
   const own = Object.keys(definition.fieldSelectors).length > 0 || !definition.builtIn;

@@ -1,18 +1,10 @@
-import {
-  ApiError,
-  type FieldError,
-  fieldForbidden,
-  fieldInvalid,
-  fieldNotSupported,
-  fieldRequired,
-  fieldTooLong,
-  invalid,
-} from '../errors.ts';
+import { ApiError, type FieldError, fieldForbidden, fieldNotSupported, fieldRequired, invalid } from '../errors.ts';
 import type { DeleteOptions, WriteOptions } from '../registry/registry.ts';
 import { decodeBody, type FieldValidation, fieldValidationOf, judgeFaults, parseBody } from '../scheme/decode.ts';
 import { decodeEnvelope } from '../scheme/envelope.ts';
 import { textAt } from '../scheme/json.ts';
 import { deleteOptions as deleteOptionsSchema } from '../scheme/meta-v1.ts';
+import { validateFieldManager } from '../scheme/metadata.ts';
 import { ProtobufError } from '../scheme/protobuf-error.ts';
 import type { Infer } from '../scheme/shapes.ts';
 import { APPLY, type BodyType, mediaTypeName, negotiateBody } from './negotiation.ts';
@@ -29,7 +21,7 @@ export function writeOptions(
   const { query } = call.context;
   const errors = [
     ...(kind === 'PatchOptions' ? applyErrors(call) : []),
-    ...fieldManagerErrors(query.get('fieldManager') ?? ''),
+    ...validateFieldManager(query.get('fieldManager') ?? '', 'fieldManager'),
     ...dryRunErrors(query.getAll('dryRun')),
   ];
   if (errors.length > 0) throw invalid({ group: 'meta.k8s.io', kind }, '', errors);
@@ -53,36 +45,15 @@ function dryRunErrors(values: readonly string[]): readonly FieldError[] {
   return given.every((value) => value === 'All') ? [] : [fieldNotSupported('dryRun', given, ['All'])];
 }
 
-const MAX_MANAGER_BYTES = 128;
-/** Source: apimachinery meta/v1 validation ValidateFieldManager. */
-function fieldManagerErrors(manager: string): readonly FieldError[] {
-  const errors =
-    Buffer.byteLength(manager) > MAX_MANAGER_BYTES ? [fieldTooLong('fieldManager', MAX_MANAGER_BYTES)] : [];
-  let position = 0;
-  for (const character of manager) {
-    if (/\p{C}|(?! )\p{Z}/u.test(character)) {
-      const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
-      errors.push(fieldInvalid('fieldManager', manager, `invalid character U+${code} (at position ${position})`));
-    }
-    position += Buffer.byteLength(character);
-  }
-  return errors;
-}
-
 const DELETE_KIND = { group: '', version: 'v1', kind: 'DeleteOptions', schema: deleteOptionsSchema, builtIn: true };
 
 /** DeleteOptions of the body, or of the query when there is no body. Errors: ApiError 400, 415, 422. */
 export async function readDeleteOptions(call: ResourceCall): Promise<DeleteOptions> {
   const body = await call.body();
   const object = body.length > 0 ? fromBody(call, body) : fromQuery(call.context.query);
-  const errors: FieldError[] = [];
+  // ignoreStoreReadErrorWithClusterBreakingPotential is behind a feature gate that is off, so it is ignored.
   const { dryRun = [] } = object;
-  errors.push(...dryRunErrors(dryRun));
-  if (object.dryRun !== undefined && object.ignoreStoreReadErrorWithClusterBreakingPotential === true) {
-    errors.push(
-      fieldForbidden('ignoreStoreReadErrorWithClusterBreakingPotential', 'cannot be set together with dryRun'),
-    );
-  }
+  const errors = dryRunErrors(dryRun);
   if (errors.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', errors);
   const { gracePeriodSeconds, orphanDependents, propagationPolicy, preconditions } = object;
   return {
@@ -91,8 +62,8 @@ export async function readDeleteOptions(call: ResourceCall): Promise<DeleteOptio
     ...(gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds }),
     ...(orphanDependents === undefined ? {} : { orphanDependents }),
     // The registry refuses any other text.
-    ...(propagationPolicy ? { propagationPolicy: propagationPolicy as 'Background' } : {}),
-    ...(preconditions === undefined ? {} : { preconditions: withoutEmpty(preconditions) }),
+    ...(propagationPolicy === undefined ? {} : { propagationPolicy: propagationPolicy as 'Background' }),
+    ...(preconditions === undefined ? {} : { preconditions: whereSet(preconditions) }),
   };
 }
 
@@ -130,18 +101,20 @@ function fromQuery(query: URLSearchParams): Options {
   const grace = integer(query, 'gracePeriodSeconds');
   const orphan = flag(query, 'orphanDependents');
   const policy = query.get('propagationPolicy');
+  const [uid, resourceVersion] = [query.get('uid') ?? undefined, query.get('resourceVersion') ?? undefined];
   return {
     dryRun: query.getAll('dryRun'),
     ...(grace === undefined ? {} : { gracePeriodSeconds: grace }),
     ...(orphan === undefined ? {} : { orphanDependents: orphan }),
     ...(policy === null ? {} : { propagationPolicy: policy }),
+    ...((uid ?? resourceVersion) === undefined ? {} : { preconditions: { uid, resourceVersion } }),
   };
 }
 
-const withoutEmpty = ({
+const whereSet = ({
   uid,
   resourceVersion,
 }: NonNullable<Options['preconditions']>): NonNullable<DeleteOptions['preconditions']> => ({
-  ...(uid ? { uid } : {}),
-  ...(resourceVersion ? { resourceVersion } : {}),
+  ...(uid === undefined ? {} : { uid }),
+  ...(resourceVersion === undefined ? {} : { resourceVersion }),
 });

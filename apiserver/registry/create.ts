@@ -14,9 +14,9 @@ import {
   groupResource,
   metaOf,
   nameOf,
-  REPEATED_OWNERS,
-  refuseResourceVersion,
+  prepareForFirstWrite,
   takeNamespace,
+  wipeSystemFields,
 } from './object-meta.ts';
 import { recordManagers } from './record-managers.ts';
 import { applyAllDefaults, asRead, bytesForStore, rememberWritten } from './stored-form.ts';
@@ -33,12 +33,15 @@ export async function createObject(
 ): Promise<KubeObject> {
   const object = options.ownsObject === true ? input : copyObject(input);
   const target: WriteTarget = { definition, namespace, name: nameOf(object), subresource: '', options };
-  if (!definition.stored) return answerUnstored(parts, target, object);
+
   takeNamespace(definition, object, namespace);
-  refuseResourceVersion(object);
+  wipeSystemFields(object);
+  dropRepeatedOwners(object, options.context, 'before admission');
   applyAllDefaults(definition, object, options);
   await recordManagers(parts, target, object, undefined);
   const admitted = await admitMutation(parts, target, { operation: 'CREATE', object });
+  dropRepeatedOwners(object, options.context, 'after admission');
+  if (!definition.stored) return answerUnstored(parts, target, object);
   const precondition = admitted ?? options.namespacePrecondition;
   const prefix = metaOf(object).generateName ?? '';
   const created =
@@ -92,7 +95,7 @@ async function writeNew(
   fillForCreate(definition, object, { uid: parts.random.uuid(), nowMs: parts.clock.wallMs() });
   await claim.take(object, undefined);
   strategy.prepareForCreate?.(object, options.context, parts.clock.wallMs());
-  if (dropRepeatedOwners(object)) options.context?.warn(REPEATED_OWNERS);
+
   validateNew(definition, object);
   for (const text of strategy.warnings?.(object, undefined) ?? []) options.context?.warn(text);
   const undo = await admitValidation(parts, target, { operation: 'CREATE', object });
@@ -101,6 +104,7 @@ async function writeNew(
     const { value } = await parts.store.get(key, storeCallOf(target));
     return value === undefined ? object : undefined;
   }
+  prepareForFirstWrite(object);
   const value = await withConversions(() => bytesForStore(definition, object));
   const entry = { key, value, ttlSeconds: strategy.ttlSeconds?.(object) ?? 0, precondition };
   const result = await createInNamespace(parts.store, entry, storeCallOf(target)).catch(async (error: unknown) => {
@@ -124,9 +128,6 @@ async function answerUnstored(parts: RegistryParts, target: WriteTarget, object:
   const answer = definition.strategy.virtualCreate;
   if (answer === undefined || context === undefined)
     throw badRequest(`${definition.plural} cannot be created without a request`);
-  if (definition.scope === 'Namespaced') takeNamespace(definition, object, target.namespace);
-  applyAllDefaults(definition, object);
-  await admitMutation(parts, target, { operation: 'CREATE', object });
   await admitValidation(parts, target, { operation: 'CREATE', object });
   return answer(object, context);
 }

@@ -36,6 +36,18 @@ export interface Reservation {
 }
 
 /**
+ * The checks of metadata that a kind runs itself. kube-apiserver also runs both checks on every update, so a kind's own
+ * repeat their causes; only its own apply the kind's rules for names and finalizers.
+ */
+export interface MetadataChecks {
+  readonly onCreate: boolean;
+  readonly onUpdate: readonly ('create' | 'update')[];
+  /** For every subresource that writes the object. */
+  readonly onStatus: readonly ('create' | 'update')[];
+  readonly finalizersNeedDomain: boolean;
+}
+
+/**
  * The rules that are particular to a resource; everything absent is the common rule (apiserver rest.RESTCreateStrategy
  * and its kin).
  */
@@ -73,11 +85,12 @@ export interface Strategy {
   readonly rules?: (object: KubeObject, old: KubeObject | undefined) => readonly FieldError[];
   /** `validateUpdate` judges the whole object, so `validate` is not run before it. */
   readonly validatesUpdatesWhole?: boolean;
-  /**
-   * Which rules of metadata are asked a second time at updates, so that their refusals are told twice: kube-apiserver
-   * asks them for all kinds, and most kinds do so again. Default: those of updates.
-   */
-  readonly repeatedMetadataRules?: readonly ('create' | 'update')[];
+  /** Absent: those of custom resources. */
+  readonly metadataChecks?: MetadataChecks;
+  /** The fields that writes to the main resource do not change, and so give no manager. Default: the status. */
+  readonly resetFields?: readonly string[];
+  /** Sent to clients that delete without a propagation policy. */
+  readonly deletionWarning?: string;
   /** How `metadata.name` is judged; default: DNS subdomain. */
   readonly validateName?: (name: string, prefix: boolean) => readonly string[];
   readonly warnings?: (object: KubeObject, old: KubeObject | undefined) => readonly string[];
@@ -86,8 +99,8 @@ export interface Strategy {
   /** Nothing is stored: create answers what this returns (reviews, token requests). */
   readonly virtualCreate?: (object: KubeObject, context: RequestContext) => Promise<KubeObject>;
   /**
-   * A last word before removal is begun (namespaces set Terminating instead of going). Return true when the object must
-   * stay until a later update removes it.
+   * Called before a deletion; may change the object or throw. Returns true when the object must stay, with a
+   * deletionTimestamp, until a later request removes it (namespaces).
    */
   readonly beginDeletion?: (object: KubeObject, nowMs: number) => boolean;
   /**
@@ -214,7 +227,7 @@ export interface Subresource {
   /** update/patch: takes from `next` what this subresource may change, the rest from `old`. Mutates `next`. */
   readonly prepareForUpdate?: (next: KubeObject, old: KubeObject, nowMs: number) => void;
   readonly validateUpdate?: (next: KubeObject, old: KubeObject) => readonly FieldError[];
-  /** The warnings for an update or patch, in place of the strategy's. */
+  /** The warnings for an update or patch. The strategy's apply only to the main resource and to views. */
   readonly warnings?: (next: KubeObject, old: KubeObject) => readonly string[];
   /**
    * get, update and patch in a kind of its own (Scale): the parent as that kind, and the parent with what a body of
@@ -288,6 +301,8 @@ export interface ResourceDefinition {
   readonly fieldSelectors: Readonly<Record<string, (object: KubeObject) => string>>;
   /** The refusal of any other field, for kinds with words of their own. */
   readonly unknownFieldSelector?: (field: string) => string;
+  /** `metadata.namespace` is no field selector (some cluster-scoped kinds). */
+  readonly rejectsNamespaceSelector?: boolean;
   /**
    * Annotations that a kube-apiserver keeps in fields of its internal types: the metadata in rows of a Table lacks
    * them.

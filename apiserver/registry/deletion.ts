@@ -30,7 +30,14 @@ export function planDeletion(
 ): DeletionStep {
   const object = copyJson(old);
   const { strategy } = definition;
-  if (strategy.beginDeletion?.(object, nowMs)) return keepUntilFinalized(object, old, nowMs);
+  if (strategy.beginDeletion?.(object, nowMs)) {
+    if (metaOf(old).deletionTimestamp !== undefined) return { type: 'pending' };
+    metaOf(object).deletionTimestamp = timestamp(nowMs);
+    // A namespace reads `orphanDependents: false` as a deletion in the foreground.
+    const wanted = options.orphanDependents === false ? ({ propagationPolicy: 'Foreground' } as const) : options;
+    if (isNamespace(definition)) setPropagationFinalizers(definition, object, wanted);
+    return { type: 'mark', object };
+  }
   const graceful = strategy.gracePeriodSeconds === undefined ? undefined : shorten(definition, object, options, nowMs);
   if (graceful === 'pending') return { type: 'pending' };
   setPropagationFinalizers(definition, object, options);
@@ -40,6 +47,8 @@ export function planDeletion(
   return sameDeletion(object, old) ? { type: 'pending' } : { type: 'mark', object };
 }
 
+const isNamespace = ({ group, kind }: ResourceDefinition): boolean => group === '' && kind === 'Namespace';
+
 /** Errors: ApiError 409. */
 export function checkDeletePreconditions(
   definition: ResourceDefinition,
@@ -48,14 +57,17 @@ export function checkDeletePreconditions(
 ): void {
   const { uid, resourceVersion } = options.preconditions ?? {};
   const { name = '', uid: actualUid = '', resourceVersion: actualVersion = '' } = metaOf(old);
-  if (uid !== undefined && uid !== actualUid) {
-    const why = `the UID in the precondition (${uid}) does not match the UID in record (${actualUid}). The object might have been deleted and then recreated`;
-    throw conflict(groupResource(definition), name, why);
-  }
-  if (resourceVersion !== undefined && resourceVersion !== actualVersion) {
-    const why = `the ResourceVersion in the precondition (${resourceVersion}) does not match the ResourceVersion in record (${actualVersion}). The object might have been modified`;
-    throw conflict(groupResource(definition), name, why);
-  }
+  const reject = (what: string, wanted: string, actual: string, fate: string): never => {
+    if (isNamespace(definition)) {
+      const why = `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${actual}`;
+      throw conflict(groupResource(definition), name, why);
+    }
+    const why = `the ${what} in the precondition (${wanted}) does not match the ${what} in record (${actual}). The object might have been ${fate}`;
+    throw conflict({ group: definition.group, resource: definition.kind }, name, why);
+  };
+  if (uid !== undefined && uid !== actualUid) reject('UID', uid, actualUid, 'deleted and then recreated');
+  if (resourceVersion !== undefined && resourceVersion !== actualVersion)
+    reject('ResourceVersion', resourceVersion, actualVersion, 'modified');
 }
 
 /** Errors: ApiError 422 on DeleteOptions. */
@@ -157,12 +169,6 @@ function markAsDeleting(object: KubeObject, nowMs: number): void {
 function raiseGeneration(metadata: ObjectMeta): void {
   const { generation = 0 } = metadata;
   if (generation > 0) metadata.generation = generation + 1;
-}
-
-function keepUntilFinalized(object: KubeObject, old: KubeObject, nowMs: number): DeletionStep {
-  const metadata = metaOf(object);
-  if (metadata.deletionTimestamp === undefined) metadata.deletionTimestamp = timestamp(nowMs);
-  return sameDeletion(object, old) ? { type: 'pending' } : { type: 'mark', object };
 }
 
 const sameDeletion = (a: KubeObject, b: KubeObject): boolean => writeJson(a) === writeJson(b);

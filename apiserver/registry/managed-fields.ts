@@ -59,6 +59,8 @@ const STATUS = namedFields('status');
 /** The fields that an endpoint does not change. Source: the strategies' GetResetFields. */
 function resetFields(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind['reset'] {
   if (subresource?.resetFields !== undefined) return namedFields(...subresource.resetFields);
+  if (subresource === undefined && definition.strategy.resetFields !== undefined)
+    return namedFields(...definition.strategy.resetFields);
   const hasStatus = subresource === undefined && definition.subresources.some(({ name }) => name === 'status');
   return hasStatus ? STATUS : NO_FIELDS;
 }

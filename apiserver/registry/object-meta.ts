@@ -1,5 +1,6 @@
 import { ApiError, badRequest, conflict, fieldInvalid, type GroupResource, invalid } from '../errors.ts';
 import { sameJson } from '../patch/json-patch.ts';
+import type { RequestContext } from '../request.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import { copyNotes } from '../scheme/empty-lists.ts';
 import { sortedJson } from '../scheme/exact-json.ts';
@@ -59,42 +60,47 @@ export function takeNamespace(definition: ResourceDefinition, object: KubeObject
   metadata.namespace = namespace;
 }
 
-/** Sets the fields that a client may not choose for a new object. */
+/** Removes the fields that a client may not choose for a new object. */
+export function wipeSystemFields(object: KubeObject): void {
+  const metadata = metaOf(object);
+  for (const field of SYSTEM_FIELDS) if (metadata[field] !== undefined) delete metadata[field];
+}
+
+const SYSTEM_FIELDS = [
+  'uid',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+  'selfLink',
+] as const;
+
+/** Sets the identity of a new object. Kinds that count no generations keep the one that was sent. */
 export function fillForCreate(
   definition: ResourceDefinition,
   object: KubeObject,
   { uid, nowMs }: { readonly uid: string; readonly nowMs: number },
 ): void {
+  wipeSystemFields(object);
   const metadata = metaOf(object);
-  for (const field of ['deletionTimestamp', 'deletionGracePeriodSeconds', 'selfLink', 'generation'] as const) {
-    delete metadata[field];
-  }
   metadata.uid = uid;
   metadata.creationTimestamp = timestamp(nowMs);
   const { generationOf, firstGeneration = 1 } = definition.strategy;
   if (generationOf !== undefined && firstGeneration > 0) metadata.generation = firstGeneration;
 }
 
-const SERVER_FIELDS = [
-  'uid',
-  'creationTimestamp',
-  'deletionTimestamp',
-  'deletionGracePeriodSeconds',
-  'generation',
-] as const;
-
-/** Takes the fields that an update cannot change from the old object. */
+/**
+ * Takes the server's fields from the old object. A uid or deletion field that the client set to another value stays, and
+ * validation rejects it.
+ */
 export function keepForUpdate(object: KubeObject, old: KubeObject): void {
   const metadata = metaOf(object);
-  const before = metaOf(old);
-  for (const field of SERVER_FIELDS) {
-    if (before[field] === undefined) delete metadata[field];
-    else Object.assign(metadata, { [field]: before[field] });
-  }
-  if (metadata.generateName === undefined && before.generateName !== undefined) {
-    metadata.generateName = before.generateName;
-  }
-  delete metadata.selfLink;
+  const { uid, creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds, generation } = metaOf(old);
+  if (generation === undefined) delete metadata.generation;
+  else metadata.generation = generation;
+  if (uid !== undefined) metadata.uid ||= uid;
+  if (creationTimestamp !== undefined) metadata.creationTimestamp = creationTimestamp;
+  if (deletionTimestamp !== undefined) metadata.deletionTimestamp = deletionTimestamp;
+  if (deletionGracePeriodSeconds !== undefined) metadata.deletionGracePeriodSeconds ??= deletionGracePeriodSeconds;
 }
 
 /** Raises the generation when the desired state changed. */
@@ -118,18 +124,20 @@ export function checkPreconditions(
   definition: ResourceDefinition,
   next: KubeObject,
   old: KubeObject,
-  { revision, key }: { readonly revision: number; readonly key: string },
+  { revision, key, isPatch }: { readonly revision: number; readonly key: string; readonly isPatch: boolean },
 ): void {
   const { name = '', uid: before = '' } = metaOf(old);
   const { uid = '', resourceVersion: wanted = '' } = metaOf(next);
-  if (uid !== '' && uid !== before) {
+  // A patch has no precondition: validation rejects its uid as a change of an immutable field.
+  if (!isPatch && uid !== '' && uid !== before) {
     const problem = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${before}`;
     const why = `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ${problem}`;
     throw conflict(groupResource(definition), name, why);
   }
   if (wanted === '' || wanted === '0') {
     if (definition.strategy.allowUnconditionalUpdate === false) {
-      throw invalid(definition, name, [fieldInvalid('metadata.resourceVersion', 0, 'must be specified for an update')]);
+      const resource = { group: definition.group, kind: definition.plural };
+      throw invalid(resource, name, [fieldInvalid('metadata.resourceVersion', 0, 'must be specified for an update')]);
     }
     return;
   }
@@ -138,26 +146,30 @@ export function checkPreconditions(
   if (wanted !== String(revision)) throw staleConflict(definition, name);
 }
 
-/** 500 without a reason, as the real server answers it. */
-export function refuseResourceVersion(object: KubeObject): void {
+/** Clears what is never stored with a new object. Errors: ApiError 500 without a reason, as in kube-apiserver. */
+export function prepareForFirstWrite(object: KubeObject): void {
   const metadata = metaOf(object);
-  if (!['', '0'].includes(metadata.resourceVersion ?? ''))
+  if (metadata.resourceVersion === undefined) return;
+  if (/^0*[1-9]\d*$/.test(metadata.resourceVersion))
     throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created');
   delete metadata.resourceVersion;
 }
 
-/** The warning when `dropRepeatedOwners` found any. */
-export const REPEATED_OWNERS =
-  '.metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests';
-
-/** Drops repeated owner references; true when there were any. */
-export function dropRepeatedOwners(object: KubeObject): boolean {
+/** Drops repeated owner references, with a warning that says whether admission has run. */
+export function dropRepeatedOwners(
+  object: KubeObject,
+  context: RequestContext | undefined,
+  moment: 'before admission' | 'after admission',
+): void {
   const metadata = metaOf(object);
   const { ownerReferences: owners = [] } = metadata;
-  if (owners.length < 2) return false;
+  if (owners.length < 2) return;
   const isRepeated = repeats(owners.map(sortedJson));
-  const kept = owners.filter((_, i) => !isRepeated[i]);
-  if (kept.length === owners.length) return false;
-  metadata.ownerReferences = kept;
-  return true;
+  const uids = owners.filter((_, i) => isRepeated[i]).map(({ uid }) => uid);
+  if (uids.length === 0) return;
+  metadata.ownerReferences = owners.filter((_, i) => !isRepeated[i]);
+  const when = moment === 'after admission' ? ' after mutating admission happens' : '';
+  context?.warn(
+    `.metadata.ownerReferences contains duplicate entries${when}; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${uids.join(', ')}`,
+  );
 }

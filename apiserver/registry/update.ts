@@ -18,7 +18,6 @@ import {
   groupResource,
   keepForUpdate,
   metaOf,
-  REPEATED_OWNERS,
   staleConflict,
   takeNamespace,
 } from './object-meta.ts';
@@ -156,7 +155,11 @@ async function writeChanged(
   const key = parts.reads.keyOf(definition, namespace, name);
   // kube-apiserver's dry runs do not go as far as the part that puts the prefix before the key.
   const shownKey = options.dryRun === true ? key.slice(parts.store.prefix.length) : key;
-  checkPreconditions(definition, next, old, { revision: stored.revision, key: shownKey });
+  checkPreconditions(definition, next, old, {
+    revision: stored.revision,
+    key: shownKey,
+    isPatch: options.context?.info.verb === 'patch',
+  });
   metaOf(next).resourceVersion = String(stored.revision);
   const undo = await prepareUpdate(parts, target, { next, old, claim });
   const isRemoved = goesWithUpdate(definition, next, old);
@@ -164,6 +167,7 @@ async function writeChanged(
   const loss = isRemoved ? undefined : lossOnRewrite(definition, next, base);
   if (options.dryRun === true && loss !== undefined && !isUnchanged(next, old)) throw loss;
   if (options.dryRun === true) return { done: true, object: next };
+  if (metaOf(next).selfLink !== undefined) delete metaOf(next).selfLink;
   // Nothing changed: no write, no event, the same resourceVersion. Controllers rely on it to come to rest.
   if (!isRemoved && isUnchanged(next, old)) {
     const current = stored.isCached === true ? await readStored(parts, target) : stored;
@@ -208,15 +212,18 @@ async function prepareUpdate(
   // The body was admitted, and its effect on the parent is the server's own work.
   if (subresource?.change !== undefined) return nothingToUndo;
   applyAllDefaults(definition, next, options);
+  // kube-apiserver looks for repeated owners in a patched object only after admission.
+  if (options.context?.info.verb !== 'patch') dropRepeatedOwners(next, options.context, 'before admission');
   await recordManagers(parts, target, next, old);
   await admitMutation(parts, target, { operation: 'UPDATE', object: next, old });
+  dropRepeatedOwners(next, options.context, 'after admission');
   if (subresource === undefined) await claim.take(next, old);
   keepServerFields(parts, definition, subresource, { next, old });
-  if (dropRepeatedOwners(next)) options.context?.warn(REPEATED_OWNERS);
+
   // A status does not change the desired state; its annotations may change all the same.
   if (subresource?.name !== 'status') bumpGeneration(definition, next, old);
   validateChanged(definition, next, old, subresource);
-  const warnings = subresource?.warnings ?? definition.strategy.warnings;
+  const { warnings } = subresource === undefined || subresource.view !== undefined ? definition.strategy : subresource;
   for (const text of warnings?.(next, old) ?? []) options.context?.warn(text);
   return admitValidation(parts, target, { operation: 'UPDATE', object: next, old });
 }

@@ -1,23 +1,30 @@
 import { type FieldError, invalid } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { validateFinalizerNames, validateObjectMeta, validateObjectMetaUpdate } from '../scheme/metadata.ts';
-import { pathSegment } from '../scheme/names.ts';
+import { pathSegment, subdomainName } from '../scheme/names.ts';
 import { customErrors } from './custom-validation.ts';
-import type { ResourceDefinition, Subresource } from './definition.ts';
+import type { MetadataChecks, ResourceDefinition, Subresource } from './definition.ts';
 import { metaOf, nameOf } from './object-meta.ts';
+
+/** Custom resources accept finalizers without a domain. */
+const OF_CUSTOM_RESOURCES: MetadataChecks = {
+  onCreate: true,
+  onUpdate: ['update'],
+  onStatus: ['update'],
+  finalizersNeedDomain: false,
+};
 
 /** Errors: ApiError 422 with a cause per fault. */
 export function validateNew(definition: ResourceDefinition, object: KubeObject): void {
-  const rules = {
-    namespaced: definition.scope === 'Namespaced',
-    ...(definition.strategy.validateName ? { validateName: definition.strategy.validateName } : {}),
-  };
-  const own = definition.strategy.validate?.(object) ?? [];
+  const { metadataChecks = OF_CUSTOM_RESOURCES, validate } = definition.strategy;
+  const own = validate?.(object) ?? [];
   refuse(definition, object, [
-    ...validateObjectMeta(metaOf(object), rules),
-    ...finalizerErrors(definition, object),
+    ...(metadataChecks.onCreate ? ownMetadataErrors(definition, 'create', metaOf(object), {}) : []),
     ...(definition.builtIn ? own : customErrors(definition, object, { own })),
   ]);
+  if (!metadataChecks.onCreate || definition.strategy.validateName !== undefined)
+    refuse(definition, object, commonMetadataErrors(definition, metaOf(object)));
 }
 
 /** Errors: ApiError 422 with a cause per fault. */
@@ -36,30 +43,34 @@ export function validateChanged(
         ]
       : (subresource.validateUpdate?.(next, old) ?? []);
   const [metadata, before] = [metaOf(next), metaOf(old)];
-  const rules = { namespaced: definition.scope === 'Namespaced', validateName: pathSegment };
-  const judge = {
-    create: () => validateObjectMeta(metadata, rules),
-    update: () => validateObjectMetaUpdate(metadata, before),
-  };
+  const { onUpdate, onStatus } = strategy.metadataChecks ?? OF_CUSTOM_RESOURCES;
+  const checks = subresource === undefined || subresource.view !== undefined ? onUpdate : onStatus;
   refuse(definition, next, [
-    ...judge.create(),
-    ...judge.update(),
-    ...(strategy.repeatedMetadataRules ?? ['update'])
-      .filter((which) => which === 'update' || subresource === undefined)
-      .flatMap((which) => [...judge[which](), ...finalizerErrors(definition, next)]),
+    ...commonMetadataErrors(definition, metadata),
+    ...validateObjectMetaUpdate(metadata, before),
+    ...checks.flatMap((check) => ownMetadataErrors(definition, check, metadata, before)),
     ...(definition.builtIn
       ? own
       : customErrors(definition, next, { old, own, isStatus: subresource?.name === 'status' })),
   ]);
 }
 
-/**
- * Nearly all built-in kinds ask finalizers for a domain. CustomResourceDefinitions do not: the finalizer that keeps
- * them until their objects are gone has none. Source: Kubernetes apis/core/validation ValidateFinalizerName.
- */
-function finalizerErrors({ builtIn, group, strategy }: ResourceDefinition, object: KubeObject): readonly FieldError[] {
-  const isAsked = builtIn && group !== 'apiextensions.k8s.io' && strategy.repeatedMetadataRules?.length !== 0;
-  return isAsked ? validateFinalizerNames(metaOf(object)) : [];
+/** The checks for every resource: names need only be usable in a path. */
+const commonMetadataErrors = ({ scope }: ResourceDefinition, metadata: ObjectMeta): readonly FieldError[] =>
+  validateObjectMeta(metadata, { namespaced: scope === 'Namespaced', validateName: pathSegment });
+
+function ownMetadataErrors(
+  { scope, strategy }: ResourceDefinition,
+  check: 'create' | 'update',
+  metadata: ObjectMeta,
+  old: ObjectMeta,
+): readonly FieldError[] {
+  const { validateName = subdomainName, metadataChecks } = strategy;
+  const errors =
+    check === 'create'
+      ? validateObjectMeta(metadata, { namespaced: scope === 'Namespaced', validateName })
+      : validateObjectMetaUpdate(metadata, old);
+  return metadataChecks?.finalizersNeedDomain === true ? [...errors, ...validateFinalizerNames(metadata)] : errors;
 }
 
 function refuse(definition: ResourceDefinition, object: KubeObject, errors: readonly FieldError[]): void {

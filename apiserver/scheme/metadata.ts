@@ -43,7 +43,7 @@ export function validateObjectMetaUpdate(next: ObjectMeta, old: ObjectMeta): rea
   const errors: FieldError[] = [];
   for (const field of SERVER_KEPT) {
     if ((next[field] ?? '') !== (old[field] ?? '')) {
-      errors.push(fieldInvalid(`metadata.${field}`, next[field] ?? '', 'field is immutable'));
+      errors.push(fieldInvalid(`metadata.${field}`, next[field], 'field is immutable'));
     }
   }
   if (old.deletionTimestamp !== undefined) {
@@ -90,8 +90,30 @@ function validateCommon(metadata: ObjectMeta): readonly FieldError[] {
   }
   errors.push(...validateLabels(labels, 'metadata.labels'));
   errors.push(...validateAnnotations(annotations));
-  errors.push(...validateOwners(ownerReferences));
-  return errors;
+  return [...errors, ...validateOwners(ownerReferences), ...validateManagers(metadata)];
+}
+
+const MAX_MANAGER_BYTES = 128;
+const MAX_SUBRESOURCE_BYTES = 256;
+
+/** Entries that cannot be decoded at all were replaced when the managers were recorded. */
+const validateManagers = ({ managedFields = [] }: ObjectMeta): readonly FieldError[] =>
+  managedFields.flatMap(({ manager = '', subresource = '' }, i) => [
+    ...validateFieldManager(manager, `metadata.managedFields[${i}].manager`),
+    ...(subresource.length > MAX_SUBRESOURCE_BYTES
+      ? [fieldTooLong(`metadata.managedFields[${i}].subresource`, MAX_SUBRESOURCE_BYTES)]
+      : []),
+  ]);
+
+/** Validates the name of a field manager. Source: apimachinery meta/v1 validation ValidateFieldManager. */
+export function validateFieldManager(manager: string, field: string): readonly FieldError[] {
+  if (manager.length <= MAX_MANAGER_BYTES && /^[ -~]*$/.test(manager)) return [];
+  if (utf8Bytes(manager).length > MAX_MANAGER_BYTES) return [fieldTooLong(field, MAX_MANAGER_BYTES)];
+  return [...manager.matchAll(/\p{C}|(?! )\p{Z}/gu)].map(({ 0: character, index }) => {
+    const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
+    const position = utf8Bytes(manager.slice(0, index)).length;
+    return fieldInvalid(field, manager, `invalid character U+${code} (at position ${position})`);
+  });
 }
 
 /** Keys and the whole size of annotations, of an object or a template. */
@@ -159,4 +181,16 @@ export function validateFinalizerNames({ finalizers = [] }: ObjectMeta): readonl
       ? []
       : [fieldInvalid(`metadata.finalizers[${i}]`, finalizer, why)],
   );
+}
+
+/** The metadata of a template for claims may have labels and annotations only. Source: ValidateTemplateObjectMeta. */
+export function validateTemplateMetadata(metadata: ObjectMeta, field: string): readonly FieldError[] {
+  const { labels, annotations, ...others } = metadata;
+  const given = Object.entries(others).filter(([, value]) => value !== undefined && value !== null);
+  return [
+    ...validateAnnotations(annotations, `${field}.annotations`),
+    ...validateLabels(labels, `${field}.labels`),
+    // kube-apiserver lowers only the first letter of the Go name.
+    ...given.map(([name]) => fieldForbidden(`${field}.${name === 'uid' ? 'uID' : name}`, 'cannot be set')),
+  ];
 }

@@ -1,6 +1,6 @@
 import { type FieldError, fieldRequired } from '../../errors.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { defineKind, statusOf } from '../define-kind.ts';
+import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
 import { validateConditions } from '../meta/conditions.ts';
 import { same } from '../meta/rules.ts';
 import {
@@ -20,7 +20,7 @@ export const validatingAdmissionPolicies = defineKind(validatingAdmissionPolicy,
   scope: 'Cluster',
   subresources: [
     statusOf(validatingAdmissionPolicy, {
-      keepMetadata: ['labels', 'annotations', 'finalizers', 'ownerReferences'],
+      ...ONLY_STATUS,
       validate: validateStatus,
     }),
   ],

@@ -3,7 +3,7 @@ import { objectMeta } from '../../scheme/meta-v1.ts';
 import { dns1035Label, dns1123Subdomain, pathSegment } from '../../scheme/names.ts';
 import { bool, bytes, type Infer, int32, kind, list, message, shape, text, time } from '../../scheme/shapes.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { defineKind, statusOf } from '../define-kind.ts';
+import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
 
 export const serviceReference = shape(
   'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.ServiceReference',
@@ -76,7 +76,7 @@ export const apiServices = defineKind(apiService, {
   scope: 'Cluster',
   subresources: [
     statusOf(apiService, {
-      keepMetadata: ['labels', 'annotations', 'finalizers', 'ownerReferences'],
+      ...ONLY_STATUS,
       validate: validateStatus,
     }),
   ],
@@ -118,11 +118,13 @@ function validateService({ metadata, spec }: APIService): readonly FieldError[] 
   const { group = '', version = '', groupPriorityMinimum, versionPriority } = spec;
   const errors: FieldError[] = [];
   const required = `${version}.${group}`;
-  const { name = '' } = metadata;
-  if (name !== required && name !== '' && pathSegment(name, false).length === 0)
-    errors.push(
-      fieldInvalid('metadata.name', name, `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(required)}`),
-    );
+  for (const field of ['generateName', 'name'] as const) {
+    const name = metadata[field] ?? '';
+    if (name !== required && name !== '' && pathSegment(name, false).length === 0)
+      errors.push(
+        fieldInvalid(`metadata.${field}`, name, `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(required)}`),
+      );
+  }
   if (group === '' && version !== 'v1')
     errors.push(fieldRequired('spec.group', 'only v1 may have an empty group and it better be legacy kube'));
   if (group !== '') errors.push(...dns1123Subdomain(group).map((text) => fieldInvalid('spec.group', group, text)));

@@ -25,7 +25,7 @@ export type ControllerRevision = Infer<typeof controllerRevision>;
 export const controllerRevisions = defineKind(controllerRevision, {
   plural: 'controllerrevisions',
   scope: 'Namespaced',
-  strategy: { repeatedMetadataRules: ['create', 'update'] },
+
   validate: ({ revision, data }) => [...nonNegative(revision, 'revision'), ...validateData(data)],
   validateUpdate: (next, old) => [...nonNegative(next.revision, 'revision'), ...immutable(next.data, old.data, 'data')],
   columns: [

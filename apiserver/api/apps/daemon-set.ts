@@ -118,7 +118,11 @@ export const daemonSets = defineKind(daemonSet, {
     }),
   ],
   generationOf: ({ spec }) => spec,
-  defaults: setDaemonSetDefaults,
+  defaults: (set) => {
+    setDaemonSetDefaults(set);
+    // The annotation stands for a field of Kubernetes' internal type, so every DaemonSet has it and its writer owns it.
+    if (set.metadata.annotations?.[TEMPLATE_GENERATION] === undefined) setTemplateGeneration(set, 0);
+  },
   definition: { internalAnnotations: [TEMPLATE_GENERATION] },
   prepareForCreate: (set) => {
     dropDisabledTemplateFields(set);

@@ -256,7 +256,7 @@ function withClaims({ template, volumeClaimTemplates }: StatefulSetSpec): PodTem
   const { hostname: _, subdomain: __, ...spec } = template.spec;
   const names = (volumeClaimTemplates ?? []).map(({ metadata }) => metadata.name ?? '');
   if (names.length === 0) return { ...template, spec };
-  const claims = names.map((name) => ({ name, persistentVolumeClaim: { claimName: `${name}-0` } }));
+  const claims = [...new Set(names)].map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
   const others = (spec.volumes ?? []).filter(({ name }) => !isAmong(names, name));
   return { ...template, spec: { ...spec, volumes: [...claims, ...others] } };
 }

@@ -19,13 +19,18 @@ export const horizontalPodAutoscalersV1 = defineKind(horizontalPodAutoscaler, {
   categories: ['all'],
   scope: 'Namespaced',
   subresources: [
-    statusOf(horizontalPodAutoscaler, { validate: (object) => validateAutoscalerStatus(toV2(object).status) }),
+    statusOf(horizontalPodAutoscaler, {
+      prepare: (next, old) => keepAnnotated('spec', next, old),
+      validate: (object) => validateAutoscalerStatus(toV2(object).status),
+    }),
   ],
   defaults: (object) => {
     const stored = toV2(object);
     setAutoscalerDefaults(stored);
     Object.assign(object, toV1(stored));
   },
+  prepareForCreate: (object) => keepAnnotated('status', object, { ...object, metadata: {} }),
+  prepareForUpdate: (next, old) => keepAnnotated('status', next, old),
   validate: (object) => validateAutoscaler(toV2(object), undefined),
   validateUpdate: (next, old) => validateAutoscaler(toV2(next), toV2(old)),
   definition: { storageVersion: 'v2', convert: convertAutoscaler, internalAnnotations: CONVERSION_ANNOTATIONS },
@@ -34,3 +39,8 @@ export const horizontalPodAutoscalersV1 = defineKind(horizontalPodAutoscaler, {
     of: (object: HorizontalPodAutoscaler, nowMs: number) => one.of(toV2(object), nowMs),
   })),
 });
+
+/** Parts of the spec and of the status are annotations in this version. An endpoint that keeps one keeps those too. */
+function keepAnnotated(part: 'spec' | 'status', next: HorizontalPodAutoscaler, old: HorizontalPodAutoscaler): void {
+  Object.assign(next, toV1({ ...toV2(next), [part]: toV2(old)[part] }));
+}

@@ -26,7 +26,11 @@ export const jobs = defineKind(job, {
   scope: 'Namespaced',
   subresources: [statusOf(job, { validate: validateJobStatusUpdate })],
   // In batch/v1 the Pods are only deleted with the Job when the client asks for it.
-  strategy: { dependents: 'Orphan', repeatedMetadataRules: ['create', 'update'] },
+  strategy: {
+    dependents: 'Orphan',
+    deletionWarning:
+      'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning',
+  },
   generationOf: ({ spec }) => spec,
   definition: {
     unknownFieldSelector: (field) => `field label ${JSON.stringify(field)} not supported for Job`,
@@ -35,13 +39,13 @@ export const jobs = defineKind(job, {
   defaults: setJobDefaults,
   prepareForCreate: (object) => {
     dropDisabledTemplateFields(object);
+    const sharesLabels = object.metadata.labels === undefined || takenLabels.has(object.metadata.labels);
     if (object.spec.manualSelector !== true) generateSelector(object);
+    // The labels that the Job took from its template include the generated ones.
+    if (sharesLabels) delete object.metadata.labels;
     takeLabels(object);
   },
-  prepareForUpdate: (next, old) => {
-    dropDisabledTemplateFields(next, old);
-    takeLabels(next);
-  },
+  prepareForUpdate: dropDisabledTemplateFields,
   validate: (object) => validateJob(object, true),
   validateUpdate: validateJobUpdate,
   warnings: (next, old) => [
@@ -68,8 +72,7 @@ function setJobDefaults(object: Job): void {
   if (spec.parallelism === undefined) spec.completions ??= 1;
   spec.parallelism ??= 1;
   spec.backoffLimit ??= spec.backoffLimitPerIndex === undefined ? 6 : MAX_INT32;
-  // A new Job has no uid yet, and its template lacks the labels that are generated.
-  if (object.metadata.uid !== undefined) takeLabels(object);
+  takeLabels(object);
   spec.completionMode ??= 'NonIndexed';
   spec.suspend ??= false;
   spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? 'TerminatingOrFailed' : 'Failed';
@@ -84,10 +87,15 @@ export function setJobSpecDefaults({ template, podFailurePolicy }: JobSpec): voi
     for (const pattern of onPodConditions) if (pattern.status === '') pattern.status = 'True';
 }
 
+/** Maps of labels that were copied from a template. Kubernetes shares one map between the Job and its template. */
+const takenLabels = new WeakSet<object>();
+
 /** A Job without labels of its own has those of its Pods. */
 function takeLabels({ metadata, spec }: Job): void {
   const { labels } = spec.template.metadata;
-  if (labels !== undefined && Object.keys(metadata.labels ?? {}).length === 0) metadata.labels = { ...labels };
+  if (labels === undefined || Object.keys(metadata.labels ?? {}).length > 0) return;
+  metadata.labels = { ...labels };
+  takenLabels.add(metadata.labels);
 }
 
 /**

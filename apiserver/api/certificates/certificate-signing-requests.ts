@@ -9,7 +9,6 @@ import {
 import { certificatesProblem, parseCertificateRequest } from '../../pki/certificate-request.ts';
 import { humanDuration } from '../../printers/duration.ts';
 import { groupBy, repeats } from '../../scheme/lists.ts';
-import { pathSegment } from '../../scheme/names.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
 import {
@@ -34,10 +33,12 @@ export const certificateSigningRequests = defineKind(certificateSigningRequest, 
           next.status = { ...others, ...withMoments(next, old, nowMs) };
         },
         validate: (next, old) => validateConditions(next, old),
+        resetFields: ['spec', 'status.certificate'],
       }),
       name: 'approval',
     },
     statusOf(certificateSigningRequest, {
+      resetFields: ['spec', 'status.conditions'],
       prepare: (next, old, nowMs) => {
         keepApproval(next, old);
         Object.assign(next.status, withMoments(next, old, nowMs));
@@ -51,7 +52,8 @@ export const certificateSigningRequests = defineKind(certificateSigningRequest, 
     }),
   ],
   fieldSelectors: { 'spec.signerName': ({ spec }) => spec.signerName },
-  strategy: { validateName: pathSegment, repeatedMetadataRules: ['create', 'update'] },
+  strategy: { validateName: () => [], resetFields: ['spec', 'status'] },
+  definition: { rejectsNamespaceSelector: true },
   prepareForCreate: ({ spec }, context) => {
     for (const field of ['username', 'uid', 'groups', 'extra'] as const) delete spec[field];
     if (context === undefined) return;

@@ -26,7 +26,7 @@ export const configMaps = defineKind(configMap, {
   shortNames: ['cm'],
   scope: 'Namespaced',
   validate,
-  validateUpdate: (next, old) => [...validate(next), ...validateFrozen(next, old)],
+  validateUpdate: (next, old) => [...validateFrozen(next, old), ...validate(next)],
   columns: [
     nameColumn,
     column('Data', 'How many keys there are.', ({ data, binaryData }) => sizeOf(data) + sizeOf(binaryData)),

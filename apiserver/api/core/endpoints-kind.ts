@@ -19,7 +19,7 @@ export const endpointsKind = defineKind(endpoints, {
   // Values that an earlier version accepted may stay unchanged.
   validateUpdate: (next, old) => (same(next.subsets, old.subsets) ? [] : validateEndpoints(next)),
   warnings: endpointsWarnings,
-  strategy: { allowCreateOnUpdate: true, repeatedMetadataRules: ['create', 'update'] },
+  strategy: { allowCreateOnUpdate: true },
   definition: {
     storagePath: 'services/endpoints',
     deprecationWarning: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',

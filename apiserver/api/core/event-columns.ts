@@ -16,9 +16,14 @@ export const eventColumns: readonly ColumnOf<Event>[] = [
   column('Source', 'The component that reports, and its host.', source, { priority: 1 }),
   column('Message', 'What happened.', ({ message = '' }) => message.trim()),
   column('First Seen', 'How long ago it was first seen.', firstSeen, { priority: 1 }),
-  column('Count', 'How often it was seen.', ({ series, count }) => String(series?.count || count || 1), {
-    priority: 1,
-  }),
+  column(
+    'Count',
+    'How often it was seen.',
+    ({ series, count }) => (series === undefined ? count || 1 : (series.count ?? 0)),
+    {
+      priority: 1,
+    },
+  ),
   { ...nameColumn, priority: 1 },
 ];
 

@@ -18,7 +18,7 @@ export const events = defineKind(event, {
     source: ({ source, reportingComponent = '' }) => source?.component || reportingComponent,
     type: ({ type = '' }) => type,
   },
-  validate: validateEvent,
+  validate: (object) => validateEvent(object, 'reportingComponent'),
   strategy: {
     dependents: 'None',
     allowCreateOnUpdate: true,

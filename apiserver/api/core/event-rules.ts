@@ -1,14 +1,18 @@
 import { type FieldError, fieldInvalid, fieldRequired } from '../../errors.ts';
-import type { Json } from '../../scheme/json.ts';
 import { dns1123Subdomain, qualifiedName } from '../../scheme/names.ts';
+import { goField } from '../meta/go-form.ts';
 import { same } from '../meta/rules.ts';
-import type { Event } from './event.ts';
+import { textBytes } from './data-size.ts';
+import { type Event, event as eventShape } from './event.ts';
 
 const MAX_TEXT = 128;
 const MAX_MESSAGE = 1024;
 
 /** Rules for every event; in the core/v1 form. Source: Kubernetes apis/core/validation/events.go. */
-export function validateEvent(event: Event): readonly FieldError[] {
+export function validateEvent(
+  event: Event,
+  controllerField: 'reportingComponent' | 'reportingController',
+): readonly FieldError[] {
   const errors: FieldError[] = [];
   const { namespace = '' } = event.metadata;
   const { namespace: about = '' } = event.involvedObject;
@@ -18,23 +22,23 @@ export function validateEvent(event: Event): readonly FieldError[] {
       ? ['', 'default', ...(isNew ? ['kube-system'] : [])].includes(namespace)
       : isNew || namespace === about;
   if (!fits) errors.push(fieldInvalid('involvedObject.namespace', about, 'does not match event.namespace'));
-  if (isNew) errors.push(...validateReporter(event));
+  if (isNew) errors.push(...validateReporter(event, controllerField));
   for (const text of dns1123Subdomain(namespace)) errors.push(fieldInvalid('namespace', namespace, text));
   return errors;
 }
 
 /** Events with an eventTime come from newer recorders, which must name the reporting controller. */
-function validateReporter(event: Event): readonly FieldError[] {
+function validateReporter(event: Event, controllerField: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   const { reportingComponent = '', reportingInstance = '', action = '', reason = '', message = '' } = event;
-  if (reportingComponent === '') errors.push(fieldRequired('reportingController', ''));
+  if (reportingComponent === '') errors.push(fieldRequired(controllerField, ''));
   for (const text of qualifiedName(reportingComponent))
-    errors.push(fieldInvalid('reportingController', reportingComponent, text));
+    errors.push(fieldInvalid(controllerField, reportingComponent, text));
   for (const [field, value] of Object.entries({ reportingInstance, action, reason })) {
     if (value === '') errors.push(fieldRequired(field, ''));
-    if (value.length > MAX_TEXT) errors.push(fieldInvalid(field, '', `can have at most ${MAX_TEXT} characters`));
+    if (textBytes(value) > MAX_TEXT) errors.push(fieldInvalid(field, '', `can have at most ${MAX_TEXT} characters`));
   }
-  if (message.length > MAX_MESSAGE) {
+  if (textBytes(message) > MAX_MESSAGE) {
     errors.push(fieldInvalid('message', '', `can have at most ${MAX_MESSAGE} characters`));
   }
   return errors;
@@ -65,6 +69,8 @@ const IMMUTABLE = [
   'firstTimestamp',
   'lastTimestamp',
   'count',
+  // kube-apiserver checks the reason twice.
+  'reason',
   'type',
   'eventTime',
   'action',
@@ -79,7 +85,7 @@ export function validateEventUpdate(next: Event, old: Event): readonly FieldErro
   for (const field of IMMUTABLE) {
     if (same(next[field], old[field])) continue;
     const name = field === 'reportingComponent' ? 'reportingController' : field;
-    errors.push(fieldInvalid(name, (next[field] ?? null) as Json, 'field is immutable'));
+    errors.push(fieldInvalid(name, goField(next, eventShape, field), 'field is immutable'));
   }
   return errors;
 }

@@ -25,8 +25,8 @@ export const event = kind(
     series: message(11, eventSeries, 'The series this event stands for.', { optional: true }),
     action: text(12, 'What was done or failed.'),
     related: message(13, objectReference, 'A second object the event has to do with.', { optional: true }),
-    reportingComponent: text(14, 'Name of the controller that reports.', { default: '' }),
-    reportingInstance: text(15, 'ID of the controller instance.', { default: '' }),
+    reportingComponent: text(14, 'Name of the controller that reports.', { written: true, default: '' }),
+    reportingInstance: text(15, 'ID of the controller instance.', { written: true, default: '' }),
   },
 );
 export type Event = Infer<typeof event>;

@@ -10,6 +10,10 @@ export const limitRanges = defineKind(limitRange, {
   scope: 'Namespaced',
   strategy: { allowCreateOnUpdate: true },
   defaults: ({ spec }) => spec.limits?.forEach(setItemDefaults),
+  prepareForCreate: ({ metadata }) => {
+    // Both are new UUIDs; kube-apiserver draws a second one.
+    metadata.name ||= metadata.uid;
+  },
   validate: ({ spec }) => validateLimits(spec.limits ?? [], 'spec.limits'),
   columns: [nameColumn, createdAtColumn],
 });

@@ -52,7 +52,10 @@ export type Namespace = Infer<typeof namespace>;
 
 /** The only way to change `spec`: namespace deletion takes its finalizer away there. */
 const finalize: Subresource = {
-  ...statusOf(namespace, { keep: ['status'], validate: validateFinalizers }),
+  ...statusOf(namespace, {
+    keep: ['status'],
+    validate: (next) => validateFinalizers(next, (i) => `spec.finalizers[${i}]`),
+  }),
   name: 'finalize',
   verbs: ['update'],
 };
@@ -64,7 +67,10 @@ export const namespaces = defineKind(namespace, {
   scope: 'Cluster',
   subresources: [finalize, statusOf(namespace, { validate: validateStatus })],
   fieldSelectors: { 'status.phase': ({ status }) => status.phase ?? '' },
-  defaults: labelWithName,
+  defaults: (object) => {
+    labelWithName(object);
+    object.status.phase ??= 'Active';
+  },
   prepareForCreate: (object) => {
     labelWithName(object);
     object.status = { phase: 'Active' };
@@ -74,19 +80,24 @@ export const namespaces = defineKind(namespace, {
   prepareForUpdate: (next, old) => {
     next.spec = old.spec;
   },
-  validate: validateFinalizers,
+  validate: (object) => validateFinalizers(object, () => 'spec.finalizers'),
   strategy: {
+    returnsDeleted: true,
     validateName: labelName,
-    beginDeletion: ({ spec, status }) => {
+    // The first deletion never removes a namespace, so that its contents can be deleted before it.
+    beginDeletion: ({ metadata, spec, status }) => {
       status.phase = 'Terminating';
-      return (spec.finalizers ?? []).length > 0;
+      return metadata.deletionTimestamp === undefined || (spec.finalizers ?? []).length > 0;
     },
     isFinalized: ({ metadata, spec }) =>
       metadata.deletionTimestamp !== undefined &&
       (spec.finalizers ?? []).length === 0 &&
       (metadata.finalizers ?? []).length === 0,
   },
-  definition: { verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'] },
+  definition: {
+    rejectsNamespaceSelector: true,
+    verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
+  },
   columns: [nameColumn, column('Status', 'Active or Terminating.', ({ status }) => status.phase ?? ''), ageColumn],
 });
 
@@ -95,10 +106,10 @@ function labelWithName({ metadata }: Namespace): void {
   if (name !== '') metadata.labels = { ...labels, [NAME_LABEL]: name };
 }
 
-function validateFinalizers({ spec }: Namespace): readonly FieldError[] {
+function validateFinalizers({ spec }: Namespace, fieldOf: (index: number) => string): readonly FieldError[] {
   const errors: FieldError[] = [];
   for (const [i, finalizer] of (spec.finalizers ?? []).entries()) {
-    const field = `spec.finalizers[${i}]`;
+    const field = fieldOf(i);
     for (const text of qualifiedName(finalizer)) errors.push(fieldInvalid(field, finalizer, text));
     if (!finalizer.includes('/') && !STANDARD_FINALIZERS.includes(finalizer)) {
       errors.push(

@@ -19,7 +19,6 @@ export const nodes = defineKind(node, {
         if (old.status.config === undefined) delete next.status.config;
       },
       validate: validateNodeChange,
-      warnings: () => [],
     }),
   ],
   fieldSelectors: { 'spec.unschedulable': ({ spec }) => String(spec.unschedulable ?? false) },
@@ -42,8 +41,8 @@ export const nodes = defineKind(node, {
       : ['spec.externalID: this field is deprecated, and is unused by Kubernetes']),
     ...(spec.podCIDRs ?? []).flatMap((cidr, i) => [...cidrWarnings(`spec.podCIDRs[${i}]`, cidr)]),
   ],
-  strategy: { repeatedMetadataRules: ['create', 'update'] },
-  definition: { storagePath: 'minions' },
+
+  definition: { storagePath: 'minions', rejectsNamespaceSelector: true },
   columns: [
     nameColumn,
     column('Status', 'Whether the node is ready, and whether it takes new Pods.', statusText),

@@ -8,15 +8,24 @@ import {
 } from '../../errors.ts';
 import { configMapKey, dns1123Label, dns1123Subdomain, labelValue, qualifiedName } from '../../scheme/names.ts';
 import { parseCidr } from '../meta/ip.ts';
-import { legacyCidr } from '../meta/ip-rules.ts';
-import type { ConfigMapNodeConfigSource, Node, NodeConfigSource, NodeStatus, Taint } from './node.ts';
-import { resourceQuantity } from './resource-quantity.ts';
+import { dualStackFailure, legacyCidr } from '../meta/ip-rules.ts';
+import { listInAnnotation } from '../meta/json-annotation.ts';
+import {
+  type ConfigMapNodeConfigSource,
+  type Node,
+  type NodeConfigSource,
+  type NodeStatus,
+  type Taint,
+  taint as taintShape,
+} from './node.ts';
+import { validateResourceAmount } from './resource-names.ts';
 
 /** Rules of Nodes. Source: Kubernetes core/validation ValidateNode, ValidateNodeUpdate. */
 
-export function validateNode({ spec, status }: Node): readonly FieldError[] {
+export function validateNode({ metadata, spec, status }: Node): readonly FieldError[] {
   const capacity = status.nodeInfo.swap?.capacity;
   return [
+    ...validateTaintAnnotation(metadata),
     ...validateTaints(spec.taints ?? [], 'metadata.taints'),
     ...validateAmounts(status),
     ...(capacity === undefined || Number(capacity) > 0
@@ -28,8 +37,12 @@ export function validateNode({ spec, status }: Node): readonly FieldError[] {
 }
 
 /** Rules for changes of a node and its status. */
-export function validateNodeChange({ spec, status }: Node, { spec: before }: Node): readonly FieldError[] {
-  const errors = [...validateAmounts(status), ...validateDeclaredFeatures(status.declaredFeatures ?? [])];
+export function validateNodeChange({ metadata, spec, status }: Node, { spec: before }: Node): readonly FieldError[] {
+  const errors = [
+    ...validateTaintAnnotation(metadata),
+    ...validateAmounts(status),
+    ...validateDeclaredFeatures(status.declaredFeatures ?? []),
+  ];
   const seen = new Set<string>();
   for (const [i, { type = '', address = '' }] of (status.addresses ?? []).entries()) {
     const key = JSON.stringify([type, address]);
@@ -79,7 +92,7 @@ export function validateTaints(taints: readonly Taint[], field: string): readonl
 function validateAmounts(status: NodeStatus): readonly FieldError[] {
   return (['capacity', 'allocatable'] as const).flatMap((part) =>
     Object.entries(status[part] ?? {}).flatMap(([name, amount]) =>
-      resourceQuantity(name, amount, `status.${part}.${name}`),
+      validateResourceAmount(name, amount, `status.${part}.${name}`),
     ),
   );
 }
@@ -109,6 +122,13 @@ function validateDeclaredFeatures(features: readonly string[]): readonly FieldEr
 function validatePodCidrs(cidrs: readonly string[]): readonly FieldError[] {
   const errors = cidrs.flatMap((cidr, i) => [...legacyCidr(`spec.podCIDRs[${i}]`, cidr)]);
   if (cidrs.length < 2) return errors;
+  const broken = cidrs.findIndex((cidr) => parseCidr(cidr) === undefined);
+  if (broken >= 0) {
+    const cause = `invalid CIDR[${broken}]: <nil> (invalid CIDR address: ${cidrs[broken]})`;
+    errors.push(
+      dualStackFailure('spec.podCIDRs', `invalid PodCIDRs. failed to check with dual stack with error:${cause}`),
+    );
+  }
   const families = new Set(cidrs.map((cidr) => parseCidr(cidr)?.family));
   if (cidrs.length > 2 || families.size < 2 || families.has(undefined))
     errors.push(fieldInvalid('spec.podCIDRs', cidrs, 'may specify no more than one CIDR for each IP family'));
@@ -150,4 +170,14 @@ function validateConfigMapName(configMap: ConfigMapNodeConfigSource, at: string)
     if (value === '') return [fieldRequired(`${at}.${part}`, '')];
     return judges[part](value).map((text) => fieldInvalid(`${at}.${part}`, value, text));
   });
+}
+
+const TAINTS = 'scheduler.alpha.kubernetes.io/taints';
+
+function validateTaintAnnotation({ annotations }: Node['metadata']): readonly FieldError[] {
+  const taints = listInAnnotation(annotations?.[TAINTS], taintShape);
+  const field = 'metadata.annotations';
+  return 'problem' in taints
+    ? [fieldInvalid(field, TAINTS, taints.problem)]
+    : validateTaints(taints, `${field}.${TAINTS}`);
 }

@@ -1,7 +1,7 @@
 import { formatQuantity } from '../../scheme/quantity.ts';
-import type { Pod } from './pod.ts';
+import type { Pod, PodStatus } from './pod.ts';
 import type { Container } from './pod-spec/containers.ts';
-import { setPodSpecDefaults } from './pod-spec/defaults.ts';
+import { dropInitContainerAnnotations, setPodSpecDefaults } from './pod-spec/defaults.ts';
 import type { PodSpec } from './pod-spec/pod-spec.ts';
 import { type Amounts, amountsOfContainers, isHugePage, isPodResource } from './pod-spec/resources.ts';
 
@@ -9,7 +9,9 @@ import { type Amounts, amountsOfContainers, isHugePage, isPodResource } from './
  * Defaults of Pods: those of templates, and what templates leave open. Source: Kubernetes apis/core/v1/defaults.go
  * SetDefaults_Pod.
  */
-export function setPodDefaults({ spec }: Pod): void {
+export function setPodDefaults({ metadata, spec, status }: Pod): void {
+  dropInitContainerAnnotations(metadata);
+  alignPodIps(status);
   setPodSpecDefaults(spec);
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
   const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
@@ -48,3 +50,10 @@ const only = (amounts: Amounts, isWanted: (name: string) => boolean): { [name: s
   Object.fromEntries(
     [...amounts].filter(([name]) => isWanted(name)).map(([name, quantity]) => [name, formatQuantity(quantity)]),
   );
+
+/** `podIP` is the first of `podIPs`. Where they differ it wins, because older clients know only that field. */
+function alignPodIps(status: PodStatus): void {
+  const first = status.podIPs?.[0]?.ip;
+  if (status.podIP && status.podIP !== first) status.podIPs = [{ ip: status.podIP }];
+  else if (first) status.podIP = first;
+}

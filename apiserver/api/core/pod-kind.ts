@@ -1,8 +1,10 @@
+import type { RequestContext } from '../../request.ts';
 import { groupBy } from '../../scheme/lists.ts';
 import { dns1123Label } from '../../scheme/names.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
-import { type Pod, pod } from './pod.ts';
+import { ipWarnings } from '../meta/ip-rules.ts';
+import { type Pod, type PodStatus, pod, type VolumeMountStatus } from './pod.ts';
 import { bindingOf } from './pod-binding.ts';
 import { endOf, readinessGatesText, readyText, restartsText, statusText } from './pod-columns.ts';
 import { setPodCondition } from './pod-conditions.ts';
@@ -29,7 +31,18 @@ export const pods = defineKind(pod, {
     ephemeralContainersOf(),
     evictionOf(),
     resizeOf(),
-    statusOf(pod, { keepMetadata: ['ownerReferences'], prepare: keepStatusFacts, validate: validatePodStatus }),
+    statusOf(pod, {
+      keepMetadata: ['ownerReferences', 'deletionTimestamp'],
+      prepare: (next, old) => {
+        keepStatusFacts(next, old);
+        dropDisabledStatusFields(next.status, old.status);
+      },
+      validate: validatePodStatus,
+      warnings: ({ status }) =>
+        (['podIPs', 'hostIPs'] as const).flatMap((list) =>
+          (status[list] ?? []).flatMap(({ ip }, i) => ipWarnings(`status.${list}[${i}].ip`, ip)),
+        ),
+    }),
   ],
   generationOf: ({ spec }) => spec,
   fieldSelectors: {
@@ -78,13 +91,14 @@ export const pods = defineKind(pod, {
 });
 
 /** A new Pod waits for a node. Source: registry/core/pod strategy PrepareForCreate. */
-function beginStatus(pod: Pod): void {
+function beginStatus(pod: Pod, context: RequestContext | undefined): void {
   const { spec, status, metadata } = pod;
   status.phase = 'Pending';
   status.qosClass = qosClassOf(spec);
   dropDisabledFields(spec);
   addOwnLabels(pod);
-  oldAnnotations.set(pod, takeAppArmorAnnotations(pod));
+  for (const key of takeAppArmorAnnotations(pod))
+    context?.warn(`metadata.annotations[${key}]: deprecated since v1.30; use the "appArmorProfile" field instead`);
   if ((spec.schedulingGates ?? []).length === 0) return;
   const message = 'Scheduling is blocked due to non-empty scheduling gates';
   setPodCondition(
@@ -115,17 +129,8 @@ function gracePeriodOf({ spec, status }: Pod, requested: number | undefined): nu
   return seconds < 0 ? 1 : seconds;
 }
 
-/** The annotations that became fields: once they have, they look alike. */
-const oldAnnotations = new WeakMap<Pod, readonly string[]>();
-
 function newPodWarnings(pod: Pod): readonly string[] {
-  return [
-    ...(oldAnnotations.get(pod) ?? []).map(
-      (key) => `metadata.annotations[${key}]: deprecated since v1.30; use the "appArmorProfile" field instead`,
-    ),
-    ...hostNameWarnings(pod.metadata.name ?? ''),
-    ...podWarnings(pod.metadata, pod.spec, ''),
-  ];
+  return [...hostNameWarnings(pod.metadata.name ?? ''), ...podWarnings(pod.metadata, pod.spec, '')];
 }
 
 function hostNameWarnings(name: string): readonly string[] {
@@ -135,3 +140,19 @@ function hostNameWarnings(name: string): readonly string[] {
     `metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended: [${problems.join(' ')}]`,
   ];
 }
+
+/** Drops the status fields of feature gates that are off, unless the stored status uses them. */
+function dropDisabledStatusFields(status: PodStatus, old: PodStatus): void {
+  if (old.nodeAllocatableResourceClaimStatuses === undefined) delete status.nodeAllocatableResourceClaimStatuses;
+  if (mountsOf(old).some(({ volumeStatus }) => volumeStatus !== undefined)) return;
+  for (const mount of mountsOf(status)) delete mount.volumeStatus;
+}
+
+const mountsOf = ({
+  containerStatuses = [],
+  initContainerStatuses = [],
+  ephemeralContainerStatuses = [],
+}: PodStatus): readonly VolumeMountStatus[] =>
+  [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses].flatMap(
+    ({ volumeMounts = [] }) => volumeMounts,
+  );

@@ -3,6 +3,7 @@ import type { Subresource } from '../../registry/definition.ts';
 import { copyJson } from '../../scheme/defaults.ts';
 import type { Json } from '../../scheme/json.ts';
 import { byName } from '../../scheme/lists.ts';
+import { keepField, USER_METADATA } from '../define-kind.ts';
 import { goForm } from '../meta/go-form.ts';
 import { same } from '../meta/rules.ts';
 import { unifiedDiff } from '../meta/unified-diff.ts';
@@ -11,6 +12,7 @@ import { validateResize } from './pod-resize-rules.ts';
 import { validateAnnotationChange, validateWholePod } from './pod-rules.ts';
 import { MIRROR } from './pod-spec/annotation-rules.ts';
 import { type Container, ephemeralContainer } from './pod-spec/containers.ts';
+import { dropDisabledFields } from './pod-spec/disabled-fields.ts';
 
 /**
  * Subresources that change one part of a Pod's spec which the Pod itself holds fixed. Source: Kubernetes
@@ -30,6 +32,7 @@ export const ephemeralContainersOf = (): Subresource => ({
     pod.spec = copyOf(before.spec);
     if (ephemeralContainers === undefined) delete pod.spec.ephemeralContainers;
     else pod.spec.ephemeralContainers = ephemeralContainers;
+    dropDisabledFields(pod.spec, before.spec);
   },
   validateUpdate: (next, old) => validateEphemeral(next as Pod, old as Pod),
 });
@@ -84,10 +87,7 @@ function resized(wanted: readonly Container[], before: readonly Container[]): Co
 
 function keepRest(pod: Pod, before: Pod): void {
   pod.status = copyOf(before.status);
-  const { labels, annotations, finalizers, ownerReferences } = copyOf(before.metadata);
-  Object.assign(pod.metadata, { labels, annotations, finalizers, ownerReferences });
-  for (const part of ['labels', 'annotations', 'finalizers', 'ownerReferences'] as const)
-    if (pod.metadata[part] === undefined) delete pod.metadata[part];
+  for (const part of USER_METADATA) keepField(part, pod.metadata, before.metadata);
 }
 
 const copyOf = <T>(value: T): T => copyJson(value as Json) as T;

@@ -11,12 +11,12 @@ import { validateGatedChange } from './pod-gated-rules.ts';
 import { MIRROR, validatePodAnnotations } from './pod-spec/annotation-rules.ts';
 import { validateImageText } from './pod-spec/container-rules.ts';
 import type { Container } from './pod-spec/containers.ts';
-
 import { type PodSchedulingGate, type PodSpec, podSpec } from './pod-spec/pod-spec.ts';
 import { validateProfilesMatch } from './pod-spec/profile-rules.ts';
 import type { Toleration } from './pod-spec/scheduling.ts';
 import type { Errors } from './pod-spec/text-rules.ts';
 import { validatePodSpec } from './pod-spec/validation.ts';
+import { validateTolerations } from './toleration-rules.ts';
 
 /** The errors in a new Pod. Source: Kubernetes apis/core/validation ValidatePodCreate. */
 export function validateNewPod(pod: Pod): readonly FieldError[] {
@@ -97,6 +97,7 @@ export function validatePodChange(next: Pod, old: Pod): readonly FieldError[] {
   if (deadline.length > 0 && next.spec.activeDeadlineSeconds !== undefined) return errors;
   errors.push(
     ...onlyAddedTolerations(next.spec.tolerations ?? [], old.spec.tolerations ?? []),
+    ...validateTolerations(next.spec.tolerations ?? [], 'spec.tolerations'),
     ...onlyRemovedGates(next.spec.schedulingGates ?? [], old.spec.schedulingGates ?? []),
   );
   if (same(next.spec, old.spec)) return errors;

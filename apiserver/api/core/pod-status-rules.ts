@@ -1,9 +1,10 @@
 import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid } from '../../errors.ts';
 import { byName, repeats } from '../../scheme/lists.ts';
 import { subdomainName } from '../../scheme/names.ts';
-import { familyOf, legacyIp } from '../meta/ip-rules.ts';
+import { dualStackFailure, familyOf, legacyIp } from '../meta/ip-rules.ts';
 import { immutable } from '../meta/rules.ts';
 import type { ContainerStatus, Pod, PodCondition, PodStatus } from './pod.ts';
+import { validateAllocatedResources, validateExtendedClaimStatus } from './pod-device-rules.ts';
 import { validateAnnotationChange } from './pod-rules.ts';
 import type { Container } from './pod-spec/containers.ts';
 import type { PodSpec } from './pod-spec/pod-spec.ts';
@@ -32,11 +33,13 @@ export function validatePodStatus(next: Pod, old: Pod): readonly FieldError[] {
     ...states('initContainerStatuses', old.spec.initContainers ?? []),
     ...states('ephemeralContainerStatuses', undefined),
     ...validateClaimStatuses(status, spec),
+    ...validateExtendedClaimStatus(status, spec),
     ...validateIps(status.podIPs, before.podIPs, 'status.podIPs'),
     ...validateHostIps(status, before),
     ...(['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const).flatMap((part) =>
       validateUsers(status[part] ?? [], `status.${part}`, spec.os?.name === 'windows'),
     ),
+    ...validateAllocatedResources(status, spec),
   ];
 }
 
@@ -126,8 +129,13 @@ type Ips = readonly { readonly ip: string }[];
 function validateIps(next: Ips = [], old: Ips = [], field: string): Errors {
   const known = old.map(({ ip }) => ip);
   const errors = next.flatMap(({ ip }, i) => legacyIp(`${field}[${i}]`, ip, known));
+  const broken = next.length < 2 ? -1 : next.findIndex(({ ip }) => familyOf(ip) === undefined);
+  if (broken >= 0)
+    errors.push(
+      dualStackFailure(field, `failed to check for dual stack with error:invalid IP[${broken}]: ${next[broken]?.ip}`),
+    );
   const families = new Set(next.map(({ ip }) => familyOf(ip)));
-  if (next.length < 2 || (next.length === 2 && families.size === 2)) return errors;
+  if (next.length < 2 || (next.length === 2 && families.size === 2 && broken < 0)) return errors;
   const shown = next.map(({ ip }) => ({ IP: ip }));
   return [...errors, fieldInvalid(field, shown, 'may specify no more than one IP for each IP family')];
 }

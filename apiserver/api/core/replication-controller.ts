@@ -7,7 +7,7 @@ import { scaleOf } from '../autoscaling/scale.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
 import { selectorText, selects } from '../meta/label-selector.ts';
-import { nonNegative, same } from '../meta/rules.ts';
+import { nameWithAnyPrefix, nonNegative } from '../meta/rules.ts';
 import { setPodTemplateDefaults } from './pod-spec/defaults.ts';
 import { dropDisabledTemplateFields } from './pod-spec/disabled-fields.ts';
 import { type PodTemplateSpec, podTemplateSpec } from './pod-spec/pod-spec.ts';
@@ -81,7 +81,7 @@ export const replicationControllers = defineKind(replicationController, {
   categories: ['all'],
   scope: 'Namespaced',
   definition: { storagePath: 'controllers' },
-  strategy: { dependents: 'Orphan' },
+  strategy: { dependents: 'Orphan', validateName: nameWithAnyPrefix },
   subresources: [
     scaleOf(replicationController, {
       replicas: ({ spec }) => spec.replicas,
@@ -106,12 +106,11 @@ export const replicationControllers = defineKind(replicationController, {
   prepareForCreate: (object) => dropDisabledTemplateFields(object),
   prepareForUpdate: dropDisabledTemplateFields,
   validate: validateReplicationController,
-  warnings: ({ metadata, spec }, old) => [
-    ...(old === undefined ? podNameWarnings(metadata) : []),
-    ...(spec.template === undefined || same(spec, old?.spec)
+  // kube-apiserver warns only when a ReplicationController is created.
+  warnings: ({ metadata, spec: { template } }, old) =>
+    old !== undefined || template === undefined
       ? []
-      : podTemplateWarnings(spec.template, old?.spec.template, 'spec.template')),
-  ],
+      : [...podNameWarnings(metadata), ...podTemplateWarnings(template, undefined, 'spec.template')],
   columns: [
     nameColumn,
     column('Desired', 'Pods that are wanted.', ({ spec }) => spec.replicas ?? 0, { type: 'integer' }),

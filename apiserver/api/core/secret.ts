@@ -8,6 +8,7 @@ import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
 import { immutable, same } from '../meta/rules.ts';
 import { base64Bytes, FROZEN, MAX_DATA_BYTES, sizeOf } from './data-size.ts';
+import { keyPairWarnings } from './key-pair-warnings.ts';
 
 export const secret = kind(
   'io.k8s.api.core.v1.Secret',
@@ -35,7 +36,9 @@ export const secrets = defineKind(secret, {
     object.type ||= 'Opaque';
   },
   validate,
-  validateUpdate: (next, old) => [...validate(next), ...validateChange(next, old)],
+  validateUpdate: (next, old) => [...validateChange(next, old), ...validate(next)],
+  warnings: ({ type, data = {} }) =>
+    type === 'kubernetes.io/tls' ? keyPairWarnings(data['tls.crt'] ?? '', data['tls.key'] ?? '') : [],
   columns: [
     nameColumn,
     column('Type', 'What the secret is for.', ({ type = '' }) => type),
@@ -84,8 +87,8 @@ const RULES: Readonly<Record<string, (data: Data, object: Secret) => readonly Fi
   'kubernetes.io/basic-auth': (data) =>
     ['username', 'password'].some((key) => Object.hasOwn(data, key))
       ? []
-      : [fieldRequired('data[%s][username]', ''), fieldRequired('data[%s][password]', '')],
-  'kubernetes.io/ssh-auth': (data) => (data['ssh-privatekey'] ? [] : [fieldRequired('data[%s][ssh-privatekey]', '')]),
+      : [fieldRequired('data[username]', ''), fieldRequired('data[password]', '')],
+  'kubernetes.io/ssh-auth': (data) => (data['ssh-privatekey'] ? [] : [fieldRequired('data[ssh-privatekey]', '')]),
   'kubernetes.io/tls': (data) =>
     ['tls.crt', 'tls.key'].filter((key) => !Object.hasOwn(data, key)).map((key) => fieldRequired(`data[${key}]`, '')),
 };

@@ -4,7 +4,7 @@ import type { RequestContext } from '../../request.ts';
 import { type ObjectMeta, objectMeta } from '../../scheme/meta-v1.ts';
 import { bool, type Infer, kind, list, message } from '../../scheme/shapes.ts';
 import { type TokenRequest, tokenRequest } from '../authentication/token-request.ts';
-import { ageColumn, column, nameColumn } from '../columns.ts';
+import { ageColumn, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
 import { localObjectReference, objectReference } from './references.ts';
 
@@ -41,6 +41,9 @@ export function serviceAccounts(createToken: CreateToken): ResourceDefinition {
     shortNames: ['sa'],
     scope: 'Namespaced',
     strategy: { returnsDeleted: true },
+    prepareForCreate: keepSecretNames,
+    prepareForUpdate: keepSecretNames,
+    warnings: (next, old) => (enforcesSecrets(next) && !(old && enforcesSecrets(old)) ? [ENFORCE_WARNING] : []),
     subresources: [
       {
         name: 'token',
@@ -55,7 +58,7 @@ export function serviceAccounts(createToken: CreateToken): ResourceDefinition {
     ],
     columns: [
       nameColumn,
-      column('Secrets', 'How many secrets the account lists.', ({ secrets }) => secrets?.length ?? 0),
+
       ageColumn,
     ],
   });
@@ -80,3 +83,13 @@ function checkAccount(request: ObjectMeta, account: ObjectMeta): void {
 }
 
 const TOKEN_REQUEST = { group: 'authentication.k8s.io', kind: 'TokenRequest' };
+
+const ENFORCE = 'kubernetes.io/enforce-mountable-secrets';
+const ENFORCE_WARNING = `metadata.annotations[${ENFORCE}]: deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets`;
+
+const enforcesSecrets = ({ metadata }: ServiceAccount): boolean => metadata.annotations?.[ENFORCE] !== undefined;
+
+/** An account refers only to Secrets of its own namespace. */
+function keepSecretNames(account: ServiceAccount): void {
+  if (account.secrets !== undefined) account.secrets = account.secrets.map(({ name }) => (name ? { name } : {}));
+}

@@ -84,9 +84,7 @@ function validateSource(
 /** The fields of an old claim that were stored before their rules existed. */
 export const leniencyOf = ({ selector, dataSource, dataSourceRef }: PersistentVolumeClaimSpec): Leniency => ({
   selector: validateLabelSelector(selector, '').length > 0,
-  apiGroup: [dataSource?.apiGroup, dataSourceRef?.apiGroup].some(
-    (group) => Boolean(group) && dns1123Subdomain(group ?? '').length > 0,
-  ),
+  apiGroup: (dataSource?.apiGroup ?? dataSourceRef?.apiGroup) !== undefined,
 });
 
 /**

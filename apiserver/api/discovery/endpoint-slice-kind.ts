@@ -11,9 +11,10 @@ import { dns1123Label, dns1123Subdomain, labelValue, qualifiedName } from '../..
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
 import { canonicalIp, endpointIp, familyOf, ipWarnings, legacyIp } from '../meta/ip-rules.ts';
-import { protocol } from '../meta/ports.ts';
 import { immutable, same } from '../meta/rules.ts';
 import { type Endpoint, type EndpointHints, type EndpointSlice, endpointSlice } from './endpoint-slice.ts';
+
+const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 
 /** EndpointSlice. Source: Kubernetes discovery/v1, registry/discovery/endpointslice. */
 export const endpointSlices = defineKind(endpointSlice, {
@@ -77,7 +78,8 @@ function validateSlice({ addressType = '', ports }: EndpointSlice): readonly Fie
     if (name !== '') errors.push(...dns1123Label(name).map((text) => fieldInvalid(`${field}.name`, name, text)));
     if (names.has(name)) errors.push(fieldDuplicate(`${field}.name`, name));
     names.add(name);
-    errors.push(...protocol(port.protocol, `${field}.protocol`));
+    if (!PROTOCOLS.includes(port.protocol ?? ''))
+      errors.push(fieldNotSupported(`${field}.protocol`, port.protocol, PROTOCOLS));
     for (const text of appProtocol === undefined ? [] : qualifiedName(appProtocol))
       errors.push(fieldInvalid(`${field}.appProtocol`, appProtocol, text));
   }

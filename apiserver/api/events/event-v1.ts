@@ -1,8 +1,6 @@
-import { invalid } from '../../errors.ts';
 import { copyJson } from '../../scheme/defaults.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
-import { pathSegment } from '../../scheme/names.ts';
 import { type Infer, int32, kind, message, microTime, shape, text, time } from '../../scheme/shapes.ts';
 import { EVENT_TTL_SECONDS, type Event } from '../core/event.ts';
 import { eventColumns } from '../core/event-columns.ts';
@@ -59,19 +57,21 @@ export const eventsV1 = defineKind(eventV1, {
     ...referenceSelectors('regarding', ({ regarding }: EventV1) => regarding),
     reason: ({ reason = '' }) => reason,
     reportingController: ({ reportingController = '' }) => reportingController,
-    source: ({ deprecatedSource, reportingController = '' }) => deprecatedSource?.component || reportingController,
+
     type: ({ type = '' }) => type,
   },
-  validate: (object) => validateEvent(coreForm(object)),
-  prepareForCreate: refuseOldForm,
+  validate: (object) => [
+    ...validateEvent(coreForm(object), 'reportingController'),
+    ...validateNewEvent(coreForm(object)),
+  ],
   validateUpdate: (next, old) => [
-    ...validateEvent(coreForm(next)),
+    ...validateEvent(coreForm(next), 'reportingController'),
     ...validateEventUpdate(coreForm(next), coreForm(old)),
   ],
   strategy: {
     dependents: 'None',
     allowCreateOnUpdate: true,
-    validateName: pathSegment,
+
     ttlSeconds: () => EVENT_TTL_SECONDS,
   },
   definition: { storageGroup: '', convert },
@@ -90,17 +90,13 @@ function convert(object: KubeObject): KubeObject {
     delete object[from];
     if (value !== undefined) object[to] = value;
   }
+  // core/v1 writes these fields even when they are empty, and events.k8s.io/v1 does not.
+  for (const name of [toCore ? 'reportingComponent' : 'reportingController', 'reportingInstance']) {
+    if (toCore) object[name] ??= '';
+    else if (object[name] === '') delete object[name];
+  }
   object.apiVersion = toCore ? 'v1' : 'events.k8s.io/v1';
   return object;
 }
 
 const coreForm = (object: EventV1): Event => (object.apiVersion === 'v1' ? object : convert(copyJson(object))) as Event;
-
-/**
- * Applies the rules that only new events must follow; events that core/v1 created may break them. Errors: ApiError 422.
- */
-function refuseOldForm(object: EventV1): void {
-  const core = coreForm(object);
-  const errors = [...validateEvent(core), ...validateNewEvent(core)];
-  if (errors.length > 0) throw invalid({ group: 'events.k8s.io', kind: 'Event' }, object.metadata.name ?? '', errors);
-}

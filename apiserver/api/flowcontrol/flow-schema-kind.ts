@@ -1,5 +1,5 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { defineKind, statusOf } from '../define-kind.ts';
+import { defineKind, ONLY_STATUS, statusOf, USER_METADATA } from '../define-kind.ts';
 import { goForm } from '../meta/go-form.ts';
 import { flowSchema, flowSchemaSpec } from './flow-schema.ts';
 import { validateFlowSchema, validateFlowStatus } from './flow-schema-rules.ts';
@@ -13,7 +13,8 @@ export const flowSchemas = defineKind(flowSchema, {
   scope: 'Cluster',
   subresources: [
     statusOf(flowSchema, {
-      keepMetadata: ['labels', 'annotations', 'finalizers', 'ownerReferences'],
+      ...ONLY_STATUS,
+      keepMetadata: [...USER_METADATA, 'generateName', 'deletionGracePeriodSeconds', 'uid'],
       validate: ({ status }) => validateFlowStatus(status),
     }),
   ],

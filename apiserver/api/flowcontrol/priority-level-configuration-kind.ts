@@ -1,5 +1,5 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { defineKind, statusOf } from '../define-kind.ts';
+import { defineKind, ONLY_STATUS, statusOf, USER_METADATA } from '../define-kind.ts';
 import { goForm } from '../meta/go-form.ts';
 import { validateFlowStatus } from './flow-schema-rules.ts';
 import { priorityLevelConfiguration, priorityLevelConfigurationSpec } from './priority-level-configuration.ts';
@@ -13,7 +13,8 @@ export const priorityLevelConfigurations = defineKind(priorityLevelConfiguration
   scope: 'Cluster',
   subresources: [
     statusOf(priorityLevelConfiguration, {
-      keepMetadata: ['labels', 'annotations', 'finalizers', 'ownerReferences'],
+      ...ONLY_STATUS,
+      keepMetadata: [...USER_METADATA, 'generateName', 'deletionGracePeriodSeconds', 'uid'],
       validate: ({ status }) => validateFlowStatus(status),
     }),
   ],

@@ -130,3 +130,10 @@ const ORDERS: Readonly<Record<string, string>> = {
   ContainerResourceMetricStatus: 'name container current',
   PhotonPersistentDiskVolumeSource: 'pdID:PdID fsType',
 };
+
+/** Returns the Go form of one field of an object; of an unset field, its zero value. */
+export function goField<T extends object>(object: T, schema: Schema, name: keyof T & string): Json {
+  const property = schema.properties?.[name] ?? {};
+  const value = object[name] ?? emptyAt(object, name);
+  return value === undefined ? zeroOf(property) : goForm(value, property);
+}

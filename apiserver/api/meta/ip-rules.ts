@@ -129,3 +129,10 @@ function canonicalText(value: string): string {
   const ip = parseIp(value);
   return ip === undefined ? value : formatIp(ip.family, ip.value);
 }
+
+/** The additional error of kube-apiserver when it looks for two families in a list with a value that does not parse. */
+export const dualStackFailure = (field: string, detail: string): FieldError => ({
+  type: 'InternalError',
+  field,
+  message: `Internal error: ${detail}`,
+});

@@ -1,7 +1,7 @@
 import { type FieldError, fieldInvalid, fieldRequired } from '../../errors.ts';
 import { sameJson } from '../../patch/json-patch.ts';
 import type { Json } from '../../scheme/json.ts';
-import { dns1123Subdomain } from '../../scheme/names.ts';
+import { dns1123Subdomain, pathSegment } from '../../scheme/names.ts';
 import type { Schema } from '../../scheme/schema.ts';
 import { goForm } from './go-form.ts';
 
@@ -59,3 +59,7 @@ export function domainPrefixedPath(value: string, field: string): readonly Field
     errors.push(fieldInvalid(field, path, `Invalid path (regex used for validation is '${HTTP_PATH}')`));
   return errors;
 }
+
+/** Validates a name as a DNS subdomain, and a generateName only as the start of a path segment. */
+export const nameWithAnyPrefix = (name: string, isPrefix: boolean): readonly string[] =>
+  isPrefix ? pathSegment(name, true) : dns1123Subdomain(name);

@@ -26,7 +26,7 @@ export const ingressClasses = defineKind(ingressClass, {
     ...immutable(next.spec.controller ?? '', old.spec.controller ?? '', 'spec.controller'),
     ...validateIngressClass(next),
   ],
-  strategy: { repeatedMetadataRules: ['create', 'update'] },
+
   columns: [
     { ...nameColumn, of: nameText },
     column('Controller', 'Which controller serves the class.', ({ spec }) => spec.controller ?? ''),

@@ -32,7 +32,7 @@ export const ingresses = defineKind(ingress, {
     old === undefined && metadata.annotations?.[CLASS] !== undefined && spec.ingressClassName === undefined
       ? [`annotation "${CLASS}" is deprecated, please use 'spec.ingressClassName' instead`]
       : [],
-  strategy: { repeatedMetadataRules: ['create', 'update'] },
+
   definition: { storagePath: 'ingress' },
   columns: [
     nameColumn,

@@ -23,7 +23,7 @@ export const ipAddresses = defineKind(ipAddress, {
       ? []
       : [fieldInvalid('spec.parentRef', goForm(next.spec.parentRef, parentReference), 'field is immutable')]),
   ],
-  strategy: { validateName: ipFaults, repeatedMetadataRules: ['create', 'update'] },
+  strategy: { validateName: ipFaults },
   columns: [
     nameColumn,
     column('ParentRef', 'What the address belongs to.', parentText),

@@ -1,6 +1,6 @@
 import { type FieldError, fieldInvalid, fieldRequired } from '../../errors.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { defineKind, statusOf } from '../define-kind.ts';
+import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
 import { parseCidr } from '../meta/ip.ts';
 import { canonicalCidr } from '../meta/ip-rules.ts';
 import { type ServiceCIDR, serviceCIDR } from './service-cidr.ts';
@@ -12,7 +12,7 @@ import { type ServiceCIDR, serviceCIDR } from './service-cidr.ts';
 export const serviceCidrs = defineKind(serviceCIDR, {
   plural: 'servicecidrs',
   scope: 'Cluster',
-  subresources: [statusOf(serviceCIDR, { keepMetadata: ['labels', 'annotations', 'ownerReferences', 'finalizers'] })],
+  subresources: [statusOf(serviceCIDR, { ...ONLY_STATUS })],
   validate: ({ spec }) => validateCidrs(spec.cidrs ?? [], spec),
   validateUpdate: validateChange,
   columns: [nameColumn, column('CIDRs', 'The ranges.', ({ spec }) => (spec.cidrs ?? []).join(',')), ageColumn],

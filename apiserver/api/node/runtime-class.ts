@@ -1,4 +1,4 @@
-import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid, fieldRequired } from '../../errors.ts';
+import { type FieldError, fieldDuplicate, fieldInvalid, fieldRequired } from '../../errors.ts';
 import { repeats } from '../../scheme/lists.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
 import { validateLabels } from '../../scheme/metadata.ts';
@@ -6,8 +6,8 @@ import { dns1123Label } from '../../scheme/names.ts';
 import { type Infer, kind, list, map, message, shape, text } from '../../scheme/shapes.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { deprecatedNodeLabel } from '../core/node-labels.ts';
+import { validateResources } from '../core/pod-spec/resource-rules.ts';
 import { toleration } from '../core/pod-spec/scheduling.ts';
-import { validateContainerResourceName, validateResourceAmount } from '../core/resource-names.ts';
 import { validateTolerations } from '../core/toleration-rules.ts';
 import { defineKind } from '../define-kind.ts';
 import { goForm } from '../meta/go-form.ts';
@@ -59,22 +59,10 @@ function validateClass({ handler, overhead, scheduling }: RuntimeClass): readonl
     ...(handler === ''
       ? [fieldRequired('handler', '')]
       : dns1123Label(handler).map((why) => fieldInvalid('handler', handler, why))),
-    ...validateOverhead(overhead?.podFixed ?? {}),
+    ...validateResources({ limits: overhead?.podFixed }, [], 'overhead'),
     ...validateLabels(scheduling?.nodeSelector, 'scheduling.nodeSelector'),
     ...validateSchedulingTolerations(scheduling?.tolerations ?? []),
   ];
-}
-
-/** Validated like the limits of a container. */
-function validateOverhead(amounts: Readonly<Record<string, string>>): readonly FieldError[] {
-  const names = Object.keys(amounts);
-  const errors = Object.entries(amounts).flatMap(([name, amount]) => {
-    const place = `overhead.limits[${name}]`;
-    return [...validateContainerResourceName(name, place), ...validateResourceAmount(name, amount, place)];
-  });
-  const needsMore =
-    names.some((name) => name.startsWith('hugepages-')) && !names.includes('cpu') && !names.includes('memory');
-  return needsMore ? [...errors, fieldForbidden('overhead', 'HugePages require cpu or memory')] : errors;
 }
 
 function validateSchedulingTolerations(tolerations: NonNullable<Scheduling['tolerations']>): readonly FieldError[] {

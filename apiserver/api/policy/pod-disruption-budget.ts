@@ -64,7 +64,7 @@ export const podDisruptionBudgets = defineKind(podDisruptionBudget, {
   shortNames: ['pdb'],
   scope: 'Namespaced',
   subresources: [statusOf(podDisruptionBudget, { validate: ({ status }) => validateStatus(status) })],
-  strategy: { allowUnconditionalUpdate: false, validateName: pathSegment, repeatedMetadataRules: [] },
+  strategy: { allowUnconditionalUpdate: false, validateName: pathSegment },
   generationOf: ({ spec }) => spec,
   validate: ({ spec }) => validateSpec(spec, false),
   // Selectors that were stored before their values were checked are accepted.

@@ -13,14 +13,15 @@ import { validateConditions } from '../meta/conditions.ts';
 import { interfaceAddress } from '../meta/ip-rules.ts';
 import { immutable } from '../meta/rules.ts';
 import { type RequestNames, requestNamesOf, validateRequestName, validateRequestNames } from './claim-rules.ts';
-import type {
-  AllocatedDeviceStatus,
-  AllocationResult,
-  DeviceAllocationConfiguration,
-  DeviceRequestAllocationResult,
-  NetworkDeviceData,
-  ResourceClaim,
-  ResourceClaimConsumerReference,
+import {
+  type AllocatedDeviceStatus,
+  type AllocationResult,
+  allocationResult,
+  type DeviceAllocationConfiguration,
+  type DeviceRequestAllocationResult,
+  type NetworkDeviceData,
+  type ResourceClaim,
+  type ResourceClaimConsumerReference,
 } from './resource-claim.ts';
 import {
   RESOURCE_LIMITS as LIMITS,
@@ -88,7 +89,7 @@ function validateAllocationChange(
 ): readonly FieldError[] {
   const field = 'status.allocation';
   if (next === undefined) return [];
-  if (old !== undefined) return immutable(next, old, field);
+  if (old !== undefined) return immutable(next, old, field, allocationResult);
   const { results, config } = next.devices;
   return [
     ...validateList(results, LIMITS.requests, `${field}.devices.results`, (one, at) => validateResult(one, at, names)),
@@ -162,4 +163,13 @@ function validateNetwork({ interfaceName = '', hardwareAddress = '', ips }: Netw
       (ip) => ip,
     ),
   ];
+}
+
+/** Drops the statuses of devices that the update deallocates. */
+export function dropDeallocatedDevices({ status }: ResourceClaim, { status: old }: ResourceClaim): void {
+  const released = new Set((old.allocation?.devices.results ?? []).map(deviceKey));
+  for (const result of status.allocation?.devices.results ?? []) released.delete(deviceKey(result));
+  const kept = (status.devices ?? []).filter((device) => !released.has(deviceKey(device)));
+  if (kept.length === 0) delete status.devices;
+  else status.devices = kept;
 }

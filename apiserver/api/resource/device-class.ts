@@ -4,7 +4,7 @@ import { qualifiedName } from '../../scheme/names.ts';
 import { fields, type Infer, inline, kind, list, message, shape, text } from '../../scheme/shapes.ts';
 import { ageColumn, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
-import { same } from '../meta/rules.ts';
+import { nameWithAnyPrefix, same } from '../meta/rules.ts';
 import { deviceSelector, opaqueDeviceConfiguration } from './device-selectors.ts';
 import { RESOURCE_LIMITS, validateConfiguration, validateList, validateSelectors } from './rules.ts';
 
@@ -48,7 +48,7 @@ export type DeviceClass = Infer<typeof deviceClass>;
 export const deviceClasses = defineKind(deviceClass, {
   plural: 'deviceclasses',
   scope: 'Cluster',
-  strategy: { returnsDeleted: true },
+  strategy: { returnsDeleted: true, validateName: nameWithAnyPrefix },
   generationOf: ({ spec }) => spec,
   validate: (one) => validateDeviceClass(one),
   validateUpdate: validateDeviceClass,

@@ -1,8 +1,8 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { defineKind, statusOf } from '../define-kind.ts';
+import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
 import { immutable } from '../meta/rules.ts';
 import { defaultClaim, validateClaimSpec } from './claim-rules.ts';
-import { validateClaimStatus } from './claim-status-rules.ts';
+import { dropDeallocatedDevices, validateClaimStatus } from './claim-status-rules.ts';
 import { type ResourceClaim, resourceClaim, resourceClaimSpec } from './resource-claim.ts';
 
 /** ResourceClaim: devices that Pods ask for. Source: Kubernetes resource/v1, registry/resource/resourceclaim. */
@@ -12,11 +12,8 @@ export const resourceClaims = defineKind(resourceClaim, {
   strategy: { returnsDeleted: true },
   subresources: [
     statusOf(resourceClaim, {
-      keepMetadata: ['labels', 'annotations', 'finalizers', 'ownerReferences'],
-      prepare: ({ status }, old) => {
-        // The device statuses of drivers are dropped with the allocation.
-        if (old.status.allocation !== undefined && status.allocation === undefined) delete status.devices;
-      },
+      ...ONLY_STATUS,
+      prepare: dropDeallocatedDevices,
       validate: validateClaimStatus,
     }),
   ],

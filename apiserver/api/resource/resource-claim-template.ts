@@ -1,5 +1,6 @@
+import type { FieldError } from '../../errors.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
-import { validateAnnotations, validateLabels } from '../../scheme/metadata.ts';
+import { validateTemplateMetadata } from '../../scheme/metadata.ts';
 import { type Infer, kind, message, shape } from '../../scheme/shapes.ts';
 import { ageColumn, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
@@ -37,11 +38,14 @@ export const resourceClaimTemplates = defineKind(resourceClaimTemplate, {
   scope: 'Namespaced',
   strategy: { returnsDeleted: true },
   defaults: ({ spec }) => defaultClaim(spec.spec),
-  validate: ({ spec: { metadata, spec } }) => [
-    ...validateAnnotations(metadata.annotations, 'spec.metadata.annotations'),
-    ...validateLabels(metadata.labels, 'spec.metadata.labels'),
-    ...validateClaimSpec(spec, 'spec.spec'),
+  validate: validateTemplate,
+  validateUpdate: (next, old) => [
+    ...validateTemplate(next),
+    ...immutable(next.spec, old.spec, 'spec', resourceClaimTemplateSpec),
   ],
-  validateUpdate: (next, old) => immutable(next.spec, old.spec, 'spec', resourceClaimTemplateSpec),
   columns: [nameColumn, ageColumn],
 });
+
+function validateTemplate({ spec: { metadata, spec } }: ResourceClaimTemplate): readonly FieldError[] {
+  return [...validateTemplateMetadata(metadata, 'spec.metadata'), ...validateClaimSpec(spec, 'spec.spec')];
+}

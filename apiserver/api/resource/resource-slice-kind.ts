@@ -1,6 +1,6 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
-import { type ResourceSlice, resourceSlice } from './resource-slice.ts';
+import { type Device, type DeviceAttribute, type ResourceSlice, resourceSlice } from './resource-slice.ts';
 import { validateSlice } from './slice-rules.ts';
 
 /**
@@ -10,14 +10,21 @@ import { validateSlice } from './slice-rules.ts';
 export const resourceSlices = defineKind(resourceSlice, {
   plural: 'resourceslices',
   definition: {
+    rejectsNamespaceSelector: true,
     unknownFieldSelector: (field) => `field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: ${field}`,
   },
   scope: 'Cluster',
   strategy: { returnsDeleted: true },
   generationOf: ({ spec }) => spec,
-  defaults: defaultSlice,
-  prepareForCreate: (slice, _context, nowMs) => addTaintTimes(slice, nowMs),
-  prepareForUpdate: (slice, _old, nowMs) => addTaintTimes(slice, nowMs),
+
+  prepareForCreate: (slice, _context, nowMs) => {
+    addTaintTimes(slice, nowMs);
+    dropDisabledFields(slice.spec.devices ?? [], []);
+  },
+  prepareForUpdate: (slice, old, nowMs) => {
+    addTaintTimes(slice, nowMs);
+    dropDisabledFields(slice.spec.devices ?? [], old.spec.devices ?? []);
+  },
   validate: (slice) => validateSlice(slice),
   validateUpdate: validateSlice,
   warnings: ({ spec: { driver } }) =>
@@ -43,8 +50,15 @@ function addTaintTimes({ spec }: ResourceSlice, nowMs: number): void {
   for (const { taints = [] } of spec.devices ?? []) for (const taint of taints) taint.timeAdded ??= now;
 }
 
-function defaultSlice({ spec }: ResourceSlice): void {
-  for (const { nodeAllocatableResourceMappings: mappings = {} } of spec.devices ?? []) {
-    for (const mapping of Object.values(mappings)) mapping.allocationMultiplier ??= '1';
-  }
+const LISTS = ['ints', 'bools', 'strings', 'versions'] as const;
+
+const attributesOf = (devices: readonly Device[]): readonly DeviceAttribute[] =>
+  devices.flatMap(({ attributes = {} }) => Object.values(attributes));
+
+/** Drops the fields of feature gates that are off, unless the stored devices use them. */
+function dropDisabledFields(devices: readonly Device[], old: readonly Device[]): void {
+  if (old.every((device) => device.nodeAllocatableResourceMappings === undefined))
+    for (const device of devices) delete device.nodeAllocatableResourceMappings;
+  if (attributesOf(old).some((attribute) => LISTS.some((list) => attribute[list] !== undefined))) return;
+  for (const attribute of attributesOf(devices)) for (const list of LISTS) delete attribute[list];
 }

@@ -1,4 +1,5 @@
 import { type FieldError, fieldForbidden, fieldInvalid, fieldRequired, fieldTooLong } from '../../errors.ts';
+import { emptyAt } from '../../scheme/empty-lists.ts';
 import { labelValue, subdomainName } from '../../scheme/names.ts';
 import { addQuantities, compareQuantities, parseQuantity, type Quantity } from '../../scheme/quantity.ts';
 import { validateNodeSelector } from '../core/selector-rules.ts';
@@ -64,7 +65,7 @@ export function validateSlice({ spec }: ResourceSlice, old?: ResourceSlice): rea
           ...immutable(spec.nodeName, before.nodeName, 'spec.nodeName'),
         ]),
     ...validateNodes(spec),
-    ...(sharedCounters !== undefined && devices !== undefined
+    ...((sharedCounters ?? emptyAt(spec, 'sharedCounters')) && (devices ?? emptyAt(spec, 'devices'))
       ? [fieldInvalid('spec', '', 'only one of `sharedCounters` or `devices` is allowed')]
       : []),
     ...validateList(

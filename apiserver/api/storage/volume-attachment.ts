@@ -6,7 +6,7 @@ import { ageColumn, column, nameColumn } from '../columns.ts';
 import { persistentVolumeSpec } from '../core/persistent-volume.ts';
 import { validateInlineVolume } from '../core/persistent-volume-rules.ts';
 import { validateDriverName } from '../core/volume-source-rules.ts';
-import { defineKind, statusOf } from '../define-kind.ts';
+import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
 import { goForm } from '../meta/go-form.ts';
 import { same } from '../meta/rules.ts';
 
@@ -70,7 +70,7 @@ export const volumeAttachments = defineKind(volumeAttachment, {
   strategy: { returnsDeleted: true, allowUnconditionalUpdate: false },
   subresources: [
     statusOf(volumeAttachment, {
-      keepMetadata: ['labels', 'annotations', 'ownerReferences', 'finalizers'],
+      ...ONLY_STATUS,
       validate: validateChangedAttachment,
     }),
   ],

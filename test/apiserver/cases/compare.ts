@@ -11,9 +11,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Send, startWholeServer, type WholeServer, warningTexts } from '../kit/server.ts';
+import { type Send, startWholeServer, type WholeServer } from '../kit/server.ts';
 import type { CaseTable } from './case.ts';
 import type { Outcome } from './outcome.ts';
+import { through } from './proxy.ts';
 import { compareOutcomes, recordedOutcomes, SOURCES } from './recorded.ts';
 import { runCases } from './run.ts';
 import { serverKey, settingsFor } from './servers.ts';
@@ -30,22 +31,6 @@ const { values: flags, positionals: wanted } = parseArgs({
     ranges: { type: 'string' },
   },
 });
-
-const through =
-  (proxy: string): Send =>
-  async (method, path, body, headers = {}) => {
-    const text = body === undefined ? undefined : typeof body === 'string' ? body : JSON.stringify(body);
-    const response = await fetch(proxy + path, {
-      method,
-      headers: { ...(text === undefined ? {} : { 'content-type': 'application/json' }), ...headers },
-      ...(text === undefined ? {} : { body: text }),
-      signal: AbortSignal.timeout(30_000),
-    });
-    const answer = await response.text();
-    const warning = response.headers.get('warning');
-    const warnings = warning === null ? [] : warningTexts(warning);
-    return { code: response.status, warnings, body: answer.startsWith('{') ? JSON.parse(answer) : answer };
-  };
 
 /** One case a line, so that a change of one is a change of one line. */
 function record(name: string, outcomes: ReadonlyMap<string, Outcome>): void {

@@ -110,7 +110,8 @@ async function ask(
   return answer.code >= 400 ? refusalOf(answer) : { code: answer.code, body: stable(answer.body) };
 }
 
-const nameOf = (verb: string, changes: Changes): string =>
+/** Returns the title under which the outcome of a case is recorded. */
+export const nameOf = (verb: string, changes: Changes): string =>
   `${verb} ${Object.entries(changes)
     .map(([path, value]) => (value === undefined ? `without ${path}` : `${path}=${JSON.stringify(value)}`))
     .join(' ')}`.trim();

@@ -28,9 +28,12 @@ import type { CaseTable } from './case.ts';
 import { costCases, functionCases, mistakeCases, valueCases } from './cel/expressions.ts';
 import { ruleEffectCases, ruleLimitCases } from './cel/rule-effects.ts';
 import { certificateSigningRequestCases, issuedCertificateCases } from './certificates/certificate-signing-request.ts';
+import { leaseCases } from './coordination/lease.ts';
 import { collectionCases, customCollectionCases } from './core/collections.ts';
+import { configMapCases } from './core/config-map.ts';
 import { endpointsCases } from './core/endpoints.ts';
 import { limitRangeCases } from './core/limit-range.ts';
+import { namespaceCases } from './core/namespace.ts';
 import { nodeCases } from './core/node.ts';
 import { persistentVolumeCases } from './core/persistent-volume.ts';
 import { persistentVolumeClaimCases } from './core/persistent-volume-claim.ts';
@@ -39,7 +42,9 @@ import { podDetailCases } from './core/pod-details.ts';
 import { podTemplateCases } from './core/pod-template.ts';
 import { replicationControllerCases } from './core/replication-controller.ts';
 import { resourceQuotaCases } from './core/resource-quota.ts';
+import { secretCases } from './core/secret.ts';
 import { serviceCases } from './core/service.ts';
+import { serviceAccountCases } from './core/service-account.ts';
 import {
   dualStackServiceCases,
   ipv6ServiceCases,
@@ -47,6 +52,7 @@ import {
   twoFamilyServiceCases,
 } from './core/service-families.ts';
 import { endpointSliceCases } from './discovery/endpoint-slice.ts';
+import { coreEventCases, eventCases } from './events/event.ts';
 import { flowSchemaCases } from './flowcontrol/flow-schema.ts';
 import { priorityLevelConfigurationCases } from './flowcontrol/priority-level-configuration.ts';
 import { ingressCases } from './networking/ingress.ts';
@@ -115,6 +121,13 @@ export const TABLES: Readonly<Record<string, CaseTable>> = {
   'batch/job': jobCases,
   'batch/job-finished': finishedJobCases,
   'batch/job-indexed': indexedJobCases,
+  'coordination/lease': leaseCases,
+  'core/config-map': configMapCases,
+  'core/namespace': namespaceCases,
+  'core/secret': secretCases,
+  'core/service-account': serviceAccountCases,
+  'events/core-event': coreEventCases,
+  'events/event': eventCases,
   'core/collections': collectionCases,
   'core/custom-collections': customCollectionCases,
   'core/limit-range': limitRangeCases,

@@ -7,6 +7,7 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../../errors.ts';
+import { emptyAt } from '../../../scheme/empty-lists.ts';
 import { portNameFaults, portNumber, protocol } from '../../meta/ports.ts';
 import { requiredText } from '../volume-source-rules.ts';
 import type { Container, ContainerPort, EphemeralContainer } from './containers.ts';
@@ -61,7 +62,8 @@ export function validateInitContainers(pod: Surroundings, field: string): Errors
     if (name !== '') names.add(name);
     return [
       ...validateContainer(container, pod, place),
-      ...validateRestartRules(container, place),
+      // The rules of an init container without a policy are not looked into.
+      ...validateRestartRules(container, place).slice(0, container.restartPolicy === undefined ? 1 : undefined),
       ...(isRepeated ? [fieldDuplicate(`${place}.name`, name)] : []),
       ...repeatedHostPorts([container], field),
       ...(isSidecar(container) ? validateSidecar(container, pod, place) : validateRunOnce(container, place)),
@@ -131,7 +133,10 @@ function forbiddenParts(container: EphemeralContainer, field: string): Errors {
   const why = 'cannot be set for an Ephemeral Container';
   const isSet = (part: (typeof NOT_EPHEMERAL)[number]): boolean => {
     const value = container[part];
-    return part === 'resources' ? Object.keys(container.resources).length > 0 : value !== undefined;
+    if (part !== 'resources') return (value ?? emptyAt(container, part)) !== undefined;
+    return (['limits', 'requests', 'claims'] as const).some(
+      (name) => container.resources[name] ?? emptyAt(container.resources, name),
+    );
   };
   const mounts = (container.volumeMounts ?? []).flatMap(({ subPath, subPathExpr }, i) => [
     ...(subPath ? [`volumeMounts[${i}].subPath`] : []),

@@ -1,5 +1,5 @@
-import { formatQuantity, parseQuantity, roundUpToMilli } from '../../../scheme/quantity.ts';
-import type { Container, ResourceRequirements } from './containers.ts';
+import type { ObjectMeta } from '../../../scheme/meta-v1.ts';
+import type { Container } from './containers.ts';
 import type { EnvVar } from './environment.ts';
 import type { PodSpec, PodTemplateSpec } from './pod-spec.ts';
 import type { HTTPGetAction, Lifecycle, Probe } from './probes.ts';
@@ -21,10 +21,24 @@ export function setPodSpecDefaults(spec: PodSpec): void {
   spec.schedulerName ??= 'default-scheduler';
   for (const container of containersOf(spec)) setContainerDefaults(container);
   for (const volume of spec.volumes ?? []) setVolumeDefaults(volume);
-  roundResources(spec.overhead);
 }
 
-export const setPodTemplateDefaults = (template: PodTemplateSpec): void => setPodSpecDefaults(template.spec);
+export function setPodTemplateDefaults({ metadata, spec }: PodTemplateSpec): void {
+  setPodSpecDefaults(spec);
+  dropInitContainerAnnotations(metadata);
+}
+
+const INIT_ANNOTATIONS = ['alpha', 'beta'].flatMap((stage) =>
+  ['init-containers', 'init-container-statuses'].map((name) => `pod.${stage}.kubernetes.io/${name}`),
+);
+
+/** Old kubelets would run the containers that these annotations describe, although no admission has seen them. */
+export function dropInitContainerAnnotations(metadata: ObjectMeta): void {
+  const { annotations } = metadata;
+  if (annotations === undefined || !INIT_ANNOTATIONS.some((key) => key in annotations)) return;
+  for (const key of INIT_ANNOTATIONS) delete annotations[key];
+  if (Object.keys(annotations).length === 0) delete metadata.annotations;
+}
 
 /** Containers of all three kinds. */
 const containersOf = ({ initContainers = [], containers, ephemeralContainers = [] }: PodSpec): readonly Container[] => [
@@ -42,7 +56,6 @@ function setContainerDefaults(container: Container): void {
     setProbeDefaults(probe);
   setLifecycleDefaults(container.lifecycle);
   for (const variable of container.env ?? []) setFieldRefDefaults(variable.valueFrom);
-  setResourceDefaults(container.resources);
 }
 
 const PART = '[a-z0-9]+(?:(?:\\.|__?|-+)[a-z0-9]+)*';
@@ -100,17 +113,4 @@ function setVolumeDefaults(volume: Volume): void {
   }
   if (volume.ephemeral?.volumeClaimTemplate !== undefined)
     volume.ephemeral.volumeClaimTemplate.spec.volumeMode ??= 'Filesystem';
-}
-
-/** Amounts of resources, in whole thousandths. */
-export function setResourceDefaults(resources: Pick<ResourceRequirements, 'limits' | 'requests'> | undefined): void {
-  roundResources(resources?.limits);
-  roundResources(resources?.requests);
-}
-
-export function roundResources(amounts: { [name: string]: string } | undefined): void {
-  for (const name of Object.keys(amounts ?? {})) {
-    const quantity = parseQuantity(amounts?.[name] ?? '');
-    if (amounts !== undefined && quantity !== undefined) amounts[name] = formatQuantity(roundUpToMilli(quantity));
-  }
 }

@@ -33,3 +33,19 @@ function overlapOf(a: ContainerPort, b: ContainerPort): string | undefined {
 /** As Go's %+v prints the struct. */
 const goText = ({ name = '', hostPort = 0, containerPort, protocol = '', hostIP = '' }: ContainerPort): string =>
   `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
+
+/** Warns of a port name that an earlier container has. */
+export function portNameWarnings(spec: PodSpec, field: string): readonly string[] {
+  const firstPlaces = new Map<string, string>();
+  return everyContainer(spec, field).flatMap(({ container, field: place }) =>
+    (container.ports ?? []).flatMap(({ name = '' }, i) => {
+      const [at, first] = [`${place}.ports[${i}]`, firstPlaces.get(name)];
+      if (first !== undefined)
+        return [
+          `${at}: duplicate port name "${name}" with ${first}, services and probes that select ports by name will use ${first}`,
+        ];
+      if (name !== '') firstPlaces.set(name, at);
+      return [];
+    }),
+  );
+}

@@ -7,6 +7,7 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../../errors.ts';
+import { emptyAt } from '../../../scheme/empty-lists.ts';
 import { isAmong } from '../../../scheme/lists.ts';
 import { compareQuantities, formatQuantity, parseQuantity } from '../../../scheme/quantity.ts';
 import {
@@ -109,7 +110,7 @@ export function validatePodResources(spec: PodSpec, names: readonly string[], fi
   if (resources === undefined) return [];
   if (os?.name === 'windows') return [fieldForbidden(field, 'may not be set for a windows pod')];
   return [
-    ...(resources.claims === undefined
+    ...((resources.claims ?? emptyAt(resources, 'claims')) === undefined
       ? []
       : [fieldForbidden(`${field}.claims`, 'claims may not be set for Resources at pod-level')]),
     ...validateResources(resources, names, field, podResourceName),

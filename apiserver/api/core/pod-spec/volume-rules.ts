@@ -1,7 +1,6 @@
 import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid, fieldRequired } from '../../../errors.ts';
 import { isAmong } from '../../../scheme/lists.ts';
-import type { ObjectMeta } from '../../../scheme/meta-v1.ts';
-import { validateAnnotations, validateLabels } from '../../../scheme/metadata.ts';
+import { validateTemplateMetadata } from '../../../scheme/metadata.ts';
 import { subdomainName } from '../../../scheme/names.ts';
 import { quantityOf } from '../resource-names.ts';
 import { validateClaimSpec } from '../volume-claim-rules.ts';
@@ -224,16 +223,7 @@ function validateCsi({ driver, nodePublishSecretRef: secret }: CSIVolumeSource, 
 
 /** A template may set only labels and annotations in metadata. */
 function validateClaimTemplate({ metadata, spec }: PersistentVolumeClaimTemplate, field: string): Errors {
-  const place = `${field}.metadata`;
-  const isGiven = (part: string): boolean =>
-    part !== 'labels' && part !== 'annotations' && part !== 'creationTimestamp';
-  const others = Object.keys(metadata).filter((part) => isGiven(part) && metadata[part as keyof ObjectMeta]);
-  return [
-    ...validateAnnotations(metadata.annotations, `${place}.annotations`),
-    ...validateLabels(metadata.labels, `${place}.labels`),
-    ...others.map((part) => fieldForbidden(`${place}.${part}`, 'cannot be set')),
-    ...validateClaimSpec(spec, `${field}.spec`),
-  ];
+  return [...validateTemplateMetadata(metadata, `${field}.metadata`), ...validateClaimSpec(spec, `${field}.spec`)];
 }
 
 function validateClaimName(podName: string, volume: string, field: string): Errors {

@@ -8,7 +8,7 @@ import { claimWarnings } from '../volume-claim-rules.ts';
 import type { Container } from './containers.ts';
 import { overlapWarnings } from './path-warnings.ts';
 import type { PodSpec, PodTemplateSpec } from './pod-spec.ts';
-import { portWarnings } from './port-warnings.ts';
+import { portNameWarnings, portWarnings } from './port-warnings.ts';
 import type { PodAffinity } from './scheduling.ts';
 import { everyContainer } from './visit.ts';
 import type { Volume } from './volumes.ts';
@@ -42,6 +42,7 @@ export function podWarnings(metadata: ObjectMeta, spec: PodSpec, prefix: string)
       ...hiddenVariables(container, field),
     ]),
     ...portWarnings(spec, at),
+    ...portNameWarnings(spec, at),
     ...(grace < 0
       ? [`${at}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`]
       : []),
