@@ -60,7 +60,7 @@ function definitionOf(
     scope: scope === 'Namespaced' ? 'Namespaced' : 'Cluster',
     verbs: isTrue(crd, 'Terminating')
       ? ['delete', 'deletecollection', 'get', 'list', 'watch']
-      : ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'],
+      : ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'],
     schema: {
       name: `${group.split('.').reverse().join('.')}.${name}.${names.kind}`,
       ...rootSchemaOf(schema?.openAPIV3Schema),

@@ -47,7 +47,7 @@ export const apiResourceList = (group: string, { version, resources }: ServedVer
 
 const byName = (a: Subresource, b: Subresource): number => (a.name < b.name ? -1 : 1);
 const subresourcesOf = (definition: ResourceDefinition): readonly Subresource[] =>
-  [...definition.subresources].sort(byName);
+  definition.builtIn ? [...definition.subresources].sort(byName) : definition.subresources;
 
 function resourceEntry(definition: ResourceDefinition): JsonObject {
   return {
@@ -55,7 +55,7 @@ function resourceEntry(definition: ResourceDefinition): JsonObject {
     singularName: definition.singular,
     namespaced: definition.scope === 'Namespaced',
     kind: definition.kind,
-    verbs: [...definition.verbs].sort(),
+    verbs: verbsOf(definition),
     ...names(definition),
     ...(definition.stored ? { storageVersionHash: storageVersionHash(definition) } : {}),
   };
@@ -119,7 +119,7 @@ function resourceDiscovery(definition: ResourceDefinition): JsonObject {
     responseKind: responseKind(definition),
     scope: definition.scope === 'Cluster' ? 'Cluster' : 'Namespaced',
     singularResource: definition.singular,
-    verbs: [...definition.verbs].sort(),
+    verbs: verbsOf(definition),
     ...names(definition),
     ...(subresources.length === 0
       ? {}
@@ -139,3 +139,6 @@ function resourceDiscovery(definition: ResourceDefinition): JsonObject {
 /** Built-in kinds leave out what the place says already; custom ones say it. */
 const responseKind = ({ builtIn, group, version, kind }: ResourceDefinition): JsonObject =>
   builtIn ? { group: '', version: '', kind } : { group, version, kind };
+
+/** kube-apiserver sorts verbs and subresources only for built-in resources. */
+const verbsOf = ({ builtIn, verbs }: ResourceDefinition): string[] => (builtIn ? [...verbs].sort() : [...verbs]);

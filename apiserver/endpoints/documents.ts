@@ -55,7 +55,9 @@ export const openApi =
 /** The OpenID configuration and the keys of the server's own token issuer. */
 export const tokenKeys =
   ({ issuer, jwksUri, keys }: TokenIssuer): Endpoint =>
-  async ({ info: { path }, request }) => {
+  async ({ info, request }) => {
+    // OpenAPI publishes both paths with a slash at the end, so generated clients send one.
+    const path = info.path.replace(/\/$/, '');
     if (path !== DISCOVERY_PATH && path !== JWKS_PATH) return undefined;
     const documents = oidcDocuments(issuer, jwksUri ?? `https://${request.serverAddress}${JWKS_PATH}`, keys);
     const isKeySet = path === JWKS_PATH;
@@ -81,6 +83,7 @@ const OTHER_PATHS = [
   '/livez',
   '/readyz',
   '/metrics',
+  '/metrics/slis',
   '/version',
   '/openapi/v2',
   '/openapi/v3',

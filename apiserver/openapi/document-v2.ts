@@ -2,8 +2,10 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import { DefinitionSet } from './definition-set.ts';
 import type { DocumentInfo } from './document-v3.ts';
-import { type Operation, operationsOf } from './operations.ts';
+import { bodyTypesOf, mediaTypesOf, type Operation, operationsOf } from './operations.ts';
 import { PRETTY, type QueryParameter } from './parameters.ts';
+import { type RootOperation, resourcesOperation, rootOperations } from './root-operations.ts';
+import { watchOperations } from './watch-operations.ts';
 
 const CODES: Readonly<Record<number, string>> = { 200: 'OK', 201: 'Created', 202: 'Accepted' };
 
@@ -11,8 +13,12 @@ const CODES: Readonly<Record<number, string>> = { 200: 'OK', 201: 'Created', 202
 export function documentV2(definitions: readonly ResourceDefinition[], info: DocumentInfo): JsonObject {
   const schemas = new DefinitionSet('v2');
   const paths: JsonObject = {};
+  const builtIns = definitions.filter(({ builtIn }) => builtIn);
+  for (const operation of [...rootOperations(builtIns), ...builtIns.map(resourcesOperation)])
+    paths[operation.path] ??= { get: rootOperationV2(operation, schemas) };
   for (const definition of definitions) {
-    for (const operation of operationsOf(definition)) {
+    const operations = operationsOf(definition);
+    for (const operation of [...operations, ...watchOperations(definition, operations)]) {
       const item = (paths[operation.path] ??= { parameters: pathParameters(operation.path) }) as JsonObject;
       item[operation.method] = operationV2(operation, schemas);
     }
@@ -27,6 +33,14 @@ export function documentV2(definitions: readonly ResourceDefinition[], info: Doc
     },
     security: [{ BearerToken: [] }],
   };
+}
+
+function rootOperationV2(
+  { id, tag, description, answer, produces }: RootOperation,
+  schemas: DefinitionSet,
+): JsonObject {
+  const responses = { 200: { description: 'OK', schema: schemas.refer(answer) }, 401: { description: 'Unauthorized' } };
+  return { description, produces: [...produces], schemes: ['https'], tags: [tag], operationId: id, responses };
 }
 
 function pathParameters(path: string): JsonObject[] {
@@ -57,12 +71,7 @@ const queryParameter = ({ name, type, description }: QueryParameter): JsonObject
 });
 
 function operationV2(operation: Operation, schemas: DefinitionSet): JsonObject {
-  const { body, patchTypes, parameters } = operation;
-  const produces = [
-    'application/json',
-    'application/yaml',
-    ...(operation.builtIn ? ['application/vnd.kubernetes.protobuf'] : []),
-  ];
+  const { body, parameters } = operation;
   const bodyParameter: JsonObject[] =
     body === undefined
       ? []
@@ -81,12 +90,8 @@ function operationV2(operation: Operation, schemas: DefinitionSet): JsonObject {
   responses['401'] = { description: 'Unauthorized' };
   return {
     description: operation.description,
-    consumes: [...(patchTypes ?? ['*/*'])],
-    produces: operation.produces
-      ? [...operation.produces]
-      : operation.stream
-        ? [...produces, 'application/json;stream=watch']
-        : produces,
+    consumes: [...bodyTypesOf(operation)],
+    produces: [...mediaTypesOf(operation)],
     schemes: ['https'],
     tags: [operation.tag],
     operationId: operation.id,

@@ -2,9 +2,10 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { DefinitionSet } from './definition-set.ts';
-import { apiResourceListShape } from './discovery-shapes.ts';
-import { goGroupVersion, type Operation, operationsOf, prefixOf, tagOf } from './operations.ts';
+import { bodyTypesOf, mediaTypesOf, type Operation, operationsOf } from './operations.ts';
 import { PRETTY, type QueryParameter } from './parameters.ts';
+import { type RootOperation, resourcesOperation } from './root-operations.ts';
+import { watchOperations } from './watch-operations.ts';
 
 export interface DocumentInfo {
   readonly title: string;
@@ -18,9 +19,10 @@ export function documentV3(definitions: readonly ResourceDefinition[], info: Doc
   const schemas = new DefinitionSet('v3');
   const paths: JsonObject = {};
   const first = definitions[0];
-  if (first !== undefined) paths[`${prefixOf(first)}/`] = { get: resourcesOperation(first, schemas) };
+  if (first?.builtIn) Object.assign(paths, rootPath(resourcesOperation(first), schemas));
   for (const definition of definitions) {
-    for (const operation of operationsOf(definition)) {
+    const operations = operationsOf(definition);
+    for (const operation of [...operations, ...watchOperations(definition, operations)]) {
       const item = (paths[operation.path] ??= { parameters: pathParameters(operation.path) }) as JsonObject;
       item[operation.method] = operationV3(operation, schemas);
     }
@@ -28,21 +30,10 @@ export function documentV3(definitions: readonly ResourceDefinition[], info: Doc
   return wholeDocument(info, paths, schemas);
 }
 
-/** A document of a single GET that answers a named shape: `/api/`, `/apis/`, `/apis/<group>/`. */
-export function getterV3(
-  path: string,
-  what: { readonly id: string; readonly tag: string; readonly description: string; readonly answer: Schema },
-  info: DocumentInfo,
-): JsonObject {
+/** Returns the document of a path above the group versions, such as `/apis/`. */
+export function rootDocumentV3(operation: RootOperation, info: DocumentInfo): JsonObject {
   const schemas = new DefinitionSet('v3');
-  const { id, tag, description, answer } = what;
-  const get = {
-    tags: [tag],
-    description,
-    operationId: id,
-    responses: responses([200], contents(answer, mediaTypes(true, false), schemas)),
-  };
-  return wholeDocument(info, { [path]: { get } }, schemas);
+  return wholeDocument(info, rootPath(operation, schemas), schemas);
 }
 
 function wholeDocument(info: DocumentInfo, paths: JsonObject, schemas: DefinitionSet): JsonObject {
@@ -53,13 +44,9 @@ function wholeDocument(info: DocumentInfo, paths: JsonObject, schemas: Definitio
   return { openapi: '3.0.0', info: { ...info }, paths, components };
 }
 
-function resourcesOperation(first: ResourceDefinition, schemas: DefinitionSet): JsonObject {
-  return {
-    tags: [tagOf(first)],
-    description: 'get available resources',
-    operationId: `get${goGroupVersion(first)}APIResources`,
-    responses: responses([200], contents(apiResourceListShape, mediaTypes(true, false), schemas)),
-  };
+function rootPath({ path, id, tag, description, answer, produces }: RootOperation, schemas: DefinitionSet): JsonObject {
+  const content = contents(answer, produces, schemas);
+  return { [path]: { get: { tags: [tag], description, operationId: id, responses: responses([200], content) } } };
 }
 
 function pathParameters(path: string): JsonObject[] {
@@ -88,19 +75,16 @@ const queryParameter = ({ name, type, description }: QueryParameter): JsonObject
 });
 
 function operationV3(operation: Operation, schemas: DefinitionSet): JsonObject {
-  const { body, patchTypes } = operation;
+  const { body } = operation;
   const json: JsonObject = { tags: [operation.tag], description: operation.description, operationId: operation.id };
   if (operation.parameters.length > 0) json['parameters'] = operation.parameters.map(queryParameter);
   if (body !== undefined) {
     json['requestBody'] = {
-      content: contents(body.schema, patchTypes ?? ['*/*'], schemas),
+      content: contents(body.schema, bodyTypesOf(operation), schemas),
       ...(body.required ? { required: true } : {}),
     };
   }
-  json['responses'] = responses(
-    operation.codes,
-    contents(operation.answer, operation.produces ?? mediaTypes(operation.builtIn, operation.stream), schemas),
-  );
+  json['responses'] = responses(operation.codes, contents(operation.answer, mediaTypesOf(operation), schemas));
   json['x-kubernetes-action'] = operation.action;
   json['x-kubernetes-group-version-kind'] = { ...operation.kind };
   return json;
@@ -111,11 +95,6 @@ function responses(codes: readonly number[], content: JsonObject): JsonObject {
   for (const code of codes) json[String(code)] = { description: CODES[code] ?? '', content };
   json['401'] = { description: 'Unauthorized' };
   return json;
-}
-
-function mediaTypes(builtIn: boolean, stream: boolean): readonly string[] {
-  const plain = ['application/json', 'application/yaml', ...(builtIn ? ['application/vnd.kubernetes.protobuf'] : [])];
-  return stream ? [...plain, 'application/json;stream=watch'] : plain;
 }
 
 function contents(schema: Schema, types: readonly string[], schemas: DefinitionSet): JsonObject {

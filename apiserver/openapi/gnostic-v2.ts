@@ -52,6 +52,7 @@ const schemaContents: Contents = fields(
     items: [23, wrapped(1, schema)],
     allOf: [24, (number, json, writer) => messages(schemaContents)(number, json, writer)],
     properties: [25, wrapped(1, named(schema))],
+    example: [30, any],
   },
   31,
 );

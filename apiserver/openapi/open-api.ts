@@ -6,12 +6,11 @@ import type { Catalog } from '../registry/catalog.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { readJson, writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject } from '../scheme/json.ts';
-import { apiGroupListShape, apiGroupShape, apiVersionsShape } from './discovery-shapes.ts';
 import { documentV2 } from './document-v2.ts';
-import { type DocumentInfo, documentV3, getterV3 } from './document-v3.ts';
+import { type DocumentInfo, documentV3, rootDocumentV3 } from './document-v3.ts';
 import { encodeV2 } from './gnostic-v2.ts';
 import { encodeV3 } from './gnostic-v3.ts';
-import { goGroupVersion } from './operations.ts';
+import { rootOperations } from './root-operations.ts';
 
 export interface OpenApiRequest {
   /** Below /openapi: `/openapi/v2`, `/openapi/v3`, `/openapi/v3/apis/apps/v1`. */
@@ -166,28 +165,14 @@ function sourcesOf(
   info: DocumentInfo,
 ): Map<string, readonly ResourceDefinition[] | JsonObject> {
   const sources = new Map<string, ResourceDefinition[] | JsonObject>();
-  const getter = (
-    path: string,
-    id: string,
-    tag: string,
-    description: string,
-    answer: Parameters<typeof getterV3>[1]['answer'],
-  ): JsonObject => getterV3(path, { id, tag, description, answer }, info);
-  sources.set('api', getter('/api/', 'getCoreAPIVersions', 'core', 'get available API versions', apiVersionsShape));
-  sources.set('apis', getter('/apis/', 'getAPIVersions', 'apis', 'get available API versions', apiGroupListShape));
+  for (const operation of rootOperations(definitions))
+    sources.set(operation.path.slice(1, -1), rootDocumentV3(operation, info));
   for (const definition of definitions) {
     const { group, version } = definition;
     const name = group === '' ? `api/${version}` : `apis/${group}/${version}`;
     const known = sources.get(name);
     if (Array.isArray(known)) known.push(definition);
     else sources.set(name, [definition]);
-    if (group === '' || sources.has(`apis/${group}`)) continue;
-    const id = goGroupVersion({ group, version: '' });
-    const tag = id.slice(0, 1).toLowerCase() + id.slice(1);
-    sources.set(
-      `apis/${group}`,
-      getter(`/apis/${group}/`, `get${id}APIGroup`, tag, 'get information of a group', apiGroupShape),
-    );
   }
   return sources;
 }
@@ -203,14 +188,14 @@ const tagOf = (content: Buffer | string): string =>
 const schemaTags = new WeakMap<object, string>();
 
 /**
- * The ETag of a document that only custom resources are in, told from what it is made of. Every server tells the same.
+ * The ETag of a document that only custom resources are in, computed from its inputs. It is equal on all servers.
  */
 function customTag(definitions: readonly ResourceDefinition[], info: DocumentInfo): string | undefined {
   if (definitions.some(({ builtIn }) => builtIn)) return undefined;
-  const facts = definitions.map(({ schema, strategy: _s, columns: _c, fieldSelectors: _f, converter: _o, ...rest }) => {
+  const facts = definitions.map(({ schema, strategy: _s, columns: _c, fieldSelectors, converter: _o, ...rest }) => {
     let tag = schemaTags.get(schema);
-    if (tag === undefined) schemaTags.set(schema, (tag = tagOf(writeJson(schema))));
-    return [rest, tag];
+    if (tag === undefined) schemaTags.set(schema, (tag = tagOf(writeJson(schema.published?.('v3') ?? schema))));
+    return [rest, Object.keys(fieldSelectors), tag];
   });
   return tagOf(writeJson([info, facts]));
 }

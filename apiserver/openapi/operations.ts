@@ -5,7 +5,17 @@ import { publishedKinds } from './kinds.ts';
 import { PARAMETERS, type QueryParameter } from './parameters.ts';
 
 export type Method = 'get' | 'put' | 'post' | 'delete' | 'patch' | 'options' | 'head';
-export type Action = 'list' | 'get' | 'post' | 'put' | 'patch' | 'delete' | 'deletecollection' | 'connect';
+export type Action =
+  | 'list'
+  | 'get'
+  | 'post'
+  | 'put'
+  | 'patch'
+  | 'delete'
+  | 'deletecollection'
+  | 'connect'
+  | 'watch'
+  | 'watchlist';
 
 /** One operation, before it is written down in either version of OpenAPI. */
 export interface Operation {
@@ -50,6 +60,18 @@ export function operationsOf(definition: ResourceDefinition): readonly Operation
   return operations;
 }
 
+/** Returns the media types of an operation's response. */
+export function mediaTypesOf({ produces, builtIn, stream }: Operation): readonly string[] {
+  if (produces !== undefined) return produces;
+  const protobuf = 'application/vnd.kubernetes.protobuf';
+  const streams = stream ? ['application/json;stream=watch', `${protobuf};stream=watch`] : [];
+  return ['application/json', 'application/yaml', ...(builtIn ? [protobuf] : []), ...streams];
+}
+
+/** Returns the media types of an operation's request body. */
+export const bodyTypesOf = ({ patchTypes, builtIn }: Operation): readonly string[] =>
+  patchTypes ?? (builtIn ? ['*/*'] : ['application/json', 'application/yaml']);
+
 interface Site {
   readonly definition: ResourceDefinition;
   readonly scope: string;
@@ -92,7 +114,7 @@ function listOperation(site: Site, path: string): Operation {
     parameters: PARAMETERS.list,
     answer: publishedKinds(definition).list,
     codes: [200],
-    stream: definition.verbs.includes('watch'),
+    stream: definition.builtIn,
   };
 }
 
@@ -150,7 +172,7 @@ function itemOperations(site: Site, path: string): Operation[] {
       description: `delete ${article(definition.kind)} ${definition.kind}`,
       parameters: PARAMETERS.delete,
       body: { schema: deleteOptions, required: false },
-      answer: status,
+      answer: definition.strategy.returnsDeleted ? common.schema : status,
       codes: [200, 202],
     });
   }
@@ -221,7 +243,8 @@ function subresourceOperations(site: Site, path: string, subresource: Subresourc
     suffix: capital(subresource.name),
     what: `${subresource.name} of the specified ${definition.kind}`,
   };
-  const { group, version, kind } = subresource.kind ?? definition;
+  // kube-apiserver labels all operations of a custom resource with its own kind.
+  const { group, version, kind } = (definition.builtIn ? subresource.kind : undefined) ?? definition;
   if (subresource.connect !== undefined)
     return connectOperations(site, path, { connect: subresource.connect, subject, kind: { group, version, kind } });
   return subresource.verbs.map((verb) => ({

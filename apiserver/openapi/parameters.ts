@@ -26,6 +26,11 @@ const limit = count('limit', 'Most objects in one answer.');
 const continueToken = text('continue', 'Token of the previous page.');
 const timeoutSeconds = count('timeoutSeconds', 'Ends the call after this many seconds.');
 const sendInitialEvents = flag('sendInitialEvents', 'Begin a watch with the present state and a bookmark.');
+const shardSelector = text('shardSelector', 'Needs an alpha feature, and is ignored.');
+const ignoreReadError = flag(
+  'ignoreStoreReadErrorWithClusterBreakingPotential',
+  'Needs an alpha feature, and is ignored.',
+);
 
 export const PRETTY: QueryParameter = text('pretty', 'true: the answer is indented.');
 
@@ -39,6 +44,7 @@ export const PARAMETERS = {
     resourceVersion,
     resourceVersionMatch,
     sendInitialEvents,
+    shardSelector,
     timeoutSeconds,
     flag('watch', 'Stream changes instead of listing.'),
   ],
@@ -53,6 +59,7 @@ export const PARAMETERS = {
   delete: [
     dryRun,
     count('gracePeriodSeconds', 'Seconds until the object goes; 0 is at once.'),
+    ignoreReadError,
     flag('orphanDependents', 'Deprecated: use propagationPolicy.'),
     text('propagationPolicy', 'What becomes of dependents: Orphan, Background or Foreground.'),
   ],
@@ -61,6 +68,7 @@ export const PARAMETERS = {
     dryRun,
     fieldSelector,
     count('gracePeriodSeconds', 'Seconds until the objects go; 0 is at once.'),
+    ignoreReadError,
     labelSelector,
     limit,
     flag('orphanDependents', 'Deprecated: use propagationPolicy.'),
@@ -68,6 +76,7 @@ export const PARAMETERS = {
     resourceVersion,
     resourceVersionMatch,
     sendInitialEvents,
+    shardSelector,
     timeoutSeconds,
   ],
 } as const satisfies Record<string, readonly QueryParameter[]>;

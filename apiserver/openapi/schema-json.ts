@@ -1,6 +1,7 @@
 import type { JsonObject } from '../scheme/json.ts';
 import { objectMeta } from '../scheme/meta-v1.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
+import { unionsOf } from './unions.ts';
 
 export type Dialect = 'v2' | 'v3';
 
@@ -22,7 +23,7 @@ export function definitionJson(definition: Schema, dialect: Dialect, refer: Refe
   if (definition.groupVersionKinds !== undefined) {
     json['x-kubernetes-group-version-kind'] = definition.groupVersionKinds.map((gvk) => ({ ...gvk }));
   }
-  return json;
+  return { ...json, ...unionsOf(definition.name ?? '') };
 }
 
 /** A schema at its place: a reference when the shape has a name. */

@@ -8,8 +8,7 @@ function facts(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(facts);
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value).filter(
-    // Unions are published for readers: no client looks at them.
-    ([name, inner]) => !(name === 'description' && typeof inner === 'string') && name !== 'x-kubernetes-unions',
+    ([name, inner]) => !(name === 'description' && typeof inner === 'string'),
   );
   const rest = Object.fromEntries(entries.map(([name, inner]) => [name, facts(inner)]));
   // With a sentence of its own a reference is wrapped in allOf; whether there is one is no fact.
@@ -25,9 +24,9 @@ for (const [name, file] of DOCUMENTS) {
     const ours = json(openApi, `/openapi/v3/${name}`)['components']?.['schemas'] as Node;
     const real = (kubernetesJson('openapi', 'v3', file) as Node)['components']?.['schemas'] as Node;
     for (const [schema, definition] of Object.entries(ours)) {
-      // DeleteOptions carries the group versions of everything that the real server serves; TokenReviewSpec.token has
-      // no published default there.
-      if (/\.(DeleteOptions|TokenReviewSpec)$/.test(schema)) continue;
+      // DeleteOptions and WatchEvent carry the group versions of everything that the real server serves;
+      // TokenReviewSpec.token has no published default there.
+      if (/\.(DeleteOptions|WatchEvent|TokenReviewSpec)$/.test(schema)) continue;
       assert.deepEqual(facts(definition), facts(real[schema]), schema);
     }
   });
@@ -60,7 +59,7 @@ test('v2: every definition is, but for its sentences, the real server’s', { sk
   const ours = json(openApi, '/openapi/v2')['definitions'] as Node;
   const real = (kubernetesJson('openapi', 'openapi_v2.json') as Node)['definitions'] as Node;
   for (const [name, definition] of Object.entries(ours)) {
-    if (/\.DeleteOptions$/.test(name)) continue;
+    if (/\.(DeleteOptions|WatchEvent)$/.test(name)) continue;
     assert.deepEqual(facts(definition), facts(real[name]), name);
   }
 });
