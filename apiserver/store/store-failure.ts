@@ -1,4 +1,5 @@
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
+import { statusOf } from '../../client/status.ts';
 import { ApiError, expired, type GroupResource, internalError, timeout } from '../errors.ts';
 
 /** The attempted operation, for the text. */
@@ -86,6 +87,9 @@ export const WATCH_EXPIRED = 'The resourceVersion for the provided watch is too 
 /** The Status of a store's refusal; anything that is not a StoreError is passed through. */
 export function storeFailure(error: unknown, attempt: Attempt): unknown {
   if (!(error instanceof StoreError)) return error;
+  // A store in this process gives only a code. Runbooks and alerts look for etcd's text.
+  const { text } = statusOf(error);
+  const message = error.message === error.code ? text : error.message;
   switch (TREATMENT[error.code]) {
     case 'expired':
       return expired('The resourceVersion for the provided list is too old.');
@@ -94,14 +98,13 @@ export function storeFailure(error: unknown, attempt: Attempt): unknown {
     case 'deadline':
       return timeout('request did not complete within requested timeout - context deadline exceeded', 0);
     case 'too-large':
-      return new ApiError(413, 'RequestEntityTooLarge', `Request entity too large: ${error.message}`);
+      return new ApiError(413, 'RequestEntityTooLarge', `Request entity too large: ${message}`);
     case 'again':
-      return attempt.write
-        ? internalError(`the store did not confirm the write: ${error.message}`)
-        : serverTimeout(attempt);
+      return attempt.write ? internalError(`the store did not confirm the write: ${message}`) : serverTimeout(attempt);
     case 'full':
+      return internalError(text);
     case 'broken':
-      return internalError(error.message);
+      return internalError(message);
   }
 }
 
