@@ -1,63 +1,89 @@
+import { Counter, Gauge, Registry } from 'prom-client';
 import type { Endpoint } from '../filters/exchange.ts';
-import { type Reply, textReply } from '../handlers/reply.ts';
+import { bytesReply, type Reply, textReply } from '../handlers/reply.ts';
 
-/** One thing that must be well. */
+/** One named health check. */
 export interface HealthCheck {
   readonly name: string;
-  /** Rejects (or answers a text) when it is not. */
+  /** Rejects, or resolves to the reason, when the check fails. */
   check(): Promise<undefined | string>;
 }
 
 export interface HealthChecks {
-  /** The process works at all: /livez, /healthz. */
+  /** The checks of /livez and /healthz. */
   readonly live: readonly HealthCheck[];
-  /** It should be given requests: /readyz has these and the live ones. */
+  /** The checks that /readyz has in addition to those. */
   readonly ready: readonly HealthCheck[];
 }
 
 const PATHS = /^\/(healthz|livez|readyz)(?:\/(.+))?$/;
-
-/** Answers /healthz, /livez and /readyz. Texts as apiserver pkg/server/healthz. */
-export const health =
-  (checks: HealthChecks): Endpoint =>
-  ({ info, query }) =>
-    answer(info.path, query, checks);
-
-async function answer(path: string, query: URLSearchParams, checks: HealthChecks): Promise<Reply | undefined> {
-  const match = PATHS.exec(path);
-  if (match === null) return undefined;
-  const endpoint = match[1] as string;
-  const all = endpoint === 'readyz' ? [...checks.live, ...checks.ready] : checks.live;
-  if (match[2] !== undefined) return one(all.find(({ name }) => name === match[2]));
-  const excluded = new Set(query.getAll('exclude').flatMap((text) => text.split(',')));
-  const results = await Promise.all(
-    all.map(async (check): Promise<Result> => {
-      const { name } = check;
-      return excluded.has(name) ? { name, problem: EXCLUDED } : { name, problem: await problemOf(check) };
-    }),
-  );
-  const known = new Set(all.map(({ name }) => name));
-  const lines = results.map(({ name, problem }) => lineOf(name, problem));
-  const unknown = [...excluded].filter((name) => !known.has(name));
-  if (unknown.length > 0)
-    lines.push(
-      `warn: some health checks cannot be excluded: no matches for ${unknown.map((n) => `"${n}"`).join(', ')}`,
-    );
-  const failed = results.some(({ problem }) => problem !== undefined && problem !== EXCLUDED);
-  if (failed) return textReply(500, `${lines.join('\n')}\n${endpoint} check failed\n`, NO_CACHE);
-  if (!query.has('verbose')) return textReply(200, 'ok', NO_CACHE);
-  return textReply(200, `${lines.join('\n')}\n${endpoint} check passed\n`, NO_CACHE);
-}
-
-interface Result {
-  readonly name: string;
-  readonly problem: string | undefined | typeof EXCLUDED;
-}
-
-const EXCLUDED: unique symbol = Symbol('excluded');
 const NO_CACHE = { 'cache-control': 'no-cache, private' };
 
-async function one(check: HealthCheck | undefined): Promise<Reply> {
+/** Answers /healthz, /livez, /readyz, each of their checks, and /metrics/slis. Source: apiserver pkg/server/healthz. */
+export function health({ live, ready }: HealthChecks): Endpoint {
+  const { registry, observe } = indicators();
+  return async ({ info: { path }, query }) => {
+    if (path === '/metrics/slis') return bytesReply(200, registry.contentType, await registry.metrics());
+    const [, type, name] = PATHS.exec(path) ?? [];
+    if (type === undefined) return undefined;
+    const checks = type === 'readyz' ? [...live, ...ready] : live;
+    if (name !== undefined) return answerOne(checks.find((check) => check.name === name));
+    return answerAll(checks, { type, query, observe });
+  };
+}
+
+type Observe = (labels: { readonly name: string; readonly type: string }, isHealthy: boolean) => void;
+
+/** The service level indicators: the latest result of each check, and how often it had each result. */
+function indicators(): { readonly registry: Registry; readonly observe: Observe } {
+  const registry = new Registry();
+  const latest = new Gauge({
+    name: 'kubernetes_healthcheck',
+    help: 'Whether a health check passed when it last ran.',
+    labelNames: ['name', 'type'],
+    registers: [registry],
+  });
+  const total = new Counter({
+    name: 'kubernetes_healthchecks_total',
+    help: 'Runs of a health check, by result.',
+    labelNames: ['name', 'status', 'type'],
+    registers: [registry],
+  });
+  const observe: Observe = ({ name, type }, isHealthy) => {
+    latest.set({ name, type }, Number(isHealthy));
+    total.inc({ name, status: isHealthy ? 'success' : 'error', type });
+  };
+  return { registry, observe };
+}
+
+async function answerAll(
+  checks: readonly HealthCheck[],
+  { type, query, observe }: { readonly type: string; readonly query: URLSearchParams; readonly observe: Observe },
+): Promise<Reply> {
+  const excluded = new Set(query.getAll('exclude').flatMap((text) => text.split(',')));
+  const lines = await Promise.all(
+    checks.map(async (check) => {
+      const { name } = check;
+      if (excluded.delete(name)) return `[+]${name} excluded: ok`;
+      const isHealthy = (await problemOf(check)) === undefined;
+      observe({ name, type }, isHealthy);
+      // Anonymous users may read this, so the reason is only shown at the path of the check.
+      return isHealthy ? `[+]${name} ok` : `[-]${name} failed: reason withheld`;
+    }),
+  );
+  const failed = lines.some((line) => line.startsWith('[-]'));
+  if (!failed && !query.has('verbose')) return textReply(200, 'ok', NO_CACHE);
+  const unknown = [...excluded].sort().map((name) => JSON.stringify(name));
+  if (unknown.length > 0)
+    lines.push(`warn: some health checks cannot be excluded: no matches for ${unknown.join(',')}`);
+  return textReply(
+    failed ? 500 : 200,
+    `${lines.join('\n')}\n${type} check ${failed ? 'failed' : 'passed'}\n`,
+    NO_CACHE,
+  );
+}
+
+async function answerOne(check: HealthCheck | undefined): Promise<Reply> {
   if (check === undefined) return textReply(404, '404 page not found\n');
   const problem = await problemOf(check);
   return problem === undefined
@@ -71,10 +97,4 @@ async function problemOf(check: HealthCheck): Promise<string | undefined> {
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
-}
-
-function lineOf(name: string, problem: string | undefined | typeof EXCLUDED): string {
-  if (problem === EXCLUDED) return `[+]${name} excluded: ok`;
-  // Users that may only read health do not get the reason.
-  return problem === undefined ? `[+]${name} ok` : `[-]${name} failed: reason withheld`;
 }
