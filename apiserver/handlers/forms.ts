@@ -7,7 +7,7 @@ import { writeJson } from '../scheme/exact-json.ts';
 import type { Json, JsonObject } from '../scheme/json.ts';
 import { bodyStart, metadataSpan } from '../store/served-bytes.ts';
 import type { OutputForm } from './negotiation.ts';
-import { type IncludeObject, type MetaVersion, tableHead, tableRow } from './table.ts';
+import { type IncludeObject, type MetaVersion, partialMetadata, tableHead, tableRow } from './table.ts';
 
 export interface ListMeta {
   /** Absent: the objects have no history. */
@@ -46,6 +46,7 @@ export interface ObjectForm {
   bookmark(resourceVersion: number, annotations: JsonObject | undefined): Buffer;
 }
 
+/** Returns the form that was negotiated. */
 export function formFor(
   definition: ResourceDefinition,
   output: OutputForm,
@@ -56,10 +57,10 @@ export function formFor(
     case undefined:
       return plainForm(definition);
     case 'Table':
-      return tableForm(definition, output.metaVersion, includeObject, clock);
+      return tableForm(definition, { metaVersion: output.metaVersion, includeObject, clock }, tableHead(definition));
     case 'PartialObjectMetadata':
     case 'PartialObjectMetadataList':
-      return partialForm(output.metaVersion);
+      return partialForm(definition, output.metaVersion);
   }
 }
 
@@ -97,20 +98,25 @@ function plainForm(definition: ResourceDefinition): ObjectForm {
   };
 }
 
-function partialForm(metaVersion: string): ObjectForm {
+function partialForm(definition: ResourceDefinition, metaVersion: string): ObjectForm {
   const apiVersion = `meta.k8s.io/${metaVersion}`;
   const opening = Buffer.from(`${head('PartialObjectMetadata', apiVersion)}"metadata":`);
   const closing = Buffer.from('}');
-  const item = ({ bytes }: CachedObject): Item => ({ before: opening, bytes, ...metadataSpan(bytes), after: closing });
+  const makesItems = definition.internalAnnotations !== undefined;
+  const item = (object: CachedObject): Item => {
+    if (!makesItems) return { before: opening, bytes: object.bytes, ...metadataSpan(object.bytes), after: closing };
+    const metadata = Buffer.from(writeJson(partialMetadata(definition, object.object())));
+    return { ...whole(metadata), before: opening, after: closing };
+  };
   return {
-    key: `partial ${metaVersion}`,
+    key: `partial ${metaVersion} ${makesItems}`,
     object: (object) => {
       const { before, bytes, start, end, after } = item(object);
       return Buffer.concat([before, bytes.subarray(start, end), after]);
     },
     listHead: (meta) => `${head('PartialObjectMetadataList', apiVersion)}"metadata":${JSON.stringify(meta)},"items":[`,
     item,
-    makesItems: false,
+    makesItems,
     listTail: ']}\n',
     nullWhenEmpty: true,
     bookmark: (resourceVersion, annotations) =>
@@ -118,14 +124,20 @@ function partialForm(metaVersion: string): ObjectForm {
   };
 }
 
-function tableForm(
+interface TableOptions {
+  readonly metaVersion: MetaVersion;
+  readonly includeObject: IncludeObject;
+  readonly clock: Clock;
+}
+
+/** Returns the form of a Table whose columnDefinitions are `definitions`. */
+export function tableForm(
   definition: ResourceDefinition,
-  metaVersion: MetaVersion,
-  includeObject: IncludeObject,
-  clock: Clock,
+  { metaVersion, includeObject, clock }: TableOptions,
+  definitions: readonly JsonObject[] | null,
 ): ObjectForm {
   const apiVersion = `meta.k8s.io/${metaVersion}`;
-  const columns = JSON.stringify(tableHead(definition));
+  const columns = JSON.stringify(definitions);
   const listHead = (meta: ListMeta): string =>
     `${head('Table', apiVersion)}"metadata":${JSON.stringify(meta)},"columnDefinitions":${columns},"rows":[`;
   const row = (object: CachedObject): Buffer => {
@@ -151,7 +163,7 @@ function tableForm(
         ...(annotations ? { annotations } : {}),
       };
       const object: Json = { kind: 'PartialObjectMetadata', apiVersion, metadata };
-      const rows = [{ cells: tableHead(definition).map(() => ''), object }];
+      const rows = [{ cells: tableHead(definition).map(({ type }) => (type === 'integer' ? 0 : '')), object }];
       return Buffer.from(`${listHead({ resourceVersion: String(resourceVersion) })}${JSON.stringify(rows).slice(1)}}`);
     },
   };

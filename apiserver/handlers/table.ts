@@ -38,13 +38,20 @@ export function tableRow(definition: ResourceDefinition, object: KubeObject, opt
   const cells = definition.columns.map((column) => cellOf(column, object, options.nowMs));
   const conditions = definition.rowConditions?.(object) ?? [];
   const row: JsonObject = { cells, ...(conditions.length === 0 ? {} : { conditions: [...conditions] }) };
-  if (options.includeObject === 'None') return row;
+  if (options.includeObject === 'None') return { ...row, object: null };
   if (options.includeObject === 'Object') return { ...row, object };
   const apiVersion = `meta.k8s.io/${options.metaVersion}`;
-  return { ...row, object: { kind: 'PartialObjectMetadata', apiVersion, metadata: rowMetadata(definition, object) } };
+  return {
+    ...row,
+    object: { kind: 'PartialObjectMetadata', apiVersion, metadata: partialMetadata(definition, object) },
+  };
 }
 
-function rowMetadata({ internalAnnotations = [] }: ResourceDefinition, { metadata = {} }: KubeObject): JsonObject {
+/** Returns the metadata of an object as a PartialObjectMetadata has it. */
+export function partialMetadata(
+  { internalAnnotations = [] }: ResourceDefinition,
+  { metadata = {} }: KubeObject,
+): JsonObject {
   const { annotations, ...others } = metadata;
   if (!isObject(annotations) || !internalAnnotations.some((name) => name in annotations)) return metadata;
   const left = Object.entries(annotations).filter(([name]) => !internalAnnotations.includes(name));

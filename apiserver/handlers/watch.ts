@@ -1,7 +1,7 @@
 import type { Random } from '../../base/random.ts';
 import { badRequest } from '../errors.ts';
 import { parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
-import { formFor } from './forms.ts';
+import { formFor, tableForm } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { freshen } from './list.ts';
 import { parseListOptions, validateListOptions, watchStart } from './list-options.ts';
@@ -9,7 +9,8 @@ import { PROTOBUF, protobufEvents } from './protobuf.ts';
 import type { Reply } from './reply.ts';
 import { outputOf, placeOf, type ResourceCall, schemaOf } from './resource-call.ts';
 import { select } from './selection.ts';
-import { includeObjectOf } from './table.ts';
+import { includeObjectOf, tableHead } from './table.ts';
+import { withColumnsOnce } from './table-watch.ts';
 import { jsonEvents } from './watch-events.ts';
 import { Watcher } from './watcher.ts';
 
@@ -23,7 +24,10 @@ export async function watch(call: ResourceCall): Promise<Reply> {
   validateListOptions(options);
   const start = watchStart(options);
   const selection = select(definition, placeOf(call).namespace, options);
-  const objects = formFor(definition, output, includeObject, deps.clock);
+  const isTable = output.as === 'Table';
+  const objects = isTable
+    ? tableForm(definition, { metaVersion: output.metaVersion, includeObject, clock: deps.clock }, null)
+    : formFor(definition, output, includeObject, deps.clock);
   const isBinary = output.mediaType === PROTOBUF;
   // A revision that is not there yet is waited for, and refused, before the stream begins.
   if (typeof start.atLeast === 'number') await freshen(deps.registry.cache(definition), start.atLeast);
@@ -47,7 +51,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
           ...(onBegun === undefined ? {} : { onBegun }),
           onSent: (events) => deps.countWatchEvents(definition, events),
         },
-        sink,
+        isTable ? withColumnsOnce(sink, tableHead(definition)) : sink,
       ).run(),
   };
 }

@@ -13,6 +13,7 @@ import { HTTP_LIMITS } from '../limits.ts';
 import { writeReply } from '../write-reply.ts';
 import { handshakeKey, isWebSocketRequest, type Protocols, protocolsOf } from './handshake.ts';
 import { WEBSOCKET_LIMITS } from './limits.ts';
+import { logProtocols, logSink } from './log-sink.ts';
 import { eventSink } from './watch-sink.ts';
 
 export interface UpgradeOptions {
@@ -24,7 +25,7 @@ export interface UpgradeOptions {
 }
 
 /**
- * Serves requests that ask for a WebSocket: a watch gets one, a connection to a container or a proxied server goes on
+ * Serves requests that ask for a WebSocket: a watch or a log gets one, a connection to a container or a proxied server goes on
  * to there, everything else is answered as if nothing had been asked. Requests for other upgrades are served as plain
  * HTTP/1.1.
  */
@@ -67,8 +68,11 @@ async function exchange(
   if (gone.aborted) return;
   if (reply.type !== 'stream' || isConnection(request) || protocols === undefined)
     return answer(request, socket, reply, gone);
-  const key = handshakeKey(request.headers, protocols);
-  if (key === undefined) {
+  const { 'content-type': contentType, ...others } = reply.headers;
+  const isLog = contentType === 'text/plain';
+  const names = isLog ? logProtocols(protocols.names) : protocols.names;
+  const key = names && handshakeKey(request.headers, { ...protocols, names });
+  if (names === undefined || key === undefined) {
     const refusal = errorReply(badRequest('the request for a WebSocket is malformed'), request.headers.accept);
     return answer(
       request,
@@ -77,19 +81,18 @@ async function exchange(
       gone,
     );
   }
-  const { 'content-type': contentType, ...others } = reply.headers;
   const webSocket = acceptWebSocket(socket, {
     key,
     head,
-    headers: { ...others, 'sec-websocket-protocol': protocols.names },
+    headers: { ...others, 'sec-websocket-protocol': names },
     maxMessageBytes: WEBSOCKET_LIMITS.maxMessageBytes,
     highWaterBytes: HTTP_LIMITS.writeHighWaterBytes,
     keepAlive: { intervalMs: WEBSOCKET_LIMITS.pingIntervalMs, timeoutMs: WEBSOCKET_LIMITS.pongTimeoutMs },
-    // A watch ignores messages from the client. Source: wsstream.IgnoreReceives.
+    // Messages from the client are ignored. Source: wsstream.IgnoreReceives.
     onMessage: () => undefined,
   });
   if (webSocket === undefined) return;
-  await reply.run(eventSink(webSocket, String(contentType)));
+  await reply.run(isLog ? logSink(webSocket, names[0]) : eventSink(webSocket, String(contentType)));
   webSocket.close();
 }
 

@@ -307,6 +307,8 @@ describe('watches', { timeout: 20_000 }, () => {
     const row = await table.next();
     assert.equal(row.object.kind, 'Table');
     assert.equal(row.object.rows[0].cells[0], 'formed');
+    await api.call('POST', MAPS, map('formed-later'));
+    assert.deepEqual([row.object.columnDefinitions.length, (await table.next()).object.columnDefinitions], [3, null]);
     const partial = await meta.next();
     assert.equal(partial.object.kind, 'PartialObjectMetadata');
     assert.equal(partial.object.data, undefined);
