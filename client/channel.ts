@@ -120,9 +120,7 @@ export class Channel {
     const socket = open(this.target);
     this.#socket = socket;
     socket.setNoDelay(true);
-    socket.setTimeout(CLIENT_LIMITS.connectTimeoutMs, () =>
-      socket.destroy(new Error('the connection was not made in time')),
-    );
+    socket.setTimeout(CLIENT_LIMITS.connectTimeoutMs, () => socket.destroy(new Error('the connection timed out')));
     const onError = (error: Error): void => {
       this.#lastProblem = error.message;
     };

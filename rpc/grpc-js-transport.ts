@@ -19,7 +19,7 @@ import { RPC_LIMITS } from './limits.ts';
 import type { MethodMetrics } from './method-counts.ts';
 import type { CallContext, MethodHandler, ResponseStream } from './service.ts';
 
-/** What the three kinds of calls have in common. */
+/** The properties that the three kinds of calls share. */
 interface Call {
   readonly cancelled: boolean;
   readonly metadata: Metadata;

@@ -6,7 +6,7 @@ import type { ConnectionOptions } from './connection-options.ts';
 import { wireStatusOf } from './errors.ts';
 import type { RpcMetrics } from './metrics.ts';
 
-/** What every transport needs besides the methods it serves. */
+/** The dependencies of every transport, besides its handlers. */
 export interface GrpcTransportOptions {
   readonly metrics: RpcMetrics;
   readonly logger: Logger;

@@ -129,7 +129,7 @@ function connected<S extends Socket>(
       socket.destroy();
       reject(toNetworkError(error, address));
     };
-    const onTimeout = (): void => fail(new NetworkError('TIMEOUT', address, 'no connection in time'));
+    const onTimeout = (): void => fail(new NetworkError('TIMEOUT', address, 'the connection timed out'));
     timeout.addEventListener('abort', onTimeout);
     if (timeout.aborted) onTimeout();
     socket.once('error', fail);

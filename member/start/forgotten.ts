@@ -35,7 +35,7 @@ export function forgottenText(
     const names = whole.map(nameOf).join(' and ');
     return `${who}, as are those of so many others that the cluster has no majority any more: no new cluster is founded over the data that ${names} still has. Put the data of the others back; or restore all of them from a backup (keelson snapshot restore); or start ${names} with --force-new-cluster, and then run on each of the others: ${rebuildCommand(config, urlsOf(whole))}`;
   }
-  return `${who}: it does not remember what it has voted and acknowledged, so it must not take part. Put its data back, or let a new member take its place. On this machine: ${rebuildCommand(config, urlsOf(whole))}`;
+  return `${who}: it has lost its votes and acknowledged entries, so it must not rejoin. Put its data back, or let a new member take its place. On this machine: ${rebuildCommand(config, urlsOf(whole))}`;
 }
 
 /** Explains why a member restored from a backup cannot join a cluster that has run since that backup. */
@@ -44,7 +44,7 @@ export function restoredAloneText(
   { self, members }: { readonly self: bigint; readonly members: readonly Member[] },
 ): string {
   const urls = urlsOf(members.filter(({ ID }) => ID !== self));
-  return `member ${hex(self)} ("${config.name}") was restored from a backup, but its cluster has run since then: it does not remember what it has voted and acknowledged, so it must not take part. Stop and restore all members, or let a new member take its place. On this machine: ${rebuildCommand(config, urls)}`;
+  return `member ${hex(self)} ("${config.name}") was restored from a backup, but its cluster has run since then: it has lost its votes and acknowledged entries, so it must not rejoin. Stop and restore all members, or let a new member take its place. On this machine: ${rebuildCommand(config, urls)}`;
 }
 
 /** Reports whether a member has run in this cluster. It publishes its client URLs as soon as there is a leader. */

@@ -38,7 +38,7 @@ export async function initialCheck(
   );
   const comparison = compareHashes(self, others, machine.conf().voters);
   io.observer?.fact(comparisonFact(revision, comparison));
-  if (comparison.isOutvoted) return `its rows up to revision ${revision} are not those of the majority`;
+  if (comparison.isOutvoted) return `its rows up to revision ${revision} differ from those of the majority`;
   if (comparison.differing.length === 0) return undefined;
   throw new StoreError(
     'CORRUPT',

@@ -7,7 +7,7 @@ export class MemberRemovedError extends StoreError {
   constructor(dataDir: string) {
     super(
       'MEMBER_NOT_FOUND',
-      `this member has been removed from its cluster for good; to join again, add it again (member add) and start it with an empty data directory: ${dataDir} belongs to the removed member`,
+      `this member has been removed from its cluster for good; to rejoin, add it again (member add) and start it with an empty data directory: ${dataDir} belongs to the removed member`,
     );
   }
 }

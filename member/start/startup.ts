@@ -341,7 +341,7 @@ async function whyNotToTrust(
   state: OpenedState & { readonly identity: MemberMetadata },
 ): Promise<string | undefined> {
   const { identity, machine, backends } = state;
-  if (isAccused(machine, identity.memberId)) return 'a majority of the members has another state';
+  if (isAccused(machine, identity.memberId)) return 'a majority of the members has a different state';
   if (config.corruptChecks?.initial !== true || config.forceNewCluster === true) return undefined;
   try {
     return await initialCheck(config, io, { identity, machine, backend: backends.backend });

@@ -16,7 +16,7 @@ import { PingPolicy } from './ping-policy.ts';
 import { parseRequestHead } from './request-head.ts';
 import { refuse } from './responses.ts';
 
-/** What all connections of a transport share. */
+/** The state that all connections of a transport share. */
 export interface Shared {
   readonly sessions: SessionGroup;
   readonly routes: ReadonlyMap<string, Route>;

@@ -124,7 +124,7 @@ async function loadBinding(): Promise<Binding> {
     throw new DiskError(
       'IO',
       '@harperfast/rocksdb-js',
-      `RocksDB's program library for ${system} cannot be loaded; "npm install" brings it (docs/decisions/rocksdb.md): ${error}`,
+      `RocksDB's native library for ${system} cannot be loaded; "npm install" installs it (docs/decisions/rocksdb.md): ${error}`,
     );
   }
 }

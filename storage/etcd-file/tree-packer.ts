@@ -63,7 +63,7 @@ export class TreePacker {
 
   #level(height: number): Level {
     const level = this.#levels[height];
-    assert(level !== undefined, 'levels are made one above the other');
+    assert(level !== undefined, 'the level must exist');
     return level;
   }
 }

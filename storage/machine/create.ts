@@ -245,7 +245,7 @@ export class ReplicatedMachine implements Machine {
     const change = decodeConfChange(entry.data);
     const refusal = opened.type === 'command' ? checkCommand(this.#state, opened.identity, opened.body) : undefined;
     let effect: Effect;
-    if (change === undefined) effect = notUnderstood('no change of configuration');
+    if (change === undefined) effect = notUnderstood('the configuration change is malformed');
     else if (opened.type === 'unknown') effect = notUnderstood(opened.reason);
     else if (refusal !== undefined) effect = { outcome: { type: 'error', error: refusal } };
     else effect = applyConfChange(this.#state, change, opened.type === 'command' ? opened.body : undefined);

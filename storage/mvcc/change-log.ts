@@ -4,7 +4,7 @@ import { MVCC_LIMITS } from './limits.ts';
 
 const CHUNK = MVCC_LIMITS.changeChunk;
 
-/** What a change did to its key. */
+/** The effect of a change on its key. */
 export type ChangeKind = 'update' | 'create' | 'delete';
 const KINDS: readonly ChangeKind[] = ['update', 'create', 'delete'];
 const KIND_BITS = 4;

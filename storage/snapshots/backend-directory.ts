@@ -207,7 +207,7 @@ export class BackendDirectory {
       } catch (error) {
         const found = await readPointer(this.#disk, this.#dir).catch(() => undefined);
         if (found?.number !== former.number)
-          throw new DiskError('IO', this.#dir, `which backend is in force? ${error}`);
+          throw new DiskError('IO', this.#dir, `cannot determine the current backend: ${error}`);
         this.#copy = copy;
         return false;
       }

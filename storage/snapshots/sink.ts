@@ -7,7 +7,7 @@ import { SnapshotError } from './snapshot-error.ts';
 /** Receives the rows of an incoming snapshot. It is not used until the whole snapshot is verified. */
 export interface SnapshotTarget {
   write(rows: readonly BackendOp[]): Promise<void>;
-  /** Removes what was written. */
+  /** Discards the written rows. */
   abandon(): Promise<void>;
 }
 
@@ -119,11 +119,11 @@ export class SnapshotSink<T extends SnapshotTarget> {
     if (parser.header === undefined) return;
     const { clusterId, meta } = parser.header;
     if (clusterId !== this.#clusterId) {
-      const detail = `it is of cluster ${clusterId.toString(16)}, not of ${this.#clusterId.toString(16)}`;
+      const detail = `it belongs to cluster ${clusterId.toString(16)}, not to ${this.#clusterId.toString(16)}`;
       throw new SnapshotError('WRONG_CLUSTER', NAME, detail);
     }
     const encode = (of: SnapshotMeta): Buffer => encodeHeader({ clusterId, meta: of }).bytes;
     if (!encode(meta).equals(encode(announced)))
-      throw new SnapshotError('CORRUPT', NAME, `it is at index ${meta.index}, announced was ${announced.index}`);
+      throw new SnapshotError('CORRUPT', NAME, `it is at index ${meta.index}, but was announced at ${announced.index}`);
   }
 }

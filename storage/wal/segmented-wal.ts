@@ -151,7 +151,7 @@ export class SegmentedWal implements Wal {
     }
     const isFull =
       this.#queuedBytes + bodyBytes > WAL_LIMITS.maxQueuedBytes || this.#queue.length >= WAL_LIMITS.maxQueuedAppends;
-    if (isFull) return new WalError('QUEUE_FULL', `${this.#queue.length} appends wait for the disk`);
+    if (isFull) return new WalError('QUEUE_FULL', `${this.#queue.length} appends are waiting for the disk`);
     if (!this.#tail.accepts(records.entries ?? [], records.snapshot)) {
       const [first] = records.entries ?? [];
       return new WalError(

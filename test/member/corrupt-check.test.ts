@@ -59,7 +59,7 @@ test(
     await cluster.start(damaged);
     const rebuilt = cluster.facts.get(damaged)?.find((fact) => fact.type === 'rebuilt');
     assert.ok(rebuilt?.type === 'rebuilt');
-    assert.match(rebuilt.reason, /not those of the majority/);
+    assert.match(rebuilt.reason, /differ from those of the majority/);
     const all = { ...EMPTY_RANGE_REQUEST, key: '\0', rangeEnd: '\0', countOnly: true };
     assert.equal((await cluster.client(damaged).range(all)).count, KEYS);
     await assertTakesPart(cluster, damaged);

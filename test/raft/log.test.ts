@@ -179,7 +179,7 @@ test('a snapshot replaces everything, writes on their way included', () => {
   log.take([entry(21, 5)]);
   log.persisted(1);
   assert.equal(log.stable, 20);
-  assert.throws(() => log.restore(at(19), term(5)), /take back/);
+  assert.throws(() => log.restore(at(19), term(5)), /ahead of the commit index/);
 });
 
 test('what was found on disk must make sense', () => {

@@ -12,7 +12,7 @@ import type { Effect, State } from '../state.ts';
  * empty change.
  */
 export function applyAuth(state: State, { change }: AuthChange): Effect {
-  if (change === undefined) return failed(new StoreError('UNKNOWN', 'no change of users and roles'));
+  if (change === undefined) return failed(new StoreError('UNKNOWN', 'the auth change is empty'));
   const { auth } = state;
   switch (change.case) {
     case 'authenticate':

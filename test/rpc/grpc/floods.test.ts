@@ -147,7 +147,7 @@ suite('HTTP/2: floods', () => {
     }
     const refused = await client.wait(
       ({ type, flags, payload }) =>
-        type === HEADERS && (flags & Flag.END_STREAM) !== 0 && payload.includes('too many bytes of requests'),
+        type === HEADERS && (flags & Flag.END_STREAM) !== 0 && payload.includes('too many request bytes'),
     );
     assert.notEqual(refused, undefined);
     client.close();
