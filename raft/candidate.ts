@@ -41,13 +41,15 @@ function startPreVote(core: Core): void {
   core.enterTerm(core.term);
   core.role = 'pre-candidate';
   core.setLeader(NO_MEMBER);
-  const { id, log } = core;
+  for (const to of otherVoters(core)) requestPreVote(core, to);
+  recordVote(core, core.id, true);
+}
+
+/** Asks a voter whether it would vote for this member in the next term. */
+export function requestPreVote(core: Core, to: MemberId): void {
+  const { lastIndex, lastTerm } = core.log;
   const term = (core.term + 1) as Term;
-  for (const to of otherVoters(core)) {
-    const last = { lastIndex: log.lastIndex, lastTerm: log.lastTerm };
-    core.outbox.messages.push({ type: 'pre-vote', from: id, to, term, ...last, transfer: false });
-  }
-  recordVote(core, id, true);
+  core.outbox.messages.push({ type: 'pre-vote', from: core.id, to, term, lastIndex, lastTerm, transfer: false });
 }
 
 /**

@@ -29,6 +29,14 @@ export interface Leadership {
   readsSeen: number;
 }
 
+/** Evidence that the leader of the current term is gone (see leader-loss.ts). */
+export interface LeaderLoss {
+  readonly leader: MemberId;
+  /** The value of `electionElapsed` when the evidence arrived, and the ticks since then. */
+  readonly electionElapsed: number;
+  ticks: number;
+}
+
 /** The state that all roles of a member share. Each role is a set of functions over this state. */
 export class Core {
   readonly options: RaftOptions;
@@ -49,6 +57,8 @@ export class Core {
   /** Votes received in the current campaign. */
   readonly votes = new Map<MemberId, boolean>();
   receiver: SnapshotReceiver | undefined;
+  /** Set only while `leader` is NO_MEMBER. */
+  leaderLoss: LeaderLoss | undefined;
   /** Whether no client of this member is waiting for replicated entries. */
   unattended = false;
 
@@ -120,6 +130,7 @@ export class Core {
       this.term = term;
       this.vote = NO_MEMBER;
       this.receiver = undefined;
+      this.leaderLoss = undefined;
     }
     this.votes.clear();
     this.resetTimers();
@@ -132,6 +143,7 @@ export class Core {
   setLeader(leader: MemberId): void {
     if (leader === this.leader) return;
     this.leader = leader;
+    if (leader !== NO_MEMBER) this.leaderLoss = undefined;
     this.outbox.readsDropped.push(...this.forwardedReads.drain());
   }
 

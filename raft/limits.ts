@@ -22,6 +22,12 @@ export const RAFT_DEFAULTS = {
   snapshotChunkBytes: 512 * KIB,
 } as const satisfies Omit<RaftOptions, 'id' | 'seed'>;
 
+/**
+ * Heartbeat intervals after which evidence that the leader is gone expires; the first one may be partial. The followers
+ * of a killed leader get their evidence within milliseconds of each other.
+ */
+export const LEADER_LOSS_HEARTBEATS = 2;
+
 /** Overhead that is added to an entry's data length in every byte limit. */
 export const ENTRY_OVERHEAD_BYTES = 24;
 

@@ -15,6 +15,7 @@ import {
   stepDown,
   tickLeader,
 } from './leader.ts';
+import { onMemberGone, tickLeaderLoss } from './leader-loss.ts';
 import { assertOptions, MAX_APPLYING_BYTES, MAX_COMMITTED_BYTES_PER_READY } from './limits.ts';
 import { changeConfiguration, confStateOf } from './membership.ts';
 import { holdsBackReads, hurryReads, raceForReads } from './reading.ts';
@@ -101,6 +102,7 @@ class Node implements RaftNode {
       tickLeader(core, core.leadership);
       return;
     }
+    tickLeaderLoss(core);
     core.electionElapsed++;
     if (core.electionElapsed < core.electionTimeout || !core.isPromotable()) return;
     core.electionElapsed = 0;
@@ -242,6 +244,10 @@ class Node implements RaftNode {
 
   snapshotChecked(meta: SnapshotMeta, options: { readonly isWhole: boolean }): void {
     onSnapshotChecked(this.#touched, meta, options.isWhole);
+  }
+
+  reportGone(member: MemberId): void {
+    onMemberGone(this.#touched, member);
   }
 
   reportUnreachable(member: MemberId): void {

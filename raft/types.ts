@@ -302,6 +302,11 @@ export interface RaftNode {
   /** Reports that the transport recently failed to reach `member`. */
   reportUnreachable(member: MemberId): void;
   /**
+   * Reports evidence that the process of `member` has just exited. If it was the leader, an election starts at once.
+   * A wrong report is harmless (see leader-loss.ts).
+   */
+  reportGone(member: MemberId): void;
+  /**
    * Discards entries up to and including `index` (<= applied); a follower that needs them receives a snapshot. A leader
    * retains more for lagging followers, within `kept`. status().firstIndex shows the result.
    */

@@ -22,7 +22,7 @@ type Words = readonly string[];
  * | `join 4` | starts a member that knows nothing |
  * | `tick 1 [n]`, `tick all [n]` | time passes |
  * | `play n` | n times: the clocks of all members tick, and all messages are delivered |
- * | `campaign 1`, `propose 1 a b`, `read 1 7`, `transfer 1 2`, `stepdown 1`, `compact 1 5 [bytes kept]`, `unreachable 1 2` | calls of RaftNode |
+ * | `campaign 1`, `propose 1 a b`, `read 1 7`, `transfer 1 2`, `stepdown 1`, `compact 1 5 [bytes kept]`, `unreachable 1 2`, `gone 2 1` | calls of RaftNode |
  * | `unattended 3`, `attended 3` | no client waits there, or one does again |
  * | `flush 1` | what is held back leaves |
  * | `conf 1 [joint\|explicit] add=4 learner=5 remove=2`, `conf 1 leave` | proposes a membership change |
@@ -71,6 +71,7 @@ export class Script implements Scripted {
     attended: ([id]) => this.#with(id, (raft) => raft.setUnattended(false)),
     flush: ([id]) => this.#with(id, (raft) => raft.sendDeferred()),
     unreachable: ([id, other]) => this.#with(id, (raft) => raft.reportUnreachable(memberId(other))),
+    gone: ([id, other]) => this.#with(id, (raft) => raft.reportGone(memberId(other))),
     compact: ([id, index, bytes]) => this.#member(id).compact(Number(index) as Index, Number(bytes ?? 0)),
     deliver: ([link, count]) => this.#deliver(link, count, { trace: false }),
     trace: ([link, count]) => this.#deliver(link, count, { trace: true }),
