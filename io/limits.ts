@@ -15,6 +15,10 @@ export const IO_LIMITS = {
   handshakeTimeoutMs: 10_000,
   /** Handshakes under way at one listener; of more the oldest is ended. */
   maxHandshakes: 1024,
+  /** Connection attempts that check whether a process has exited, the timeout of each, and how long each stays open. */
+  exitProbes: 3,
+  exitProbeTimeoutMs: 1000,
+  exitProbeHoldMs: 50,
   /** Zeros are written in pieces of this size when a file's space is reserved. */
   allocateChunkBytes: 1024 * 1024,
   /** Passwords that wait for the thread that hashes them; one more is refused. */

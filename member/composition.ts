@@ -138,6 +138,10 @@ export function makePeers(context: MemberContext): Peers {
     isRemoved: (id) => member.machine.isMemberRemoved(id as MemberId),
     onMessage: (message) => events.onMessage(message),
     onUnreachable: (id) => context.raft.reportUnreachable(id),
+    onGone: (id) => {
+      context.raft.reportGone(id);
+      context.driver.schedule();
+    },
     onCall: (from, call) => answer(context, from as MemberId, call),
     onFact: (fact) => {
       events.fact(fact);
@@ -154,7 +158,10 @@ export function makePeers(context: MemberContext): Peers {
 function answer(context: MemberContext, from: MemberId, call: PeerQuestion): PeerResult | Promise<PeerResult> {
   const { member } = context;
   if (call.case === 'propose' || call.case === 'proposeAll')
-    return answerPropose(call, (proposal) => context.driver.append(proposal, from));
+    return answerPropose(call, {
+      term: context.raft.term,
+      append: (proposal) => context.driver.append(proposal, from),
+    });
   if (call.case !== 'founding') return answerPeer(member, call);
   return answerFounding(member, context.founding, { from, its: call.founding }).then((founding) => ({
     case: 'founding',
@@ -177,12 +184,14 @@ export function makeProposals(context: MemberContext): Proposals {
     connectedSinceMs: (id) => context.peers.connectedSinceMs(id),
     applyGap: () => context.raft.commit - context.replica.applied.index,
     append: (proposal) => context.driver.append(proposal),
-    forward: (leader, proposals, timeoutMs) =>
+    term: () => context.driver.role.term,
+    forward: (leader, proposals, { term, timeoutMs }) =>
       context.peers
-        .call(leader, proposeCall(proposals), timeoutMs)
+        .call(leader, proposeCall(proposals, term), timeoutMs)
         .then((result) => positionsOf(result, proposals.length)),
     onAsking: () => context.clientActivity.asked(),
     takesMany: (leader) => context.peers.revision(leader) > 0,
+    checksTerm: (leader) => context.peers.revision(leader) > 2,
     soon: member.io.soon ?? queueMicrotask,
   });
 }

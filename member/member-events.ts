@@ -97,7 +97,7 @@ export class MemberEvents {
     leases.applied(applied.leases);
     if (applied.auth !== undefined) context.tokens.applied(applied.auth, applied.index);
     context.watches.applied(applied, member.machine.compactRevision);
-    context.proposals.applied(applied);
+    context.proposals.applied(applied, entry.term);
     if (applied.outcome.type === 'member') this.#onMembers(applied.outcome.members);
     if (applied.outcome.type === 'alarm') this.onAlarms();
     if (applied.diverged !== undefined) this.fence(divergenceText(applied.diverged));

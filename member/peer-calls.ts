@@ -16,8 +16,14 @@ type Other = Exclude<PeerQuestion, { case: 'propose' | 'proposeAll' | 'founding'
 /**
  * Appends another member's proposals on the leader, consecutively and in one turn. Stops at the first that is dropped.
  */
-export function answerPropose(call: Propose, append: (proposal: ProposalData) => Position | undefined): PeerResult {
-  const proposals = call.case === 'propose' ? [call.propose] : call.proposeAll.proposals;
+export function answerPropose(
+  call: Propose,
+  leader: { readonly term: Term; readonly append: (proposal: ProposalData) => Position | undefined },
+): PeerResult {
+  const { append } = leader;
+  const sent = call.case === 'propose' ? { proposals: [call.propose], term: call.propose.term } : call.proposeAll;
+  // The sender proposes them again once its term has ended, so a call that arrives late must not be appended.
+  const proposals = sent.term === 0 || sent.term === leader.term ? sent.proposals : [];
   const kept = keptData(proposals);
   let first: Position | undefined;
   let taken = 0;
@@ -34,11 +40,11 @@ export function answerPropose(call: Propose, append: (proposal: ProposalData) =>
 }
 
 /** Builds the call that forwards proposals. A single proposal uses the form that all versions understand. */
-export function proposeCall(proposals: readonly ProposalData[]): Propose {
+export function proposeCall(proposals: readonly ProposalData[], term: Term): Propose {
   const wires = proposals.map(({ type, data }) => ({ type: typeToWire(type), data }));
   const [only] = wires;
-  if (only !== undefined && wires.length === 1) return { case: 'propose', propose: only };
-  return { case: 'proposeAll', proposeAll: { proposals: wires } };
+  if (only !== undefined && wires.length === 1) return { case: 'propose', propose: { ...only, term } };
+  return { case: 'proposeAll', proposeAll: { proposals: wires, term } };
 }
 
 /**

@@ -33,6 +33,12 @@ export const network: FaultKind = {
       return `nothing reaches ${leader.name}`;
     },
     (world, prng) => {
+      const { name } = world.leader ?? prng.pick(world.present);
+      const others = world.present.filter((other) => other.name !== name && prng.chance(0.7));
+      for (const other of others) world.network.refuseBetween(name, other.name);
+      return `${name} seems dead to ${others.map((other) => other.name).join(' ') || 'no member'}`;
+    },
+    (world, prng) => {
       const loss = prng.unit() * 0.03;
       world.network.setLoss(loss);
       return `loss ${loss.toFixed(3)}`;

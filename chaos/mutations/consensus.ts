@@ -17,6 +17,34 @@ export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
     replace:
       '(voter) => leadership.progress.get(voter)?.deferred ? log.lastIndex : (leadership.progress.get(voter)?.match ?? 0))',
   }),
+  planted('killed-leader-unnoticed', {
+    story: 'fast failover: the followers of a killed leader wait for their election timeout',
+    profile: 'failover',
+    file: 'raft/leader-loss.js',
+    find: 'core.leader !== member ||',
+    replace: 'true ||',
+  }),
+  planted('one-broken-link-deposes', {
+    story: 'fast failover: the evidence of one follower overrides the leader lease of the others',
+    profile: 'failover',
+    file: 'raft/leader-loss.js',
+    find: 'campaign(core, { transfer: false });',
+    replace: 'campaign(core, { transfer: true });',
+  }),
+  planted('evidence-never-expires', {
+    story: 'fast failover: links that fail one after the other add up to a quorum',
+    profile: 'failover',
+    file: 'raft/leader-loss.js',
+    find: '++loss.ticks < LEADER_LOSS_HEARTBEATS * core.options.heartbeatTicks',
+    replace: 'true',
+  }),
+  planted('retried-within-its-term', {
+    story: 'a command is proposed again although the leader of its term may still commit it',
+    profile: 'failover',
+    file: 'member/clients/proposals.js',
+    find: 'pending.isBoundToTerm && pending.term < term',
+    replace: 'pending.isBoundToTerm',
+  }),
   planted('votes-twice', {
     story: 'Raft paper §5.2: one vote in a term',
     profile: 'figure-eight',

@@ -3,6 +3,7 @@ import { apiServers } from './api-servers.ts';
 import { blackouts } from './blackouts.ts';
 import { deposed } from './deposed.ts';
 import { emptiedDisks } from './emptied-disks.ts';
+import { failover } from './failover.ts';
 import { farApart } from './far-apart.ts';
 import { figureEight } from './figure-eight.ts';
 import { leases } from './leases.ts';
@@ -25,6 +26,7 @@ export const PROFILES = {
   blackouts,
   deposed,
   'emptied-disks': emptiedDisks,
+  failover,
   'far-apart': farApart,
   'figure-eight': figureEight,
   leases,

@@ -17,6 +17,7 @@ export const PROFILE_NAMES = [
   'slow-watchers',
   'snapshots',
   'unattended',
+  'failover',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

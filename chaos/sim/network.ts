@@ -66,6 +66,8 @@ export class SimNetwork {
   readonly #links = new Set<Link>();
   /** Ways that are cut, `from>to`. */
   readonly #cuts = new Set<string>();
+  /** Pairs of hosts between which a firewall refuses connections, `from>to`. */
+  readonly #refusing = new Set<string>();
   readonly #paused = new Set<string>();
   /** Milliseconds that a way takes longer, by `from>to`. */
   readonly #slow = new Map<string, number>();
@@ -114,6 +116,18 @@ export class SimNetwork {
     this.cut(rest, group);
   }
 
+  /** Resets the connections between two hosts. New ones succeed. */
+  resetBetween(a: string, b: string): void {
+    for (const link of [...this.#links])
+      if (link.hosts.includes(a) && link.hosts.includes(b)) this.#reset(link, 'connection reset');
+  }
+
+  /** Resets the connections between two hosts and refuses new ones, so that each sees the other as a dead process. */
+  refuseBetween(a: string, b: string): void {
+    this.#refusing.add(`${a}>${b}`).add(`${b}>${a}`);
+    this.resetBetween(a, b);
+  }
+
   /** From now on. */
   setMessageFaults(faults: MessageFaults): void {
     this.#messageFaults = faults;
@@ -123,6 +137,7 @@ export class SimNetwork {
   heal(): void {
     this.#messageFaults = NO_MESSAGE_FAULTS;
     this.#cuts.clear();
+    this.#refusing.clear();
     this.#slow.clear();
     this.#moveAll();
   }
@@ -190,6 +205,7 @@ export class SimNetwork {
       await this.#clock.sleep(timeoutMs - (this.#clock.nowMs() - startMs));
       throw new NetworkError('TIMEOUT', address, `no connection within ${timeoutMs} ms`);
     }
+    if (this.#refusing.has(`${host}>${target}`)) throw new NetworkError('REFUSED', address, 'rejected by a firewall');
     if (listener === undefined) throw new NetworkError('REFUSED', address, 'no listener has this address');
     const link = this.#link(host, listener.host, address);
     listener.accept(link.ends[1]);

@@ -1,4 +1,4 @@
-import type { Index } from '../../base/brand.ts';
+import type { Index, Term } from '../../base/brand.ts';
 import type { Entry } from '../../raft/types.ts';
 import type { Applied } from '../../storage/machine/machine.ts';
 import type { Deadline } from './deadline.ts';
@@ -29,6 +29,10 @@ export class Pending implements Expiring {
   state: 'waiting' | 'asking' | 'placed' = 'waiting';
   /** The log index at which a leader appended it. Valid only while `placed`. */
   index = 0 as Index;
+  /** The term in which it was last sent or appended; 0 before that. */
+  term = 0 as Term;
+  /** Whether it is certainly lost if an entry of a later term is applied first. */
+  isBoundToTerm = false;
   /** The next placed command in the same slot of the index table. */
   sibling: Pending | undefined;
 
@@ -143,9 +147,9 @@ export class PendingCommands {
     }
   }
 
-  /** Discards the placements up to `index`. */
-  forgetPlaced(index: Index): void {
-    this.#replaceAll((pending) => pending.index > index);
+  /** Removes the matching commands from the index table. */
+  forgetPlaced(matches: (pending: Pending) => boolean): void {
+    this.#replaceAll((pending) => !matches(pending));
   }
 
   clear(): void {

@@ -29,6 +29,8 @@ export interface ProposalsOptions {
   /** The first command id. Different members, and different runs of one member, must not share any. */
   readonly firstId: bigint;
   readonly leader: () => { readonly id: MemberId; readonly electedMs: number };
+  /** Returns the term in which `leader` leads. */
+  readonly term: () => Term;
   readonly isSelf: (member: MemberId) => boolean;
   readonly connectedSinceMs: (member: MemberId) => number | undefined;
   /** Returns the number of committed entries waiting to be applied. */
@@ -42,12 +44,14 @@ export interface ProposalsOptions {
   readonly forward: (
     leader: MemberId,
     proposals: readonly ProposalData[],
-    timeoutMs: number,
+    options: { readonly term: Term; readonly timeoutMs: number },
   ) => Promise<readonly (Position | undefined)[]>;
   /** Called when client commands are forwarded to the leader. */
   readonly onAsking: () => void;
   /** Reports whether the leader supports batched proposals. */
   readonly takesMany: (leader: MemberId) => boolean;
+  /** Reports whether the leader drops proposals that were sent in another term. */
+  readonly checksTerm: (leader: MemberId) => boolean;
   /** Schedules `run` after the inputs that are already available have been processed. */
   readonly soon: (run: () => void) => void;
 }
@@ -60,8 +64,9 @@ export interface ProposeOptions extends CommandOptions {
 
 /**
  * Tracks the commands of this member's clients until they are applied. A command is proposed again only if it
- * definitely cannot commit: it was never sent, the leader rejected it, or another entry was committed at its index. A
- * command is therefore applied at most once, and a leader change costs most clients a delay rather than an error.
+ * definitely cannot commit: it was never sent, the leader rejected it, another entry was committed at its index, or an
+ * entry of a later term was committed first. A command is therefore applied at most once, and a leader change costs
+ * clients a delay rather than an error.
  */
 export class Proposals {
   readonly #options: ProposalsOptions;
@@ -71,6 +76,7 @@ export class Proposals {
   /** Commands to be forwarded to the leader in the next batch. */
   #outgoing: Pending[] = [];
   #failedCount = 0;
+  #appliedTerm = 0 as Term;
   /** Keeps the hidden class alive; see docs/decisions/hidden-classes.md. */
   latest: Pending | undefined;
 
@@ -109,20 +115,35 @@ export class Proposals {
   }
 
   /** Called when an entry is applied. Resolves its caller, and retries commands that the entry displaced. */
-  applied(applied: Applied): void {
+  applied(applied: Applied, term: Term): void {
     const answered = this.#pending.get(applied.commandId);
     if (answered !== undefined) {
       this.#over(answered);
       answered.resolve(applied);
     }
     this.#pending.takePlaced(applied.index, this.#overtaken);
+    if (term > this.#appliedTerm) this.#retryEarlierTerms(term);
+  }
+
+  /** Terms never decrease along a log, so a command of an earlier term that is not applied by now never will be. */
+  #retryEarlierTerms(term: Term): void {
+    this.#appliedTerm = term;
+    const isLost = (pending: Pending): boolean => pending.isBoundToTerm && pending.term < term;
+    const lost = [...this.#pending.values()].filter(isLost);
+    if (lost.length === 0) return;
+    this.#pending.forgetPlaced(isLost);
+    for (const pending of lost) this.#retry(pending);
+    this.leaderChanged();
   }
 
   /**
-   * Called when a snapshot skips the entries up to `index`. Commands placed there have an unknown outcome and time out.
+   * Called when a snapshot skips the entries up to `index`. Commands that may be among them have an unknown outcome
+   * and time out.
    */
   skipped(index: Index): void {
-    this.#pending.forgetPlaced(index);
+    this.#pending.forgetPlaced((pending) => pending.index <= index);
+    for (const pending of this.#pending.values())
+      if (pending.state !== 'placed' || pending.index <= index) pending.isBoundToTerm = false;
   }
 
   /** Called when a new leader is known. Retries the waiting commands. */
@@ -171,8 +192,10 @@ export class Proposals {
     const { leader, isSelf, append } = this.#options;
     const to = leader().id;
     if (to === NO_MEMBER) this.#retry(pending);
-    else if (isSelf(to)) this.#place(pending, append(pending.proposal));
-    else this.#forwardSoon(pending);
+    else if (isSelf(to)) {
+      pending.isBoundToTerm = true;
+      this.#place(pending, append(pending.proposal));
+    } else this.#forwardSoon(pending);
   }
 
   /** Queues a command for the leader. The commands of one turn share one request and one response. */
@@ -193,18 +216,24 @@ export class Proposals {
   }
 
   #forward(batch: readonly Pending[], to: MemberId): void {
-    const { clock, forward, onAsking } = this.#options;
+    const { clock, forward, onAsking, checksTerm } = this.#options;
     if (batch.some(({ isAsked }) => isAsked)) onAsking();
+    const [term, isBoundToTerm] = [this.#options.term(), checksTerm(to)];
     let deadlineMs = 0;
-    for (const pending of batch) deadlineMs = Math.max(deadlineMs, pending.deadlineMs);
+    for (const pending of batch) {
+      deadlineMs = Math.max(deadlineMs, pending.deadlineMs);
+      pending.term = term;
+      pending.isBoundToTerm = isBoundToTerm;
+    }
     const proposals = batch.map(({ proposal }) => proposal);
-    forward(to, proposals, deadlineMs - clock.nowMs()).then(
+    // A command that was retried in a later term meanwhile no longer depends on this response.
+    forward(to, proposals, { term, timeoutMs: deadlineMs - clock.nowMs() }).then(
       (positions) => {
-        for (const [i, pending] of batch.entries()) this.#place(pending, positions[i]);
+        for (const [i, pending] of batch.entries()) if (pending.term === term) this.#place(pending, positions[i]);
       },
       (error: unknown) => {
-        // After any other error the leader may have them, so wait for their outcome or the deadline.
-        if (error instanceof NotSentError) for (const pending of batch) this.#retry(pending);
+        // After any other error the leader may have them, so wait for their outcome, a later term or the deadline.
+        if (error instanceof NotSentError) for (const pending of batch) if (pending.term === term) this.#retry(pending);
       },
     );
   }
@@ -216,12 +245,15 @@ export class Proposals {
     }
     if (!this.#pending.has(pending)) return;
     pending.state = 'placed';
+    pending.term = position.term;
     this.#pending.place(pending, position.index);
   }
 
   #retry(pending: Pending): void {
     if (!this.#pending.has(pending)) return;
     pending.state = 'waiting';
+    pending.term = 0 as Term;
+    pending.isBoundToTerm = false;
     this.#cancelRetry ??= this.#options.clock.after(MEMBER_LIMITS.proposeRetryMs, () => {
       this.#cancelRetry = undefined;
       this.leaderChanged();

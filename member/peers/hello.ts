@@ -10,7 +10,7 @@ export const PEER_PROTOCOL_VERSION = 1;
  * The newest compatible extension that this program supports. Peers use the lower of their revisions (proto/peer.proto,
  * protocol_revision).
  */
-export const PEER_PROTOCOL_REVISION = 2;
+export const PEER_PROTOCOL_REVISION = 3;
 
 /** The identity that a member announces when it connects. */
 export interface PeerIdentity {

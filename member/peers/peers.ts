@@ -2,6 +2,7 @@ import type { MemberId } from '../../base/brand.ts';
 import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock, Network } from '../../io/interfaces.ts';
+import { hasExited } from '../../io/process-exit.ts';
 import { encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import type { Message } from '../../raft/types.ts';
 import { PEER_LIMITS } from '../limits.ts';
@@ -48,6 +49,8 @@ export interface PeersOptions {
   readonly isRemoved: (member: bigint) => boolean;
   readonly onMessage: (message: Message) => void;
   readonly onUnreachable: (member: MemberId) => void;
+  /** Called when the connection to a member has closed and its port refuses new ones. */
+  readonly onGone: (member: MemberId) => void;
   /** Handles a call from another member. A StoreError is returned to the caller. */
   readonly onCall: (from: bigint, call: PeerQuestion) => PeerResult | Promise<PeerResult>;
   readonly onFact: (fact: PeerFact) => void;
@@ -232,7 +235,10 @@ export class Peers {
         if (frame?.case === 'answer') calls.answer(frame.answer);
         else if (frame?.case === 'hello') this.#heard(frame.hello);
       },
-      onDown: () => calls.failAll(),
+      onDown: (brokenAddress) => {
+        calls.failAll();
+        if (brokenAddress !== undefined) void this.#checkExit(id, brokenAddress);
+      },
       reportsFacts: true,
     });
     const bulk = this.#makeLink(id, route, { onAnswer: () => undefined, onDown: () => undefined, reportsFacts: false });
@@ -244,17 +250,22 @@ export class Peers {
     route: Route,
     handlers: {
       readonly onAnswer: (frame: PeerFrame['frame']) => void;
-      readonly onDown: () => void;
+      /** `brokenAddress` is set if the link was open. */
+      readonly onDown: (brokenAddress: string | undefined) => void;
       readonly reportsFacts: boolean;
     },
   ): PeerLink {
     const { network, clock, random, self, onUnreachable, onFact } = this.#options;
     let down = false;
+    let address: string | undefined;
     return new PeerLink({
       network,
       clock,
       random,
-      address: () => nextAddress(route),
+      address: () => {
+        address = nextAddress(route);
+        return address;
+      },
       hello: () => helloTo(self, id),
       refusal: (hello) => this.#refusal(id, hello),
       onFrame: handlers.onAnswer,
@@ -263,12 +274,16 @@ export class Peers {
         if (handlers.reportsFacts) onFact({ type: 'connected', peer: id, roundTripMs });
       },
       onDown: (reason, wasOpen) => {
-        handlers.onDown();
+        handlers.onDown(wasOpen ? address : undefined);
         if (wasOpen) onUnreachable(id);
         if (handlers.reportsFacts && !down) onFact({ type: 'disconnected', peer: id, reason, wasConnected: wasOpen });
         down = true;
       },
     });
+  }
+
+  async #checkExit(id: MemberId, address: string): Promise<void> {
+    if ((await hasExited(this.#options, address)) && !this.#closed) this.#options.onGone(id);
   }
 
   #refusal(id: MemberId, hello: PeerHello): string | undefined {

@@ -1626,8 +1626,9 @@ export function readPeerCallError(r: Reader): PeerCallError {
 export interface PeerPropose {
   readonly type: number;
   readonly data: Uint8Array;
+  readonly term: number;
 }
-export const EMPTY_PEER_PROPOSE: PeerPropose = { type: 0, data: EMPTY_BYTES };
+export const EMPTY_PEER_PROPOSE: PeerPropose = { type: 0, data: EMPTY_BYTES, term: 0 };
 export function encodePeerPropose(message: PeerPropose): Uint8Array {
   return encode(message, writePeerPropose);
 }
@@ -1637,11 +1638,13 @@ export function decodePeerPropose(bytes: Uint8Array): PeerPropose {
 export function writePeerPropose(w: Writer, m: PeerPropose): void {
   if (m.type !== 0) w.int32(8, m.type);
   if (m.data.length !== 0) w.bytes(18, m.data);
+  if (m.term !== 0) w.uint64(24, m.term);
 }
-const KNOWN_PEER_PROPOSE: ReadonlySet<number> = new Set([1, 2]);
+const KNOWN_PEER_PROPOSE: ReadonlySet<number> = new Set([1, 2, 3]);
 export function readPeerPropose(r: Reader): PeerPropose {
   let type = 0;
   let data: Uint8Array = EMPTY_BYTES;
+  let term = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -1650,11 +1653,14 @@ export function readPeerPropose(r: Reader): PeerPropose {
       case 18:
         data = r.bytes();
         break;
+      case 24:
+        term = r.uint64();
+        break;
       default:
         r.skip(tag, 'PeerPropose', KNOWN_PEER_PROPOSE);
     }
   }
-  return { type, data };
+  return { type, data, term };
 }
 
 export interface PeerProposed {
@@ -1699,8 +1705,9 @@ export function readPeerProposed(r: Reader): PeerProposed {
 
 export interface PeerProposeAll {
   readonly proposals: readonly RaftProposal[];
+  readonly term: number;
 }
-export const EMPTY_PEER_PROPOSE_ALL: PeerProposeAll = { proposals: [] };
+export const EMPTY_PEER_PROPOSE_ALL: PeerProposeAll = { proposals: [], term: 0 };
 export function encodePeerProposeAll(message: PeerProposeAll): Uint8Array {
   return encode(message, writePeerProposeAll);
 }
@@ -1713,10 +1720,12 @@ export function writePeerProposeAll(w: Writer, m: PeerProposeAll): void {
     writeRaftProposal(w, item);
     w.close(start);
   }
+  if (m.term !== 0) w.uint64(16, m.term);
 }
-const KNOWN_PEER_PROPOSE_ALL: ReadonlySet<number> = new Set([1]);
+const KNOWN_PEER_PROPOSE_ALL: ReadonlySet<number> = new Set([1, 2]);
 export function readPeerProposeAll(r: Reader): PeerProposeAll {
   const proposals: RaftProposal[] = [];
+  let term = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -1725,11 +1734,14 @@ export function readPeerProposeAll(r: Reader): PeerProposeAll {
         r.leave(outer);
         break;
       }
+      case 16:
+        term = r.uint64();
+        break;
       default:
         r.skip(tag, 'PeerProposeAll', KNOWN_PEER_PROPOSE_ALL);
     }
   }
-  return { proposals };
+  return { proposals, term };
 }
 
 export interface PeerProposedAll {

@@ -69,7 +69,7 @@ test('pending commands are found by id and by index as in two maps, however many
           assert.deepEqual(new Set(taken(commands, one.index)), new Set(expected));
           for (const each of expected) placed.delete(each);
         } else if (one.do === 'forget') {
-          commands.forgetPlaced(one.index as Index);
+          commands.forgetPlaced(({ index }) => index <= one.index);
           for (const each of [...placed]) if (each.index <= one.index) placed.delete(each);
         }
         assert.equal(commands.size, byId.size);

@@ -85,7 +85,7 @@ for (const [format, isNew] of [
     };
     serveConnection(connection, options);
     say(framed(0, encoded({ case: 'hello', hello: helloTo(identity(2n, format), 1n) })));
-    const call = { case: 'propose', propose: { type: 0, data: utf8Bytes('x') } } as const;
+    const call = { case: 'propose', propose: { type: 0, data: utf8Bytes('x'), term: 0 } } as const;
     say(framed(isNew ? 1 : 0, encoded({ case: 'call', call: { id: 1, call } })));
     assert.deepEqual(frames.map(hasNewChecksum), [false, isNew]);
     const [answer] = new FrameReader(1000).read(frames[1] as Uint8Array);
@@ -111,6 +111,8 @@ test('proposals of one turn go to the leader together, and one by one to a leade
       },
       onAsking: () => undefined,
       takesMany: () => takesMany,
+      term: () => 1 as Term,
+      checksTerm: () => takesMany,
       soon: queueMicrotask,
     });
     const prng = new Prng(1);
