@@ -198,6 +198,8 @@ class Checker {
       found.map(({ form }) => form),
     );
     if (operands.some(({ kind }) => kind === 'literal')) this.literals.push(node);
+    // In cel-go one of the overloads of `[?]` for a value of unknown type has a result that is not optional.
+    if (node.name === '_[?_]' && types[0]?.kind === 'dyn') return DYN;
     return found.every(({ result }) => sameType(result, first.result)) ? first.result : DYN;
   }
 
@@ -215,6 +217,8 @@ class Checker {
     let common: Type | undefined;
     for (const [item, optional] of items) {
       const found = this.visit(item);
+      if (optional && !isOptional(found))
+        this.#wrong(item.at, `expected type '${typeText(optionalOf(found))}' but found '${typeText(found)}'`);
       const type = optional ? (found.element ?? DYN) : found;
       common = common === undefined ? type : joined(common, type);
     }
@@ -266,7 +270,9 @@ class Checker {
       case 'optMap':
         return optionalOf(result);
       case 'optFlatMap':
-        return result;
+        return isOptional(result)
+          ? result
+          : this.#wrong(node.at, unmatched('_?_:_', [BOOL, result, optionalOf(DYN)], false));
       case 'sortBy':
         return range;
     }
@@ -299,9 +305,13 @@ class Checker {
   }
 }
 
-const joined = (a: Type, b: Type): Type =>
-  a.kind === 'dyn' || b.kind === 'dyn' ? DYN : accepts(a, b, new Map()) ? a : accepts(b, a, new Map()) ? b : DYN;
+function joined(a: Type, b: Type): Type {
+  if (a === FREE || b === FREE) return a === FREE ? b : a;
+  if (a.kind === 'dyn' || b.kind === 'dyn') return DYN;
+  return accepts(a, b, new Map()) ? a : accepts(b, a, new Map()) ? b : DYN;
+}
 
+const isOptional = ({ kind }: Type): boolean => kind === 'optional' || kind === 'dyn';
 const isBool = ({ kind }: Type): boolean => kind === 'bool' || kind === 'dyn';
 const undeclared = (name: string): string => `undeclared reference to '${name}' (in container '')`;
 

@@ -130,7 +130,9 @@ export function validateValidation(
   if (expression.trim() === '') errors.push(fieldRequired(`${field}.expression`, 'expression is not specified'));
   errors.push(...validateExpression(expression, environment, ['bool'], { field: `${field}.expression` }));
   errors.push(
-    ...validateExpression(messageExpression, environment, ['string'], { field: `${field}.messageExpression` }),
+    ...validateExpression(messageExpression, withoutAuthorizer(environment), ['string'], {
+      field: `${field}.messageExpression`,
+    }),
   );
   if (messageExpression !== '' && messageExpression.trim() === '')
     errors.push(fieldInvalid(`${field}.messageExpression`, messageExpression, 'must be non-empty if specified'));
@@ -139,6 +141,11 @@ export function validateValidation(
   else if (/[\n\r]/.test(message.trim()))
     errors.push(fieldInvalid(`${field}.message`, message, 'must not contain line breaks'));
   return [...errors, ...oneOf(reason, REASONS, `${field}.reason`)];
+}
+
+function withoutAuthorizer(environment: Environment): Environment {
+  const { authorizer: _, 'authorizer.requestResource': __, ...variables } = environment.variables;
+  return { ...environment, variables };
 }
 
 const MOST_ANNOTATIONS = 20;
