@@ -1,10 +1,13 @@
-import { parseQuantity, type Quantity } from '../../scheme/quantity.ts';
+import { byName } from '../../scheme/lists.ts';
+import { formatQuantity, parseQuantity, type Quantity } from '../../scheme/quantity.ts';
+import type { ResourceClaim } from '../resource/resource-claim.ts';
 import type { PersistentVolumeClaim } from './persistent-volume-claim.ts';
 import type { Pod } from './pod.ts';
 import { amountsOfPod } from './pod-amounts.ts';
 import { qosClassOf } from './pod-qos.ts';
+import type { Container } from './pod-spec/containers.ts';
 import type { PodSpec } from './pod-spec/pod-spec.ts';
-import { type Amounts, isHugePage, isPodResource } from './pod-spec/resources.ts';
+import { type Amounts, isHugePage, isPodResource, parseAmounts } from './pod-spec/resources.ts';
 import type { PodAffinityTerm } from './pod-spec/scheduling.ts';
 import { isExtendedResource, isNativeResource } from './resource-names.ts';
 import type { ResourceQuota, ScopedResourceSelectorRequirement } from './resource-quota.ts';
@@ -30,7 +33,12 @@ const ALIASES = ['configmaps', 'resourcequotas', 'replicationcontrollers', 'secr
 
 /** `resource`: `pods`, `deployments.apps`. */
 export function quotaRulesOf(resource: string): QuotaRules<unknown> {
-  const rules = { pods: POD_RULES, persistentvolumeclaims: CLAIM_RULES, services: SERVICE_RULES }[resource];
+  const rules = {
+    pods: POD_RULES,
+    persistentvolumeclaims: CLAIM_RULES,
+    services: SERVICE_RULES,
+    'resourceclaims.resource.k8s.io': DEVICE_RULES,
+  }[resource];
   if (rules !== undefined) return rules as QuotaRules<unknown>;
   const names = [`count/${resource}`, ...(ALIASES.includes(resource) ? [resource] : [])];
   return { usage: () => new Map(names.map((name) => [name, ONE])), isBound: (name) => names.includes(name) };
@@ -63,7 +71,7 @@ const POD_RULES: QuotaRules<Pod> = {
     const counted = new Map([['count/pods', ONE]]);
     if (hasEnded(pod, nowMs)) return counted;
     const [requests, limits] = (['requests', 'limits'] as const).map((which) =>
-      amountsOfPod(pod.spec, which, { overhead: true }),
+      amountsOfPod(specInUse(pod), which, { overhead: true }),
     ) as [Amounts, Amounts];
     return new Map([...counted, ...computeUsage(requests, limits)]);
   },
@@ -88,6 +96,34 @@ const POD_RULES: QuotaRules<Pod> = {
     return missing.length === 0 ? undefined : `must specify ${missing.join('; ')}`;
   },
 };
+
+/** A container that is being resized counts with the larger of its desired and its actual resources. */
+function specInUse({ spec, status }: Pod): PodSpec {
+  const statuses = byName([...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])]);
+  if (statuses.size === 0) return spec;
+  const isInfeasible = status.conditions?.some(
+    ({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible',
+  );
+  const inUse = (container: Container): Container => {
+    const { resources: actual, allocatedResources } = statuses.get(container.name) ?? {};
+    if (actual === undefined) return container;
+    const desired = isInfeasible ? undefined : container.resources;
+    const requests = largestOfEach([desired?.requests, actual.requests, allocatedResources]);
+    return { ...container, resources: { requests, limits: largestOfEach([desired?.limits, actual.limits]) } };
+  };
+  return {
+    ...spec,
+    containers: (spec.containers ?? []).map(inUse),
+    initContainers: (spec.initContainers ?? []).map((one) => (one.restartPolicy === 'Always' ? inUse(one) : one)),
+  };
+}
+
+function largestOfEach(lists: readonly (Readonly<Record<string, string>> | undefined)[]): Record<string, string> {
+  const found = new Map<string, Quantity>();
+  for (const [name, amount] of lists.flatMap((list) => [...parseAmounts(list)]))
+    if (amount.nanos >= (found.get(name)?.nanos ?? 0n)) found.set(name, amount);
+  return Object.fromEntries([...found].map(([name, amount]) => [name, formatQuantity(amount)]));
+}
 
 function hasEnded({ metadata, status }: Pod, nowMs: number): boolean {
   if (status.phase === 'Failed' || status.phase === 'Succeeded') return true;
@@ -196,4 +232,26 @@ const SERVICE_RULES: QuotaRules<Service> = {
     ]);
   },
   isBound: (name) => SERVICE_BOUNDS.includes(name),
+};
+
+const DEVICES = '.deviceclass.resource.k8s.io/devices';
+const CLAIM_COUNT = 'count/resourceclaims.resource.k8s.io';
+/** A request for all devices counts as the most that a claim can be allocated. */
+const ALL_DEVICES = 32;
+
+const DEVICE_RULES: QuotaRules<ResourceClaim> = {
+  usage: ({ spec }) => {
+    const totals = new Map([[CLAIM_COUNT, 1]]);
+    for (const { exactly, firstAvailable } of spec.devices.requests ?? []) {
+      // Only one alternative is allocated, and it is not known which.
+      const worst = new Map<string, number>();
+      for (const { deviceClassName, allocationMode, count = 0 } of firstAvailable ?? (exactly ? [exactly] : [])) {
+        const name = `${deviceClassName}${DEVICES}`;
+        worst.set(name, Math.max(worst.get(name) ?? 0, allocationMode === 'All' ? ALL_DEVICES : Number(count)));
+      }
+      for (const [name, count] of worst) totals.set(name, (totals.get(name) ?? 0) + count);
+    }
+    return new Map([...totals].map(([name, count]) => [name, times(count)]));
+  },
+  isBound: (name) => name === CLAIM_COUNT || name.endsWith(DEVICES),
 };

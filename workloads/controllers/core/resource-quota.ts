@@ -5,6 +5,7 @@ import { countsIn, quotaRulesOf } from '../../../apiserver/api/core/quota-usage.
 import { type ResourceQuota, resourceQuota } from '../../../apiserver/api/core/resource-quota.ts';
 import { service } from '../../../apiserver/api/core/service.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
+import { resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
 import type { ApiClient } from '../../../apiserver/client/api-client.ts';
 import type { EncodedObjects, Stored } from '../../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
@@ -13,7 +14,7 @@ import { formatQuantity } from '../../../apiserver/scheme/quantity.ts';
 import { countedDeletions } from './counted-deletions.ts';
 
 /** Kinds with amounts of their own: all their changes are seen at once, of others only deletions. */
-const MEASURED = ['pods', 'persistentvolumeclaims', 'services'];
+const MEASURED = ['pods', 'persistentvolumeclaims', 'services', 'resourceclaims.resource.k8s.io'];
 const ALIASES = ['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets'];
 const RECOUNT_MS = 10_000;
 /** Admission counts a write before it is done: what it counted last may not be there for so long. */
@@ -30,7 +31,7 @@ export function resourceQuotaController(client: ApiClient): ControllerRecord {
     component: 'resourcequota-controller',
     watches: [
       each(resourceQuota),
-      ...[pod, persistentVolumeClaim, service].map((shape) =>
+      ...[pod, persistentVolumeClaim, service, resourceClaim].map((shape) =>
         related<Stored>(shape, (object, caches) =>
           quotasOf(object, (namespace) => caches.of(resourceQuota)?.list(namespace) ?? []),
         ),
