@@ -1,4 +1,3 @@
-import type { ObjectLookup } from '../authn/service-account.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { Clock } from '../clock.ts';
 import { notFound } from '../errors.ts';
@@ -54,7 +53,6 @@ export interface AdmissionServices {
   readonly objects: ClusterObjects;
   readonly namespaces: Namespaces;
   readonly createNamespace: (name: string) => Promise<unknown>;
-  readonly lookup: ObjectLookup;
   readonly authorizer: Authorizer;
   readonly catalog: Catalog;
   /** For writes of the server itself. */

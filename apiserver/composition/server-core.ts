@@ -169,7 +169,6 @@ function admissionPlugins(
   return buildPlugins(flags, {
     namespaces,
     createNamespace: namespaces.create,
-    lookup: clusterLookup(catalog, registry),
     objects: clusterObjects(catalog, registry),
     authorizer,
     catalog,

@@ -29,7 +29,7 @@ export function eventRateLimit({ settings, clock }: Pick<AdmissionServices, 'set
       });
       if (reached.length === 0) return;
       const why = reached.length === 1 ? reached[0] : `[${reached.join(', ')}]`;
-      throw new ApiError(429, 'TooManyRequests', String(why));
+      throw new ApiError(429, 'TooManyRequests', `Too many requests: ${why}`);
     },
   };
 }

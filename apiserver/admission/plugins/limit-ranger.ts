@@ -19,13 +19,13 @@ export function limitRanger({ objects }: Pick<AdmissionServices, 'objects'>): Ad
   return {
     name: 'LimitRanger',
     async mutate(request) {
-      const pod = createdPod(request);
-      if (pod === undefined) return;
+      const pod = limitedPod(request);
+      if (pod === undefined || isBeingDeleted(request)) return;
       for (const { spec } of await rangesOf(request)) setDefaults(pod, spec.limits ?? []);
     },
     async validate(request) {
       const judge = judgeOf(request);
-      if (judge === undefined || request.oldObject?.metadata?.deletionTimestamp !== undefined) return;
+      if (judge === undefined || isBeingDeleted(request)) return;
       for (const { spec } of await rangesOf(request)) {
         const why = joined((spec.limits ?? []).flatMap(judge));
         if (why !== undefined) throw refused(request, why);
@@ -34,13 +34,19 @@ export function limitRanger({ objects }: Pick<AdmissionServices, 'objects'>): Ad
   };
 }
 
+/** The resources of a Pod change only through `resize`. */
+const limitedPod = (request: AdmissionRequest): Pod | undefined =>
+  createdPod(request) ?? changeOf<Pod>(request, 'pods', ['resize'])?.object;
+
+const isBeingDeleted = ({ oldObject }: AdmissionRequest): boolean => Boolean(oldObject?.metadata?.deletionTimestamp);
+
 type Judge = (item: LimitRangeItem) => readonly string[];
 
 /** Undefined: LimitRanges do not apply to this request. */
 function judgeOf(request: AdmissionRequest): Judge | undefined {
   const claim = changeOf<PersistentVolumeClaim>(request, 'persistentvolumeclaims')?.object;
   if (claim !== undefined) return (item) => claimProblems(claim, item);
-  const pod = createdPod(request) ?? changeOf<Pod>(request, 'pods', ['resize'])?.object;
+  const pod = limitedPod(request);
   return pod === undefined ? undefined : (item) => podProblems(pod, item);
 }
 

@@ -2,11 +2,7 @@ import { ApiError } from '../../errors.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import type { Namespaces } from './namespace-lifecycle.ts';
 
-const concerns = ({ definition, namespace, operation }: AdmissionRequest): boolean =>
-  namespace !== '' &&
-  operation !== 'DELETE' &&
-  definition.plural !== 'namespaces' &&
-  definition.group !== 'authorization.k8s.io';
+const concerns = ({ namespace, operation }: AdmissionRequest): boolean => namespace !== '' && operation !== 'CONNECT';
 
 /** Refuses writes in a namespace that does not exist. */
 export function namespaceExists({ namespaces }: { readonly namespaces: Namespaces }): AdmissionPlugin {

@@ -1,4 +1,5 @@
 import { ApiError, fieldInvalid } from '../../errors.ts';
+import { ownOf } from '../../scheme/json.ts';
 import { labelValue, qualifiedName } from '../../scheme/names.ts';
 import { createdPod } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
@@ -20,12 +21,12 @@ export function podNodeSelector({
   const configured = settings.plugins?.nodeSelectors ?? {};
   const usual = async ({ namespace }: AdmissionRequest): Promise<Labels> => {
     const found = namespaces.cached(namespace) ?? (await namespaces.live(namespace));
-    return labelsOf(found.metadata?.annotations?.[ANNOTATION] || configured['clusterDefaultNodeSelector']);
+    return labelsOf(found.metadata?.annotations?.[ANNOTATION] ?? configured['clusterDefaultNodeSelector']);
   };
   const check = (request: AdmissionRequest, own: Labels, wanted: Labels): void => {
-    if (Object.entries(own).some(([label, value]) => (wanted[label] ?? value) !== value))
+    if (Object.entries(own).some(([label, value]) => (ownOf(wanted, label) ?? value) !== value))
       throw refused(request, 'pod node label selector conflicts with its namespace node label selector');
-    const allowed = labelsOf(configured[request.namespace]);
+    const allowed = labelsOf(ownOf(configured, request.namespace));
     const isFree = Object.keys(allowed).length === 0;
     if (!isFree && Object.entries(own).some(([label, value]) => allowed[label] !== value))
       throw refused(request, 'pod node label selector labels conflict with its namespace whitelist');

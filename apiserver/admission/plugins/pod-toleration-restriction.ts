@@ -1,7 +1,8 @@
 import type { Pod } from '../../api/core/pod.ts';
 import { qosClassOf } from '../../api/core/pod-qos.ts';
-import type { Toleration } from '../../api/core/pod-spec/scheduling.ts';
+import { type Toleration, toleration } from '../../api/core/pod-spec/scheduling.ts';
 import { ApiError } from '../../errors.ts';
+import { decodeTyped, TypeMismatch } from '../../scheme/decode-typed.ts';
 import { parseJson, TextError } from '../../scheme/json-text.ts';
 import { changeOf } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
@@ -62,14 +63,13 @@ export function podTolerationRestriction({
   };
 }
 
+/** Errors: ApiError 500, because the annotation is not the client's fault. */
 function tolerationsIn(text: string): readonly Toleration[] {
-  if (text === '') return [];
   try {
-    const { value } = parseJson(text);
-    if (Array.isArray(value)) return value as unknown as readonly Toleration[];
+    const value = text === '' ? null : parseJson(text).value;
+    return decodeTyped(value ?? [], { type: 'array', items: toleration }, []) as Toleration[];
   } catch (error) {
-    if (!(error instanceof TextError)) throw error;
+    if (!(error instanceof TextError || error instanceof TypeMismatch)) throw error;
     throw new ApiError(500, '', error.message);
   }
-  throw new ApiError(500, '', 'json: cannot unmarshal object into Go value of type []v1.Toleration');
 }

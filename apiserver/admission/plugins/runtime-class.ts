@@ -1,8 +1,10 @@
 import type { Pod } from '../../api/core/pod.ts';
 import type { PodSpec } from '../../api/core/pod-spec/pod-spec.ts';
+import { parseAmounts } from '../../api/core/pod-spec/resources.ts';
 import type { Toleration } from '../../api/core/pod-spec/scheduling.ts';
 import { same } from '../../api/meta/rules.ts';
 import type { RuntimeClass } from '../../api/node/runtime-class.ts';
+import { ownOf } from '../../scheme/json.ts';
 import { createdPod } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { refused } from '../refusal.ts';
@@ -28,7 +30,8 @@ export function runtimeClass({ objects }: Pick<AdmissionServices, 'objects'>): A
       if (pod === undefined || found === undefined) return;
       const overhead = found.overhead?.podFixed;
       if (found.overhead !== undefined) {
-        if (pod.spec.overhead !== undefined && !same(pod.spec.overhead, overhead)) throw refused(request, OTHER);
+        if (pod.spec.overhead !== undefined && !isSameOverhead(pod.spec.overhead, overhead))
+          throw refused(request, OTHER);
         if (overhead !== undefined) pod.spec.overhead = { ...overhead };
       }
       if (found.scheduling !== undefined) setScheduling(request, pod.spec, found.scheduling);
@@ -38,7 +41,7 @@ export function runtimeClass({ objects }: Pick<AdmissionServices, 'objects'>): A
       if (pod === undefined) return;
       const found = await classOf(request, pod);
       if (found?.overhead !== undefined) {
-        if (!same(pod.spec.overhead, found.overhead.podFixed)) throw refused(request, OTHER);
+        if (!isSameOverhead(pod.spec.overhead, found.overhead.podFixed)) throw refused(request, OTHER);
       } else if (pod.spec.overhead !== undefined)
         throw refused(request, 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead');
     },
@@ -47,6 +50,12 @@ export function runtimeClass({ objects }: Pick<AdmissionServices, 'objects'>): A
 
 const OTHER = "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead";
 
+/** Quantities are compared by value: `1Ki` equals `1024`. */
+function isSameOverhead(a: PodSpec['overhead'], b: PodSpec['overhead']): boolean {
+  const [one, other] = [parseAmounts(a), parseAmounts(b)];
+  return one.size === other.size && [...one].every(([name, { nanos }]) => other.get(name)?.nanos === nanos);
+}
+
 function setScheduling(
   request: AdmissionRequest,
   spec: PodSpec,
@@ -54,7 +63,7 @@ function setScheduling(
 ): void {
   const wanted = spec.nodeSelector ?? {};
   for (const [label, value] of Object.entries(nodeSelector)) {
-    const own = wanted[label];
+    const own = ownOf(wanted, label);
     if (own === undefined || own === value) continue;
     const [theirs, ours] = [`runtimeClass.scheduling.nodeSelector[${label}]`, `pod.spec.nodeSelector[${label}]`];
     throw refused(request, `conflict: ${theirs} = ${value}; ${ours} = ${own}`);

@@ -4,6 +4,7 @@ import type { Pod } from '../../api/core/pod.ts';
 import type { Container } from '../../api/core/pod-spec/containers.ts';
 import type { PodSpec } from '../../api/core/pod-spec/pod-spec.ts';
 import type { Volume } from '../../api/core/pod-spec/volumes.ts';
+import { MIRROR_ANNOTATION, secretsOfPod } from '../../authz/node/references.ts';
 import { generateName } from '../../registry/generate-name.ts';
 import { isAmong } from '../../scheme/lists.ts';
 import { changeOf, createdPod } from '../object-of.ts';
@@ -21,7 +22,6 @@ interface ServiceAccount {
 
 const VOLUME = 'kube-api-access-';
 const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
-const MIRROR = 'kubernetes.io/config.mirror';
 const ENFORCE_SECRETS = 'kubernetes.io/enforce-mountable-secrets';
 /** An hour and a little: kubelets renew the token long before that. */
 const TOKEN_SECONDS = 3607;
@@ -45,41 +45,45 @@ export function serviceAccount({
     const missing = `serviceaccount ${JSON.stringify(serviceAccountName)} not found`;
     throw refused(request, `error looking up service account ${namespace}/${serviceAccountName}: ${missing}`);
   };
+  const validate = async (request: AdmissionRequest): Promise<void> => {
+    const pod = createdPod(request) ?? changeOf<Pod>(request, 'pods', ['ephemeralcontainers'])?.object;
+    if (pod === undefined) return;
+    const isNew = request.operation === 'CREATE';
+    if (isNew && isMirror(pod)) {
+      const why = mirrorError(pod);
+      if (why !== undefined) throw refused(request, why);
+      return;
+    }
+    if (!pod.spec.serviceAccountName) {
+      const name = `${request.namespace}/${pod.metadata.name ?? ''}`;
+      throw refused(request, `no service account specified for pod ${name}`);
+    }
+    const account = await accountOf(request, pod.spec);
+    if (!isTrue(account.metadata.annotations?.[ENFORCE_SECRETS])) return;
+    const why = secretError(pod.spec, account, isNew);
+    if (why !== undefined) throw refused(request, why);
+  };
   return {
     name: 'ServiceAccount',
     async mutate(request) {
       const pod = createdPod(request);
-      if (pod === undefined || isMirror(pod)) return;
-      const { spec } = pod;
-      if (!spec.serviceAccountName) spec.serviceAccountName = 'default';
-      spec.serviceAccount = spec.serviceAccountName;
-      const account = await accountOf(request, spec);
-      if (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true) mountToken(spec, random);
-      if ((spec.imagePullSecrets ?? []).length > 0 || account.imagePullSecrets === undefined) return;
-      spec.imagePullSecrets = account.imagePullSecrets.map(({ name = '' }) => ({ name }));
-    },
-    async validate(request) {
-      const pod = createdPod(request) ?? changeOf<Pod>(request, 'pods', ['ephemeralcontainers'])?.object;
       if (pod === undefined) return;
-      const isNew = request.operation === 'CREATE';
-      if (isNew && isMirror(pod)) {
-        const why = mirrorError(pod.spec);
-        if (why !== undefined) throw refused(request, why);
-        return;
+      if (!isMirror(pod)) {
+        const { spec } = pod;
+        spec.serviceAccountName ||= 'default';
+        spec.serviceAccount = spec.serviceAccountName;
+        const { automountServiceAccountToken, imagePullSecrets } = await accountOf(request, spec);
+        if (spec.automountServiceAccountToken ?? automountServiceAccountToken ?? true) mountToken(spec, random);
+        if ((spec.imagePullSecrets ?? []).length === 0 && imagePullSecrets !== undefined)
+          spec.imagePullSecrets = imagePullSecrets.map(({ name = '' }) => ({ name }));
       }
-      if (!pod.spec.serviceAccountName) {
-        const name = `${request.namespace}/${pod.metadata.name ?? ''}`;
-        throw refused(request, `no service account specified for pod ${name}`);
-      }
-      const account = await accountOf(request, pod.spec);
-      if (!isTrue(account.metadata.annotations?.[ENFORCE_SECRETS])) return;
-      const why = secretError(pod.spec, account, isNew);
-      if (why !== undefined) throw refused(request, why);
+      await validate(request);
     },
+    validate,
   };
 }
 
-const isMirror = ({ metadata }: Pod): boolean => metadata.annotations?.[MIRROR] !== undefined;
+const isMirror = ({ metadata }: Pod): boolean => metadata.annotations?.[MIRROR_ANNOTATION] !== undefined;
 const isTrue = (text: string | undefined): boolean => ['1', 't', 'T', 'true', 'TRUE', 'True'].includes(text ?? '');
 
 const PATIENCE = { attempts: 10, pauseMs: 150 };
@@ -126,13 +130,10 @@ const tokenVolume = (name: string): Volume => ({
 });
 
 /** Kubelets create mirror Pods for containers that run already: nothing can be given to these any more. */
-function mirrorError({ serviceAccountName, volumes = [], ...spec }: PodSpec): string | undefined {
+function mirrorError(pod: Pod): string | undefined {
+  const { serviceAccountName, volumes = [] } = pod.spec;
   if (serviceAccountName) return 'a mirror pod may not reference service accounts';
-  const hasSecrets =
-    (spec.imagePullSecrets ?? []).length > 0 ||
-    volumes.some(({ secret, projected }) => secret ?? projected?.sources?.some((source) => source.secret)) ||
-    [...(spec.initContainers ?? []), ...(spec.containers ?? [])].some((one) => secretsOf(one).length > 0);
-  if (hasSecrets) return 'a mirror pod may not reference secrets';
+  if (secretsOfPod(pod).length > 0) return 'a mirror pod may not reference secrets';
   return volumes.some(({ projected }) => projected?.sources?.some((source) => source.serviceAccountToken))
     ? 'a mirror pod may not use ServiceAccountToken volume projections'
     : undefined;

@@ -67,6 +67,7 @@ export const nodeOf = ({ name, groups }: UserInfo): string | undefined =>
 function needed({ node, request, index }: NodeRequest): AccessDecision {
   const { resource, namespace, name } = request;
   if (name === '') return refused('No Object name found');
+  if (resource === 'persistentvolumes' && namespace !== '') return unrelated(node);
   return index.isNeeded(node, resource, namespace, name) ? ALLOWED : unrelated(node);
 }
 

@@ -12,7 +12,6 @@ export const fakeServices = (own: Partial<AdmissionServices>): AdmissionServices
     live: async (name) => ({ metadata: { name } }),
   },
   createNamespace: async () => undefined,
-  lookup: { find: async () => undefined },
   authorizer: {
     name: 'all',
     authorize: async () => ({ decision: 'allow', reason: '' }),

@@ -72,6 +72,12 @@ describe('the authentication webhook', { timeout: 30_000 }, () => {
     ['says why', (_, r) => sendJson(r, { status: { authenticated: false, error: 'revoked' } }), /^revoked$/, 1],
     ['redirects', (_, r) => r.writeHead(307, { location: 'https://127.0.0.1:1/' }).end(), /status 307$/, 1],
     ['answers nonsense', (_, r) => r.end('<html>'), /is not JSON$/, 1],
+    [
+      'names a group as a text',
+      (_, r) => sendJson(r, { status: { authenticated: true, user: { groups: 'a' } } }),
+      /cannot unmarshal string/,
+      1,
+    ],
     ['answers another kind', (_, r) => sendJson(r, { kind: 'Pod' }), /answered with kind "Pod", not "TokenReview"$/, 1],
     ['has too much to do', (_, r) => sendJson(r, {}, 429), /status 429$/, 5],
   ];

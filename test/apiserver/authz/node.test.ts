@@ -118,6 +118,7 @@ describe('what a node may do', () => {
   const refused = [
     ...['get secrets a/unknown', 'get secrets b/key', 'list secrets a/', 'list secrets', 'delete secrets a/key'],
     'get resourceclaims.resource.k8s.io a/stray',
+    'get persistentvolumes a/pv',
     ...['get persistentvolumeclaims a/unused', 'get persistentvolumes other', 'get secrets b/other-stage'],
     ...[
       'list persistentvolumeclaims a/claim',

@@ -134,7 +134,8 @@ interface Sent {
   readonly headers: Record<string, string> | undefined;
 }
 
-const sendTo = (url: string, agent: Agent, { method, path, body, headers = {} }: Sent): Promise<Answer> =>
+/** Sends one request to any API server. */
+export const sendTo = (url: string, agent: Agent, { method, path, body, headers = {} }: Sent): Promise<Answer> =>
   new Promise((resolve, reject) => {
     const text = body === undefined ? '' : typeof body === 'string' ? body : JSON.stringify(body);
     const options = {
