@@ -1,7 +1,8 @@
+import type { Clock } from '../../io/interfaces.ts';
+import { every } from '../../io/timers.ts';
 import type { APIService } from '../api/apiregistration/api-service.ts';
 import { same } from '../api/meta/rules.ts';
 import type { ResourceCache } from '../cache/types.ts';
-import { type Clock, every } from '../clock.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import { AGGREGATION_LIMITS } from './limits.ts';
 import type { RemoteClient } from './remote-client.ts';

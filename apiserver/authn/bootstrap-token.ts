@@ -1,6 +1,6 @@
 import { hash, timingSafeEqual } from 'node:crypto';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Secret } from '../api/core/secret.ts';
-import type { Clock } from '../clock.ts';
 import { readMoment } from '../scheme/moment.ts';
 import { type Authenticator, apiAudiencesAmong } from './authenticator.ts';
 

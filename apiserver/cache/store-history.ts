@@ -1,6 +1,7 @@
 import { StoreError } from '../../base/store-error.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { every } from '../../io/timers.ts';
 import { decodeKeyValue, type Event, EventType, type KeyValue, type WatchResponse } from '../../proto/gen/etcd.ts';
-import { type Clock, every } from '../clock.ts';
 import { eachWithConversions } from '../scheme/remote-conversion.ts';
 import { valueBuffer } from '../store/object-store.ts';
 import { Entry } from './entry.ts';

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
-import type { Clock } from '../clock.ts';
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { type ApiError, expired } from '../errors.ts';
-import type { Random } from '../random.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
 import type { StoreCall } from '../store/object-store.ts';
 import {

@@ -1,9 +1,9 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
+import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
-import type { Clock } from '../clock.ts';
 import { StoreMetrics } from '../filters/store-metrics.ts';
-import type { Random } from '../random.ts';
 import { CachePool } from '../registry/cache-pool.ts';
 import { Catalog } from '../registry/catalog.ts';
 import { StoreRegistry } from '../registry/store-registry.ts';

@@ -1,10 +1,10 @@
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { isConflict, isNotFound } from '../client/calls.ts';
 import type { Stored } from '../client/informer.ts';
 import type { ControllerRecord, CreateOptions, EventFacts, EventSubject, New, Tools } from '../client/record.ts';
 import { type Key, keyText, textKey } from '../client/watches.ts';
-import type { Clock } from '../clock.ts';
 import { notFound } from '../errors.ts';
-import type { Random } from '../random.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { WriteOptions } from '../registry/registry.ts';
 import { apiVersionOf, conform } from '../scheme/decode.ts';

@@ -1,6 +1,6 @@
+import type { Clock } from '../../io/interfaces.ts';
 import { Writer } from '../../proto/writer.ts';
 import type { CachedObject } from '../cache/types.ts';
-import type { Clock } from '../clock.ts';
 import { encodeEnvelope, encodeEnvelopeOf } from '../scheme/envelope.ts';
 import { readJson } from '../scheme/exact-json.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';

@@ -1,7 +1,8 @@
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import type { CacheEvent, ResourceCache } from '../cache/types.ts';
-import { type Clock, sleep } from '../clock.ts';
 import { ApiError, expired, internalError } from '../errors.ts';
-import type { Random } from '../random.ts';
 import { WATCH_EXPIRED } from '../store/store-failure.ts';
 import { coalesce } from './encode.ts';
 import { HANDLER_LIMITS } from './limits.ts';

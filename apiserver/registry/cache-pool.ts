@@ -1,9 +1,9 @@
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { FreshRevision } from '../cache/fresh-revision.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
-import type { Clock } from '../clock.ts';
 import type { GroupResource } from '../errors.ts';
-import type { Random } from '../random.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import { parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';

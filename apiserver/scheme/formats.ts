@@ -1,3 +1,4 @@
+import { parseGoDuration } from '../../base/go-duration.ts';
 import { dns1123Label, dns1123Subdomain } from './names.ts';
 import { isCidr, isEmail, isFour, isHostname, isMac, isSix, isUri } from './network-formats.ts';
 import type { Schema } from './schema.ts';
@@ -59,7 +60,7 @@ const FORMATS: Readonly<Record<string, (value: string) => boolean>> = {
 
 /** Go's durations, or numbers with units anywhere in the string (`2 days`). Source: kube-openapi strfmt. */
 function isDuration(value: string): boolean {
-  if (/^[+-]?(?:0|(?:(?:\d{1,19}(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h)){1,16})$/.test(value)) return true;
+  if ('nanos' in parseGoDuration(value)) return true;
   const amounts = [...value.matchAll(/(?<!\d)(\d+)[\t\n\f\r ]*([A-Za-zµ]+)/g)];
   return (
     amounts.every(([, amount]) => Number(amount) < 2 ** 63) &&

@@ -1,7 +1,8 @@
 import { bytesOf, utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-import { type Clock, sleep } from '../clock.ts';
 import { STORE_LIMITS } from './limits.ts';
 import { pagesUnder } from './pages.ts';
 import type { Unreadable } from './unreadable.ts';

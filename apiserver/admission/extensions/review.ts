@@ -1,4 +1,4 @@
-import type { Random } from '../../random.ts';
+import type { Random } from '../../../base/random.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import type { Json, JsonObject } from '../../scheme/json.ts';
 import type { AdmissionRequest } from '../plugin.ts';

@@ -1,5 +1,6 @@
+import type { Clock } from '../../../io/interfaces.ts';
+import { sleep } from '../../../io/timers.ts';
 import type { Pod } from '../../api/core/pod.ts';
-import { type Clock, sleep } from '../../clock.ts';
 import type { Json } from '../../scheme/json.ts';
 import { bool, type Infer, map, shape, text } from '../../scheme/shapes.ts';
 import { decodePart, UndecodableAnswer } from '../../webhooks/decode-answer.ts';

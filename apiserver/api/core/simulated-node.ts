@@ -5,7 +5,7 @@ export const SIMULATED = 'simulation.keelson/node';
 
 /**
  * The addresses of simulated nodes and Pods: 198.18.0.0/15 is for tests of network devices (RFC 2544), 254.0.0.0/8 is
- * reserved (RFC 1112), so that no host has one of them. `../../nodes/addresses.ts` gives them out.
+ * reserved (RFC 1112), so that no host has one of them. `workloads/nodes/addresses.ts` gives them out.
  */
 const RANGES = /^(198\.(18|19)|254\.([0-9]|[12][0-9]|3[0-9]))\./;
 

@@ -1,17 +1,17 @@
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../../apiserver/cache/types.ts';
-import type { Clock } from '../../../apiserver/clock.ts';
 import { EventRecorder } from '../../../apiserver/controllers/events.ts';
 import { SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
 import { crdStrategy } from '../../../apiserver/crd/strategy.ts';
 import { alreadyExists, notFound } from '../../../apiserver/errors.ts';
-import type { Random } from '../../../apiserver/random.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
 import type { DeleteOptions, Registry, WriteOptions } from '../../../apiserver/registry/registry.ts';
 import { applySchemaDefaults } from '../../../apiserver/scheme/decode.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
+import type { Random } from '../../../base/random.ts';
 import { machineClock } from '../../../cli/run/machine.ts';
+import type { Clock } from '../../../io/interfaces.ts';
 import { seededRandom } from '../kit/seeded-random.ts';
 import { echoServices } from '../services.ts';
 
