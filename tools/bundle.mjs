@@ -1,122 +1,127 @@
-// Makes one file of the compiled program and of the packages that it uses: Node reads and links a thousand modules for
-// a second otherwise (docs/decisions/bundle.md). cli/bundle.ts runs it; without it the modules are loaded as they are.
+// Bundles each compiled program with its packages into one file, which starts much faster than a thousand modules
+// (docs/decisions/bundle.md). cli/bundle.ts runs the bundles; without them the modules are loaded one by one.
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { build, stop } from 'esbuild';
-import { withConstants, withStaticImports } from './bundle-constants.mjs';
+import { licenseNotices } from './licenses.mjs';
 
-/**
- * Each bundle and the module it begins with. That of the command line also holds what programs import from the package,
- * and each command loads only its part. A member and an API server need all of their bundles, which are loaded at
- * once.
- */
+/** The bundles and their entry modules. `program` has all commands and the package's exports, each loaded on demand. */
 const PROGRAMS = [
-  { name: 'program', entry: 'embed/program.js', isLoadedAtOnce: false },
-  { name: 'member-program', entry: 'cli/member-program.js', isLoadedAtOnce: true },
-  { name: 'apiserver-program', entry: 'cli/apiserver-program.js', isLoadedAtOnce: true },
+  { name: 'program', entry: 'embed/program.js' },
+  { name: 'member-program', entry: 'cli/member-program.js' },
+  { name: 'apiserver-program', entry: 'cli/apiserver-program.js' },
 ];
 
-/**
- * Bundles each program into `dist/bundle/<name>.cjs`: an expression whose value is a function of (module, require,
- * directory). Its first line is a comment with the digest of the rest. ASCII only, so that it can be read without
- * decoding. Names stay as they are, for stack traces.
- */
-export async function bundle(root) {
-  const directory = join(root, 'dist', 'bundle');
-  mkdirSync(directory, { recursive: true });
-  const digests = await Promise.all(PROGRAMS.map((program) => bundleProgram(directory, program)));
-  await stop(); // its process would live as long as this one: `npm start` goes on to run the cluster
-  removeOldCaches(join(directory, 'caches'), digests);
-}
+/** Packages that are loaded from node_modules: two that few processes need, and the optional add-ons of `ws`. */
+const EXTERNAL = ['fastify', '@grpc/grpc-js', 'bufferutil', 'utf-8-validate'];
 
-/** Writes one bundle and returns the start of its digest. */
-async function bundleProgram(directory, { name, entry, isLoadedAtOnce }) {
-  const { outputFiles } = await build({
-    entryPoints: [join(directory, '..', entry)],
-    bundle: true,
-    write: false,
-    format: 'cjs',
-    platform: 'node',
-    target: 'node20',
-    charset: 'ascii',
-    supported: { 'dynamic-import': false }, // code out of a cache cannot import
-    minifyWhitespace: true,
-    minifySyntax: true,
-    legalComments: 'none',
-    logLevel: 'warning',
-    plugins: [ownModules(directory, { isLoadedAtOnce }), packages()],
-  });
-  const [{ text }] = outputFiles;
-  const body = isLoadedAtOnce ? GLOBALS + withConstants(text) : text;
-  const code = `(function(module,require,directory){var exports=module.exports={};${PLACES}${body}\n})`;
-  const digest = createHash('sha256').update(code).digest('hex');
-  writeFileSync(join(directory, `${name}.cjs`), `//${digest}\n${code}`);
-  return digest.slice(0, 16);
-}
-
-/** Node defines these globals with getters, which would be called at every use. */
-const GLOBALS = 'const{Buffer,performance,process}=globalThis;';
-
-/** What V8 compiled of former bundles (cli/bundle.ts) is of no use to these. */
-function removeOldCaches(directory, digests) {
-  if (!existsSync(directory)) return;
-  for (const name of readdirSync(directory))
-    if (!digests.some((digest) => name.includes(digest))) rmSync(join(directory, name), { force: true });
-}
-
-/** For the two kinds of places below; where a package lies is known when it runs. */
-const PLACES = `
+/** Replacements for `import.meta.url`, which resolve at run time. */
+const URL_HELPERS = `
 const urlOfOwn=(path)=>require('node:url').pathToFileURL(require('node:path').join(directory,path)).href;
 const urlOfPackage=(name)=>require('node:url').pathToFileURL(require.resolve(name)).href;
 `;
 
-/** Where the package of RocksDB has no binary, there may be the one that tools/prepare.mjs laid beside the program. */
-const NO_BINARY = 'throw new Error("Unable to locate rocksdb-js native binding");';
-const OWN_BINARY =
-  "require('node:path').join(directory,'..','native',process.platform+'-'+process.arch+runtime+'.node')";
+/** Edits of files of packages. The build fails when an edit matches no file, or a replacement finds nothing. */
+const PACKAGE_EDITS = [
+  // These files are loaded eagerly, for features that Keelson does not use.
+  { file: /\/prom-client\/lib\/cluster\.js$/, edit: () => '' },
+  { file: /\/prom-client\/lib\/pushgateway\.js$/, edit: () => '' },
+  { file: /\/@opentelemetry\/api\/.*\.c?js$/, edit: () => '' },
+  { file: /\/thread-stream\/index\.js$/, edit: () => '' },
+  {
+    // Finds the native binary next to the package or, failing that, where tools/prepare.mjs copied it.
+    file: /\/@harperfast\/rocksdb-js\/dist\/index\.mjs$/,
+    edit: (code) =>
+      replaced(
+        replaced(code, 'import.meta.url', "urlOfPackage('@harperfast/rocksdb-js')"),
+        'throw new Error("Unable to locate rocksdb-js native binding");',
+        "return require('node:path').join(directory,'..','native',process.platform+'-'+process.arch+runtime+'.node');",
+      ),
+  },
+];
+
+/** Replaces every occurrence of `text`. Throws when there is none. */
+export function replaced(code, text, replacement) {
+  if (!code.includes(text)) throw new Error(`tools/bundle.mjs: found nothing to replace for ${text}`);
+  return code.replaceAll(text, () => replacement);
+}
 
 /**
- * Files that packages load at once for what nothing here asks of them: metrics of other processes, metrics that are
- * sent instead of fetched, traces beside metrics, and log lines that another thread writes.
+ * Writes `dist/bundle/<name>.cjs` for each program, and the license notices of the packages in them. A bundle is an
+ * expression whose value is a function of (module, require, directory). Its first line is a comment with the digest of
+ * the rest. It is ASCII, so that it can be read without decoding, and keeps all names, for stack traces.
  */
-const UNUSED =
-  /[\\/](?:prom-client[\\/]lib[\\/](?:cluster|pushgateway)|@opentelemetry[\\/]api[\\/].*|thread-stream[\\/]index)\.js$/;
+export async function bundle(root) {
+  const directory = join(root, 'dist', 'bundle');
+  mkdirSync(directory, { recursive: true });
+  const unusedEdits = new Set(PACKAGE_EDITS);
+  const bundles = await Promise.all(PROGRAMS.map((program) => bundleProgram(directory, program, unusedEdits)));
+  await stop(); // Otherwise esbuild's process lives as long as this one, and `npm start` goes on to run a cluster.
+  for (const { file } of unusedEdits) throw new Error(`tools/bundle.mjs: no bundled file matches ${file}`);
+  writeFileSync(join(directory, 'THIRD-PARTY-NOTICES.txt'), licenseNotices(bundles.flatMap(({ inputs }) => inputs)));
+  removeOldCaches(join(directory, 'caches'), bundles);
+}
 
-/** Rewrites our modules for the bundle. A file still finds what lies relative to it, such as a worker. */
-function ownModules(directory, { isLoadedAtOnce }) {
+/** Writes one bundle. Returns the start of its digest and the paths of the files in it. */
+async function bundleProgram(directory, { name, entry }, unusedEdits) {
+  const { outputFiles, metafile, warnings } = await build({
+    entryPoints: [join(directory, '..', entry)],
+    absWorkingDir: directory,
+    bundle: true,
+    write: false,
+    metafile: true,
+    external: EXTERNAL,
+    format: 'cjs',
+    platform: 'node',
+    target: 'node20',
+    charset: 'ascii',
+    supported: { 'dynamic-import': false }, // Code from a code cache cannot call import().
+    minifyWhitespace: true,
+    minifySyntax: true,
+    legalComments: 'none',
+    logLevel: 'warning',
+    plugins: [editing(directory, unusedEdits)],
+  });
+  // One such warning is a use of `import.meta` that was not replaced, and would be undefined at run time.
+  if (warnings.length > 0) throw new Error(`tools/bundle.mjs: esbuild reported warnings for ${name}`);
+  const [{ text }] = outputFiles;
+  const code = `(function(module,require,directory){var exports=module.exports={};${URL_HELPERS}${text}\n})`;
+  const digest = createHash('sha256').update(code).digest('hex');
+  writeFileSync(join(directory, `${name}.cjs`), `//${digest}\n${code}`);
   return {
-    name: 'own-modules',
+    digest: digest.slice(0, 16),
+    inputs: Object.keys(metafile.inputs)
+      .filter(isOfPackage)
+      .map((path) => resolve(directory, path)),
+  };
+}
+
+/** Reports whether a path relative to dist/bundle is outside dist/. */
+const isOfPackage = (path) => path.startsWith('../../');
+
+/** Applies PACKAGE_EDITS, and lets our own modules find the files next to them, such as a worker. */
+function editing(directory, unusedEdits) {
+  return {
+    name: 'edits',
     setup({ onLoad }) {
-      onLoad({ filter: /[\\/]dist[\\/].*\.js$/ }, ({ path }) => {
+      onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => {
         const own = relative(directory, path).replaceAll('\\', '/');
-        if (own.startsWith('../../')) return undefined; // a package's folder of the same name
-        const code = readFileSync(path, 'utf8').replaceAll('import.meta.url', `urlOfOwn(${JSON.stringify(own)})`);
-        return { contents: isLoadedAtOnce ? withStaticImports(code) : code, loader: 'js' };
+        const code = readFileSync(path, 'utf8');
+        if (!isOfPackage(own))
+          return { contents: code.replaceAll('import.meta.url', `urlOfOwn(${JSON.stringify(own)})`), loader: 'js' };
+        const found = PACKAGE_EDITS.find(({ file }) => file.test(own));
+        if (found === undefined) return undefined;
+        unusedEdits.delete(found);
+        return { contents: found.edit(code), loader: 'js' };
       });
     },
   };
 }
 
-/**
- * RocksDB's package still finds its binary half. What few processes need stays outside: fastify, which only the console
- * loads, and the server of grpc-js, which is there to be compared with ours.
- */
-function packages() {
-  return {
-    name: 'packages',
-    setup({ onLoad, onResolve }) {
-      onResolve({ filter: /^(fastify|bufferutil|utf-8-validate)$/ }, ({ path }) => ({ path, external: true }));
-      onResolve({ filter: /^@grpc\/grpc-js$/ }, ({ path, importer }) =>
-        importer.endsWith('grpc-js-transport.js') ? { path, external: true } : undefined,
-      );
-      onLoad({ filter: UNUSED }, () => ({ contents: '', loader: 'js' }));
-      onLoad({ filter: /[\\/]@harperfast[\\/]rocksdb-js[\\/]dist[\\/]index\.mjs$/ }, ({ path }) => ({
-        contents: readFileSync(path, 'utf8')
-          .replaceAll('import.meta.url', "urlOfPackage('@harperfast/rocksdb-js')")
-          .replace(NO_BINARY, `return ${OWN_BINARY};`),
-        loader: 'js',
-      }));
-    },
-  };
+/** Removes the code caches (cli/bundle.ts) of earlier bundles. */
+function removeOldCaches(directory, bundles) {
+  if (!existsSync(directory)) return;
+  for (const name of readdirSync(directory))
+    if (!bundles.some(({ digest }) => name.includes(digest))) rmSync(join(directory, name), { force: true });
 }

@@ -70,7 +70,7 @@ function sourceState() {
     }
   };
   for (const module of modules) if (existsSync(join(root, module))) visit(join(root, module));
-  const tools = ['tools/bundle.mjs', 'tools/bundle-constants.mjs', 'tools/transpile.mjs'];
+  const tools = ['tools/bundle.mjs', 'tools/licenses.mjs', 'tools/transpile.mjs'];
   for (const file of ['tsconfig.json', 'package-lock.json', ...tools]) hash.update(readFileSync(join(root, file)));
   return hash.digest('hex');
 }

@@ -38,6 +38,22 @@ function run(script: string, args: readonly string[], env: Readonly<Record<strin
   });
 }
 
+test('every bundled package has its license in the notices', async () => {
+  const read = (name: string): Promise<string> => readFile(join(ROOT, 'dist', 'bundle', name), 'utf8');
+  const [code, notices] = await Promise.all([read('program.cjs'), read('THIRD-PARTY-NOTICES.txt')]);
+  const bundled = code.matchAll(/"\.\.\/\.\.\/node_modules\/((?:@[\w-]+\/)?[\w.-]+)\//g);
+  const names = new Set([...bundled].map(([, name]) => name));
+  assert.ok(names.has('pino') && names.has('ws'));
+  for (const name of names) assert.match(notices, new RegExp(`^${name} \\d.*\\n=+\\n\\n\\S`, 'm'));
+});
+
+test('a replacement that finds nothing fails the build', async () => {
+  const tool = new URL('../../../tools/bundle.mjs', import.meta.url);
+  const { replaced } = (await import(tool.href)) as { replaced(code: string, text: string, by: string): string };
+  assert.equal(replaced('a a', 'a', '$&b'), '$&b $&b');
+  assert.throws(() => replaced('a', 'b', 'c'), /found nothing to replace for b/);
+});
+
 test('a bundle says what the modules say', TIMEOUT, async () => {
   for (const args of [
     ['--help'],
