@@ -36,7 +36,7 @@ export interface MemberParts extends MemberFoundation {
   /** Consensus, and the loop that executes its Ready batches. */
   readonly raft: RaftNode;
   readonly driver: Driver;
-  /** The state machine with its backend: committed entries become state there. */
+  /** The state machine and its backend, which apply committed entries. */
   readonly replica: Replica;
 
   readonly proposals: Proposals;

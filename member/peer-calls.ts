@@ -101,7 +101,7 @@ export async function answerPeer(member: LocalMember, call: Other): Promise<Peer
       const { index, offset, maxBytes, minIndex } = call.snapshotRead;
       const wanted = { index: index as Index, offset, maxBytes: Math.min(maxBytes, MEMBER_LIMITS.rebuildChunkBytes) };
       const part = await member.readSnapshot({ ...wanted, minIndex: minIndex as Index });
-      if (part === undefined) throw new StoreError('UNKNOWN', `the snapshot at index ${index} is not there any more`);
+      if (part === undefined) throw new StoreError('UNKNOWN', `the snapshot at index ${index} no longer exists`);
       return { case: 'snapshotRead', snapshotRead: part };
     }
     case 'status':
