@@ -165,7 +165,7 @@ function quote(value: unknown): string {
 }
 
 /** JSON as Go's encoder writes it, which escapes what HTML would read. */
-const goJson = (value: unknown): string =>
+export const goJson = (value: unknown): string =>
   writeJson(value).replace(/[<>&\u2028\u2029]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /** A text in quotes as Go's %q has it: `\a`, `\x1b`, `\u200b` for what cannot be printed. */
@@ -218,7 +218,7 @@ export const fieldNotFound = (field: string, value: unknown, detail = ''): Field
 export const fieldTooLong = (field: string, maxBytes: number): FieldError => ({
   type: 'FieldValueTooLong',
   field,
-  message: `Too long: may not be more than ${maxBytes} bytes`,
+  message: `Too long: may not be more than ${maxBytes} byte${maxBytes === 1 ? '' : 's'}`,
 });
 
 export const fieldTooMany = (field: string, found: number, most: number): FieldError => ({

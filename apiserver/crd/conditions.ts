@@ -23,6 +23,10 @@ export const conditionOf = (
 export const isTrue = (crd: CustomResourceDefinition, type: ConditionType): boolean =>
   conditionOf(crd, type)?.status === 'True';
 
+/** Reports whether a CRD's resources are served. A CRD with an invalid caBundle is, although it is not established. */
+export const isServed = (crd: CustomResourceDefinition): boolean =>
+  isTrue(crd, 'Established') || isTrue(crd, 'NamesAccepted');
+
 /** Sets a condition in place; its transition time moves only when its status does. Reports whether anything changed. */
 export function setCondition(crd: CustomResourceDefinition, condition: Condition, now: string): boolean {
   const { type, status, reason, message } = condition;

@@ -5,7 +5,7 @@ import type { KubeObject } from '../scheme/json.ts';
 import { convertRemotely, type RemoteConverter } from '../scheme/remote-conversion.ts';
 import { compareVersions } from '../scheme/version-order.ts';
 import { columnsOf } from './columns.ts';
-import { isTrue } from './conditions.ts';
+import { isServed, isTrue } from './conditions.ts';
 import { compileJsonPath } from './json-path.ts';
 import { acceptedNames } from './names.ts';
 import { strategyOf, subresourcesOf } from './object-strategy.ts';
@@ -13,14 +13,14 @@ import { publishedSchema } from './published-schema.ts';
 import { rootSchemaOf } from './schema-of.ts';
 
 /**
- * The versions of a CRD that are served: none before it is established. A CRD that is being deleted takes no new
+ * The versions of a CRD that are served: none before its names are accepted. A CRD that is being deleted takes no new
  * objects. `converter`: converts between the versions, when they differ in more than the apiVersion.
  */
 export function definitionsOf(
   crd: CustomResourceDefinition,
   converter?: RemoteConverter,
 ): readonly ResourceDefinition[] {
-  if (!isTrue(crd, 'Established')) return [];
+  if (!isServed(crd)) return [];
   const served = (crd.spec.versions ?? []).filter((version) => version.served);
   // The stored one comes first: what works on any version of an object takes that, and needs no conversion.
   return served

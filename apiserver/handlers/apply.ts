@@ -14,6 +14,7 @@ import { copyJson } from '../scheme/defaults.ts';
 import { isObject, jsonTypeOf, type KubeObject, textAt } from '../scheme/json.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
 import { checkPlace } from './check-place.ts';
+import { checkNotTerminating } from './create.ts';
 import { objectReply, writeForms } from './object-reply.ts';
 import { flag } from './query.ts';
 import type { Reply } from './reply.ts';
@@ -38,6 +39,7 @@ export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
     if (stored === undefined && !mayCreate) {
       checkNew(call, name, patch);
       await call.authorizeCreate();
+      checkNotTerminating(definition, name);
       mayCreate = true;
     }
     const live = stored === undefined ? undefined : view.read(stored);

@@ -30,12 +30,15 @@ export async function create(call: ResourceCall): Promise<Reply> {
     return objectReply(call, 201, answer, output);
   }
   if (definition.createdThrough !== undefined) return createThrough(call, object, options);
-  if (definition.terminating === true) {
-    const why = 'create not allowed while custom resource definition is terminating';
-    throw forbidden(groupResource(definition), nameOf(object), why);
-  }
+  checkNotTerminating(definition, nameOf(object));
   const created = await deps.registry.create(definition, namespace, object, { ...options, ownsObject: true });
   return objectReply(call, 201, created, output);
+}
+
+/** Errors: ApiError 403 if the resource's CRD is being deleted. */
+export function checkNotTerminating(definition: ResourceCall['definition'], name: string): void {
+  const why = 'create not allowed while custom resource definition is terminating';
+  if (definition.terminating === true) throw forbidden(groupResource(definition), name, why);
 }
 
 /** The body names the object whose subresource it is for. */

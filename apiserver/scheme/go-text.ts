@@ -1,9 +1,10 @@
+import { goJson } from '../errors.ts';
 import { readJson, sortedJson } from './exact-json.ts';
 import type { Json } from './json.ts';
 
 /** Returns a scalar as Go's %v prints it, and a list or map as JSON with sorted keys. */
 export function goText(value: Json): string {
-  if (typeof value === 'object') return sortedJson(value);
+  if (typeof value === 'object') return goJson(withSortedKeys(value));
   return typeof value === 'number' && !Number.isSafeInteger(value) ? goFloat(value) : String(value);
 }
 

@@ -104,11 +104,11 @@ it('a CRD of a protected group reports its approval, and may stay without one', 
   }
 });
 
-it('a CRD is established only when its placeholder caBundle has been replaced', () => {
+it('a CRD with a placeholder caBundle is served, but established only when that has been replaced', () => {
   const crd = widgetCrd(undefined, webhook('Cg=='));
   settleNames(crd, [], 'now');
   assert.equal(conditionOf(crd, 'Established')?.reason, 'InvalidCABundle');
-  assert.deepEqual(definitionsOf(crd), []);
+  assert.equal(definitionsOf(crd).length, 1);
   crd.spec = widgetCrd(undefined, webhook(btoa(createCa('test', 0).certificatePem))).spec;
   settleNames(crd, [], 'now');
   assert.equal(conditionOf(crd, 'Established')?.status, 'True');
