@@ -80,6 +80,7 @@ function definitionOf(
     subresources: subresourcesOf(version),
     columns: columnsOf(additionalPrinterColumns),
     fieldSelectors: selectableFields(version),
+    rejectsNamespaceSelector: scope !== 'Namespaced',
     strategy: strategyOf(version),
     builtIn: false,
     strategicMerge: false,
