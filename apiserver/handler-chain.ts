@@ -58,7 +58,7 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
 
 function serveRoute(server: ChainParts): Handler {
   const serveResource = resources(server, VERBS);
-  const serveAggregated = aggregatedApis(server.aggregation);
+  const serveAggregated = aggregatedApis(server.aggregation, server.identityHeaders);
   const serveDocument = firstOf([
     readsOnly,
     health(server.health),

@@ -25,6 +25,8 @@ export interface AuditEvent {
   /** Undefined: the request was not authenticated. */
   readonly user: UserInfo | undefined;
   readonly impersonatedUser: UserInfo | undefined;
+  /** The verb that allowed a constrained impersonation. */
+  readonly impersonationConstraint?: string;
   readonly sourceIps: readonly string[];
   readonly userAgent: string;
   /** Undefined for paths that are no resources. */
@@ -45,7 +47,7 @@ export interface AuditEvent {
  * `isTyped` it is an item of an EventList.
  */
 export function encodeEvent(event: AuditEvent, { isTyped }: { readonly isTyped: boolean }): Buffer {
-  const { requestObject, responseObject, annotations } = event;
+  const { requestObject, responseObject, annotations, impersonationConstraint = '' } = event;
   const head = JSON.stringify({
     ...(isTyped ? { kind: 'Event', apiVersion: 'audit.k8s.io/v1' } : {}),
     level: event.level,
@@ -55,6 +57,7 @@ export function encodeEvent(event: AuditEvent, { isTyped }: { readonly isTyped: 
     verb: event.verb,
     user: event.user === undefined ? {} : userOf(event.user),
     ...(event.impersonatedUser === undefined ? {} : { impersonatedUser: userOf(event.impersonatedUser) }),
+    ...(impersonationConstraint === '' ? {} : { authenticationMetadata: { impersonationConstraint } }),
     ...(event.sourceIps.length === 0 ? {} : { sourceIPs: event.sourceIps }),
     ...(event.userAgent === '' ? {} : { userAgent: event.userAgent }),
     ...(event.object === undefined ? {} : { objectRef: withoutEmpty(event.object) }),

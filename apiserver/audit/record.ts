@@ -18,6 +18,7 @@ export class AuditRecord implements AuditTrail {
   readonly #sink: AuditSink;
   readonly #annotations: Record<string, string> = {};
   #impersonated: UserInfo | undefined;
+  #impersonationConstraint = '';
   #object: ObjectRef | undefined;
   #status: JsonObject | undefined;
   #requestObject: Buffer | undefined;
@@ -56,7 +57,8 @@ export class AuditRecord implements AuditTrail {
   }
 
   /** The request goes on in the name of another user. */
-  impersonates(user: UserInfo): void {
+  impersonates(user: UserInfo, constraint: string): void {
+    this.#impersonationConstraint = constraint;
     this.#impersonated = user;
   }
 
@@ -79,6 +81,7 @@ export class AuditRecord implements AuditTrail {
       level: this.rule.level,
       stage,
       impersonatedUser: this.#impersonated,
+      impersonationConstraint: this.#impersonationConstraint,
       object: this.#object,
       status: this.#status,
       requestObject: this.#requestObject,

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
+import { clientChains, type Validity } from '../pki/client-chain.ts';
 import type { UserInfo } from '../request.ts';
-import { headerText } from './header-text.ts';
+import { extraIn, headerValues } from './header-text.ts';
 import { withAuthenticatedGroup } from './users.ts';
 
 /**
@@ -19,8 +20,8 @@ export interface RequestHeaders {
 }
 
 export interface ProxiedRequest {
-  /** DER; whether any CA vouches for it is not known yet. */
-  readonly certificate: Uint8Array | undefined;
+  /** DER of the client's certificate and its issuers, not verified yet. One array for each connection. */
+  readonly chain: readonly Uint8Array[] | undefined;
   /** Names and values in turn. */
   readonly rawHeaders: readonly string[];
 }
@@ -33,51 +34,38 @@ export function frontProxyUser(
   settings: RequestHeaders,
 ): (request: ProxiedRequest, nowMs: number) => UserInfo | undefined {
   const authorities = (settings.clientCaPem.match(PEM) ?? []).map((pem) => new X509Certificate(pem));
-  const judged = new WeakMap<Uint8Array, X509Certificate | undefined>();
-  const proxyOf = (raw: Uint8Array): X509Certificate | undefined => {
-    if (!judged.has(raw)) {
-      const shown = new X509Certificate(raw);
-      const isOurs = authorities.some((ca) => shown.checkIssued(ca) && shown.verify(ca.publicKey));
-      judged.set(raw, isOurs && isAllowed(shown, settings.allowedNames) ? shown : undefined);
+  const verified = new WeakMap<readonly Uint8Array[], readonly Validity[]>();
+  const validitiesOf = (chain: readonly Uint8Array[]): readonly Validity[] => {
+    let found = verified.get(chain);
+    if (found === undefined) {
+      const shown = chain.map((raw) => new X509Certificate(raw));
+      found =
+        shown[0] !== undefined && isAllowed(shown[0], settings.allowedNames) ? clientChains(shown, authorities) : [];
+      verified.set(chain, found);
     }
-    return judged.get(raw);
+    return found;
   };
-  return ({ certificate, rawHeaders }, nowMs) => {
-    const proxy = certificate === undefined ? undefined : proxyOf(certificate);
-    if (proxy === undefined || nowMs < Date.parse(proxy.validFrom) || nowMs > Date.parse(proxy.validTo))
-      return undefined;
-    return userIn(rawHeaders, settings);
-  };
+  return ({ chain, rawHeaders }, nowMs) =>
+    chain !== undefined && validitiesOf(chain).some(({ fromMs, untilMs }) => fromMs <= nowMs && nowMs <= untilMs)
+      ? userIn(headerValues(rawHeaders), settings)
+      : undefined;
 }
 
 const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-const isAllowed = ({ subject }: X509Certificate, names: readonly string[]): boolean =>
-  names.length === 0 || names.includes(/(?:^|\n)CN=([^\n]*)/.exec(subject)?.[1] ?? '');
+/** Of several common names the last one counts, as in Go. */
+const isAllowed = (certificate: X509Certificate, names: readonly string[]): boolean =>
+  names.length === 0 || names.includes([certificate.toLegacyObject().subject?.CN].flat().at(-1) ?? '');
 
-function userIn(rawHeaders: readonly string[], settings: RequestHeaders): UserInfo | undefined {
-  const headers = new Map<string, string[]>();
-  for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
-    const name = (rawHeaders[i] ?? '').toLowerCase();
-    headers.set(name, [...(headers.get(name) ?? []), headerText(rawHeaders[i + 1] ?? '')]);
-  }
-  const valuesOf = (names: readonly string[]): string[] =>
-    names.flatMap((name) => headers.get(name.toLowerCase()) ?? []);
-  const name = valuesOf(settings.usernameHeaders).find((value) => value !== '');
-  if (name === undefined) return undefined;
-  const extra: Record<string, readonly string[]> = {};
-  for (const [header, values] of headers) {
-    const prefix = settings.extraHeaderPrefixes.find((one) => header.startsWith(one.toLowerCase()));
-    if (prefix !== undefined) extra[unescapeKey(header.slice(prefix.length))] = values;
-  }
-  const uid = valuesOf(settings.uidHeaders).find((value) => value !== '') ?? '';
-  return withAuthenticatedGroup({ name, uid, groups: valuesOf(settings.groupHeaders), extra });
-}
-
-function unescapeKey(key: string): string {
-  try {
-    return decodeURIComponent(key);
-  } catch {
-    return key;
-  }
+function userIn(headers: ReadonlyMap<string, readonly string[]>, settings: RequestHeaders): UserInfo | undefined {
+  const valuesOf = (name: string): readonly string[] => headers.get(name.toLowerCase()) ?? [];
+  const firstOf = (names: readonly string[]): string => names.map((name) => valuesOf(name)[0]).find(Boolean) ?? '';
+  const name = firstOf(settings.usernameHeaders);
+  if (name === '') return undefined;
+  return withAuthenticatedGroup({
+    name,
+    uid: firstOf(settings.uidHeaders),
+    groups: settings.groupHeaders.flatMap(valuesOf).filter((group) => group !== ''),
+    extra: extraIn(headers, settings.extraHeaderPrefixes),
+  });
 }

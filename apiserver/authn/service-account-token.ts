@@ -221,7 +221,7 @@ function boundClaims(payload: JsonObject): TokenClaims {
     audiences: audiencesOf(payload['aud']),
     id: typeof payload['jti'] === 'string' ? payload['jti'] : '',
     expiresMs: expiry * 1000,
-    notBeforeMs: typeof payload['nbf'] === 'number' ? payload['nbf'] * 1000 : 0,
+    notBeforeMs: Math.max(...[payload['nbf'], payload['iat']].map((at) => (typeof at === 'number' ? at * 1000 : 0))),
     legacy: false,
   };
 }
@@ -246,15 +246,11 @@ function legacyClaims(payload: JsonObject): TokenClaims {
 
 function reference(value: Json | undefined): BoundObject | undefined {
   if (value === undefined || value === null) return undefined;
-  if (
-    !isObject(value) ||
-    typeof value['name'] !== 'string' ||
-    typeof value['uid'] !== 'string' ||
-    value['name'] === ''
-  ) {
+  // kube-apiserver omits the UID of a Pod's node when it does not know that Node.
+  const { name, uid = '' }: JsonObject = isObject(value) ? value : {};
+  if (typeof name !== 'string' || typeof uid !== 'string' || name === '')
     throw new TokenError('a reference in the kubernetes.io claim is malformed', true);
-  }
-  return { name: value['name'], uid: value['uid'] };
+  return { name, uid };
 }
 
 function audiencesOf(value: Json | undefined): readonly string[] {

@@ -67,6 +67,7 @@ async function checkBindings(
   if (claims.secret === undefined) return;
   if (!claims.legacy) return mustLive('secrets', namespace, claims.secret);
   const secret = (await lookup.find('secrets', namespace, claims.secret.name)) as Secret | undefined;
+  if (secret?.metadata.deletionTimestamp !== undefined) throw new TokenError('Token has been invalidated', true);
   const stored = Buffer.from(secret?.data?.['token'] ?? '', 'base64');
   const given = Buffer.from(token, 'utf8');
   if (stored.length !== given.length || !timingSafeEqual(stored, given)) {
@@ -92,7 +93,7 @@ async function checkBindings(
       throw new TokenError(`the ${resource} object of the token is not the one it was issued for`, true);
     }
     const deleted = object.metadata.deletionTimestamp;
-    if (deleted !== undefined && Date.parse(deleted) + DELETION_LEEWAY_MS < nowMs) {
+    if (deleted !== undefined && (claims.legacy || Date.parse(deleted) + DELETION_LEEWAY_MS < nowMs)) {
       throw new TokenError(`the ${resource} object of the token is being deleted`, true);
     }
   }

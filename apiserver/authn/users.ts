@@ -17,8 +17,9 @@ export const serviceAccountGroups = (namespace: string): readonly string[] => [
   `${ALL_SERVICE_ACCOUNTS}:${namespace}`,
 ];
 
-/** Adds system:authenticated, last and once. */
+/** Adds system:authenticated, last and once, except to the anonymous user. */
 export function withAuthenticatedGroup(user: UserInfo): UserInfo {
+  if (user.name === ANONYMOUS.name) return user;
   if (user.groups.includes(ALL_AUTHENTICATED) || user.groups.includes(ALL_UNAUTHENTICATED)) return user;
   return { ...user, groups: [...user.groups, ALL_AUTHENTICATED] };
 }

@@ -7,8 +7,9 @@ import type {
 import type { ResourceRule, SelfSubjectRulesReview } from '../api/authorization/rules-review.ts';
 import { badRequest, type FieldError, fieldInvalid, invalid } from '../errors.ts';
 import type { RequestContext, UserInfo } from '../request.ts';
+import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { AccessAttributes, Authorizer, PolicyRule } from './authorizer.ts';
-import { selectorErrors, selectorsIn } from './review-selectors.ts';
+import { ignoredSelectors, selectorErrors, selectorsIn } from './review-selectors.ts';
 
 const GROUP = 'authorization.k8s.io';
 
@@ -21,7 +22,11 @@ export async function reviewSubjectAccess(
   authorizer: Authorizer,
 ): Promise<SubjectAccessReview> {
   const { spec } = review;
-  refuse('SubjectAccessReview', [...attributesErrors(spec), ...subjectErrors(spec)]);
+  refuse('SubjectAccessReview', [
+    ...attributesErrors(spec),
+    ...subjectErrors(spec),
+    ...metadataErrors(review.metadata),
+  ]);
   return { ...review, status: await decide(spec, subjectOf(spec), authorizer) };
 }
 
@@ -31,7 +36,7 @@ export async function reviewSelfAccess(
   context: RequestContext,
   authorizer: Authorizer,
 ): Promise<SelfSubjectAccessReview> {
-  refuse('SelfSubjectAccessReview', attributesErrors(review.spec));
+  refuse('SelfSubjectAccessReview', [...attributesErrors(review.spec), ...metadataErrors(review.metadata)]);
   return { ...review, status: await decide(review.spec, context.user, authorizer) };
 }
 
@@ -42,14 +47,30 @@ export async function reviewLocalAccess(
   authorizer: Authorizer,
 ): Promise<LocalSubjectAccessReview> {
   const { spec } = review;
-  const path = spec.nonResourceAttributes;
-  const disallowed =
-    path === undefined ? [] : [fieldInvalid('spec.nonResourceAttributes', path, 'disallowed on this kind of request')];
-  refuse('LocalSubjectAccessReview', [...attributesErrors(spec), ...subjectErrors(spec), ...disallowed]);
-  if ((spec.resourceAttributes?.namespace ?? '') !== namespace) {
-    throw badRequest(`spec.resourceAttributes.namespace must match namespace: ${namespace}`);
-  }
+  const { resourceAttributes: asked, nonResourceAttributes: path } = spec;
+  const errors = [
+    ...attributesErrors(spec),
+    ...subjectErrors(spec),
+    ...metadataErrors(review.metadata, 'must be empty except for namespace'),
+  ];
+  if (asked !== undefined && (asked.namespace ?? '') !== namespace)
+    errors.push(
+      fieldInvalid('spec.resourceAttributes.namespace', asked.namespace ?? '', 'must match metadata.namespace'),
+    );
+  if (path !== undefined)
+    errors.push(fieldInvalid('spec.nonResourceAttributes', path, 'disallowed on this kind of request'));
+  refuse('LocalSubjectAccessReview', errors);
   return { ...review, status: await decide(spec, subjectOf(spec), authorizer) };
+}
+
+/** The fields that a create clears or sets itself do not count. */
+function metadataErrors(metadata: ObjectMeta | undefined, why = 'must be empty'): readonly FieldError[] {
+  const { name, generateName, resourceVersion, generation, labels, annotations, ownerReferences, finalizers } =
+    metadata ?? {};
+  const isSet =
+    [name, generateName, resourceVersion, generation].some(Boolean) ||
+    [labels, annotations, ownerReferences, finalizers].some((part) => Object.keys(part ?? {}).length > 0);
+  return isSet ? [fieldInvalid('metadata', metadata, why)] : [];
 }
 
 function refuse(kind: string, errors: readonly FieldError[]): void {
@@ -88,7 +109,10 @@ const resourceRule = ({ verbs, apiGroups, resources, resourceNames }: PolicyRule
 function attributesErrors({ resourceAttributes, nonResourceAttributes }: RequestAttributes): readonly FieldError[] {
   if (resourceAttributes !== undefined && nonResourceAttributes !== undefined) {
     const why = 'cannot be specified in combination with resourceAttributes';
-    return [fieldInvalid('spec.nonResourceAttributes', nonResourceAttributes, why)];
+    return [
+      fieldInvalid('spec.nonResourceAttributes', nonResourceAttributes, why),
+      ...selectorErrors(resourceAttributes),
+    ];
   }
   if (resourceAttributes === undefined && nonResourceAttributes === undefined) {
     const why = 'exactly one of nonResourceAttributes or resourceAttributes must be specified';
@@ -114,11 +138,13 @@ async function decide(
   user: UserInfo,
   authorizer: Authorizer,
 ): Promise<SubjectAccessReviewStatus> {
+  const evaluationError = ignoredSelectors(spec.resourceAttributes ?? {});
   const { decision, reason } = await authorizer.authorize(attributesOf(spec, user));
   return {
     allowed: decision === 'allow',
     ...(decision === 'deny' ? { denied: true } : {}),
     ...(reason === '' ? {} : { reason }),
+    ...(evaluationError === '' ? {} : { evaluationError }),
   };
 }
 

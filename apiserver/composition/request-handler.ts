@@ -70,6 +70,7 @@ export function buildRequestHandler(
     ...(audit === undefined ? {} : { audit }),
     authenticator,
     audiences: serviceAccounts.apiAudiences,
+    identityHeaders: requestHeaders,
     frontProxyUser: trustsFrontProxies && requestHeaders ? frontProxyUser(requestHeaders) : undefined,
     authorizer,
     limit,

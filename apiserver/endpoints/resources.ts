@@ -4,6 +4,7 @@ import type { Exchange } from '../filters/exchange.ts';
 import type { Route } from '../filters/route.ts';
 import { readComputed } from '../handlers/computed.ts';
 import { connect } from '../handlers/connect.ts';
+import { forwardedHeaders, type IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { Reply } from '../handlers/reply.ts';
 import type { HandlerDeps, ResourceCall } from '../handlers/resource-call.ts';
 import type { Verb } from '../request.ts';
@@ -13,7 +14,10 @@ export type VerbHandlers = Readonly<Record<Verb, (call: ResourceCall) => Promise
 
 /** Answers requests for objects of built-in kinds and of CRDs. Errors: ApiError. */
 export const resources =
-  (deps: HandlerDeps & { readonly authorizer: Authorizer }, handlers: VerbHandlers) =>
+  (
+    deps: HandlerDeps & { readonly authorizer: Authorizer; readonly identityHeaders?: IdentityHeaders | undefined },
+    handlers: VerbHandlers,
+  ) =>
   (exchange: Exchange, route: Route & { readonly type: 'objects' | 'connect' }): Promise<Reply> => {
     const { request, info, user, query, auditId, signal, warnings, audit } = exchange;
     const { definition, subresource } = route;
@@ -28,6 +32,7 @@ export const resources =
       method,
       wantsUpgrade: request.wantsUpgrade === true,
       headers,
+      forwardedHeaders: () => forwardedHeaders(request, deps.identityHeaders),
       authorizeCreate: () => authorize(deps.authorizer, { ...info, verb: 'create' }, user),
       body: () => request.body(),
     };

@@ -16,7 +16,7 @@ export interface AuthenticationParts {
   readonly logger: Logger;
 }
 
-/** Finds out who sends the request. Errors: ApiError 401. */
+/** Authenticates the request. Errors: ApiError 401. */
 export function authentication({
   authenticator,
   frontProxyUser: proxiedUser,
@@ -26,14 +26,13 @@ export function authentication({
   logger,
 }: AuthenticationParts): Filter {
   const authenticate = async (exchange: Exchange): Promise<void> => {
-    const { headers, clientCertificate, badCertificate, certificateFault, shownCertificate, rawHeaders } =
-      exchange.request;
-    const proxied = proxiedUser?.({ certificate: shownCertificate, rawHeaders }, clock.wallMs());
+    const { headers, clientCertificate, badCertificate, certificateFault, shownChain, rawHeaders } = exchange.request;
+    const proxied = proxiedUser?.({ chain: shownChain, rawHeaders }, clock.wallMs());
     if (proxied !== undefined) {
       exchange.user = proxied;
       return;
     }
-    const bearerToken = /^Bearer +(\S.*)$/i.exec(headers.authorization ?? '')?.[1]?.trim();
+    const bearerToken = bearerTokenOf(exchange);
     if (badCertificate && bearerToken === undefined) {
       logger.info({ why: certificateFault }, 'credentials were refused');
       throw unauthorized();
@@ -52,4 +51,13 @@ export function authentication({
     await authenticate(exchange);
     return next(exchange);
   };
+}
+
+/** Source: apiserver authentication/request/bearertoken. */
+function bearerTokenOf({ request, warnings }: Exchange): string | undefined {
+  const [scheme = '', token] = (request.headers.authorization ?? '').trim().split(' ', 2);
+  if (scheme.toLowerCase() !== 'bearer') return undefined;
+  if (token === '')
+    warnings.add('the provided Authorization header contains extra space before the bearer token, and is ignored');
+  return token || undefined;
 }

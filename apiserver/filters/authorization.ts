@@ -11,15 +11,24 @@ export const authorization =
     return next(exchange);
   };
 
-/** `audit` is told of the decision. Errors: ApiError 403 when the user may not do what `info` says. */
+/** Authorizes a request and records the decision in `audit`. Errors: ApiError 403. */
 export async function authorize(
   authorizer: Authorizer,
   info: RequestInfo,
   user: UserInfo,
   audit?: AuditTrail,
 ): Promise<void> {
+  const attributes = attributesOf(info, user);
+  const { decision, reason } = await authorizer.authorize(attributes);
+  audit?.annotate('authorization.k8s.io/decision', decision === 'allow' ? 'allow' : 'forbid');
+  audit?.annotate('authorization.k8s.io/reason', reason);
+  if (decision !== 'allow') throw denial(attributes, reason);
+}
+
+/** Returns the attributes that authorizers see of a request. */
+export function attributesOf(info: RequestInfo, user: UserInfo): AccessAttributes {
   const { verb, namespace, group, version, resource, subresource, name, path, isResourceRequest } = info;
-  const attributes: AccessAttributes = {
+  return {
     user,
     verb,
     resourceRequest: isResourceRequest,
@@ -33,8 +42,4 @@ export async function authorize(
     fieldSelector: info.fieldSelector,
     labelSelector: info.labelSelector,
   };
-  const { decision, reason } = await authorizer.authorize(attributes);
-  audit?.annotate('authorization.k8s.io/decision', decision === 'allow' ? 'allow' : 'forbid');
-  audit?.annotate('authorization.k8s.io/reason', reason);
-  if (decision !== 'allow') throw denial(attributes, reason);
 }

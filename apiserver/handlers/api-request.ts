@@ -15,8 +15,8 @@ export interface ApiRequest {
   readonly badCertificate: boolean;
   /** Why, for the log. */
   readonly certificateFault?: string | undefined;
-  /** DER of the client's certificate, whichever CA signed it: that of a front proxy has a CA of its own. */
-  readonly shownCertificate?: Uint8Array | undefined;
+  /** DER of the client's certificate and its issuers, whichever CA signed them: a front proxy has its own CA. */
+  readonly shownChain?: readonly Uint8Array[] | undefined;
   /** host:port the client came to. */
   readonly serverAddress: string;
   /** The IP address that the connection comes from; '' when it is not known. */

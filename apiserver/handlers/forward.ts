@@ -3,10 +3,12 @@ import { type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders, req
 import { request as requestHttps } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { trustOptions } from '../../client/trust.ts';
 import { isGlobalUnicast } from '../api/core/workload-address.ts';
 import { ApiError, badRequest, internalError, serviceUnavailable } from '../errors.ts';
 import type { Destination } from '../registry/definition.ts';
 import { encodePath } from '../scheme/url-path.ts';
+import { HOP_BY_HOP } from './forwarded-headers.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import type { Reply, Sink } from './reply.ts';
 import type { KubeletAccess, ResourceCall } from './resource-call.ts';
@@ -40,24 +42,6 @@ export function passedOn(answer: IncomingMessage): Reply {
     if (value !== undefined && !HOP_BY_HOP.has(name)) headers[name] = value;
   return { type: 'stream', status: answer.statusCode ?? 502, headers, run: (sink) => copy(answer, sink) };
 }
-
-/**
- * Headers that are between two neighbours only, and those of cross-origin rules, which are the API server's own.
- * Source: RFC 9110 §7.6.1.
- */
-export const HOP_BY_HOP: ReadonlySet<string> = new Set([
-  'connection',
-  'keep-alive',
-  'proxy-connection',
-  'te',
-  'trailer',
-  'transfer-encoding',
-  'upgrade',
-  'access-control-allow-credentials',
-  'access-control-allow-headers',
-  'access-control-allow-methods',
-  'access-control-allow-origin',
-]);
 
 async function copy(answer: IncomingMessage, sink: Sink): Promise<void> {
   const stop = (): void => void answer.destroy();
@@ -96,6 +80,8 @@ export async function sendOn(
 ): Promise<Sent> {
   const body = call.method === 'GET' || call.method === 'HEAD' ? undefined : await call.body();
   const { scheme, host, port, path } = destination;
+  if (!/^\d*$/.test(port) || Number(port) > 65_535)
+    throw unreachable(destination, new Error(`invalid port ${JSON.stringify(port)}`));
   const options = {
     host,
     ...(port === '' ? {} : { port }),
@@ -125,28 +111,20 @@ export async function sendOn(
 const credentialsFor = (
   { deps }: Pick<ResourceCall, 'deps'>,
   { server, isInsecure }: Destination,
-): Omit<KubeletAccess, 'addressTypes'> & { readonly rejectUnauthorized: boolean } => {
+): Omit<KubeletAccess, 'addressTypes' | 'ca'> & { readonly rejectUnauthorized: boolean } => {
   const { cert, key, ca } = server === 'kubelet' ? (deps.kubelets ?? {}) : {};
   return {
     ...(cert === undefined ? {} : { cert }),
     ...(key === undefined ? {} : { key }),
-    ...(ca === undefined ? {} : { ca }),
+    ...(ca === undefined ? {} : trustOptions(ca)),
     rejectUnauthorized: ca !== undefined && isInsecure !== true,
   };
 };
 
-/** Headers with the client's credentials are not passed on. */
 function headersFor(call: ResourceCall, { isProxied }: Destination, body: Buffer | undefined): OutgoingHttpHeaders {
   if (isProxied !== true) return {};
-  const headers: OutgoingHttpHeaders = {};
-  for (const [name, value] of Object.entries(call.headers)) {
-    const isOurs = HOP_BY_HOP.has(name) || name === 'host' || name === 'authorization' || name === 'content-length';
-    if (value !== undefined && !isOurs && !name.startsWith(':') && !name.startsWith('impersonate-'))
-      headers[name] = value;
-  }
+  const headers = call.forwardedHeaders();
   headers['x-forwarded-uri'] = encodePath(call.context.info.path);
-  headers['x-forwarded-host'] = call.headers.host ?? '';
-  headers['x-forwarded-proto'] = 'https';
   if (body !== undefined) headers['content-length'] = String(body.length);
   return headers;
 }

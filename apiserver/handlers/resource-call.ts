@@ -1,4 +1,4 @@
-import type { IncomingHttpHeaders } from 'node:http';
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Catalog } from '../registry/catalog.ts';
@@ -50,6 +50,8 @@ export interface ResourceCall {
   /** The client wants to go on in another protocol (exec, port-forward). */
   readonly wantsUpgrade: boolean;
   readonly headers: IncomingHttpHeaders;
+  /** Returns the client's headers that another server may see. */
+  forwardedHeaders(): OutgoingHttpHeaders;
   /** Whether the client may also create the object, for writes that do when it is missing. Errors: ApiError 403. */
   authorizeCreate(): Promise<void>;
   /** The whole body. Errors: ApiError 413, 400. */

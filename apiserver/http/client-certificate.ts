@@ -8,8 +8,8 @@ export interface ClientIdentity {
   readonly bad: boolean;
   /** Whose certificate it is and why it is bad, for the log. */
   readonly fault?: string;
-  /** DER of the certificate, whichever CA signed it. */
-  readonly raw: Uint8Array | undefined;
+  /** DER of the certificate and of its issuers, whichever CA signed them. */
+  readonly chain: readonly Uint8Array[] | undefined;
 }
 
 /** The identity from a connection's handshake, and the time when it expires. */
@@ -17,8 +17,8 @@ interface Shown extends ClientIdentity {
   readonly untilMs: number;
 }
 
-const NOBODY: Shown = { certificate: undefined, bad: false, raw: undefined, untilMs: Number.POSITIVE_INFINITY };
-const BAD: Shown = { certificate: undefined, bad: true, raw: undefined, untilMs: Number.POSITIVE_INFINITY };
+const NOBODY: Shown = { certificate: undefined, bad: false, chain: undefined, untilMs: Number.POSITIVE_INFINITY };
+const BAD: Shown = { certificate: undefined, bad: true, chain: undefined, untilMs: Number.POSITIVE_INFINITY };
 /** Kubernetes' own attribute for the user's UID. Source: apimachinery/pkg/apis/asn1. */
 const UID_ATTRIBUTE = '1.3.6.1.4.1.57683.2';
 const known = new WeakMap<object, Shown>();
@@ -48,12 +48,14 @@ function identify(socket: Socket): Shown {
   const subject = (certificate.subject ?? {}) as Readonly<Record<string, string | string[] | undefined>>;
   // Of several common names the last one counts, as in Go.
   const commonName = listOf(subject['CN']).at(-1) ?? '';
+  const issuers = chainOf(certificate as DetailedPeerCertificate);
+  const chain = issuers.map(({ raw }) => raw);
   if (!socket.authorized) {
-    return { ...BAD, raw: certificate.raw, fault: faultOf(commonName, String(socket.authorizationError)) };
+    return { ...BAD, chain, fault: faultOf(commonName, String(socket.authorizationError)) };
   }
   return {
     bad: false,
-    raw: certificate.raw,
+    chain,
     certificate: {
       commonName,
       organizations: listOf(subject['O']),
@@ -62,21 +64,18 @@ function identify(socket: Socket): Shown {
       fingerprint: (certificate.fingerprint256 ?? '').replaceAll(':', '').toLowerCase(),
       expiresMs: Date.parse(certificate.valid_to ?? ''),
     },
-    untilMs: endOfChain(certificate as DetailedPeerCertificate),
+    untilMs: Math.min(...issuers.map(({ valid_to }) => Date.parse(valid_to) || Number.POSITIVE_INFINITY)),
   };
 }
 
-/** When the first certificate between the client's and the CA's, both included, runs out. A root is its own issuer. */
-function endOfChain(certificate: DetailedPeerCertificate): number {
-  let untilMs = Number.POSITIVE_INFINITY;
-  const seen = new Set<DetailedPeerCertificate>();
-  for (let one: DetailedPeerCertificate | undefined = certificate; one !== undefined && !seen.has(one); ) {
-    seen.add(one);
-    const endMs = Date.parse(one.valid_to);
-    if (endMs < untilMs) untilMs = endMs;
+/** Returns a certificate and its issuers. A root is its own issuer. */
+function chainOf(certificate: DetailedPeerCertificate): readonly DetailedPeerCertificate[] {
+  const chain = new Set<DetailedPeerCertificate>();
+  for (let one: DetailedPeerCertificate | undefined = certificate; one !== undefined && !chain.has(one); ) {
+    chain.add(one);
     one = one.issuerCertificate;
   }
-  return untilMs;
+  return [...chain];
 }
 
 const listOf = (value: string | string[] | undefined): string[] =>

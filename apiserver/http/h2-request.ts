@@ -79,8 +79,8 @@ export class H2Request implements ApiRequest, StreamUser {
     return this.#client.identity().fault;
   }
 
-  get shownCertificate(): Uint8Array | undefined {
-    return this.#client.identity().raw;
+  get shownChain(): ApiRequest['shownChain'] {
+    return this.#client.identity().chain;
   }
 
   /** Created on first use. */

@@ -169,7 +169,7 @@ async function exchange(
 }
 
 function apiRequest(request: IncomingMessage, signal: CancelSignal): ApiRequest {
-  const { certificate, bad, fault, raw } = clientIdentity(request.socket);
+  const { certificate, bad, fault, chain } = clientIdentity(request.socket);
   return {
     method: request.method ?? 'GET',
     url: request.url ?? '/',
@@ -178,7 +178,7 @@ function apiRequest(request: IncomingMessage, signal: CancelSignal): ApiRequest 
     clientCertificate: certificate,
     badCertificate: bad,
     certificateFault: fault,
-    shownCertificate: raw,
+    shownChain: chain,
     serverAddress: request.headers.host ?? '',
     clientAddress: request.socket.remoteAddress ?? '',
     signal,

@@ -24,7 +24,8 @@ export function validateLabelSelector(
   return errors;
 }
 
-function validateRequirement(
+/** Validates one requirement of a label selector. With `lenient`, its values may be any strings. */
+export function validateRequirement(
   { key, operator, values = [] }: LabelSelectorRequirement,
   field: string,
   lenient: boolean,

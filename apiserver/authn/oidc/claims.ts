@@ -86,7 +86,7 @@ const claimedGroups =
       refuseDistributed(claims, claim);
       return [];
     }
-    const groups = isArray(value) ? value : [value];
+    const groups = value === null ? [] : isArray(value) ? value : [value];
     if (!groups.every((group): group is string => typeof group === 'string'))
       throw new ClaimsError(`parse groups claim ${JSON.stringify(claim)}: ${unfit(value)}`);
     return groups.map((group) => `${prefix}${group}`);

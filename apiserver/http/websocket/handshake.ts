@@ -24,6 +24,7 @@ export interface Protocols {
  * Undefined: the token is malformed, or there are two, or nothing else to answer with, which a browser would refuse.
  */
 export function protocolsOf(headers: IncomingHttpHeaders): Protocols | undefined {
+  if (!isWebSocketRequest(headers)) return { token: undefined, names: [] };
   const all = (headers['sec-websocket-protocol'] ?? '')
     .split(',')
     .map((name) => name.trim())

@@ -92,6 +92,15 @@ describe('a good service-account token', () => {
     assert.deepEqual(result.user.extra['authentication.kubernetes.io/node-uid'], ['nu']);
   });
 
+  it('may name the node of its Pod without a UID, as kube-apiserver does for an unknown Node', async () => {
+    cluster.put('pods', 'default', 'p', 'pu');
+    const bound = { namespace: 'default', serviceaccount: SPEC.serviceAccount, pod: { name: 'p', uid: 'pu' } };
+    assert.equal(
+      (await authenticate(await signed({ 'kubernetes.io': { ...bound, node: { name: 'n' } } }))).type,
+      'user',
+    );
+  });
+
   it('is for the audiences that were asked for', async () => {
     const token = await issue({ audiences: ['vault', AUDIENCE] });
     const result = await authenticate(token, ['vault', 'other']);
@@ -142,6 +151,7 @@ const ATTACKS: readonly (readonly [string, () => Promise<string> | string])[] = 
   ['no expiry', () => signed({ exp: undefined })],
   ['an expiry that is a text', () => signed({ exp: '9999999999' })],
   ['not valid yet', () => signed({ nbf: NOW / 1000 + 600 })],
+  ['issued in the future', () => signed({ iat: NOW / 1000 + 600 })],
   ['another subject than its claim', () => signed({ sub: 'system:serviceaccount:kube-system:admin' })],
   ['a user as subject', () => signed({ sub: 'kubernetes-admin' })],
   ['no kubernetes.io claim', () => signed({ 'kubernetes.io': undefined })],
@@ -215,6 +225,16 @@ describe('a legacy token', () => {
     cluster.objects.delete('secrets default/robot-token');
     assert.equal((await authenticate(token)).type, 'rejected');
     assert.deepEqual(used, ['robot-token']);
+  });
+
+  it('is rejected as soon as the deletion of its Secret or ServiceAccount begins', async () => {
+    const token = await legacy();
+    const metadata = { deletionTimestamp: new Date(NOW).toISOString() };
+    cluster.put('secrets', 'default', 'robot-token', 'su', { ...secretWith(token), metadata });
+    assert.equal((await authenticate(token)).type, 'rejected');
+    cluster.put('secrets', 'default', 'robot-token', 'su', secretWith(token));
+    cluster.put('serviceaccounts', 'default', 'robot', 'u1', { metadata });
+    assert.equal((await authenticate(token)).type, 'rejected');
   });
 
   it('is refused while its secret is marked as invalid', async () => {

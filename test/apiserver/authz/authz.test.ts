@@ -280,7 +280,6 @@ describe('access reviews', () => {
             { key: 'a', operator: 'In', values: ['b', 'c'] },
             { key: 'd', operator: 'DoesNotExist' },
             { key: 'e', operator: 'Like', values: ['f'] },
-            { key: 'g', operator: 'NotIn', values: ['no value'] },
           ],
         },
       },
@@ -301,8 +300,32 @@ describe('access reviews', () => {
   it('are local', () =>
     assert.rejects(
       reviewLocalAccess(review({ user: 'x', resourceAttributes: { namespace: 'b' } }), 'a', rbac),
-      /spec.resourceAttributes.namespace must match namespace: a/,
+      /spec.resourceAttributes.namespace: Invalid value: "b": must match metadata.namespace/,
     ));
+  it('validates the metadata and the requirements of selectors', async () => {
+    const resourceAttributes = {
+      fieldSelector: { requirements: [{ key: '', operator: 'In' }] },
+      labelSelector: { requirements: [{ key: 'a', operator: 'In', values: ['b),c in (d'] }] },
+    };
+    const asked = { ...review({ user: 'x', resourceAttributes }), metadata: { name: 'n' } };
+    await assert.rejects(reviewSubjectAccess(asked, rbac), (error: ApiError) => {
+      assert.deepEqual(
+        error.details?.causes?.map(({ field }) => field?.replace('spec.resourceAttributes.', '')),
+        [
+          'fieldSelector.requirements[0].key',
+          'fieldSelector.requirements[0].values',
+          'labelSelector.requirements[0].values[0]',
+          'metadata',
+        ],
+      );
+      return true;
+    });
+  });
+  it('reports a requirement that it ignores', async () => {
+    const resourceAttributes = { labelSelector: { requirements: [{ key: 'a', operator: 'constructor' }] } };
+    const { status } = await reviewSubjectAccess(review({ user: 'x', resourceAttributes }), rbac);
+    assert.equal(status?.evaluationError, 'spec.resourceAttributes.labelSelector ignored due to parse error');
+  });
 });
 
 describe('escalation', () => {

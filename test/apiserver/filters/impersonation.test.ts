@@ -14,7 +14,11 @@ it('names in Impersonate headers are UTF-8', async () => {
   ];
   const received = sent.map(([name, value]) => [name, Buffer.from(value).toString('latin1')] as const);
   const request = { headers: Object.fromEntries(received), rawHeaders: received.flat() };
-  const exchange = { request, user: { name: 'admin', uid: '', groups: [], extra: {} } } as unknown as Exchange;
+  const exchange = {
+    request,
+    info: {},
+    user: { name: 'admin', uid: '', groups: [], extra: {} },
+  } as unknown as Exchange;
   await impersonation({ authorizer: alwaysAllow })(exchange, async () => bytesReply(200, 'text/plain', ''));
   assert.deepEqual(exchange.user, {
     name: 'jörg',

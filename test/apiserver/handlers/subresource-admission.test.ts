@@ -82,8 +82,8 @@ describe('admission of subresources', () => {
     it(`shows ${path} as a CONNECT with ${kind}`, async () => {
       assert.equal((await server.send('GET', path)).code, 418);
       assert.deepEqual(
-        [seen['operation'], seen['object'], seen['oldObject']],
-        ['CONNECT', { kind, apiVersion: 'v1', ...fields }, null],
+        [seen['operation'], seen['kind'], seen['object'], seen['oldObject']],
+        ['CONNECT', { group: '', version: 'v1', kind }, { kind, apiVersion: 'v1', ...fields }, null],
       );
     });
 
@@ -100,6 +100,7 @@ describe('admission of subresources', () => {
     it(`shows ${resource} as ${kind}`, async () => {
       assert.equal((await server.send(method, path, body, method === 'PATCH' ? MERGE : {})).code, 418);
       assert.equal(`${at(seen, 'resource', 'resource')}/${seen['subResource'] ?? ''}`, resource);
+      assert.equal(`${at(seen, 'kind', 'group')}/${at(seen, 'kind', 'kind')}`, kind);
       assert.equal(at(seen, 'object', 'kind'), kind.split('/')[1]);
       assert.equal(at(seen, 'object', 'metadata', 'namespace'), 'default');
     });

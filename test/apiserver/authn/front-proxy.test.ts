@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import { request } from 'node:https';
+import { after, before, describe, it } from 'node:test';
+import { Authority, type IssueOptions, pemOf } from '../../kit/authority.ts';
+import { temporaryFolder } from '../../kit/cluster.ts';
+import { startWholeServer, type WholeServer } from '../kit/server.ts';
+
+describe("a front proxy's certificate", { skip: spawnSync('openssl', ['version']).status !== 0 }, () => {
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let issuers: Readonly<Record<'root' | 'intermediate' | 'stranger', Authority>>;
+  let server: WholeServer;
+
+  before(async () => {
+    folder = await temporaryFolder();
+    const root = await Authority.create(folder.path, 'root');
+    const intermediate = await root.intermediate(folder.path, 'intermediate');
+    issuers = { root, intermediate, stranger: await Authority.create(folder.path, 'stranger') };
+    const headers = { usernameHeaders: ['X-Who'], uidHeaders: [], groupHeaders: ['X-Teams'], extraHeaderPrefixes: [] };
+    server = await startWholeServer({
+      requestHeaders: { clientCaPem: await readFile(root.ca, 'utf8'), allowedNames: ['front'], ...headers },
+      trustsFrontProxies: true,
+    });
+  });
+  after(async () => {
+    await server.close();
+    await folder.remove();
+  });
+
+  type Row = readonly [what: string, issuer: keyof typeof issuers, options: Partial<IssueOptions>, code: number];
+  const rows: readonly Row[] = [
+    ['of the CA', 'root', {}, 200],
+    ['of an intermediate that the proxy sends along', 'intermediate', {}, 200],
+    ['without extended key usages', 'root', { usages: [] }, 200],
+    ['for servers only', 'root', { usages: ['serverAuth'] }, 401],
+    ['that has expired', 'intermediate', { notAfter: '20210101000000Z' }, 401],
+    ['of another CA that the proxy sends along', 'stranger', {}, 401],
+  ];
+  for (const [i, [what, issuer, options, code]] of rows.entries())
+    it(`${what}: ${code}`, async () => {
+      const { cert, key } = await pemOf(await issuers[issuer].issue(`${i}`, { commonName: 'front', ...options }));
+      const tls = { ca: server.tls.ca, key, cert: Buffer.concat([cert, await readFile(issuers[issuer].ca)]) };
+      const headers = { 'x-who': 'ada', 'x-teams': 'system:masters' };
+      const status = await new Promise((resolve, reject) => {
+        request(`${server.url}/api/v1/secrets`, { ...tls, headers, agent: false })
+          .on('response', (response) => resolve(response.resume().statusCode))
+          .on('error', reject)
+          .end();
+      });
+      assert.equal(status, code);
+    });
+});
