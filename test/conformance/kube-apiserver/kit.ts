@@ -91,11 +91,11 @@ export interface KubeObject {
 
 /** The Kubernetes API without a client's retries: every answer is seen as it is. */
 export class KubeApi {
-  readonly #port: number;
+  readonly port: number;
   readonly #agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
 
   constructor(port: number) {
-    this.#port = port;
+    this.port = port;
   }
 
   async call(method: string, path: string, body?: object): Promise<Answer> {
@@ -130,7 +130,7 @@ export class KubeApi {
     return new Promise((resolve, reject) => {
       const call = request({
         host: '127.0.0.1',
-        port: this.#port,
+        port: this.port,
         method,
         path,
         agent: this.#agent,

@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { describeCell, isHole, runMatrix } from '../../apiserver/access/matrix.ts';
+import { KUBE_APISERVER } from './kit.ts';
+
+/** Shares no factor with the number of methods, so the sample has every path with some method for each user. */
+const STEP = 3;
+
+test('Keelson allows no request that kube-apiserver rejects', {
+  skip: KUBE_APISERVER === undefined,
+  timeout: 300_000,
+}, async () => {
+  const cells = await runMatrix(STEP);
+  assert.deepEqual(cells.filter(isHole).map(describeCell), []);
+  // A matrix in which everything is denied would prove nothing.
+  const served = new Set(cells.filter(({ ours, real }) => ours < 300 && real < 300).map(({ user }) => user));
+  assert.equal(served.size, 7);
+});
