@@ -1,3 +1,4 @@
+import { ownOf } from '../scheme/json.ts';
 import { patternError } from '../scheme/patterns.ts';
 import { callCost, LIST, MAP, needsCostFirst, OBJECT } from './call-cost.ts';
 import { type Checked, qualifiedName } from './check.ts';
@@ -94,7 +95,7 @@ class Compiler {
       };
     const type = TYPE_NAMES.get(name);
     return (frame) => {
-      const value = frame.variables[name];
+      const value = ownOf(frame.variables, name);
       if (value === undefined && type !== undefined) return typeValue(type);
       spend(frame, 1);
       if (value === undefined) throw new EvaluationError(`no such attribute(s): ${name}`);

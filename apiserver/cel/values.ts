@@ -1,4 +1,4 @@
-import type { Json, JsonObject } from '../scheme/json.ts';
+import { type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import { EvaluationError } from './errors.ts';
 import { Duration, parseDuration, parseTimestamp, Timestamp } from './times.ts';
 import { DYN, type Type } from './types.ts';
@@ -173,7 +173,7 @@ export class Data implements Dictionary {
   keys(): readonly string[] {
     const { fields } = this.#type;
     if (fields === undefined) return Object.keys(this.json).filter((name) => this.json[name] !== undefined);
-    return [...fields].flatMap(([key, { name }]) => (this.json[name] === undefined ? [] : [key]));
+    return [...fields].flatMap(([key, { name }]) => (ownOf(this.json, name) === undefined ? [] : [key]));
   }
 }
 

@@ -1,4 +1,4 @@
-import { type FieldError, invalid } from '../errors.ts';
+import { type FieldError, invalid, fieldInvalidAsWhole } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { validateFinalizerNames, validateObjectMeta, validateObjectMetaUpdate } from '../scheme/metadata.ts';
@@ -17,6 +17,10 @@ const OF_CUSTOM_RESOURCES: MetadataChecks = {
 
 /** Errors: ApiError 422 with a cause per fault. */
 export function validateNew(definition: ResourceDefinition, object: KubeObject): void {
+  withinStack(definition, object, () => checkNew(definition, object));
+}
+
+function checkNew(definition: ResourceDefinition, object: KubeObject): void {
   const { metadataChecks = OF_CUSTOM_RESOURCES, validate } = definition.strategy;
   const own = validate?.(object) ?? [];
   refuse(definition, object, [
@@ -29,6 +33,25 @@ export function validateNew(definition: ResourceDefinition, object: KubeObject):
 
 /** Errors: ApiError 422 with a cause per fault. */
 export function validateChanged(
+  definition: ResourceDefinition,
+  next: KubeObject,
+  old: KubeObject,
+  subresource: Subresource | undefined,
+): void {
+  withinStack(definition, next, () => checkChanged(definition, next, old, subresource));
+}
+
+/** Rules pass their errors on as arguments (`push(...errors)`), which overflows the stack at about 100,000 errors. */
+function withinStack(definition: ResourceDefinition, object: KubeObject, check: () => void): void {
+  try {
+    check();
+  } catch (error) {
+    if (!(error instanceof RangeError && error.message.includes('call stack'))) throw error;
+    refuse(definition, object, [fieldInvalidAsWhole('<nil>', 'the object has too many errors to list')]);
+  }
+}
+
+function checkChanged(
   definition: ResourceDefinition,
   next: KubeObject,
   old: KubeObject,

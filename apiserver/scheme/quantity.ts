@@ -82,7 +82,7 @@ function writeQuantity({ nanos, format }: Quantity): string {
   if (format === 'binary' && size >= 1024n * NANOS && size % NANOS === 0n) return sign + binaryText(size / NANOS);
   let digits = size;
   let exponent = -9;
-  while (exponent < 18 && digits % 1000n === 0n) {
+  while ((exponent < 18 || format === 'exponent') && digits % 1000n === 0n) {
     digits /= 1000n;
     exponent += 3;
   }

@@ -1,3 +1,4 @@
+import { ownOf } from '../../apiserver/scheme/json.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import type { PodDisruptionBudget } from '../../apiserver/api/policy/pod-disruption-budget.ts';
@@ -93,7 +94,7 @@ function keptByBudgets(pods: readonly Pod[], budgets: Budgets): ReadonlySet<Pod>
     for (const [budget, allowed] of left) {
       const { metadata, spec, status } = budget;
       if (metadata.namespace !== namespace || !selects(spec.selector, labels)) continue;
-      if (status.disruptedPods?.[name] !== undefined) continue;
+      if (ownOf(status.disruptedPods ?? {}, name) !== undefined) continue;
       left.set(budget, allowed - 1);
       if (allowed <= 0) kept.add(pod);
     }

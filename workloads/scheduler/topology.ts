@@ -1,3 +1,4 @@
+import { ownOf } from '../../apiserver/scheme/json.ts';
 import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { PodAffinityTerm, TopologySpreadConstraint } from '../../apiserver/api/core/pod-spec/scheduling.ts';
@@ -8,7 +9,7 @@ import { untolerated, wantsNode } from './node-match.ts';
 
 /** Rules about the neighbours of a Pod. A domain is a value of a node label: a host, a zone. Source: pkg/scheduler/framework/plugins. */
 
-export const domainOf = (node: Node | undefined, key: string): string | undefined => node?.metadata.labels?.[key];
+export const domainOf = (node: Node | undefined, key: string): string | undefined => ownOf(node?.metadata.labels ?? {}, key);
 
 /** Labels of namespaces, for terms that select them. */
 export type NamespaceLabels = (name: string) => Readonly<Record<string, string>> | undefined;
@@ -39,7 +40,7 @@ function withKeys(
   if (matchLabelKeys.length + mismatchLabelKeys.length === 0 || labelSelector === undefined) return labelSelector;
   const own = (keys: readonly string[], operator: string) =>
     keys.flatMap((key) => {
-      const value = metadata.labels?.[key];
+      const value = ownOf(metadata.labels ?? {}, key);
       return value === undefined ? [] : [{ key, operator, values: [value] }];
     });
   const more = [...own(matchLabelKeys, 'In'), ...own(mismatchLabelKeys, 'NotIn')];

@@ -1,3 +1,4 @@
+import { ownOf } from '../../scheme/json.ts';
 import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid, fieldRequired } from '../../errors.ts';
 import { repeats } from '../../scheme/lists.ts';
 import { qualifiedName } from '../../scheme/names.ts';
@@ -58,7 +59,7 @@ function validateClaimBounds({ type, min = {}, max = {} }: LimitRangeItem, field
 /** How the amounts of one resource relate. */
 function validateRelations(item: LimitRangeItem, name: string, field: string): Errors {
   const of = (part: Part): string | undefined =>
-    item.type === 'Pod' && part.startsWith('default') ? undefined : item[part]?.[name];
+    item.type === 'Pod' && part.startsWith('default') ? undefined : ownOf(item[part] ?? {}, name);
   const [max, min, limit, request] = [of('max'), of('min'), of('default'), of('defaultRequest')];
   const errors: FieldError[] = [];
   const mustNotExceed = (

@@ -1,3 +1,4 @@
+import { ownOf } from '../../scheme/json.ts';
 import type { LabelSelector } from '../../scheme/meta-v1.ts';
 import { same } from '../meta/rules.ts';
 import type { Pod } from './pod.ts';
@@ -34,7 +35,7 @@ function addValues(
 ): void {
   if (selector === undefined) return;
   for (const key of keys) {
-    const value = labels[key];
+    const value = ownOf(labels, key);
     if (value !== undefined)
       selector.matchExpressions = [...(selector.matchExpressions ?? []), { key, operator, values: [value] }];
   }

@@ -1,3 +1,4 @@
+import { ownOf } from '../../scheme/json.ts';
 import { type FieldError, fieldInvalid } from '../../errors.ts';
 import { isAmong } from '../../scheme/lists.ts';
 import { compareQuantities } from '../../scheme/quantity.ts';
@@ -42,7 +43,7 @@ const usageText = ({ hard = {}, used = {} }: ResourceQuotaStatus, isLimit: boole
   Object.keys(hard)
     .filter((name) => name.startsWith('limits.') === isLimit)
     .sort()
-    .map((name) => `${name}: ${used[name] ?? '0'}/${hard[name]}`)
+    .map((name) => `${name}: ${ownOf(used, name) ?? '0'}/${hard[name]}`)
     .join(', ');
 
 const validateSpec = (spec: ResourceQuotaSpec): readonly FieldError[] => [

@@ -133,13 +133,15 @@ export function validateAzureDisk(disk: AzureDiskVolumeSource, field: string): E
 }
 
 const IQN = /iqn\.\d{4}-\d{2}\.([A-Za-z0-9\-.]+)(:[^,;*&$|\s]+)$/;
+const MAX_ISCSI_NAME = 1024;
 const EUI = /^eui.[A-Za-z0-9]{16}$/;
 const NAA = /^naa.[A-Za-z0-9]{32}$/;
 
 /** The name of an iSCSI target or initiator. */
 export function validateIscsiName(name: string, field: string): Errors {
   const form = name.startsWith('iqn') ? IQN : name.startsWith('eui') ? EUI : name.startsWith('naa') ? NAA : undefined;
-  return form?.test(name) === true ? [] : [fieldInvalid(field, name, 'must be valid format')];
+  // The pattern of IQNs is not anchored, so its search is quadratic. RFC 3720 allows 223 bytes.
+  return name.length <= MAX_ISCSI_NAME && form?.test(name) === true ? [] : [fieldInvalid(field, name, 'must be valid format')];
 }
 
 /** Names of CSI drivers: a subdomain in any case, at most 63 characters. */

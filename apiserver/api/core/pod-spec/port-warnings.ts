@@ -2,7 +2,10 @@ import type { ContainerPort } from './containers.ts';
 import type { PodSpec } from './pod-spec.ts';
 import { everyContainer } from './visit.ts';
 
-/** Ports that several containers, or one of them twice, want. Source: Kubernetes api/pod/warnings.go. */
+/** Each port is compared with so many earlier ones of its number; every pair would be a quadratic number of warnings. */
+const MAX_COMPARED = 16;
+
+/** Warns of ports that are defined more than once. Source: Kubernetes api/pod/warnings.go. */
 export function portWarnings(spec: PodSpec, field: string): readonly string[] {
   const seen = new Map<string, { readonly at: string; readonly port: ContainerPort }[]>();
   const warnings: string[] = [];
@@ -16,7 +19,7 @@ export function portWarnings(spec: PodSpec, field: string): readonly string[] {
         const how = overlapOf(port, other.port);
         if (how !== undefined) warnings.push(`${at}: ${how} port definition with ${other.at}`);
       }
-      seen.set(key, [...others, { at, port }]);
+      if (others.length < MAX_COMPARED) seen.set(key, [...others, { at, port }]);
     }
   }
   return warnings;

@@ -1,3 +1,4 @@
+import { ownOf } from '../../../scheme/json.ts';
 import {
   type FieldError,
   fieldDuplicate,
@@ -49,7 +50,7 @@ export function validateResources(
   for (const name of Object.keys(limits).sort()) judge('limits', name, limits[name] ?? '', []);
   for (const name of Object.keys(requests).sort()) {
     const amount = requests[name] ?? '';
-    judge('requests', name, amount, validateAgainstLimit(name, amount, limits[name], field));
+    judge('requests', name, amount, validateAgainstLimit(name, amount, ownOf(limits, name), field));
   }
   const all = [...Object.keys(limits), ...Object.keys(requests)];
   if (all.some(isHugePage) && !all.includes('cpu') && !all.includes('memory'))
@@ -129,7 +130,7 @@ function validateSums(spec: PodSpec, { limits = {}, requests = {} }: ResourceReq
   const errors: FieldError[] = [];
   const sums = (part: 'limits' | 'requests', own: typeof limits, isCounted: (name: string) => boolean): void => {
     for (const [name, sum] of amountsOfContainers(spec, part)) {
-      const amount = own[name];
+      const amount = ownOf(own, name);
       if (amount === undefined || !isCounted(name) || compareQuantities(sum, quantityOf(amount)) <= 0) continue;
       const why = `must be greater than or equal to aggregate container ${part} of ${formatQuantity(sum)}`;
       errors.push(fieldInvalid(`${field}.${part}[${name}]`, amount, why));
@@ -139,7 +140,7 @@ function validateSums(spec: PodSpec, { limits = {}, requests = {} }: ResourceReq
   sums('limits', limits, isHugePage);
   for (const [i, container] of (spec.containers ?? []).entries()) {
     for (const [name, limit] of Object.entries(container.resources.limits ?? {})) {
-      const most = limits[name];
+      const most = ownOf(limits, name);
       if (most === undefined || compareQuantities(quantityOf(limit), quantityOf(most)) <= 0) continue;
       const why = `must be less than or equal to pod limits of ${most}`;
       errors.push(fieldInvalid(`${field}.containers[${i}][${name}].limits`, limit, why));
