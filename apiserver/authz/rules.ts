@@ -21,7 +21,11 @@ function resourceMatches(resources: readonly string[], resource: string, subreso
 }
 
 function pathMatches(pattern: string, path: string): boolean {
-  return pattern === '*' || pattern === path || (pattern.endsWith('*') && path.startsWith(pattern.replace(/(?<!\*)\*+$/, '')));
+  return (
+    pattern === '*' ||
+    pattern === path ||
+    (pattern.endsWith('*') && path.startsWith(pattern.replace(/(?<!\*)\*+$/, '')))
+  );
 }
 
 /** The parts of `wanted` that `held` does not cover, one verb and one resource each. Source: rbac/validation Covers. */

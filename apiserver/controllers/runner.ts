@@ -8,7 +8,7 @@ import { notFound } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { WriteOptions } from '../registry/registry.ts';
 import { apiVersionOf, conform } from '../scheme/decode.ts';
-import { isArray, isObject, type Json, type KubeObject } from '../scheme/json.ts';
+import { isArray, isObject, type Json, type KubeObject, setOwn } from '../scheme/json.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import type { Controller, ControllerServices } from './controller.ts';
 import type { EventRecorder } from './events.ts';
@@ -249,6 +249,7 @@ function withoutUndefined(value: Json): Json {
   if (isArray(value)) return value.map(withoutUndefined);
   if (!isObject(value)) return value;
   const copy: Record<string, Json> = {};
-  for (const [name, inner] of Object.entries(value)) if (inner !== undefined) copy[name] = withoutUndefined(inner);
+  for (const [name, inner] of Object.entries(value))
+    if (inner !== undefined) setOwn(copy, name, withoutUndefined(inner));
   return copy;
 }

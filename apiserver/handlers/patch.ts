@@ -59,11 +59,19 @@ function patchTypeOf({ definition, headers }: ResourceCall): string {
 function patchedObject(kind: ResourceDefinition, current: KubeObject, patch: Patch, type: string): Decoded {
   const patched = patch.apply(current, kind.schema);
   // kube-apiserver converts the result of a strategic merge into the kind's struct, whatever kind the result names.
-  if (type === STRATEGIC && isObject(patched))
+  if (type === STRATEGIC && isObject(patched)) {
     for (const field of ['apiVersion', 'kind']) if (typeof patched[field] === 'string') patched[field] = current[field];
+  }
+  // Without an apiVersion kube-apiserver decodes its internal type, which finds no metadata: the name is missing.
+  else if (kind.builtIn && isObject(patched) && (patched['apiVersion'] ?? '') === '') return { object: {}, faults: [] };
   try {
     if (kind.builtIn) patch.checkIntegers(kind.schema);
-    return conform(patched, kind, { faults: patch.faults, known: current, sortsUnknown: true });
+    return conform(patched, kind, {
+      faults: patch.faults,
+      known: current,
+      sortsUnknown: true,
+      isUnstructured: type === STRATEGIC,
+    });
   } catch (error) {
     if (!(error instanceof TypeMismatch || (error instanceof ApiError && error.code === 400))) throw error;
     throw badPatch(patch.shown(current, kind.schema), decodingCause(error));

@@ -1,9 +1,9 @@
 import { ApiError, alreadyExists, badRequest } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import { withConversions } from '../scheme/remote-conversion.ts';
 import { admitMutation, admitValidation } from './admit.ts';
 import { Claim } from './claim.ts';
 import type { ResourceDefinition } from './definition.ts';
+import { writeFitting } from './fitting-write.ts';
 import { generateName } from './generate-name.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 import { createInNamespace, type NamespacePrecondition } from './namespace-precondition.ts';
@@ -19,7 +19,7 @@ import {
   wipeSystemFields,
 } from './object-meta.ts';
 import { recordManagers } from './record-managers.ts';
-import { applyAllDefaults, asRead, bytesForStore, rememberWritten } from './stored-form.ts';
+import { applyAllDefaults, asRead, rememberWritten } from './stored-form.ts';
 import { validateNew } from './validation.ts';
 import { type AppliedWriteOptions, type RegistryParts, storeCallOf, type WriteTarget } from './write-target.ts';
 
@@ -105,9 +105,10 @@ async function writeNew(
     return value === undefined ? object : undefined;
   }
   prepareForFirstWrite(object);
-  const value = await withConversions(() => bytesForStore(definition, object));
-  const entry = { key, value, ttlSeconds: strategy.ttlSeconds?.(object) ?? 0, precondition };
-  const result = await createInNamespace(parts.store, entry, storeCallOf(target)).catch(async (error: unknown) => {
+  const ttlSeconds = strategy.ttlSeconds?.(object) ?? 0;
+  const { result, bytes } = await writeFitting(target, object, (value) =>
+    createInNamespace(parts.store, { key, value, ttlSeconds, precondition }, storeCallOf(target)),
+  ).catch(async (error: unknown) => {
     // After a failure of the store it is unknown whether the object is there.
     if (error instanceof ApiError && error.code < 500) await undo();
     throw error;
@@ -117,7 +118,7 @@ async function writeNew(
     return undefined;
   }
   metaOf(object).resourceVersion = String(result.revision);
-  rememberWritten(definition, object, value, result.revision);
+  rememberWritten(definition, object, bytes, result.revision);
   return object;
 }
 

@@ -1,13 +1,13 @@
 import { ApiError, notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { inheritRawTexts } from '../scheme/raw-extension.ts';
-import { withConversions } from '../scheme/remote-conversion.ts';
 import type { StoredValue } from '../store/object-store.ts';
 import { admitMutation, admitValidation, nothingToUndo, type Undo } from './admit.ts';
 import { Claim } from './claim.ts';
 import { createObject } from './create.ts';
 import type { ResourceDefinition, Subresource } from './definition.ts';
 import { goesWithUpdate } from './deletion.ts';
+import { writeFitting } from './fitting-write.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 import { isUnchanged } from './managed-fields.ts';
 import {
@@ -23,7 +23,7 @@ import {
 } from './object-meta.ts';
 import { recordManagers } from './record-managers.ts';
 import { lossOnRewrite } from './rewrite.ts';
-import { applyAllDefaults, asRead, bytesForStore, isInStorageVersion, rememberWritten } from './stored-form.ts';
+import { applyAllDefaults, asRead, isInStorageVersion, rememberWritten } from './stored-form.ts';
 import { validateChanged } from './validation.ts';
 import {
   type AppliedWriteOptions,
@@ -189,9 +189,10 @@ async function writeChanged(
     await undo();
     throw loss;
   }
-  const bytes = await withConversions(() => bytesForStore(definition, next));
   const ttlSeconds = strategy.ttlSeconds?.(next) ?? 0;
-  const result = await parts.store.update(key, bytes, stored.revision, ttlSeconds, storeCallOf(target));
+  const { result, bytes } = await writeFitting(target, next, (value) =>
+    parts.store.update(key, value, stored.revision, ttlSeconds, storeCallOf(target)),
+  );
   if (!result.done) {
     await undo();
     return result;

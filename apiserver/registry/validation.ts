@@ -1,4 +1,4 @@
-import { type FieldError, invalid, fieldInvalidAsWhole } from '../errors.ts';
+import { type FieldError, fieldInvalidAsWhole, invalid } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { validateFinalizerNames, validateObjectMeta, validateObjectMetaUpdate } from '../scheme/metadata.ts';

@@ -1,4 +1,5 @@
 import { noteEmpty } from './empty-lists.ts';
+import { goTypeOf } from './go-values.ts';
 import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, ownOf } from './json.ts';
 import { memberPath } from './json-source.ts';
 import { SCHEME_LIMITS } from './limits.ts';
@@ -10,6 +11,8 @@ import { fillUnset } from './unset.ts';
 /** A value that does not fit its place. The text is what Go's JSON decoder says. */
 export class TypeMismatch extends Error {
   override readonly name = 'TypeMismatch';
+  /** The text of Kubernetes' converter from unstructured objects, which strategic merge and apply use. */
+  unstructuredMessage: string = this.message;
 }
 
 /**
@@ -154,7 +157,9 @@ class Walk {
   #mismatch(value: Json, owner: string, wanted: string): TypeMismatch {
     const place = { owner, path: pathText(this.#path.filter((step) => typeof step === 'string')) };
     const isNumber = (typeof value === 'number' || typeof value === 'bigint') && /^u?int/.test(wanted);
-    return isNumber ? integerMismatch(String(value), place, wanted) : mismatch(jsonTypeOf(value), place, wanted);
+    const error = isNumber ? integerMismatch(String(value), place, wanted) : mismatch(jsonTypeOf(value), place, wanted);
+    error.unstructuredMessage = unstructuredMessage(value, wanted);
+    return error;
   }
 }
 
@@ -255,6 +260,17 @@ export const integerMismatch = (literal: string, place: Place, wanted: string): 
 function mismatch(found: string, { owner, path }: Place, wanted: string): TypeMismatch {
   const where = path === '' ? 'Go value' : `Go struct field ${owner.slice(owner.lastIndexOf('.') + 1)}.${path}`;
   return new TypeMismatch(`json: cannot unmarshal ${found} into ${where} of type ${wanted}`);
+}
+
+function unstructuredMessage(value: Json, wanted: string): string {
+  const found = isArray(value) ? 'slice' : isObject(value) ? 'map' : goTypeOf(value);
+  if (wanted.startsWith('[]')) return `cannot restore slice from ${found}`;
+  if (wanted.startsWith('map[')) return `cannot restore map from ${found}`;
+  if (wanted.includes('.')) return `cannot restore struct from: ${found}`;
+  const isConvertible = wanted.includes('int')
+    ? /^(?:int|float)64$/.test(found)
+    : wanted === 'string' && found === 'int64';
+  return isConvertible ? `cannot convert ${found} to ${wanted}` : `unrecognized type: ${wanted}`;
 }
 
 /** The name Go has for a shape: `v1.ObjectMeta`, `[]v1.OwnerReference`, `map[string]string`. */

@@ -94,11 +94,13 @@ export interface ConformOptions {
   readonly known?: KubeObject;
   /** Reports unknown fields in the order of their names, as kube-apiserver does after it has read YAML or a patch. */
   readonly sortsUnknown?: boolean;
+  /** The value comes from a strategic merge or an apply, for which kube-apiserver has other messages. */
+  readonly isUnstructured?: boolean;
 }
 
 /** Like `decodeBody` for a value that is parsed already (the outcome of a patch); takes it over and changes it. */
 export function conform(value: Json, wanted: WantedKind, options: ConformOptions = {}): Decoded {
-  const { faults = [], known, sortsUnknown = false } = options;
+  const { faults = [], known, sortsUnknown = false, isUnstructured = false } = options;
   const object = withKind(value, wanted);
   const found: string[] = [];
   keepReset(object);
@@ -106,8 +108,8 @@ export function conform(value: Json, wanted: WantedKind, options: ConformOptions
     if (wanted.builtIn) decodeTyped(object, wanted.schema, found, known);
     else conformCustom(object, wanted.schema, found);
   } catch (error) {
-    if (error instanceof TypeMismatch) throw cannotBeHandled(wanted, error.message);
-    throw error;
+    if (!(error instanceof TypeMismatch)) throw error;
+    throw cannotBeHandled(wanted, isUnstructured && wanted.builtIn ? error.unstructuredMessage : error.message);
   }
   return { object, faults: [...faults, ...(sortsUnknown && wanted.builtIn ? found.sort() : found)] };
 }

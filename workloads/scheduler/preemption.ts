@@ -1,7 +1,7 @@
-import { ownOf } from '../../apiserver/scheme/json.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import type { PodDisruptionBudget } from '../../apiserver/api/policy/pod-disruption-budget.ts';
+import { ownOf } from '../../apiserver/scheme/json.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
 import type { ClusterView, NodeRoom } from './cluster-view.ts';
 import { type Refusal, refusalOf, type Wishes } from './filters.ts';

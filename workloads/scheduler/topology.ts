@@ -1,15 +1,16 @@
-import { ownOf } from '../../apiserver/scheme/json.ts';
 import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { PodAffinityTerm, TopologySpreadConstraint } from '../../apiserver/api/core/pod-spec/scheduling.ts';
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
+import { ownOf } from '../../apiserver/scheme/json.ts';
 import type { LabelSelector } from '../../apiserver/scheme/meta-v1.ts';
 import type { ClusterView, NodeRoom, PlacedPod } from './cluster-view.ts';
 import { untolerated, wantsNode } from './node-match.ts';
 
 /** Rules about the neighbours of a Pod. A domain is a value of a node label: a host, a zone. Source: pkg/scheduler/framework/plugins. */
 
-export const domainOf = (node: Node | undefined, key: string): string | undefined => ownOf(node?.metadata.labels ?? {}, key);
+export const domainOf = (node: Node | undefined, key: string): string | undefined =>
+  ownOf(node?.metadata.labels ?? {}, key);
 
 /** Labels of namespaces, for terms that select them. */
 export type NamespaceLabels = (name: string) => Readonly<Record<string, string>> | undefined;

@@ -4,6 +4,7 @@ import type { Pod } from '../../api/core/pod.ts';
 import { amountsOfPod } from '../../api/core/pod-amounts.ts';
 import type { Container } from '../../api/core/pod-spec/containers.ts';
 import { type Amounts, parseAmounts } from '../../api/core/pod-spec/resources.ts';
+import { ownOf } from '../../scheme/json.ts';
 import { formatQuantity, type Quantity } from '../../scheme/quantity.ts';
 import { changeOf, createdPod, joined } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
@@ -79,7 +80,7 @@ function setDefaults({ metadata, spec }: Pod, items: readonly LimitRangeItem[]):
 
 function fill({ resources }: Container, part: 'requests' | 'limits', defaults: Record<string, string>): string[] {
   const given = resources[part] ?? {};
-  const missing = Object.keys(defaults).filter((name) => given[name] === undefined);
+  const missing = Object.keys(defaults).filter((name) => ownOf(given, name) === undefined);
   if (missing.length > 0) resources[part] = { ...defaults, ...given };
   return missing.sort();
 }

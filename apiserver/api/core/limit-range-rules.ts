@@ -1,5 +1,5 @@
-import { ownOf } from '../../scheme/json.ts';
 import { type FieldError, fieldDuplicate, fieldForbidden, fieldInvalid, fieldRequired } from '../../errors.ts';
+import { ownOf } from '../../scheme/json.ts';
 import { repeats } from '../../scheme/lists.ts';
 import { qualifiedName } from '../../scheme/names.ts';
 import { compareQuantities } from '../../scheme/quantity.ts';

@@ -1,5 +1,5 @@
-import { ownOf } from '../../scheme/json.ts';
 import { type FieldError, fieldInvalid } from '../../errors.ts';
+import { ownOf } from '../../scheme/json.ts';
 import { isAmong } from '../../scheme/lists.ts';
 import { compareQuantities } from '../../scheme/quantity.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';

@@ -141,7 +141,9 @@ const NAA = /^naa.[A-Za-z0-9]{32}$/;
 export function validateIscsiName(name: string, field: string): Errors {
   const form = name.startsWith('iqn') ? IQN : name.startsWith('eui') ? EUI : name.startsWith('naa') ? NAA : undefined;
   // The pattern of IQNs is not anchored, so its search is quadratic. RFC 3720 allows 223 bytes.
-  return name.length <= MAX_ISCSI_NAME && form?.test(name) === true ? [] : [fieldInvalid(field, name, 'must be valid format')];
+  return name.length <= MAX_ISCSI_NAME && form?.test(name) === true
+    ? []
+    : [fieldInvalid(field, name, 'must be valid format')];
 }
 
 /** Names of CSI drivers: a subdomain in any case, at most 63 characters. */

@@ -1,4 +1,3 @@
-import { ownOf } from '../../../scheme/json.ts';
 import {
   type FieldError,
   fieldDuplicate,
@@ -9,6 +8,7 @@ import {
   fieldRequired,
 } from '../../../errors.ts';
 import { emptyAt } from '../../../scheme/empty-lists.ts';
+import { ownOf } from '../../../scheme/json.ts';
 import { isAmong } from '../../../scheme/lists.ts';
 import { compareQuantities, formatQuantity, parseQuantity } from '../../../scheme/quantity.ts';
 import {
