@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { runCommandLine } from './command-line.ts';
 import { apiServerCommand } from './commands/apiserver.ts';
+import { checkStoreCommand } from './commands/check-store.ts';
 import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
 import { consoleCommand } from './commands/console.ts';
@@ -36,6 +37,7 @@ Examples:
     statusCommand(),
     snapshotCommand(),
     clusterCommand(),
+    checkStoreCommand(exit),
     completionCommand(() => program),
     versionCommand(),
   ])

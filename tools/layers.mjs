@@ -92,7 +92,7 @@ const APISERVER_LAYERS = [
   ['authn', 'authz', 'admission', 'crd', 'allocation', 'aggregation', 'audit'],
   ['client'],
   ['controllers'],
-  ['discovery', 'openapi'],
+  ['discovery', 'openapi', 'store-check'],
   ['handlers'],
   ['http'],
   ['filters'],

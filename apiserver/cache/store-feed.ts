@@ -205,7 +205,7 @@ export class StoreFeed {
     let last: KeyValue | undefined;
     for await (const page of pagesUnder(kv, prefix, {}, call)) {
       revision = page.revision;
-      entries.push(...(await eachWithConversions(page.values, (value) => this.#entryOf(value))));
+      for (const entry of await eachWithConversions(page.values, (value) => this.#entryOf(value))) entries.push(entry);
       for (const value of page.values) if (value.modRevision > (last?.modRevision ?? 0)) last = value;
     }
     // A copy, because the value is a view of a whole page.

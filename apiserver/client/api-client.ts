@@ -64,6 +64,8 @@ export interface Credentials {
   /** Signs certificates that the server accepts. Undefined: another program has the key. */
   readonly signingCa: KeyPair | undefined;
   readonly rootCaPem: string;
+  /** `rootCaPem` is only the serving certificate: it must not replace a CA that has signed it. */
+  readonly isRootCaFallback?: boolean | undefined;
   /** Issues the non-expiring token of a Secret of type kubernetes.io/service-account-token. */
   issueLegacyToken(subject: {
     readonly namespace: string;

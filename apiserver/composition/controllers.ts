@@ -28,7 +28,7 @@ export interface ServicePools {
 
 /** The controllers of the API server that leads. */
 export function controllersOf(
-  { controllers, rootCaPem, extension }: ServerSettings,
+  { controllers, rootCaPem, isRootCaFallback, extension }: ServerSettings,
   services: RecordServices,
   { aggregation, client, ...pools }: ServicePools & { readonly aggregation: Aggregation; readonly client: ApiClient },
 ): readonly Controller[] {
@@ -43,7 +43,7 @@ export function controllersOf(
   const switchable = [
     standIn(services, garbageCollection(services)),
     controllerOf(namespaceDeletion(services, remoteContent), services),
-    standIn(services, controllerOf(namespaceDefaults(services, { rootCaPem }), services)),
+    standIn(services, controllerOf(namespaceDefaults(services, { rootCaPem, isRootCaFallback }), services)),
     controllerOf(roleAggregation, services),
   ];
   const added = (extension?.controllers(client) ?? []).map(({ record, yieldsTo }) => {

@@ -40,6 +40,8 @@ export interface ServerSettings {
   readonly signingCa?: KeyPair;
   /** Published in every namespace as kube-root-ca.crt. */
   readonly rootCaPem: string;
+  /** `rootCaPem` is only the serving certificate: it does not replace a published CA that has signed it. */
+  readonly isRootCaFallback?: boolean;
   /** Requests without credentials are system:anonymous: everywhere, or on these paths. */
   readonly anonymous: boolean | readonly string[];
   /** New nodes may authenticate with the tokens that Secrets of kube-system hold. */

@@ -109,8 +109,14 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     clock,
     random,
   };
-  const { signingCa, rootCaPem } = settings;
-  const client = localClient(services, { authorizer, signingCa, rootCaPem, tokenKey: serviceAccounts.signing });
+  const { signingCa, rootCaPem, isRootCaFallback } = settings;
+  const client = localClient(services, {
+    authorizer,
+    signingCa,
+    rootCaPem,
+    isRootCaFallback,
+    tokenKey: serviceAccounts.signing,
+  });
   const addedKinds = settings.extension?.kinds(client) ?? [];
   catalog.replace([], [...servedVersions(kinds, settings.runtimeConfig ?? new Map()), ...addedKinds]);
 

@@ -135,7 +135,7 @@ const say = (
 
 /** The CRDs of a group. */
 const inGroup = (caches: Informers, group: string): readonly Key[] =>
-  (caches.of(customResourceDefinition)?.cache.list() ?? [])
+  (caches.of(customResourceDefinition)?.cache.listReadable() ?? [])
     .filter(({ name }) => groupOf(name) === group)
     .map(({ name }) => ({ namespace: '', name }));
 

@@ -41,7 +41,7 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
       const unsubscribe = cache.subscribe((events) => {
         for (const event of events) follow(event);
       });
-      for (const crd of cache.list()) serve(crd);
+      for (const crd of cache.listReadable()) serve(crd);
       return async () => unsubscribe();
     },
   };

@@ -4,14 +4,16 @@ import type { ApiClient, Credentials } from '../client/api-client.ts';
 import type { RecordServices } from './runner.ts';
 import { localScales } from './scale.ts';
 
-interface Identity extends Pick<ApiClient, 'authorizer'>, Pick<Credentials, 'signingCa' | 'rootCaPem'> {
+interface Identity
+  extends Pick<ApiClient, 'authorizer'>,
+    Pick<Credentials, 'signingCa' | 'rootCaPem' | 'isRootCaFallback'> {
   readonly tokenKey: VerifyingKey;
 }
 
 /** Returns the `ApiClient` for extensions that run on the API server's own thread. */
 export function localClient(services: RecordServices, identity: Identity): ApiClient {
   const { catalog, registry, caches, clock } = services;
-  const { authorizer, signingCa, rootCaPem, tokenKey } = identity;
+  const { authorizer, signingCa, rootCaPem, isRootCaFallback, tokenKey } = identity;
   return {
     informers: caches,
     discovery: catalog,
@@ -21,7 +23,12 @@ export function localClient(services: RecordServices, identity: Identity): ApiCl
     },
     scales: localScales(services),
     authorizer,
-    credentials: { signingCa, rootCaPem, issueLegacyToken: (subject) => issueLegacyToken(subject, tokenKey) },
+    credentials: {
+      signingCa,
+      rootCaPem,
+      isRootCaFallback,
+      issueLegacyToken: (subject) => issueLegacyToken(subject, tokenKey),
+    },
     clock,
   };
 }

@@ -4,6 +4,7 @@ import { serviceAccount } from '../api/core/service-account.ts';
 import { isAlreadyThere, isNotFound, unless } from '../client/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
 import { each, type Key, relatedByName } from '../client/watches.ts';
+import { hasIssuerOf } from '../pki/root-ca.ts';
 import type { ControllerServices } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import { isTerminating } from './namespace-stays.ts';
@@ -19,7 +20,10 @@ const ROOT_CA_TEXT =
  */
 export function namespaceDefaults(
   { onError }: Pick<ControllerServices, 'onError'>,
-  { rootCaPem }: { readonly rootCaPem?: string | undefined },
+  {
+    rootCaPem,
+    isRootCaFallback = false,
+  }: { readonly rootCaPem?: string | undefined; readonly isRootCaFallback?: boolean | undefined },
 ): ControllerRecord {
   let rivals = new Rivals(onError);
   return defineController({
@@ -39,7 +43,10 @@ export function namespaceDefaults(
         return;
       }
       await unless(ensureAccount(tools, namespace), isNotFound);
-      if (rootCaPem !== undefined) await unless(ensureRootCa(tools, { namespace, rootCaPem, rivals }), isNotFound);
+      if (rootCaPem === undefined) return;
+      const published = tools.get(configMap, name, ROOT_CA_NAME)?.data?.['ca.crt'] ?? '';
+      if (isRootCaFallback && hasIssuerOf(published, rootCaPem)) return;
+      await unless(ensureRootCa(tools, { namespace, rootCaPem, rivals }), isNotFound);
     },
   });
 }

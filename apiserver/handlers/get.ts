@@ -40,6 +40,7 @@ async function read(call: ResourceCall): Promise<CachedObject> {
   if (wanted === undefined) return deps.registry.reads.getBytes(definition, namespace, name, context.signal);
   const cache = deps.registry.cache(definition);
   await freshen(cache, wanted);
+  cache.checkReadable(namespace, name);
   const object = cache.get(namespace, name);
   if (object === undefined) throw notFound(groupResource(definition), name);
   return object;

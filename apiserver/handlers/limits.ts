@@ -21,6 +21,8 @@ export const HANDLER_LIMITS = {
   protobufItemsPerTurn: 500,
   /** The same for YAML, which takes about a hundred times as long to lay out. */
   maxYamlBytes: 1024 * 1024,
+  /** How long one end of a tunnel may make no progress after the other has closed. */
+  tunnelFlushIdleMs: 600_000,
   /** How long a kubelet or a Pod may take to accept a connection. */
   connectTimeoutMs: 30_000,
   /**

@@ -1,7 +1,9 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Destination } from '../registry/definition.ts';
 import { passedOn, sendOn } from './forward.ts';
+import { HANDLER_LIMITS } from './limits.ts';
 import type { Reply } from './reply.ts';
 import type { ResourceCall } from './resource-call.ts';
 
@@ -50,21 +52,29 @@ function headOf({ rawHeaders, statusMessage }: IncomingMessage): Buffer {
   return Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1');
 }
 
-/** Resolves when both are closed; what breaks on one side ends the other. Each side waits when the other is slow. */
-function join(client: Duplex, server: Duplex): Promise<void> {
+/**
+ * Resolves when both are closed. Each side waits when the other is slow, and what one side sent before it closed is
+ * still delivered.
+ */
+async function join(client: Duplex, server: Duplex): Promise<void> {
+  await Promise.all([
+    // The client closes first. Closing a socket whose peer still sends (pings) resets it and discards unsent data.
+    relay(server, client, () => undefined),
+    relay(client, server, () => server.destroy()),
+  ]);
+}
+
+/** Copies `from` to `to` and resolves when `from` has closed. `onFlushed` is called once `to` has sent the rest. */
+function relay(from: Duplex, to: Duplex, onFlushed: () => void): Promise<void> {
   return new Promise((resolve) => {
-    let open = 2;
-    for (const [side, other] of [
-      [client, server],
-      [server, client],
-    ] as const) {
-      side.on('error', () => side.destroy());
-      side.on('close', () => {
-        other.destroy();
-        open--;
-        if (open === 0) resolve();
-      });
-      side.pipe(other);
-    }
+    const finish = (): void => {
+      to.unpipe(from).resume();
+      if (to instanceof Socket) to.setTimeout(HANDLER_LIMITS.tunnelFlushIdleMs, () => to.destroy());
+      to.end(onFlushed);
+      resolve();
+    };
+    from.on('error', () => from.destroy());
+    if (from.closed) queueMicrotask(finish);
+    else from.once('close', finish).pipe(to);
   });
 }

@@ -1,8 +1,7 @@
 import { noteRawText, rawTextOf } from './empty-lists.ts';
-import { readJson, writeJson } from './exact-json.ts';
+import { readJson, sortedJson, writeJson } from './exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject, ownOf } from './json.ts';
 import type { Schema } from './schema.ts';
-import { equalJson } from './value-rules.ts';
 
 /**
  * Kubernetes keeps a RawExtension as bytes, and clients compare those bytes: the controller manager finds a DaemonSet's
@@ -65,7 +64,7 @@ export function inheritRawTexts(next: JsonObject, old: JsonObject): void {
 /** Returns the text of a RawExtension. A value without a matching text is encoded as Go encodes a map. */
 export function rawText(value: Json): string {
   const text = isObject(value) ? rawTextOf(value) : undefined;
-  return text !== undefined && equalJson(readJson(text), value) ? text : goText(value);
+  return text !== undefined && sortedJson(readJson(text)) === sortedJson(value) ? text : goText(value);
 }
 
 /** Returns the JSON text of a value, with the RawExtensions at `paths` in their own texts. */
@@ -73,7 +72,10 @@ export function writeWithRawTexts(value: Json, paths: RawPaths | undefined): str
   if (paths === true) return rawText(value);
   if (paths === undefined || typeof value !== 'object' || value === null) return writeJson(value);
   if (isArray(value)) return `[${value.map((item) => writeWithRawTexts(item, paths)).join(',')}]`;
-  return objectText(value, Object.keys(value), (inner, name) => writeWithRawTexts(inner, ownOf(paths, name)));
+  const members = Object.entries(value).flatMap(([name, inner]) =>
+    inner === undefined ? [] : `${JSON.stringify(name)}:${writeWithRawTexts(inner, ownOf(paths, name))}`,
+  );
+  return `{${members.join(',')}}`;
 }
 
 function rawValues(value: Json | undefined, paths: RawPaths): Json[] {
@@ -84,24 +86,7 @@ function rawValues(value: Json | undefined, paths: RawPaths): Json[] {
 
 /** Keys are sorted, and characters with a meaning in HTML are escaped. */
 const goText = (value: Json): string =>
-  sortedText(value).replace(/[<>&\u2028\u2029]/g, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`);
-
-function sortedText(value: Json): string {
-  if (isArray(value)) return `[${value.map(sortedText).join(',')}]`;
-  return isObject(value) ? objectText(value, Object.keys(value).sort(), sortedText) : writeJson(value);
-}
-
-function objectText(
-  object: JsonObject,
-  names: readonly string[],
-  write: (value: Json, name: string) => string,
-): string {
-  const members = names.flatMap((name) => {
-    const value = object[name];
-    return value === undefined ? [] : `${JSON.stringify(name)}:${write(value, name)}`;
-  });
-  return `{${members.join(',')}}`;
-}
+  sortedJson(value).replace(/[<>&\u2028\u2029]/g, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /** Walks the well-formed JSON value at `start` together with its parsed form. Returns the offset after it. */
 function scan(text: string, start: number, value: Json | undefined, paths: RawPaths | undefined): number {

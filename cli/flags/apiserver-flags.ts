@@ -28,6 +28,11 @@ export const APISERVER_FLAGS: readonly Flag[] = [
   { name: 'tls-min-version', value: 'VERSION', help: 'VersionTLS12 or VersionTLS13', default: 'VersionTLS12' },
   { name: 'tls-cipher-suites', value: 'NAMES', help: "ciphers of TLS 1.2, by Go's names" },
   { name: 'client-ca-file', value: 'FILE', help: 'CA of client certificates (default: the one in --cert-dir)' },
+  {
+    name: 'root-ca-file',
+    value: 'FILE',
+    help: 'CA by which Pods trust the API servers, published as kube-root-ca.crt (default: the known CA that signed the serving certificate)',
+  },
   ...FRONT_PROXY_FLAGS,
   { name: 'token-auth-file', value: 'FILE', help: 'static tokens: token,user,uid,"group1,group2"' },
   {

@@ -48,6 +48,7 @@ export interface ApiServerSettings {
   readonly hosts: readonly string[];
   readonly serving?: KeyPair;
   readonly clientCaPem?: string;
+  readonly rootCaPem?: string;
   /** Reads the files of these two again. Errors: UsageError. */
   readonly rereadCertificates: () => Pick<ApiServerSettings, 'serving' | 'clientCaPem'>;
   readonly tlsVersion: 'TLSv1.2' | 'TLSv1.3';
@@ -114,6 +115,7 @@ export function apiServerSettings(given: Given): ApiServerSettings {
     hosts: ['advertise-address', 'external-hostname'].map((name) => flags.text(name)).filter((host) => host !== ''),
     ...certificates(),
     rereadCertificates: certificates,
+    ...pemFile(flags, 'root-ca-file', 'rootCaPem', certificatesOf),
     ...tlsVersions(flags),
     compactionIntervalMs: flags.durationMs('etcd-compaction-interval'),
     ...tokenFile(flags),
@@ -376,7 +378,8 @@ function currentName(name: string): string {
   return `${isLeftOut ? '-' : ''}${current}`;
 }
 
-function storePrefix(flags: FlagReader): string {
+/** Returns --etcd-prefix without slashes at its end. Errors: UsageError. */
+export function storePrefix(flags: FlagReader): string {
   const prefix = flags.text('etcd-prefix');
   if (/^\/[\x21-\x7e]*$/.test(prefix) && prefix !== '/') return prefix.replace(/\/+$/, '');
   throw new UsageError(`invalid value "${prefix}" for --etcd-prefix: must begin with / and hold no blanks`);

@@ -8,6 +8,7 @@ import type { ServingTls } from '../../apiserver/http/serving-tls.ts';
 import { type KeyPair, LEAF_VALIDITY_MS } from '../../apiserver/pki/certificate.ts';
 import { ensureFrontProxy, FRONT_PROXY_CLIENT, type FrontProxy } from '../../apiserver/pki/front-proxy.ts';
 import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
+import { rootCaOf } from '../../apiserver/pki/root-ca.ts';
 import { ensurePki, type Pki, servingCertificate } from '../../apiserver/pki/store.ts';
 import { type ApiServer, startApiServer } from '../../apiserver/server.ts';
 import { type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
@@ -66,6 +67,15 @@ export async function runApiServer(
   const tls = servingTls(settings, pki);
   const first = tls();
   warnOfDates(first.cert, logger, { flag: '--tls-cert-file' });
+  const rootCa =
+    settings.rootCaPem === undefined
+      ? rootCaOf(first.cert, [pki.ca.certificatePem, settings.clientCaPem])
+      : { pem: settings.rootCaPem, isFallback: false };
+  if (rootCa.isFallback)
+    logger.warn(
+      {},
+      'the CA of the serving certificate is unknown: give --root-ca-file, or Pods trust only this server',
+    );
   const encryption = encryptionOf(settings, logger);
   const signing = settings.serviceAccountSigningKey ?? pki.serviceAccountKeyPem;
   const audit = settings.audit === undefined ? {} : { audit: await openAudit(settings.audit, logger) };
@@ -85,7 +95,8 @@ export async function runApiServer(
     collectProcess: collectProcessMetrics,
     compactionIntervalMs: settings.compactionIntervalMs,
     ...(settings.clientCaPem === undefined ? { signingCa: pki.ca } : {}),
-    rootCaPem: settings.serving === undefined ? pki.ca.certificatePem : settings.serving.certificatePem,
+    rootCaPem: rootCa.pem,
+    isRootCaFallback: rootCa.isFallback,
     anonymous: settings.authentication.anonymous,
     bootstrapTokens: settings.authentication.bootstrapTokens,
     remoteIdentity: settings.authentication.remoteIdentity,

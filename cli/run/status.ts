@@ -1,13 +1,11 @@
-import { StoreError } from '../../base/store-error.ts';
+import { readReports, type UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
 import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { statusOf } from '../../client/status.ts';
 import { AlarmAction, AlarmType, type Member, type StatusResponse } from '../../proto/gen/etcd.ts';
-import { problemIn } from '../connection-problem.ts';
 import type { StatusSettings } from '../flags/status-options.ts';
 import { ask } from '../up/ready.ts';
 import { EXIT, ExitError } from '../usage-error.ts';
-import { tryConnection } from './connection.ts';
+import { reasonOf } from './connection.ts';
 
 /** The output of `keelson status --json`. */
 export interface ClusterStatus {
@@ -20,6 +18,8 @@ export interface ClusterStatus {
   readonly members: readonly MemberStatus[];
   readonly alarms: readonly { readonly member: string; readonly alarm: string }[];
   readonly apiServers: readonly { readonly url: string; readonly ready: boolean; readonly error?: string }[];
+  /** Stored objects that a running API server cannot read. Absent if there are none. */
+  readonly unreadable?: UnreadableReport;
 }
 
 export interface MemberStatus {
@@ -38,9 +38,6 @@ export interface MemberStatus {
   readonly quotaBytes?: number;
 }
 
-/** For the connection that shows why a server did not answer. */
-const CONNECT_MS = 1_000;
-
 /**
  * Asks every member and API server. A server that does not answer is part of the result. Errors: ExitError when no
  * member answers.
@@ -52,9 +49,11 @@ export async function clusterStatus(settings: StatusSettings): Promise<ClusterSt
     askApiServers(settings),
   ]);
   const members = [...unsorted].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  const [answers, alarms] = await Promise.all([
+  const [answers, alarms, unreadable] = await Promise.all([
     Promise.all(members.map((member) => askMember(connection, member, timeoutMs))),
     alarmsOf(connection, members, timeoutMs),
+    // Fails without a leader, or for a user who may not read the reports.
+    withClient(connection, (client) => readReports(client, { timeoutMs })).catch(() => undefined),
   ]);
   const statuses = members.map((member, i) => statusOfMember(member, answers[i]));
   const leaderId = answers.find((answer) => typeof answer === 'object' && answer.leader !== 0n);
@@ -66,6 +65,7 @@ export async function clusterStatus(settings: StatusSettings): Promise<ClusterSt
     members: statuses,
     alarms,
     apiServers,
+    ...(unreadable === undefined || unreadable.count === 0 ? {} : { unreadable }),
   };
 }
 
@@ -184,14 +184,6 @@ function failedChecks(answer: string): string {
 
 const shown = ({ ID, name }: Member): string => (name === '' ? ID.toString(16) : name);
 
-/** Why a server did not answer: there is no connection, the server said no, or nothing came in time. */
-async function reasonOf(error: unknown, connection: KvClientOptions, endpoint: string): Promise<string> {
-  if (!(error instanceof StoreError)) return error instanceof Error ? error.message : String(error);
-  const problem = problemIn(error.message) ?? (await tryConnection(endpoint, connection, CONNECT_MS));
-  if (problem !== undefined) return [problem.cause, problem.advice ?? []].flat().join(': ');
-  return /^(?:TIMEOUT|DEADLINE)/.test(error.code) ? 'no answer' : statusOf(error).text;
-}
-
 /** The status on one screen. */
 export function statusText(status: ClusterStatus): string {
   const { members, alarms, apiServers } = status;
@@ -213,7 +205,15 @@ export function statusText(status: ClusterStatus): string {
         ...apiServers.map(({ url, error }) => [url, error === undefined ? 'ready' : `not ready: ${error}`]),
       ]),
     );
+  if (status.unreadable !== undefined) parts.push(unreadableText(status.unreadable));
   return `${parts.join('\n\n')}\n`;
+}
+
+function unreadableText({ count, objects }: UnreadableReport): string {
+  return [
+    `Unreadable objects: ${count}. Lists that include them fail; \`keelson check-store\` finds all of them.`,
+    ...objects.map(({ key, reason }) => `  ${JSON.stringify(key)}: ${reason}`),
+  ].join('\n');
 }
 
 function memberRow(member: MemberStatus): readonly string[] {

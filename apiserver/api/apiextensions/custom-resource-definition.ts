@@ -11,7 +11,9 @@ export const CRD_STORAGE_PATH = 'apiextensions.k8s.io/customresourcedefinitions'
  * CustomResourceDefinition: adds a kind to the API. The room `crd/` and its controllers act on it. Source: Kubernetes
  * apiextensions.k8s.io/v1.
  */
-export function customResourceDefinitions(services: BuiltInServices): ResourceDefinition {
+export function customResourceDefinitions(
+  services: Pick<BuiltInServices, 'customResourceDefinitions'>,
+): ResourceDefinition {
   const { beginDeletion, validateStatus = () => [], ...rules } = services.customResourceDefinitions ?? {};
   return defineKind(customResourceDefinition, {
     plural: 'customresourcedefinitions',

@@ -75,7 +75,7 @@ export class NodeIndex {
       for (const { type, object } of events) take(object, type === 'DELETED');
     };
     this.#unsubscribe.push(cache.subscribe(onEvents));
-    for (const object of cache.list()) take(object, false);
+    for (const object of cache.listReadable()) take(object, false);
   }
 
   #takePod(pod: CachedObject, isGone: boolean): void {

@@ -4,6 +4,7 @@ import { KINDS } from '../../../apiserver/api/kinds.ts';
 import { STORED_VERSIONS } from '../../../apiserver/api/stored-versions/table.ts';
 import { readStoredObject } from '../../../apiserver/registry/stored-object.ts';
 import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
+import { checkObject } from '../../../apiserver/store-check/check-object.ts';
 import { kubernetesBytes, noKubernetesData } from './data.ts';
 
 /** Kubernetes' own samples set every field of every version, in JSON and in protobuf. */
@@ -23,5 +24,18 @@ describe('older storage versions', { skip: noKubernetesData }, () => {
         assert.deepEqual(JSON.parse(writeJson(protobuf?.object)), JSON.parse(writeJson(json?.object)));
       });
     }
+  }
+});
+
+/** That includes the fields behind feature gates, which an update must keep once an object has them. */
+describe('an update keeps every field of the current version', { skip: noKubernetesData }, () => {
+  for (const storage of KINDS.filter((one) => one.stored && one.version === one.storageVersion && !one.storageGroup)) {
+    if (storage.kind === 'APIService') continue;
+    it(storage.kind, () => {
+      const sample = kubernetesBytes('golden', `${storage.group || 'core'}.${storage.version}.${storage.kind}.pb`);
+      const found = checkObject([storage], sample);
+      // The samples are not valid objects.
+      assert.equal(found?.problem ?? 'invalid', 'invalid', found?.fields?.join(', '));
+    });
   }
 });

@@ -4,6 +4,7 @@ import type { Credentials } from '../../../apiserver/client/api-client.ts';
 import { isNotFound, unless } from '../../../apiserver/client/calls.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
 import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { hasIssuerOf } from '../../../apiserver/pki/root-ca.ts';
 
 const TYPE = 'kubernetes.io/service-account-token';
 const NAME = 'kubernetes.io/service-account.name';
@@ -15,7 +16,11 @@ const accountOf = ({ metadata }: Secret): string => metadata.annotations?.[NAME]
  * Fills Secrets that ask for a token of a ServiceAccount, and deletes those whose ServiceAccount is gone. Such tokens do not expire. Source:
  * pkg/controller/serviceaccount/tokens_controller.go.
  */
-export const accountTokensController = ({ issueLegacyToken, rootCaPem }: Credentials): ControllerRecord =>
+export const accountTokensController = ({
+  issueLegacyToken,
+  rootCaPem,
+  isRootCaFallback,
+}: Credentials): ControllerRecord =>
   defineController({
     name: 'serviceaccount-token',
     component: 'tokens-controller',
@@ -39,7 +44,9 @@ export const accountTokensController = ({ issueLegacyToken, rootCaPem }: Credent
       if (account === undefined || (annotations[UID] !== undefined && annotations[UID] !== uid))
         return tools.remove(secretShape, secret);
       const { token: known, namespace: home } = secret.data ?? {};
-      const certificate = Buffer.from(rootCaPem).toString('base64');
+      const published = Buffer.from(secret.data?.['ca.crt'] ?? '', 'base64');
+      const isKept = isRootCaFallback === true && hasIssuerOf(published.toString(), rootCaPem);
+      const certificate = (isKept ? published : Buffer.from(rootCaPem)).toString('base64');
       if (known !== undefined && home !== undefined && secret.data?.['ca.crt'] === certificate) return;
       const owner = { name: account.metadata.name ?? '', uid };
       const token =

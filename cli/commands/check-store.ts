@@ -1,0 +1,30 @@
+import { Command, Option } from 'commander';
+import { addFlags } from '../flags/add-flags.ts';
+import { CHECK_STORE_FLAGS } from '../flags/check-store-flags.ts';
+import { EXIT } from '../usage-error.ts';
+
+/** `keelson check-store`: lists the objects that Keelson could not read or would not write back unchanged. */
+export function checkStoreCommand(exit: (code: number) => void): Command {
+  const command = new Command('check-store')
+    .summary('list the objects of a store that Keelson could not read or write back unchanged')
+    .description(
+      "Checks the Kubernetes objects in a running store or a snapshot file, and writes nothing. Run it before you start Keelson's API server on data that a kube-apiserver wrote. The exit code is 0 if there are no findings, and 1 if there are some or the store does not answer.",
+    );
+  const given = addFlags(command, CHECK_STORE_FLAGS);
+  command.addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).default('text'));
+  command.addHelpText(
+    'after',
+    `
+Examples:
+  keelson check-store --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert client.crt --key client.key
+  keelson check-store --snapshot backup.db --encryption-provider-config encryption.yaml -o json`,
+  );
+  return command.allowExcessArguments(false).action(async ({ output }: { readonly output: string }) => {
+    const { checkStoreSettings } = await import('../flags/check-store-options.ts');
+    const settings = checkStoreSettings(given, process.env);
+    const { reportText, runCheck } = await import('../run/check-store.ts');
+    const report = await runCheck(settings);
+    process.stdout.write(output === 'json' ? `${JSON.stringify(report, undefined, 2)}\n` : reportText(report));
+    if (report.findings.length > 0) exit(EXIT.failure);
+  });
+}

@@ -1,0 +1,39 @@
+import { resolve } from 'node:path';
+import { unencrypted } from '../../apiserver/store/encryption/encryption.ts';
+import type { CheckOptions } from '../../apiserver/store-check/check-store.ts';
+import type { KvClientOptions } from '../../client/grpc-client.ts';
+import { UsageError } from '../usage-error.ts';
+import { storePrefix } from './apiserver-options.ts';
+import { CHECK_STORE_FLAGS } from './check-store-flags.ts';
+import { encryptionSettings } from './encryption-options.ts';
+import { FlagReader, type Given } from './flag.ts';
+import { SAVE_FLAGS } from './snapshot-flags.ts';
+import { statusSettings } from './status-options.ts';
+
+export interface CheckStoreSettings extends CheckOptions {
+  readonly source: { readonly snapshot: string } | { readonly connection: KvClientOptions };
+  /** The deadline of each read. */
+  readonly timeoutMs: number;
+}
+
+/** Reads and checks the flags of `keelson check-store`. Errors: UsageError. */
+export function checkStoreSettings(
+  given: Given,
+  environment: Readonly<Record<string, string | undefined>>,
+): CheckStoreSettings {
+  const flags = new FlagReader(CHECK_STORE_FLAGS, given);
+  const connectionFlags = new Map([...given].filter(([name]) => SAVE_FLAGS.some((flag) => flag.name === name)));
+  const [conflicting] = connectionFlags.keys();
+  if (flags.has('snapshot') && conflicting !== undefined)
+    throw new UsageError(`--snapshot and --${conflicting} cannot be used together`);
+  if (!flags.has('snapshot') && !flags.has('endpoints') && !environment['ETCDCTL_ENDPOINTS'])
+    throw new UsageError('name the store to check with --endpoints or --snapshot');
+  return {
+    source: flags.has('snapshot')
+      ? { snapshot: resolve(flags.text('snapshot')) }
+      : { connection: statusSettings(connectionFlags, environment).connection },
+    prefix: storePrefix(flags),
+    transformerOf: encryptionSettings(flags).encryption?.read().transformerOf ?? unencrypted,
+    timeoutMs: flags.durationMs('timeout'),
+  };
+}

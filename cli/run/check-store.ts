@@ -1,0 +1,85 @@
+import { rangeOf } from '../../apiserver/store/object-store.ts';
+import { pagesUnder } from '../../apiserver/store/pages.ts';
+import { checkStore, type StoreCheck } from '../../apiserver/store-check/check-store.ts';
+import { StoreError } from '../../base/store-error.ts';
+import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
+import { DiskError } from '../../io/interfaces.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
+import type { KeyValue } from '../../proto/gen/etcd.ts';
+import { currentValues } from '../../storage/etcd-file/current-values.ts';
+import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
+import type { CheckStoreSettings } from '../flags/check-store-options.ts';
+import { EXIT, ExitError, UsageError } from '../usage-error.ts';
+import { reasonOf } from './connection.ts';
+
+/** The output of `keelson check-store -o json`. */
+export interface CheckReport extends StoreCheck {
+  readonly prefix: string;
+  readonly revision: number;
+}
+
+/** Small pages keep the load on a production store low, even with objects of a megabyte. */
+const PAGE_OBJECTS = 100;
+
+/** Errors: UsageError for a file that cannot be read; ExitError for a store that does not answer. */
+export async function runCheck(settings: CheckStoreSettings): Promise<CheckReport> {
+  const { source, prefix } = settings;
+  const check = 'snapshot' in source ? checkFile(source.snapshot, settings) : checkRunning(source.connection, settings);
+  return { prefix, ...(await check) };
+}
+
+async function checkFile(path: string, settings: CheckStoreSettings): Promise<Omit<CheckReport, 'prefix'>> {
+  try {
+    const file = await nodeDisk.open(path, 'read');
+    try {
+      const { revision, under } = await currentValues(file);
+      return { revision, ...(await checkStore(under, settings)) };
+    } finally {
+      await file.close();
+    }
+  } catch (error) {
+    if (error instanceof EtcdFileError) throw new UsageError(`--snapshot: ${error.in(path).message}`);
+    throw error instanceof DiskError ? new UsageError(`--snapshot: ${error.message}`) : error;
+  }
+}
+
+async function checkRunning(
+  connection: KvClientOptions,
+  settings: CheckStoreSettings,
+): Promise<Omit<CheckReport, 'prefix'>> {
+  const kv = connectKvClient(connection);
+  const call = { timeoutMs: settings.timeoutMs };
+  try {
+    const { header } = await kv.range(rangeOf({ key: `${settings.prefix}/`, countOnly: true }), call);
+    const revision = header?.revision ?? 0;
+    const under = async function* (prefix: string): AsyncGenerator<KeyValue> {
+      for await (const { values } of pagesUnder(kv, prefix, { revision, limit: PAGE_OBJECTS }, call)) yield* values;
+    };
+    return { revision, ...(await checkStore(under, settings)) };
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    const why =
+      error.code === 'COMPACTED'
+        ? 'it was compacted during the check: check a snapshot of it instead'
+        : await reasonOf(error, connection, connection.endpoints[0] ?? '');
+    throw new ExitError(EXIT.failure, `cannot read the store at ${connection.endpoints.join(',')}: ${why}`);
+  } finally {
+    await kv.close();
+  }
+}
+
+/** Returns one line for each finding, and a summary. */
+export function reportText({ prefix, revision, objects, findings }: CheckReport): string {
+  if (objects === 0) return `No objects under ${prefix}/ at revision ${revision}. Is --etcd-prefix right?\n`;
+  const lines = findings.map(({ key, problem, reason, fields = [] }) =>
+    printable(`${key}: ${problem}: ${reason}${fields.length === 0 ? '' : `: ${fields.join(', ')}`}`),
+  );
+  const result =
+    findings.length === 0
+      ? 'Keelson reads all of them and writes them back unchanged'
+      : `${findings.length} need attention`;
+  return [...lines, `Checked ${objects} objects at revision ${revision}: ${result}.`, ''].join('\n');
+}
+
+/** Keys and field names come from the store and must not control the terminal. */
+const printable = (line: string): string => line.replace(/\p{Cc}/gu, (found) => encodeURIComponent(found));
