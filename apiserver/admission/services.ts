@@ -1,7 +1,7 @@
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
-import type { Clock } from '../clock.ts';
 import { notFound } from '../errors.ts';
-import type { Random } from '../random.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { PluginConfigurations } from './configuration/settings.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
+import type { Clock } from '../../io/interfaces.ts';
 import type { RemoteDocumentSource } from '../aggregation/remote-version.ts';
-import type { Clock } from '../clock.ts';
 import { type DocumentResponse, matches } from '../discovery/discovery.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';

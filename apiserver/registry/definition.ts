@@ -1,5 +1,5 @@
+import type { Random } from '../../base/random.ts';
 import type { FieldError } from '../errors.ts';
-import type { Random } from '../random.ts';
 import type { RequestContext, Verb } from '../request.ts';
 import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
