@@ -100,7 +100,7 @@ if [ "$(cat "$cache/npm/.done" 2>/dev/null)" != "$npm_packages" ]; then
 fi
 
 # Debian has no Kubernetes servers; conda-forge does.
-conda_packages='kubernetes-server=1.34 kubernetes-node=1.34 kubernetes-client=1.34'
+conda_packages='minio-server kubernetes-server=1.34 kubernetes-node=1.34 kubernetes-client=1.34'
 if [ "$(cat "$cache/conda/.done" 2>/dev/null)" != "$conda_packages" ]; then
   if command -v micromamba >/dev/null; then
     echo "clients: fetching the conda-forge packages $conda_packages" >&2
@@ -130,6 +130,7 @@ if [ "${1:-}" = --env ]; then
   program KEELSON_TEST_KUBELET kubelet
   program KEELSON_TEST_KUBE_PROXY kube-proxy
   program KEELSON_TEST_KUBEADM kubeadm
+  program KEELSON_TEST_MINIO minio
 else
   echo "$cache"
 fi
