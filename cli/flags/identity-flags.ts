@@ -12,7 +12,7 @@ export const IDENTITY_FLAGS: readonly Flag[] = [
   },
   { name: 'oidc-issuer-url', value: 'URL', help: 'issuer of OpenID Connect tokens, with https' },
   { name: 'oidc-client-id', value: 'ID', help: 'audience that these tokens must have' },
-  { name: 'oidc-ca-file', value: 'FILE', help: "CA of the issuer's certificate (default: those that Node knows)" },
+  { name: 'oidc-ca-file', value: 'FILE', help: "CA of the issuer's certificate (default: the system's CAs)" },
   { name: 'oidc-username-claim', value: 'CLAIM', help: "claim with the user's name", default: 'sub' },
   {
     name: 'oidc-username-prefix',

@@ -15,7 +15,12 @@ describe('admission of a real kube-apiserver', { skip: KUBE_APISERVER === undefi
   let kube: KubeApiserver;
   const agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
   const send: Send = (method, path, body, headers) =>
-    sendTo(`https://127.0.0.1:${kube.api.port}`, agent, { method, path, body, headers: { authorization: `Bearer ${TOKEN}`, ...headers } });
+    sendTo(`https://127.0.0.1:${kube.api.port}`, agent, {
+      method,
+      path,
+      body,
+      headers: { authorization: `Bearer ${TOKEN}`, ...headers },
+    });
 
   before(async () => {
     folder = await temporaryFolder();
