@@ -1,6 +1,7 @@
 import type { Registry } from 'prom-client';
 import type { ServerSettings } from './composition/options.ts';
 import { buildServerCore, type ServerCore } from './composition/server-core.ts';
+import type { Presence } from './controllers/leadership.ts';
 import { serveApi } from './http/serve.ts';
 import type { ServingTls } from './http/serving-tls.ts';
 
@@ -10,6 +11,8 @@ export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem'> {
   readonly port: number;
   /** With the CA that verifies client certificates. */
   readonly tls: ServingTls & { readonly clientCa: string };
+  /** Lets a standby take over the controllers as soon as their server exits. Absent: it waits for the lease. */
+  readonly presence?: (port: number) => Presence;
   /** Adds the metrics of the process. Absent: /metrics has none. */
   readonly collectProcess?: (metrics: Registry) => void;
 }
@@ -49,7 +52,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     logger,
     stop: () => core.stop(),
   });
-  const ready = core.start(socket.port);
+  const ready = core.start(socket.port, options.presence?.(socket.port));
   ready.catch(() => undefined); // Callers that do not wait for it can poll /readyz.
   return {
     url: `https://${bindAddress.includes(':') ? `[${bindAddress}]` : bindAddress}:${socket.port}`,

@@ -3,7 +3,7 @@ import type { ApiClient } from '../client/api-client.ts';
 import { bootstrap } from '../controllers/bootstrap.ts';
 import { crdServing } from '../controllers/crd-serving.ts';
 import { KubernetesService } from '../controllers/kubernetes-service.ts';
-import { Leadership } from '../controllers/leadership.ts';
+import { Leadership, type Presence } from '../controllers/leadership.ts';
 import { startControllers, untilDone } from '../controllers/run.ts';
 import type { RecordServices } from '../controllers/runner.ts';
 import { copyEarlierCrds } from '../crd/earlier-place.ts';
@@ -41,13 +41,18 @@ export interface Background {
  * server that runs the controllers, makes default objects, keeps the Service `kubernetes` and compacts the store.
  * `signal` ends all waiting.
  */
-export function startBackground(parts: BackgroundParts, port: number, signal: AbortSignal): Background {
+export function startBackground(
+  parts: BackgroundParts,
+  { port, presence }: { readonly port: number; readonly presence: Presence | undefined },
+  signal: AbortSignal,
+): Background {
   const { settings, storage, services, authorization, aggregation, pools } = parts;
   const leadership = new Leadership({
     kv: settings.kv,
     clock: settings.storeClock ?? settings.clock,
     key: `/keelson${settings.storePrefix}/controllers`,
     identity: `${settings.identity}-${port}`,
+    presence,
     onError: services.onError,
   });
   const serving = crdServing(services, aggregation.objects);

@@ -18,6 +18,7 @@ import { escalationCheck } from '../authz/escalation.ts';
 import { alwaysAllow, authorizerUnion } from '../authz/modes.ts';
 import { noPrivilegedContainers } from '../authz/privileged.ts';
 import { EventRecorder } from '../controllers/events.ts';
+import type { Presence } from '../controllers/leadership.ts';
 import { localClient } from '../controllers/local-client.ts';
 import { QueueMetrics } from '../controllers/queue-metrics.ts';
 import type { RecordServices } from '../controllers/runner.ts';
@@ -45,7 +46,7 @@ export interface ServerCore {
    * Begins the work in the background; `port` is the one that clients reach. Resolves when the caches are filled and
    * the default objects are there; /readyz says the same.
    */
-  start(port: number): Promise<void>;
+  start(port: number, presence?: Presence): Promise<void>;
   /** Takes the tokens of other issuers from when these have been found. */
   useIssuers: RemoteIdentity['useIssuers'];
   /** Asks other authorizers from now on. Errors: Error when one needs a restart; nothing has changed then. */
@@ -158,7 +159,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   return {
     metrics,
     handle,
-    start: (port) => life.start(port),
+    start: (port, presence) => life.start(port, presence),
     stop: () => life.stop(),
     close,
     useIssuers: remote.useIssuers,

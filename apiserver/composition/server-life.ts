@@ -1,3 +1,4 @@
+import type { Presence } from '../controllers/leadership.ts';
 import { type Background, type BackgroundParts, startBackground } from './background.ts';
 
 /** Where one API server is between its start and its end. */
@@ -18,9 +19,9 @@ export class ServerLife {
   }
 
   /** Begins the work in the background. Rejects when the server cannot become ready. */
-  async start(port: number): Promise<void> {
+  async start(port: number, presence?: Presence): Promise<void> {
     const { logger } = this.#parts.settings;
-    this.#background = startBackground(this.#parts, port, this.#stopping.signal);
+    this.#background = startBackground(this.#parts, { port, presence }, this.#stopping.signal);
     try {
       await this.#background.ready;
     } catch (error) {

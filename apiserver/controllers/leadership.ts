@@ -1,18 +1,29 @@
-import { utf8Bytes } from '../../base/bytes.ts';
+import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import {
   CompareResult,
   CompareTarget,
+  decodeKeyValue,
   EMPTY_PUT_REQUEST,
   EMPTY_RANGE_REQUEST,
+  type KeyValue,
   type TxnRequest,
 } from '../../proto/gen/etcd.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
+/** How API servers notice each other's exit. */
+export interface Presence {
+  /** The `host:port` at which other servers reach this one; undefined if it is not known. */
+  readonly address: string | undefined;
+  /** Resolves with true when the server at `address` exits, and with false when it cannot be watched any longer. */
+  readonly waitForExit: (address: string, signal: AbortSignal) => Promise<boolean>;
+}
+
 /**
- * One API server of a cluster runs the controllers: the one whose lease holds the key. All controllers are safe to run twice for a moment (every
- * write is conditional), so leadership only saves work and needs no fence.
+ * Elects the API server that runs the controllers: the one whose lease holds the key. Every controller write is
+ * conditional, so leadership only saves work and needs no fence. For the same reason a standby may revoke the lease as
+ * soon as it sees the leader's process exit, without waiting for the lease to expire.
  */
 export class Leadership {
   readonly #kv: KvClient;
@@ -28,20 +39,25 @@ export class Leadership {
   #cancel: (() => void) | undefined;
   #turn: Promise<void> = Promise.resolve();
   #closed = false;
+  readonly #presence: Presence | undefined;
+  /** The leader that this standby is watching. */
+  #watched: { readonly lease: bigint; readonly stop: AbortController } | undefined;
   /** The last failure since the store answered. */
-  #told = '';
+  #reported = '';
 
   constructor(options: {
     readonly kv: KvClient;
     readonly clock: Clock;
     readonly key: string;
     readonly identity: string;
+    readonly presence?: Presence | undefined;
     readonly onError: (what: string, error: unknown) => void;
   }) {
     this.#kv = options.kv;
     this.#clock = options.clock;
     this.#key = options.key;
     this.#identity = options.identity;
+    this.#presence = options.presence;
     this.#onError = options.onError;
   }
 
@@ -65,6 +81,7 @@ export class Leadership {
     this.#closed = true;
     this.#cancel?.();
     await this.#turn;
+    this.#watched?.stop.abort();
     const lease = this.#lease;
     await this.#resign();
     if (lease !== 0n) await this.#kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
@@ -73,19 +90,43 @@ export class Leadership {
   #schedule(): void {
     if (this.#closed) return;
     const delay = this.isLeader ? CONTROLLER_LIMITS.leadershipRenewMs : CONTROLLER_LIMITS.leadershipAskMs;
-    this.#cancel = this.#clock.after(delay, () => {
-      this.#turn = (this.isLeader ? this.#renew() : this.#take()).finally(() => this.#schedule());
+    this.#cancel?.();
+    this.#cancel = this.#clock.after(delay, () => this.#enqueue(() => (this.isLeader ? this.#renew() : this.#take())));
+  }
+
+  #enqueue(work: () => Promise<void>): void {
+    this.#turn = this.#turn.then(() => (this.#closed ? undefined : work())).finally(() => this.#schedule());
+  }
+
+  /** Watches the process of the server that holds the key, if that server has published its address. */
+  #watch({ lease, value }: KeyValue): void {
+    const [, address] = /^\S+ (\S+)$/.exec(utf8Text(value)) ?? [];
+    if (this.#presence === undefined || address === undefined || this.#watched?.lease === lease) return;
+    this.#watched?.stop.abort();
+    const watched = { lease, stop: new AbortController() };
+    this.#watched = watched;
+    void this.#presence.waitForExit(address, watched.stop.signal).then((hasExited) => {
+      if (this.#watched === watched) this.#watched = undefined;
+      if (hasExited) this.#enqueue(() => this.#takeOver(lease));
     });
+  }
+
+  async #takeOver(lease: bigint): Promise<void> {
+    // Another standby, or the leader itself, may have revoked the lease already.
+    await this.#kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
+    if (!this.isLeader) await this.#take();
   }
 
   async #take(): Promise<void> {
     let granted = 0n;
     try {
       const lookup = await this.#kv.range({ ...EMPTY_RANGE_REQUEST, key: this.#key }, CALL);
-      this.#told = '';
-      if (lookup.count > 0) return;
+      this.#reported = '';
+      const [holder] = lookup.kvs;
+      if (holder !== undefined) return this.#watch(decodeKeyValue(holder));
       granted = (await this.#kv.leaseGrant({ ID: 0n, TTL: CONTROLLER_LIMITS.leadershipTtlSeconds }, CALL)).ID;
-      const taken = await this.#kv.txn(takeIfAbsent(this.#key, this.#identity, granted), CALL);
+      const value = [this.#identity, this.#presence?.address].filter((part) => part !== undefined).join(' ');
+      const taken = await this.#kv.txn(takeIfAbsent(this.#key, value, granted), CALL);
       if (!taken.succeeded) {
         await this.#kv.leaseRevoke({ ID: granted }, CALL);
         return;
@@ -109,29 +150,29 @@ export class Leadership {
 
   /** Neither a lease without the key nor a leader that could not begin keeps others from leading. */
   async #failed(lease: bigint, error: unknown): Promise<void> {
-    if (!this.#closed) this.#tellOnce(error);
+    if (!this.#closed) this.#reportOnce(error);
     if (this.#lease === lease) this.#lease = 0n;
     if (lease !== 0n) await this.#kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
   }
 
   /** While the store is away, every attempt fails for the same reason. */
-  #tellOnce(error: unknown): void {
+  #reportOnce(error: unknown): void {
     const text = String(error);
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#reported) return;
+    this.#reported = text;
     this.#onError('leadership of the controllers', error);
   }
 
   async #renew(): Promise<void> {
     try {
       const { TTL } = await this.#kv.leaseKeepAlive(this.#lease, CALL);
-      this.#told = '';
+      this.#reported = '';
       if (TTL > 0) {
         this.#renewedMs = this.#clock.nowMs();
         return;
       }
     } catch (error) {
-      this.#tellOnce(error);
+      this.#reportOnce(error);
       if (this.#clock.nowMs() - this.#renewedMs < CONTROLLER_LIMITS.leadershipTtlSeconds * 1000) return;
     }
     await this.#resign();
@@ -148,8 +189,8 @@ export class Leadership {
 /** A member that stands still is left for another one in time for the lease. */
 const CALL: CallOptions = { timeoutMs: 2_000, attemptTimeoutMs: 800 };
 
-/** Puts the key under the lease if nobody has it. */
-function takeIfAbsent(key: string, identity: string, lease: bigint): TxnRequest {
+/** Puts the key under the lease if it does not exist. */
+function takeIfAbsent(key: string, value: string, lease: bigint): TxnRequest {
   return {
     compare: [
       {
@@ -161,7 +202,7 @@ function takeIfAbsent(key: string, identity: string, lease: bigint): TxnRequest 
       },
     ],
     success: [
-      { request: { case: 'requestPut', requestPut: { ...EMPTY_PUT_REQUEST, key, value: utf8Bytes(identity), lease } } },
+      { request: { case: 'requestPut', requestPut: { ...EMPTY_PUT_REQUEST, key, value: utf8Bytes(value), lease } } },
     ],
     failure: [],
   };

@@ -22,6 +22,7 @@ import { UsageError } from '../usage-error.ts';
 import { openAudit } from './audit.ts';
 import { warnOfDates } from './certificate-dates.ts';
 import { machineClock, machineRandom } from './machine.ts';
+import { presenceOf } from './presence.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
 import { reread } from './reread.ts';
 
@@ -92,6 +93,7 @@ export async function runApiServer(
     bindAddress: settings.bindAddress,
     port: settings.port,
     tls: first,
+    presence: (port) => presenceOf(settings, port),
     collectProcess: collectProcessMetrics,
     compactionIntervalMs: settings.compactionIntervalMs,
     ...(settings.clientCaPem === undefined ? { signingCa: pki.ca } : {}),

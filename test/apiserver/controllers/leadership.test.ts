@@ -88,3 +88,30 @@ test('an outage of the store is told once, and the leadership is asked for until
   }
   await leadership.close();
 });
+
+test('a standby takes over when the process of the leader exits, and only then', async () => {
+  const [kv, clock] = [new MemoryKv(), new ManualClock(0)];
+  const watched: { readonly address: string; readonly end: (hasExited: boolean) => void }[] = [];
+  const waitForExit = (address: string): Promise<boolean> => new Promise((end) => watched.push({ address, end }));
+  const [leader, standby] = ['a', 'b'].map((identity) => {
+    const presence = { address: `${identity}:6443`, waitForExit };
+    return new Leadership({ kv, clock, key: '/k', identity, presence, onError: (_, error) => assert.ifError(error) });
+  }) as [Leadership, Leadership];
+  for (const each of [leader, standby]) await each.start(async () => async () => undefined);
+
+  watched[0]?.end(false);
+  await clock.advance(2 * CONTROLLER_LIMITS.leadershipAskMs);
+  assert.deepEqual([leader.isLeader, standby.isLeader], [true, false]);
+  assert.deepEqual(
+    watched.map(({ address }) => address),
+    ['a:6443', 'a:6443'],
+  );
+
+  watched[1]?.end(true);
+  await clock.advance(1);
+  assert.ok(standby.isLeader);
+  // If the evidence was wrong, the former leader resigns at its next renewal.
+  await clock.advance(CONTROLLER_LIMITS.leadershipRenewMs);
+  assert.deepEqual([leader.isLeader, standby.isLeader], [false, true]);
+  await Promise.all([leader.close(), standby.close()]);
+});

@@ -173,7 +173,7 @@ export class MemoryKv implements KvClient {
   async leaseKeepAlive(id: bigint, _options?: CallOptions) {
     this.#check();
     this.renewals++;
-    return { header: this.header(), ID: id, TTL: 60 };
+    return { header: this.header(), ID: id, TTL: this.#revoked.has(id) ? 0 : 60 };
   }
 
   async put({ key, value, lease }: Pick<PutRequest, 'key' | 'value' | 'lease'>): Promise<PutResponse> {
