@@ -3,7 +3,7 @@ import { forEachBounded, isConflict, isNotFound, unless } from '../client/calls.
 import type { Change, Informers } from '../client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
 import { type Key, keyOf, related } from '../client/watches.ts';
-import { isTrue, setCondition } from '../crd/conditions.ts';
+import { type Condition, isServed, setCondition } from '../crd/conditions.ts';
 import { reportConformance } from '../crd/conformance.ts';
 import { storageDefinitionOf } from '../crd/definitions-of.ts';
 import { CLEANUP_CONCURRENCY, SETTLE_CONCURRENCY } from '../crd/limits.ts';
@@ -79,26 +79,26 @@ export function crdLifecycle({
   async function cleanUp(name: string, tools: Tools): Promise<void> {
     const crd = await tools.live(customResourceDefinition, '', name);
     if (crd?.metadata.finalizers?.includes(CLEANUP_FINALIZER) !== true) return;
-    if (isTrue(crd, 'Established')) {
-      await say(crd, tools, 'True', 'InstanceDeletionInProgress', 'CustomResource deletion is in progress');
-      const left = await deleteObjects(crd);
-      if (left > 0) return tools.again(CLEANUP_RETRY_MS);
-      await say(crd, tools, 'False', 'InstanceDeletionCompleted', 'removed all instances');
-    } else await say(crd, tools, 'False', 'NeverEstablished', 'resource was never established');
-    const release = ({ metadata }: CustomResourceDefinition): void => {
-      metadata.finalizers = (metadata.finalizers ?? []).filter((finalizer) => finalizer !== CLEANUP_FINALIZER);
-    };
-    await unless(tools.update(customResourceDefinition, crd, release), isNotFound);
+    if (sharesStorageWithBuiltIn(crd))
+      return release(crd, tools, 'OverlappingBuiltInResource', 'instances overlap with built-in resources in storage');
+    if (!isServed(crd)) return release(crd, tools, 'NeverEstablished', 'resource was never established');
+    await changeStatus(crd, tools, (draft) => setCondition(draft, IN_PROGRESS, timestamp(tools.clock.wallMs())));
+    if ((await deleteObjects(crd)) > 0) return tools.again(CLEANUP_RETRY_MS);
+    return release(crd, tools, 'InstanceDeletionCompleted', 'removed all instances');
   }
 
-  /** Tells every object to go; answers how many stay for now. */
+  /** The objects at such a CRD's place in the store are not its own. */
+  function sharesStorageWithBuiltIn({ spec }: CustomResourceDefinition): boolean {
+    const storagePath = `${spec.group}/${spec.names.plural}`;
+    return catalog.all().some((other) => other.builtIn && other.storagePath === storagePath);
+  }
+
+  /** Deletes every object, and returns how many of them wait for finalizers. */
   async function deleteObjects(crd: CustomResourceDefinition): Promise<number> {
     const stored = storageDefinitionOf(crd);
     if (stored === undefined) return 0;
     const served = catalog.lookup(stored.group, stored.version, stored.plural) ?? stored;
-    // The place may be a built-in kind's, whose objects are not those of the CRD.
     const definition = served.builtIn ? stored : served;
-    if (catalog.all().some((other) => other.builtIn && other.storagePath === definition.storagePath)) return 0;
     const cache = registry.cache(definition);
     await cache.ready();
     await cache.waitFresh();
@@ -124,14 +124,20 @@ const changeStatus = (
     isNotFound,
   );
 
-const say = (
-  crd: CustomResourceDefinition,
-  tools: Tools,
-  ...[status, reason, message]: readonly ['True' | 'False', string, string]
-): Promise<unknown> =>
-  changeStatus(crd, tools, (draft) =>
-    setCondition(draft, { type: 'Terminating', status, reason, message }, timestamp(tools.clock.wallMs())),
-  );
+const IN_PROGRESS: Condition = {
+  type: 'Terminating',
+  status: 'True',
+  reason: 'InstanceDeletionInProgress',
+  message: 'CustomResource deletion is in progress',
+};
+
+/** Removes the finalizer through /status, which also accepts a CRD whose spec would no longer pass validation. */
+async function release(crd: CustomResourceDefinition, tools: Tools, reason: string, message: string): Promise<void> {
+  await changeStatus(crd, tools, (draft) => {
+    setCondition(draft, { type: 'Terminating', status: 'False', reason, message }, timestamp(tools.clock.wallMs()));
+    draft.metadata.finalizers = (draft.metadata.finalizers ?? []).filter((name) => name !== CLEANUP_FINALIZER);
+  });
+}
 
 /** The CRDs of a group. */
 const inGroup = (caches: Informers, group: string): readonly Key[] =>
