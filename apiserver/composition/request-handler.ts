@@ -6,7 +6,6 @@ import type { Authenticator } from '../authn/authenticator.ts';
 import { frontProxyUser } from '../authn/front-proxy.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { Discovery } from '../discovery/discovery.ts';
-import type { HealthChecks } from '../endpoints/health.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
 import { handlerChain } from '../handler-chain.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
@@ -16,6 +15,7 @@ import type { Catalog } from '../registry/catalog.ts';
 import type { Component } from '../registry/definition.ts';
 import { versionDocument } from '../version.ts';
 import type { Aggregation } from './aggregation.ts';
+import { healthChecks } from './health-checks.ts';
 import type { ServerSettings } from './options.ts';
 import { buildRequestLimit } from './request-limit.ts';
 import { buildRequestMetrics } from './request-metrics.ts';
@@ -75,7 +75,7 @@ export function buildRequestHandler(
     authorizer,
     limit,
     metrics,
-    health: healthOf(kv, problem),
+    health: healthChecks({ kv, storePrefix: settings.storePrefix, stopping, problem }),
     version,
     aggregation,
     discovery: new Discovery(exposed, aggregation.apis),
@@ -118,13 +118,5 @@ function componentsOf({ kv, storeServers }: ServerSettings): Promise<readonly Co
   const problems = storeServers === undefined ? [problemOf(kv)] : storeServers.map(ask);
   return Promise.all(problems.map(async (problem, i) => ({ name: `etcd-${i}`, problem: await problem })));
 }
-
-const healthOf = (kv: KvClient, problem: () => string | undefined): HealthChecks => ({
-  live: [{ name: 'ping', check: async () => undefined }],
-  ready: [
-    { name: 'etcd', check: async () => kv.status({ timeoutMs: STATUS_MS }).then(() => undefined) },
-    { name: 'poststarthook/bootstrap', check: async () => problem() },
-  ],
-});
 
 const STATUS_MS = 2_000;
