@@ -41,10 +41,17 @@ test('while its objects wait for finalizers, they can be updated but none can be
   assert.equal((await server.send('POST', CRDS, crd)).code, 201);
   const boats = '/apis/acme.example/v1/boats';
   await eventually(async () => (await server.send('GET', boats)).code === 200, 'the kind is served');
-  const boat = (name: string) => ({ apiVersion: 'acme.example/v1', kind: 'Boat', metadata: { name, finalizers: ['a.b/c'] } });
+  const boat = (name: string) => ({
+    apiVersion: 'acme.example/v1',
+    kind: 'Boat',
+    metadata: { name, finalizers: ['a.b/c'] },
+  });
   assert.equal((await server.send('POST', boats, boat('a'))).code, 201);
   assert.equal((await server.send('DELETE', `${CRDS}/boats.acme.example`)).code, 200);
-  await eventually(async () => 'deletionTimestamp' in (await server.send('GET', `${boats}/a`)).body.metadata, 'deleted');
+  await eventually(
+    async () => 'deletionTimestamp' in (await server.send('GET', `${boats}/a`)).body.metadata,
+    'deleted',
+  );
   const patch = (path: string, type: string, body: unknown) =>
     server.send('PATCH', `${boats}/${path}`, body, { 'content-type': `application/${type}` });
   assert.equal((await server.send('POST', boats, boat('b'))).code, 403);

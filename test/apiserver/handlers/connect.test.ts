@@ -4,6 +4,7 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { connect as connectTls } from 'node:tls';
+import { WebSocket } from 'ws';
 import { createCa, issueServing } from '../../../apiserver/pki/certificate.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
@@ -80,6 +81,25 @@ describe('requests that a kubelet answers', () => {
     assert.equal((await server.send('GET', `${PODS}/waiting/log`)).code, 204);
     const broken = await server.send('GET', `${PODS}/bad/log`);
     assert.deepEqual([broken.code, broken.body.message], [500, 'Internal error occurred: no such thing']);
+  });
+
+  it('are logs over a WebSocket, as bytes or base64', async () => {
+    const read = async (protocols: string[]): Promise<readonly string[]> => {
+      const socket = new WebSocket(
+        `${server.url.replace('https', 'wss')}${PODS}/web/log?tailLines=1`,
+        protocols,
+        server.tls,
+      );
+      const messages: string[] = [];
+      socket.on('message', (data, isBinary) => messages.push(`${isBinary ? 'bytes' : 'text'} ${data}`));
+      await once(socket, 'close', { signal: AbortSignal.timeout(30_000) });
+      return [socket.protocol, ...messages];
+    };
+    const log = 'asked for /containerLogs/default/web/main?tailLines=1';
+    assert.deepEqual(await read([]), ['', 'bytes ', `bytes ${log}`]);
+    assert.deepEqual(await read(['other', 'binary.k8s.io']), ['binary.k8s.io', 'bytes ', `bytes ${log}`]);
+    assert.deepEqual(await read(['base64.binary.k8s.io']), ['base64.binary.k8s.io', 'text ', `text ${btoa(log)}`]);
+    await assert.rejects(read(['other']), /400/);
   });
 
   it('are refused without an upgrade, without a node, and for a container that is not there', async () => {
