@@ -1,9 +1,10 @@
+import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { WatchStream } from '../../client/kv-client.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import { decodeKeyValue, type Event, EventType, type KeyValue, type WatchResponse } from '../../proto/gen/etcd.ts';
-import { type Clock, sleep } from '../clock.ts';
 import { ApiError } from '../errors.ts';
-import type { Random } from '../random.ts';
 import { eachWithConversions, isConversionPending } from '../scheme/remote-conversion.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
