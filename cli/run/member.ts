@@ -3,7 +3,6 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
-import { keepHiddenClasses } from '../../io/node/hidden-classes.ts';
 import { createNodeNetwork } from '../../io/node/network.ts';
 import { createNodePasswords } from '../../io/node/passwords.ts';
 import { pollingOfThisThread } from '../../io/node/polling.ts';
@@ -51,7 +50,6 @@ export async function runMember(
   io: Partial<MemberIo> = {},
 ): Promise<RunningMember> {
   logStart(logger, options);
-  keepHiddenClasses();
   const registry = new Registry();
   collectProcessMetrics(registry);
   const { dataDir } = options.config;
