@@ -9,6 +9,7 @@ import { isObject, type Json, type KubeObject, ownOf } from '../scheme/json.ts';
 import { objectMeta } from '../scheme/meta-v1.ts';
 import { ProtobufError } from '../scheme/protobuf-error.ts';
 import { noteRawTexts } from '../scheme/raw-extension.ts';
+import type { Schema } from '../scheme/schema.ts';
 import { parseWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { unknownFields } from '../scheme/unknown-fields.ts';
 import { findProperty, liesAt, skipValue } from '../store/json-bytes.ts';
@@ -32,7 +33,7 @@ export function readStoredObject(storage: ResourceDefinition, value: Buffer): St
     if (isEnvelope(value)) return readProtobuf(storage, value);
     const object = parseObject(value);
     if (!storage.builtIn) return readCustom(storage, object);
-    if (isCurrentForm(storage, value)) return { object, unknown: unknownFields(object, storage.schema) };
+    if (isCurrentForm(storage, value)) return { object, unknown: takeUnknown(object, storage.schema) };
     const apiVersion = isMislabelledCrd(object) ? 'apiextensions.k8s.io/v1beta1' : object.apiVersion;
     const version = storedVersion(storage, apiVersion, object.kind);
     const schema = version.schema ?? storage.schema;
@@ -100,7 +101,14 @@ function readCustom({ group }: ResourceDefinition, object: KubeObject): StoredOb
   const { apiVersion, kind, metadata } = object;
   if (typeof kind !== 'string' || typeof apiVersion !== 'string' || !apiVersion.startsWith(`${group}/`))
     throw new UnreadableValue(`the value is not an object of the group ${group}`);
-  return { object, unknown: unknownFields(metadata, objectMeta).map((path) => `metadata.${path}`) };
+  return { object, unknown: takeUnknown(metadata ?? {}, objectMeta).map((path) => `metadata.${path}`) };
+}
+
+/** Removes the unknown fields from a value and returns their paths. Errors: TypeMismatch. */
+function takeUnknown(value: Json, schema: Schema): readonly string[] {
+  const unknown = unknownFields(value, schema);
+  if (unknown.length > 0) decodeTyped(value, schema, []);
+  return unknown;
 }
 
 const CURRENT: StoredVersion = {};

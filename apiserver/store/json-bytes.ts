@@ -36,7 +36,7 @@ export function liesAt(bytes: Buffer, text: string, start: number): boolean {
   return true;
 }
 
-/** The offset after the value that starts at `start`. */
+/** Returns the offset after the value at `start`; beyond the end of `bytes` for an unclosed object or list. */
 export function skipValue(bytes: Buffer, start: number): number {
   const first = bytes[start];
   if (first === QUOTE) return skipString(bytes, start);
@@ -48,7 +48,7 @@ export function skipValue(bytes: Buffer, start: number): number {
     else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) depth++;
     else if ((byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) && --depth === 0) return position + 1;
   }
-  return bytes.length;
+  return bytes.length + 1;
 }
 
 /** Most strings end within so many bytes, which are looked at here: `indexOf` is a call into Node. */

@@ -44,6 +44,11 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: '{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail' }
+      - alert: ApiServerUnreadableObjects
+        expr: keelson_apiserver_unreadable_objects > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} cannot read {{ $value }} stored {{ $labels.resource }}' }
       - alert: ApiServerSlow
         expr: >-
           histogram_quantile(0.99, sum by (instance, le)

@@ -35,7 +35,7 @@ export type Lease = Infer<typeof lease>;
 export const leases = defineKind(lease, {
   plural: 'leases',
   scope: 'Namespaced',
-  prepareForCreate: dropCoordination,
+  prepareForCreate: (object) => dropCoordination(object),
   prepareForUpdate: dropCoordination,
   validate: ({ spec }) => [
     ...positive(spec.leaseDurationSeconds, 'spec.leaseDurationSeconds'),
@@ -50,10 +50,13 @@ export const leases = defineKind(lease, {
   ],
 });
 
-/** Coordinated leader election is not served, as with kube-apiserver's default feature gates. */
-function dropCoordination({ spec }: Lease): void {
-  delete spec.strategy;
-  delete spec.preferredHolder;
+/**
+ * Coordinated leader election is not served, as with kube-apiserver's default feature gates. A Lease that has its
+ * fields already keeps them.
+ */
+function dropCoordination({ spec }: Lease, old?: Lease): void {
+  if (old?.spec.strategy === undefined) delete spec.strategy;
+  if (old?.spec.preferredHolder === undefined) delete spec.preferredHolder;
 }
 
 const positive = (value: number | undefined, field: string): readonly FieldError[] =>

@@ -139,14 +139,14 @@ describe('an object with a field that the server does not know', () => {
     const value = encodeEnvelopeOf(object('old'), (writer) => {
       const metadata = writer.open((1 << 3) | 2);
       writer.text((1 << 3) | 2, 'old');
-      writer.bytes((2 << 3) | 2, Uint8Array.of(0x61, 0xff));
       writer.text((3 << 3) | 2, 'default');
       writer.text((15 << 3) | 2, '');
       writer.close(metadata);
+      writer.bytes((2 << 3) | 2, Uint8Array.of(0x0a, 1, 0x61, 0x12, 2, 0x61, 0xff));
     });
     kv.put1(mapKey('default', 'old'), value);
     const { code, body } = await server.send('PATCH', `${maps('default')}/old`, LABEL, MERGE);
-    assert.deepEqual([code, body.metadata.generateName], [200, 'a\ufffd']);
+    assert.deepEqual([code, body.data], [200, { a: 'a\ufffd' }]);
   });
 });
 
