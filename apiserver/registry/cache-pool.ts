@@ -1,10 +1,12 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { KINDS } from '../api/kinds.ts';
 import { FreshRevision } from '../cache/fresh-revision.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
 import type { GroupResource } from '../errors.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
+import type { Schema } from '../scheme/schema.ts';
 import { parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
@@ -17,7 +19,12 @@ interface Pooled {
   readonly cache: WatchCache;
   /** The version that the cache holds: how stored values are read. */
   readonly cached: ResourceDefinition;
+  /** The schemas of a custom resource's versions. Objects and watchers that were made with other ones lack fields. */
+  readonly schemas: readonly Schema[];
 }
+
+/** Stands for the schema of a storage version that is not served. That of another version would prune its fields. */
+const ANY_FIELDS: Schema = { type: 'object', keepsAllFields: true };
 
 /** Which cache is a definition's: all versions share one, unless another server converts between them. */
 const placeOf = ({ storagePath, converter, version }: ResourceDefinition): string =>
@@ -67,7 +74,12 @@ export class CachePool {
     const cached = this.cachedAs(definition);
     const cache = this.#open(cached);
     if (this.#closed) cache.close();
-    else this.#pooled.set(placeOf(definition), { cache, cached });
+    else
+      this.#pooled.set(placeOf(definition), {
+        cache,
+        cached,
+        schemas: customSchemas(this.#catalog.all()).get(placeOf(definition)) ?? [],
+      });
     return cache;
   }
 
@@ -131,19 +143,15 @@ export class CachePool {
     return definition.converter === undefined ? this.storageOf(definition) : definition;
   }
 
-  /**
-   * The definition of the version objects are stored in; a version that is stored but not served borrows the shape of
-   * `definition`.
-   */
+  /** Returns the definition of the version in which objects are stored, also if that version is not served. */
   storageOf(definition: ResourceDefinition): ResourceDefinition {
     if (storedApiVersion(definition) === apiVersionOf(definition)) return definition;
-    const group = definition.storageGroup ?? definition.group;
+    const { storageGroup: group = definition.group, storageVersion: version, plural, builtIn } = definition;
+    const isStorage = (other: ResourceDefinition): boolean =>
+      other.group === group && other.version === version && other.plural === plural;
     return (
-      this.#catalog.lookup(group, definition.storageVersion, definition.plural) ?? {
-        ...definition,
-        group,
-        version: definition.storageVersion,
-      }
+      this.#catalog.lookup(group, version, plural) ??
+      (builtIn ? KINDS.find(isStorage) : undefined) ?? { ...definition, group, version, schema: ANY_FIELDS }
     );
   }
 
@@ -163,17 +171,29 @@ export class CachePool {
     // A CRD may add a version to a built-in kind, and lies in the same place then. The cache stays the built-in's.
     const inOrder = [...stored.filter(({ builtIn }) => !builtIn), ...stored.filter(({ builtIn }) => builtIn)];
     const served = new Map(inOrder.map((definition) => [placeOf(definition), definition]));
-    for (const [path, { cache, cached }] of this.#pooled) {
+    const current = customSchemas(stored);
+    for (const [path, { cache, cached, schemas }] of this.#pooled) {
       const definition = served.get(path);
       const now = definition === undefined ? undefined : this.cachedAs(definition);
       const same =
         now !== undefined &&
         now.version === cached.version &&
         now.converter === cached.converter &&
-        (now.builtIn || now.schema === cached.schema);
+        (now.builtIn || (now.schema === cached.schema && isSameList(schemas, current.get(path) ?? [])));
       if (same) continue;
       this.#pooled.delete(path);
       cache.close();
     }
   }
 }
+
+/** Returns the schemas of the custom resources, by the place of their caches. */
+function customSchemas(definitions: readonly ResourceDefinition[]): ReadonlyMap<string, readonly Schema[]> {
+  const schemas = new Map<string, Schema[]>();
+  for (const definition of definitions.filter(({ builtIn }) => !builtIn))
+    schemas.set(placeOf(definition), [...(schemas.get(placeOf(definition)) ?? []), definition.schema]);
+  return schemas;
+}
+
+const isSameList = (a: readonly Schema[], b: readonly Schema[]): boolean =>
+  a.length === b.length && a.every((schema) => b.includes(schema));

@@ -17,7 +17,10 @@ for (const [name, start] of Object.entries({ etcd: startRealEtcd, Keelson: start
   test(`an API server notices that the history of ${name} has changed`, { timeout: 240_000 }, async (t) => {
     const folder = await temporaryFolder();
     const store = await start(folder.path, 1);
-    const [kv, direct] = [connectKvClient({ endpoints: store.clientUrls }), connectKvClient({ endpoints: store.clientUrls })];
+    const [kv, direct] = [
+      connectKvClient({ endpoints: store.clientUrls }),
+      connectKvClient({ endpoints: store.clientUrls }),
+    ];
     // The API server's reads can be held back, so that it first sees the store after further writes.
     let held: Promise<unknown> = Promise.resolve();
     const range = kv.range.bind(kv);
@@ -30,10 +33,13 @@ for (const [name, start] of Object.entries({ etcd: startRealEtcd, Keelson: start
       await folder.remove();
     });
     const [data, backup] = [join(folder.path, 'm0'), join(folder.path, 'backup')];
-    const patiently = <T>(what: string, probe: () => Promise<T | undefined>) => eventually(what, probe, { timeoutMs: 60_000 });
+    const patiently = <T>(what: string, probe: () => Promise<T | undefined>) =>
+      eventually(what, probe, { timeoutMs: 60_000 });
     const put = (map: string) => {
       const value = Buffer.from(`{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"${map}"}}`);
-      return patiently('a write', () => direct.put({ ...EMPTY_PUT_REQUEST, key: `/registry/configmaps/default/${map}`, value }));
+      return patiently('a write', () =>
+        direct.put({ ...EMPTY_PUT_REQUEST, key: `/registry/configmaps/default/${map}`, value }),
+      );
     };
     // The first list that succeeds must be right.
     const listed = () =>

@@ -97,6 +97,25 @@ describe('a CRD in the form of v1beta1', () => {
   }
 });
 
+it('each version of a custom resource shows its own fields, also when the storage version is not served', async () => {
+  const store = (third: string): void => {
+    const versions = ['a', 'b', third].map((field, i) => ({
+      ...{ name: `v${i + 1}`, served: i > 0, storage: i === 0 },
+      schema: { openAPIV3Schema: { type: 'object', properties: { [field]: { type: 'integer' } } } },
+    }));
+    storeCrd('d.example', 'apiextensions.k8s.io/v1beta1', { versions, preserveUnknownFields: false });
+  };
+  const fieldsIn = async (version: string): Promise<string> => {
+    const { body } = await until(`/apis/d.example/${version}/crates`, 200);
+    return ['b', 'c', 'd'].filter((field) => field in body.items[0]).join();
+  };
+  store('c');
+  put('/registry/d.example/crates/x', { apiVersion: 'd.example/v1', kind: 'Crate', metadata: {}, b: 1, c: 1, d: 1 });
+  assert.deepEqual([await fieldsIn('v2'), await fieldsIn('v3')], ['b', 'c']);
+  store('d');
+  await soon('the new schema applies', async () => (await fieldsIn('v3')) === 'd' || undefined);
+});
+
 describe('an object with a field that the server does not know', () => {
   const object = (name: string) => ({
     kind: 'ConfigMap',

@@ -28,8 +28,14 @@ const SLOW = { timeout: 600_000 };
 /** What a user declared: neither metadata nor status, which controllers change. */
 const declared = ({ metadata: _, status: __, ...rest }: KubeObject): JsonObject => rest;
 
+/** Servers differ in which unset fields they show as null, and in whether they show the empty name of a reference. */
+const withoutUnset = (object: KubeObject): unknown =>
+  JSON.parse(
+    JSON.stringify(object, (name, value) => (name === 'name' && value === '' ? undefined : (value ?? undefined))),
+  );
+
 function withoutWriteTraces({ metadata, ...rest }: KubeObject): JsonObject {
-  const { resourceVersion: _, managedFields: __, labels, ...kept } = metadata ?? {};
+  const { resourceVersion: _, managedFields: __, generation: _g, labels, ...kept } = metadata ?? {};
   const { rewritten: ___, ...others } = labels ?? {};
   return { ...rest, metadata: { ...kept, labels: others } };
 }
@@ -55,7 +61,7 @@ describe('a store shared with a kube-apiserver', { skip: KUBE_APISERVER === unde
   }
 
   /** Creates the valid objects among the recorded cases, which vary most fields of most kinds. */
-  async function createCases(): Promise<void> {
+  async function createCases(judge: WholeServer): Promise<void> {
     const tables = Object.values(TABLES).filter(
       ({ group, plugins, ranges, rules, until }) =>
         !['apply', 'cel', 'policies', 'admission'].includes(group) && !(plugins ?? ranges ?? rules ?? until),
@@ -66,8 +72,11 @@ describe('a store shared with a kube-apiserver', { skip: KUBE_APISERVER === unde
       if ((await create(path, base)) && existing !== undefined)
         await real('PUT', `${path}/${name}/status`, changed((await real('GET', `${path}/${name}`)).body, existing));
       // Another APIService could take over a built-in group.
-      for (const [i, changes] of kind === 'APIService' ? [] : cases.entries())
-        await create(path, changed(base, { 'metadata.name': `${name}-${i}`, ...changes }));
+      for (const [i, changes] of kind === 'APIService' ? [] : cases.entries()) {
+        const object = changed(base, { 'metadata.name': `${name}-${i}`, ...changes });
+        // An older kube-apiserver accepts objects that 1.36 rejects, and one invalid case makes it panic.
+        if ((await judge.send('POST', `${path}?dryRun=All`, object)).code === 201) await create(path, object);
+      }
     });
   }
 
@@ -83,9 +92,11 @@ describe('a store shared with a kube-apiserver', { skip: KUBE_APISERVER === unde
       await eventually(`an object in ${path}`, async () => (await create(path, object)) || undefined, {
         timeoutMs: 60_000,
       });
-    await createCases();
+    const admission = { enable: [], disable: DISABLED };
+    const judge = await startWholeServer({ admission });
+    await createCases(judge).finally(() => judge.close());
     kv = connectKvClient({ endpoints: store.clientUrls });
-    keelson = await startWholeServer({ kv, admission: { enable: [], disable: DISABLED } });
+    keelson = await startWholeServer({ kv, admission });
   }, SLOW);
   after(async () => {
     await keelson?.close();
@@ -119,7 +130,7 @@ describe('a store shared with a kube-apiserver', { skip: KUBE_APISERVER === unde
       const { body: ours } = await keelson.send('GET', path);
       const { resourceVersion } = theirs.metadata ?? {};
       if (ours.kind !== 'Status' && ours.metadata.resourceVersion !== resourceVersion) return false;
-      assert.deepEqual(ours, theirs);
+      assert.deepEqual(withoutUnset(ours), withoutUnset(theirs));
       const patch = { metadata: { resourceVersion, labels: { rewritten: `at-${resourceVersion}` } } };
       const written = await keelson.send('PATCH', path, patch, MERGE);
       if (written.code === 409) return false;

@@ -29,7 +29,9 @@ describe('older storage versions', { skip: noKubernetesData }, () => {
 
 /** That includes the fields behind feature gates, which an update must keep once an object has them. */
 describe('an update keeps every field of the current version', { skip: noKubernetesData }, () => {
-  for (const storage of KINDS.filter((one) => one.stored && one.version === one.storageVersion && one.storageGroup === undefined)) {
+  for (const storage of KINDS.filter(
+    (one) => one.stored && one.version === one.storageVersion && one.storageGroup === undefined,
+  )) {
     // There is no sample of the first. The second is no LoadBalancer, so an update clears that part of its status.
     if (storage.kind === 'APIService' || storage.kind === 'Service') continue;
     it(storage.kind, () => {
