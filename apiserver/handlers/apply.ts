@@ -46,7 +46,7 @@ export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
     const applier = { ...writerOf(options, deps.clock.wallMs()), force };
     const applied = await withConversions(() => applyPatch(kind, live, copyJson(patch), applier));
     judge(call, faults, options.fieldValidation);
-    const object = decodeApplied(applied, shown.wanted, live);
+    const object = decodeApplied(applied, shown.wanted, { live, patch });
     checkPlace(definition, object, { namespace, name });
     return stored === undefined ? object : view.write(stored, object);
   };
@@ -82,13 +82,17 @@ function readPatch(body: Buffer): { readonly patch: KubeObject; readonly faults:
 }
 
 /** Errors: ApiError 400; for a built-in kind 500, as kube-apiserver reports a value that does not fit its Go type. */
-function decodeApplied(applied: KubeObject, wanted: WantedKind, live: KubeObject | undefined): KubeObject {
+function decodeApplied(
+  applied: KubeObject,
+  wanted: WantedKind,
+  { live, patch }: { readonly live: KubeObject | undefined; readonly patch: KubeObject },
+): KubeObject {
   try {
-    return conform(applied, wanted, live && { known: live }).object;
+    return conform(applied, wanted, { ...(live && { known: live }), isUnstructured: true }).object;
   } catch (error) {
     if (!(error instanceof ApiError) || !wanted.builtIn) throw error;
     const type = `${wanted.group}/${wanted.version}, Kind=${wanted.kind}`;
-    const what = `${textAt(applied, 'metadata', 'namespace')}/${textAt(applied, 'metadata', 'name')}; ${type}`;
+    const what = `${textAt(patch, 'metadata', 'namespace')}/${textAt(patch, 'metadata', 'name')}; ${type}`;
     const why = `unable to convert unstructured object to ${type}: ${decodingCause(error)}`;
     throw new ApiError(500, '', `failed to convert new object (${what}) to proper version: ${why}`);
   }

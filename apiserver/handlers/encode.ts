@@ -1,6 +1,7 @@
 import type { Clock } from '../../io/interfaces.ts';
 import type { CachedObject } from '../cache/types.ts';
 import { readJson, writeJson } from '../scheme/exact-json.ts';
+import type { Json } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { yaml } from '../scheme/yaml-library.ts';
 import type { Item, ListMeta, ObjectForm } from './forms.ts';
@@ -29,12 +30,24 @@ export function documentReply(status: number, json: Buffer | string, layout: Lay
 
 function lay(json: Buffer, { mediaType, pretty, schema }: Layout): Buffer {
   if (mediaType === PROTOBUF) return documentInProtobuf(json, schema);
-  const small = json.length <= HANDLER_LIMITS.maxPrettyBytes;
   // Every JSON text is a YAML text: what is too long to be laid out stays as it is.
-  if (mediaType === 'application/yaml' && json.length <= HANDLER_LIMITS.maxYamlBytes)
-    return Buffer.from(yaml().stringify(readJson(json.toString('utf8')), YAML_OPTIONS));
-  if (pretty && small) return Buffer.from(`${writeJson(readJson(json.toString('utf8')), 2)}\n`);
+  const isYaml = mediaType === 'application/yaml' && json.length <= HANDLER_LIMITS.maxYamlBytes;
+  if (isYaml || (pretty && json.length <= HANDLER_LIMITS.maxPrettyBytes)) {
+    const value = readJson(json.toString('utf8'));
+    if (indentationOf(value, 0) <= 8 * json.length + SPARE_INDENTATION)
+      return Buffer.from(isYaml ? yaml().stringify(value, YAML_OPTIONS) : `${writeJson(value, 2)}\n`);
+  }
   return json.at(-1) === 0x0a ? json : Buffer.concat([json, NEWLINE]);
+}
+
+/** Indentation can make a deeply nested document hundreds of times as large; such a document stays compact. */
+const SPARE_INDENTATION = 16 * 1024 * 1024;
+
+function indentationOf(value: Json | undefined, depth: number): number {
+  let spaces = 2 * depth;
+  if (typeof value === 'object' && value !== null)
+    for (const inner of Object.values(value)) spaces += indentationOf(inner, depth + 1);
+  return spaces;
 }
 
 /**

@@ -7,7 +7,7 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../errors.ts';
-import { repeats } from '../../scheme/lists.ts';
+import { groupBy, repeats } from '../../scheme/lists.ts';
 import { dns1035Label, dns1123Subdomain, pathSegment, qualifiedName, subdomainName } from '../../scheme/names.ts';
 import { selectorText, validateLabelSelector } from '../meta/label-selector.ts';
 import { validateExpression, variableTypes } from './expression-rules.ts';
@@ -51,7 +51,10 @@ export function validatePolicySpec(
 ): readonly FieldError[] {
   const { failurePolicy, paramKind, matchConstraints, matchConditions, variables = [] } = spec;
   const field = 'spec.matchConstraints';
-  const wrongVariables = variableTypes(variables, { params: paramKind !== undefined }).errors;
+  const wrongVariables = groupBy(
+    variableTypes(variables, { params: paramKind !== undefined }).errors,
+    (one) => one.field,
+  );
   return [
     ...(failurePolicy === undefined ? [fieldRequired('spec.failurePolicy', '')] : []),
     ...oneOf(failurePolicy, FAILURE_POLICIES, 'spec.failurePolicy'),
@@ -66,7 +69,7 @@ export function validatePolicySpec(
       : []),
     ...variables.flatMap((variable, i) => [
       ...validateVariable(variable, `spec.variables[${i}]`),
-      ...wrongVariables.filter(({ field: at }) => at === `spec.variables[${i}].expression`),
+      ...(wrongVariables.get(`spec.variables[${i}].expression`) ?? []),
     ]),
   ];
 }

@@ -1,5 +1,5 @@
 import { type FieldError, fieldDuplicate, fieldInvalid, fieldRequired } from '../../errors.ts';
-import { repeats } from '../../scheme/lists.ts';
+import { byName, groupBy, repeats } from '../../scheme/lists.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
 import { type Infer, int32, kind, list, message, shape, text } from '../../scheme/shapes.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
@@ -58,9 +58,7 @@ export const csiNodes = defineKind(csiNode, {
   validate: ({ spec }) => validateDrivers(spec.drivers ?? []),
   validateUpdate: ({ spec }, old) => [
     ...validateDrivers(spec.drivers ?? []),
-    ...(old.spec.drivers ?? []).flatMap((before) =>
-      (spec.drivers ?? []).filter(({ name }) => name === before.name).flatMap((now) => unchanged(now, before)),
-    ),
+    ...validateKnownDrivers(spec.drivers ?? [], old.spec.drivers ?? []),
   ],
   columns: [
     nameColumn,
@@ -68,6 +66,13 @@ export const csiNodes = defineKind(csiNode, {
     ageColumn,
   ],
 });
+
+function validateKnownDrivers(next: readonly CSINodeDriver[], old: readonly CSINodeDriver[]): readonly FieldError[] {
+  const named = groupBy(next, ({ name }) => name);
+  return [...byName(old).values()].flatMap((before) =>
+    (named.get(before.name) ?? []).flatMap((now) => unchanged(now, before)),
+  );
+}
 
 /** Only the number of volumes may change. */
 function unchanged(now: CSINodeDriver, before: CSINodeDriver): readonly FieldError[] {
