@@ -1,4 +1,5 @@
 import { sameJson } from '../patch/json-patch.ts';
+import { emptyAt } from '../scheme/empty-lists.ts';
 import { isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { type FieldSet, fieldSet, insert, isEmpty, NO_FIELDS } from './field-set.ts';
@@ -85,7 +86,9 @@ class Walk {
     const [old, next] = [isObject(before) ? before : {}, isObject(after) ? after : {}];
     for (const name in next) {
       const value = ownOf(old, name);
-      if (next[name] !== value) this.#field(schema, name, value, next[name]);
+      // A list that is always written is null when empty, but sending `[]` is a change that its manager owns.
+      const sent = next[name] === null ? (emptyAt(next, name) ?? null) : next[name];
+      if (sent !== value) this.#field(schema, name, value, sent);
     }
     for (const name in old) if (ownOf(next, name) === undefined) this.#field(schema, name, old[name], undefined);
   }

@@ -28,7 +28,7 @@ const TOKEN_REQUEST = { group: 'authentication.k8s.io', kind: 'TokenRequest' };
  * asked for. Errors: 400, 404, 409, 422 as kube-apiserver.
  */
 export async function createToken(
-  { spec }: TokenRequest,
+  { metadata, spec }: TokenRequest,
   account: ServiceAccount,
   issuer: TokenIssuer,
   warn: (text: string) => void,
@@ -58,7 +58,7 @@ export async function createToken(
   return {
     kind: 'TokenRequest',
     apiVersion: 'authentication.k8s.io/v1',
-    metadata: { name, namespace, creationTimestamp: seconds(nowMs) },
+    metadata: { ...metadata, name, namespace, uid, creationTimestamp: seconds(nowMs) },
     spec: { ...spec, expirationSeconds, audiences },
     status: { token, expirationTimestamp: seconds(expiresMs) },
   };
@@ -90,8 +90,8 @@ async function boundObject(
 ): Promise<{ readonly pod?: BoundObject; readonly secret?: BoundObject; readonly node?: BoundObject }> {
   if (!boundObjectRef) return {};
   const { kind = '', apiVersion = '', name = '', uid: wanted = '' } = boundObjectRef;
-  if (apiVersion !== 'v1' || !(kind === 'Pod' || kind === 'Secret' || kind === 'Node')) {
-    const [group, version] = apiVersion.includes('/') ? apiVersion.split('/') : ['', apiVersion];
+  const [group, version] = apiVersion.includes('/') ? apiVersion.split('/') : ['', apiVersion];
+  if (group !== '' || !(kind === 'Pod' || kind === 'Secret' || kind === 'Node')) {
     throw badRequest(`cannot bind token to object of type ${group}/${version}, Kind=${kind}`);
   }
   const resource = BINDABLE[kind];

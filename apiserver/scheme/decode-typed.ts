@@ -181,6 +181,8 @@ export function isNothing(value: Json, property: Schema): boolean {
   if (isObject(value)) return property.proto?.type === 'map' && Object.keys(value).length === 0;
   if (property.proto?.type === 'bytes') return value === '';
   if (property.proto?.always !== true) return false;
+  // The zero value is the number; an empty name is a name.
+  if (property.proto.type === 'int-or-string') return value === 0;
   return value === '' || value === 0 || value === false;
 }
 

@@ -23,7 +23,8 @@ export function applyDefaults(value: Json, lazy: Schema): void {
 /** Whether a shape has a default, in itself or below. */
 function hasDefaults(schema: Schema): boolean {
   // Only lazy shapes contain themselves.
-  if (schema.default !== undefined || schema.lazy !== undefined) return true;
+  if (schema.lazy !== undefined) return true;
+  if (schema.default !== undefined) return !isOmittedZero(schema);
   let known = withDefaults.get(schema);
   if (known === undefined) {
     const { items, additionalProperties } = schema;
@@ -36,6 +37,9 @@ function hasDefaults(schema: Schema): boolean {
   return known;
 }
 const withDefaults = new WeakMap<Schema, boolean>();
+
+/** A built-in field that is not a pointer and defaults to its zero value is left out, like every zero (omitempty). */
+const isOmittedZero = ({ proto, default: value }: Schema): boolean => proto?.always === true && !value;
 
 /** The properties that can get a default, in themselves or below: few of those that a shape has. */
 function defaultedProperties(schema: Schema): readonly (readonly [string, Schema])[] {

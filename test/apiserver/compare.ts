@@ -1,4 +1,6 @@
-/** `npm run compare`: `access` runs the access matrix; all other arguments are those of `cases/compare.ts`. */
+/** `npm run compare`: `access` runs the access matrix, `generated` generated cases, and anything else the recorded ones. */
 export {};
 
-await (process.argv[2] === 'access' ? import('./access/compare.ts') : import('./cases/compare.ts'));
+if (process.argv[2] === 'access') await import('./access/compare.ts');
+else if (process.argv[2] === 'generated') await import('./generated/compare.ts');
+else await import('./cases/compare.ts');

@@ -35,7 +35,9 @@ function setDefaults({ spec, status }: CustomResourceDefinition): void {
   const storage = spec.versions?.find((version) => version.storage);
   if (storage !== undefined && !status.storedVersions?.length) status.storedVersions = [storage.name];
   spec.conversion ??= { strategy: 'None' };
-  const service = spec.conversion.webhook?.clientConfig?.service;
+  const { clientConfig, conversionReviewVersions } = spec.conversion.webhook ?? {};
+  if (clientConfig === undefined && !conversionReviewVersions) delete spec.conversion.webhook;
+  const service = clientConfig?.service;
   if (service !== undefined) service.port ??= 443;
   const { names } = spec;
   if (names.kind === '') return;

@@ -77,6 +77,7 @@ export const apiServices = defineKind(apiService, {
   subresources: [
     statusOf(apiService, {
       ...ONLY_STATUS,
+      keepMetadata: ['labels', 'annotations', 'finalizers', 'ownerReferences'],
       validate: validateStatus,
     }),
   ],

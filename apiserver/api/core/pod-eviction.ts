@@ -12,6 +12,8 @@ const PODS = { group: '', version: 'v1', plural: 'pods' };
 const BUDGETS = { group: 'policy', version: 'v1', plural: 'poddisruptionbudgets' };
 /** More evicted Pods that still exist mean that no controller maintains the budget. Source: MaxDisruptedPodSize. */
 const MAX_DISRUPTED_PODS = 2000;
+/** Attempts to evict a pending Pod that others keep changing. Source: EvictionsRetry. */
+const MAX_ATTEMPTS = 20;
 
 /**
  * `/eviction`: deletes a Pod unless its disruption budget forbids it. Source: Kubernetes registry/core/pod/storage
@@ -54,13 +56,20 @@ function deletionOf({ metadata, deleteOptions }: Eviction, name: string, dryRun:
   };
 }
 
-async function evict(pod: Pod, deletion: Deletion, cluster: Cluster): Promise<KubeObject> {
+async function evict(pod: Pod, deletion: Deletion, cluster: Cluster, attempt = 1): Promise<KubeObject> {
   const { phase } = pod.status;
   const hasEnded = phase === 'Succeeded' || phase === 'Failed' || Boolean(pod.metadata.deletionTimestamp);
   if (hasEnded || phase === 'Pending') {
-    // One that has not begun may have become ready since: then its budget counts.
-    await remove(pod, deletion, { isHeld: !hasEnded, cluster });
-    return SUCCESS;
+    try {
+      await remove(pod, deletion, { isHeld: !hasEnded, cluster });
+      return SUCCESS;
+    } catch (error) {
+      if (!isConflict(error) || hasEnded || deletion.resourceVersion !== undefined || attempt === MAX_ATTEMPTS)
+        throw error;
+    }
+    // The Pod has changed and may be running now, in which case its budget counts.
+    const { namespace = '', name = '' } = pod.metadata;
+    return evict((await cluster.read(PODS, namespace, name)) as Pod, deletion, cluster, attempt + 1);
   }
   const budgets = await budgetsOf(pod, cluster);
   if (budgets.length > 1) return SEVERAL_BUDGETS;
@@ -72,12 +81,13 @@ async function evict(pod: Pod, deletion: Deletion, cluster: Cluster): Promise<Ku
     await remove(pod, deletion, { isHeld, cluster });
   } catch (error) {
     const isOurs = isHeld && deletion.resourceVersion === undefined;
-    if (isOurs && error instanceof ApiError && error.reason === 'Conflict')
-      throw stillCounting(budget.metadata.name ?? '');
+    if (isOurs && isConflict(error)) throw stillCounting(budget.metadata.name ?? '');
     throw error;
   }
   return SUCCESS;
 }
+
+const isConflict = (error: unknown): boolean => error instanceof ApiError && error.reason === 'Conflict';
 
 const SUCCESS: KubeObject = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
 const SEVERAL_BUDGETS: KubeObject = {

@@ -97,7 +97,6 @@ export function validatePodChange(next: Pod, old: Pod): readonly FieldError[] {
   if (deadline.length > 0 && next.spec.activeDeadlineSeconds !== undefined) return errors;
   errors.push(
     ...onlyAddedTolerations(next.spec.tolerations ?? [], old.spec.tolerations ?? []),
-    ...validateTolerations(next.spec.tolerations ?? [], 'spec.tolerations'),
     ...onlyRemovedGates(next.spec.schedulingGates ?? [], old.spec.schedulingGates ?? []),
   );
   if (same(next.spec, old.spec)) return errors;
@@ -133,7 +132,7 @@ function onlyAddedTolerations(next: readonly Toleration[], old: readonly Tolerat
   const meaningOf = ({ tolerationSeconds: _, ...rest }: Toleration): string => sortedJson(rest);
   const kept = new Set(next.map(meaningOf));
   return old.every((one) => kept.has(meaningOf(one)))
-    ? []
+    ? validateTolerations(next, 'spec.tolerations')
     : [fieldForbidden('spec.tolerations', 'existing toleration can not be modified except its tolerationSeconds')];
 }
 

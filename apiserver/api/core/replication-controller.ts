@@ -106,7 +106,7 @@ export const replicationControllers = defineKind(replicationController, {
   prepareForCreate: (object) => dropDisabledTemplateFields(object),
   prepareForUpdate: dropDisabledTemplateFields,
   validate: validateReplicationController,
-  // kube-apiserver warns only when a ReplicationController is created.
+  // On updates kube-apiserver warns of the old template, by mistake.
   warnings: ({ metadata, spec: { template } }, old) =>
     old !== undefined || template === undefined
       ? []

@@ -30,5 +30,4 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, readonly string[]>> = {
     '{null: 1}',
   ],
   'cel/values': ['duration(dyn(5))'],
-  'core/service-account': ['create imagePullSecrets=[{"name":"a"},{"name":""}] automountServiceAccountToken=false'],
 };

@@ -39,6 +39,7 @@ import { persistentVolumeCases } from './core/persistent-volume.ts';
 import { persistentVolumeClaimCases } from './core/persistent-volume-claim.ts';
 import { podCases } from './core/pod.ts';
 import { podDetailCases } from './core/pod-details.ts';
+import { podLegacyCases } from './core/pod-legacy.ts';
 import { podTemplateCases } from './core/pod-template.ts';
 import { replicationControllerCases } from './core/replication-controller.ts';
 import { resourceQuotaCases } from './core/resource-quota.ts';
@@ -135,6 +136,7 @@ export const TABLES: Readonly<Record<string, CaseTable>> = {
   'core/persistent-volume': persistentVolumeCases,
   'core/pod': podCases,
   'core/pod-details': podDetailCases,
+  'core/pod-legacy': podLegacyCases,
   'core/pod-template': podTemplateCases,
   'core/replication-controller': replicationControllerCases,
   'core/resource-quota': resourceQuotaCases,

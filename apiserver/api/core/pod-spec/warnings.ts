@@ -1,5 +1,6 @@
 import { repeats } from '../../../scheme/lists.ts';
 import type { ObjectMeta } from '../../../scheme/meta-v1.ts';
+import { labelValue } from '../../../scheme/names.ts';
 import { ipWarnings } from '../../meta/ip-rules.ts';
 import { deprecatedNodeLabel } from '../node-labels.ts';
 import { quantityOf } from '../resource-names.ts';
@@ -71,9 +72,10 @@ function placementWarnings(
     ...(nodes?.[REQUIRED]?.nodeSelectorTerms ?? []).flatMap((term, i) =>
       termWarnings(term, `${place}.${REQUIRED}.nodeSelectorTerms[${i}]`),
     ),
-    ...(nodes?.[PREFERRED] ?? []).flatMap(({ preference }, i) =>
-      termWarnings(preference, `${place}.${PREFERRED}[${i}].preference`),
-    ),
+    ...(nodes?.[PREFERRED] ?? []).flatMap(({ preference }, i) => {
+      const at = `${place}.${PREFERRED}[${i}].preference`;
+      return [...termWarnings(preference, at), ...valueWarnings(preference, at)];
+    }),
     ...topologySpreadConstraints.flatMap(({ topologyKey, labelSelector }, i) => {
       const at = `${field}.topologySpreadConstraints[${i}]`;
       const why = deprecatedNodeLabel(topologyKey);
@@ -84,6 +86,14 @@ function placementWarnings(
     }),
   ];
 }
+
+/** Only required terms are rejected for values that no label can have. */
+const valueWarnings = ({ matchExpressions = [] }: NodeSelectorTerm, field: string): readonly string[] =>
+  matchExpressions.flatMap(({ values = [] }, i) =>
+    values.flatMap((value, j) =>
+      labelValue(value).map((why) => `${field}.matchExpressions[${i}].values[${j}]: ${value} is invalid, ${why}`),
+    ),
+  );
 
 const termWarnings = ({ matchExpressions = [] }: NodeSelectorTerm, field: string): readonly string[] =>
   matchExpressions.flatMap(({ key }, i) => {

@@ -54,4 +54,5 @@ export const daemonSetCases: CaseTable = {
     { 'metadata.labels': { changed: 'x' }, 'metadata.annotations': { a: 'b' } },
   ],
   requests: [{ method: 'GET', path: '/{name}/scale' }, ...commonRequests(NAME)],
+  sequences: { 'owners of defaults': [{ verb: 'create', by: 'maker' }] },
 };

@@ -15,6 +15,8 @@ export const statefulSetCases: CaseTable = {
   path: '/apis/apps/v1/namespaces/default/statefulsets',
   base: workload('StatefulSet', NAME, { serviceName: 'db', volumeClaimTemplates: [claim()] }),
   create: [
+    { 'spec.volumeClaimTemplates': [claim(), claim()] },
+    { 'spec.volumeClaimTemplates': [claim({}, '')] },
     ...commonCreations(NAME),
     { 'spec.replicas': 0 },
     { 'spec.replicas': -1 },

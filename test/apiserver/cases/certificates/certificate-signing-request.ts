@@ -102,6 +102,7 @@ export const certificateSigningRequestCases: CaseTable = {
     { method: 'PATCH', path: '/{name}?dryRun=All', type: 'strategic', body: { metadata: { labels: { a: 'b' } } } },
     { method: 'DELETE', path: '/{name}?dryRun=All' },
   ],
+  sequences: { 'nobody owns the spec': [{ verb: 'create', by: 'maker' }] },
 };
 
 /** One that is approved and issued. */

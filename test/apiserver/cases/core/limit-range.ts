@@ -14,6 +14,7 @@ export const limitRangeCases: CaseTable = {
     spec: { limits: [{ type: 'Pod', max: { cpu: '1000' } }] },
   },
   create: [
+    { 'metadata.name': undefined },
     {},
     { spec: undefined },
     { 'spec.limits': undefined },

@@ -28,6 +28,8 @@ export const nodeCases: CaseTable = {
     },
   },
   create: [
+    { 'spec.podCIDRs': ['10.1.0.0/24', 'odd', 'odd'] },
+    { 'metadata.annotations': { 'scheduler.alpha.kubernetes.io/taints': '[{"key":"a"}]' } },
     {},
     { spec: undefined },
     { status: undefined },
@@ -99,6 +101,7 @@ export const nodeCases: CaseTable = {
     { 'metadata.resourceVersion': '1' },
   ],
   status: [
+    { 'status.capacity': { cpu: '1500u' } },
     { 'status.capacity': { cpu: '8' } },
     { 'status.capacity': { cpu: '-8' } },
     { 'status.allocatable': undefined },
@@ -117,6 +120,7 @@ export const nodeCases: CaseTable = {
     { 'spec.taints': [{ key: 'a', effect: 'Odd' }] },
   ],
   requests: [
+    { method: 'GET', path: '?fieldSelector=metadata.namespace=a' },
     { method: 'GET', path: '/{name}', accept: TABLE },
     { method: 'GET', path: '?fieldSelector=spec.unschedulable%3Dfalse,metadata.name%3Dcase-node', accept: TABLE },
     { method: 'GET', path: '?fieldSelector=spec.unschedulable%3Dtrue,metadata.name%3Dcase-node', accept: TABLE },

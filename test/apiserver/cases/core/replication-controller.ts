@@ -17,6 +17,7 @@ export const replicationControllerCases: CaseTable = {
     },
   },
   create: [
+    { 'metadata.finalizers': ['plain'] },
     {},
     { 'spec.replicas': -1 },
     { 'spec.replicas': 0 },

@@ -16,6 +16,7 @@ export const resourceQuotaCases: CaseTable = {
     spec: { hard: { pods: '1000', cpu: '100' } },
   },
   create: [
+    { 'spec.hard': { cpu: '1500u' } },
     {},
     { spec: undefined },
     { 'spec.hard': undefined },

@@ -12,5 +12,13 @@ export const serviceAccountCases: CaseTable = {
     { 'metadata.annotations': { 'kubernetes.io/enforce-mountable-secrets': 'true' } },
   ],
   update: [{ secrets: [{ name: 'a', fieldPath: 'b' }] }],
-  requests: [{ method: 'GET', path: '/{name}', accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' }],
+  requests: [
+    ...[
+      { metadata: { name: 'other' } },
+      { spec: { expirationSeconds: 599 } },
+      { spec: { boundObjectRef: { kind: 'Secret', name: 'missing' } } },
+      { spec: { boundObjectRef: { kind: 'Pod', apiVersion: 'apps/v1', name: 'missing' } } },
+    ].map((body) => ({ method: 'POST', path: '/{name}/token', body }) as const),
+    { method: 'GET', path: '/{name}', accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
+  ],
 };

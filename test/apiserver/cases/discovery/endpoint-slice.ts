@@ -68,6 +68,7 @@ export const endpointSliceCases: CaseTable = {
     { endpoints: [] },
     { ports: [{ name: 'http', port: 81 }] },
   ],
+  sequences: { 'an empty list is owned': [{ verb: 'create', by: 'maker', changes: { endpoints: [] } }] },
   requests: [
     { method: 'GET', path: '/{name}', accept: TABLE },
     { method: 'GET', path: '?labelSelector=kubernetes.io%2Fservice-name%3Dcase', accept: TABLE },

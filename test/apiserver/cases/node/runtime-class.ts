@@ -13,6 +13,10 @@ export const runtimeClassCases: CaseTable = {
     handler: 'runsc',
   },
   create: [
+    { overhead: { podFixed: { cpu: '1', 'hugepages-2Mi': '3Mi' } } },
+    { 'metadata.finalizers': ['plain'] },
+    { 'metadata.generation': 7 },
+    { 'metadata.generation': -1 },
     {},
     { handler: undefined },
     { handler: '' },
@@ -44,6 +48,8 @@ export const runtimeClassCases: CaseTable = {
     { 'metadata.name': 'Bad_Name' },
   ],
   update: [
+    { 'metadata.deletionGracePeriodSeconds': 5 },
+    { 'metadata.generateName': 'Not Valid' },
     { overhead: { podFixed: {} }, scheduling: { nodeSelector: {}, tolerations: [] } },
     {},
     { handler: 'runc' },
@@ -53,6 +59,8 @@ export const runtimeClassCases: CaseTable = {
     { 'metadata.resourceVersion': undefined },
   ],
   requests: [
+    { method: 'PATCH', path: '/{name}?dryRun=All', type: 'merge', body: { metadata: { uid: 'other' } } },
+    { method: 'GET', path: '/{name}?export=true' },
     { method: 'GET', path: '/{name}', accept: TABLE },
     {
       method: 'PUT',

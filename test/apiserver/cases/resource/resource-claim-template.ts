@@ -13,6 +13,7 @@ export const resourceClaimTemplateCases: CaseTable = {
     spec: { spec: { devices: { requests: [{ name: 'gpu', exactly: { deviceClassName: 'case-gpu' } }] } } },
   },
   create: [
+    { 'spec.metadata': { deletionGracePeriodSeconds: 5 } },
     {},
     { 'spec.spec.devices': {} },
     { 'spec.spec.devices.requests': undefined },
