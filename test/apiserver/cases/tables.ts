@@ -9,8 +9,10 @@ import { mutatingWebhookConfigurationCases } from './admissionregistration/mutat
 import { validatingAdmissionPolicyCases } from './admissionregistration/validating-admission-policy.ts';
 import { validatingAdmissionPolicyBindingCases } from './admissionregistration/validating-admission-policy-binding.ts';
 import { validatingWebhookConfigurationCases } from './admissionregistration/validating-webhook-configuration.ts';
+import { clusterResourceCases } from './apiextensions/cluster-resource.ts';
 import { customResourceCases } from './apiextensions/custom-resource.ts';
 import { customResourceDefinitionCases } from './apiextensions/custom-resource-definition.ts';
+import { definitionRuleCases } from './apiextensions/definition-rules.ts';
 import { apiServiceCases } from './apiregistration/api-service.ts';
 import { configMapApplyCases } from './apply/config-map.ts';
 import { customResourceApplyCases } from './apply/custom-resource.ts';
@@ -106,6 +108,8 @@ export const TABLES: Readonly<Record<string, CaseTable>> = {
   'autoscaling/horizontal-pod-autoscaler': autoscalerCases,
   'autoscaling/horizontal-pod-autoscaler-rich': richAutoscalerCases,
   'autoscaling/horizontal-pod-autoscaler-v1': autoscalerV1Cases,
+  'apiextensions/cluster-resource': clusterResourceCases,
+  'apiextensions/definition-rules': definitionRuleCases,
   'apiextensions/custom-resource': customResourceCases,
   'apiextensions/custom-resource-definition': customResourceDefinitionCases,
   'admission/mutating-policies': mutatingPolicyCases,
