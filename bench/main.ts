@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { benchCluster } from './cluster/main.ts';
 import { TOOL_VARIABLE } from './etcd-tool.ts';
+import { benchFailover } from './failover/main.ts';
 import { GROWTH_PARTS, measureGrowth } from './growth/growth.ts';
 import { benchKube } from './kube/main.ts';
 import { checkGenerator } from './limits/generator.ts';
@@ -96,6 +97,7 @@ try {
   // The API servers and whole clusters have command lines of their own.
   if (arguments_[0]?.startsWith('kube')) process.exitCode = await benchKube(arguments_);
   else if (arguments_[0] === 'cluster') process.exitCode = await benchCluster(arguments_);
+  else if (arguments_[0] === 'failover') process.exitCode = await benchFailover(arguments_);
   else if (arguments_[0] === 'request-cost') process.exitCode = await benchRequestCost(arguments_);
   else await main(arguments_);
 } catch (error) {
