@@ -4,7 +4,7 @@ import { onVoteResponse } from './candidate.ts';
 import type { Core } from './core.ts';
 import { answerStaleLeader, onAppend, onHeartbeat, onSnapshotChunk, onTimeoutNow, onVoteRequest } from './follower.ts';
 import { appendProposals, startTransfer, stepLeader } from './leader.ts';
-import { outranksRival } from './leader-loss.ts';
+import { outranksRival, replaceLaggingCandidate } from './leader-loss.ts';
 import { attendAt } from './thrift.ts';
 import type { Message } from './types.ts';
 
@@ -75,7 +75,9 @@ function stepStale(core: Core, message: InTerm): void {
 function stepInTerm(core: Core, message: InTerm): void {
   switch (message.type) {
     case 'pre-vote':
-      if (!outranksRival(core, message)) onVoteRequest(core, message);
+      if (outranksRival(core, message)) return;
+      onVoteRequest(core, message);
+      replaceLaggingCandidate(core, message);
       return;
     case 'vote':
       onVoteRequest(core, message);

@@ -11,6 +11,8 @@ import type { Core } from './core.ts';
 import { LEADER_LOSS_HEARTBEATS } from './limits.ts';
 import type { Message } from './types.ts';
 
+type VoteRequest = Extract<Message, { type: 'pre-vote' | 'vote' }>;
+
 /** Handles the report that `member` is gone. Does nothing unless this member follows it and uses pre-votes. */
 export function onMemberGone(core: Core, member: MemberId): void {
   if (core.role !== 'follower' || core.leader !== member || !core.options.preVote) return;
@@ -36,7 +38,7 @@ export function tickLeaderLoss(core: Core): void {
  * complete log wins, then the lower id. Returns true if this member wins, in which case the request must not be
  * granted; if it loses, it ends its own campaign.
  */
-export function outranksRival(core: Core, rival: Extract<Message, { type: 'pre-vote' | 'vote' }>): boolean {
+export function outranksRival(core: Core, rival: VoteRequest): boolean {
   if (core.leaderLoss === undefined || core.role !== 'pre-candidate' || rival.term <= core.term) return false;
   const { log } = core;
   const isTie = rival.lastTerm === log.lastTerm && rival.lastIndex === log.lastIndex;
@@ -48,4 +50,14 @@ export function outranksRival(core: Core, rival: Extract<Message, { type: 'pre-v
   // The rival ignored the first request if it arrived before the rival's own evidence.
   requestPreVote(core, rival.from);
   return true;
+}
+
+/**
+ * Campaigns in place of a pre-candidate whose log is too short to win, if this member's leader lease has expired too.
+ * Thrifty replication usually leaves one follower behind, so otherwise only the other one's timeout would count.
+ */
+export function replaceLaggingCandidate(core: Core, rival: VoteRequest): void {
+  const hasExpiredLease = core.options.checkQuorum && core.leader !== NO_MEMBER && !core.hasLeaderLease();
+  if (hasExpiredLease && rival.term > core.term && !core.log.isUpToDate(rival.lastIndex, rival.lastTerm))
+    campaign(core, { transfer: false });
 }
