@@ -88,7 +88,7 @@ const APISERVER_LAYERS = [
   ['errors.ts', 'request.ts', 'logger.ts', 'clock.ts', 'random.ts', 'version.ts', 'scheme'],
   ['selectors', 'patch', 'pki', 'printers', 'cel', 'webhooks'],
   ['apply'],
-  ['registry/definition.ts', 'registry/catalog.ts'],
+  ['registry/definition.ts', 'registry/subresource.ts', 'registry/column.ts', 'registry/catalog.ts'],
   ['api', 'store'],
   ['cache'],
   ['admission/plugin.ts', 'admission/reinvocation.ts', 'registry'],

@@ -16,7 +16,7 @@ import type { BuiltInServices } from './services.ts';
 /** Every kind that is built in. */
 export function builtInResources(services: BuiltInServices): readonly ResourceDefinition[] {
   return [
-    serviceAccounts(services.createToken),
+    serviceAccounts(services.createToken, services.apiAudiences),
     selfSubjectReviews(services.reviewSelf),
     tokenReviews(services.reviewToken),
     localSubjectAccessReviews(services.reviewLocalAccess),

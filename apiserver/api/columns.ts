@@ -1,5 +1,5 @@
 import { ageOf } from '../printers/duration.ts';
-import type { Column } from '../registry/definition.ts';
+import type { Column } from '../registry/column.ts';
 import type { Json } from '../scheme/json.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 

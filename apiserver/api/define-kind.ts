@@ -1,5 +1,6 @@
 import type { FieldError } from '../errors.ts';
-import type { ResourceDefinition, Strategy, Subresource } from '../registry/definition.ts';
+import type { ResourceDefinition, Strategy } from '../registry/definition.ts';
+import type { PartSubresource, Subresource } from '../registry/subresource.ts';
 import type { RequestContext } from '../request.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
@@ -116,7 +117,7 @@ export function defineKind<T>(shape: Shape<T>, facts: KindFacts<T>): ResourceDef
 }
 
 const withRatcheting = (subresource: Subresource): Subresource =>
-  subresource.validateUpdate === undefined
+  subresource.type !== 'part' || subresource.validateUpdate === undefined
     ? subresource
     : { ...subresource, validateUpdate: ratcheting(subresource.validateUpdate) };
 
@@ -193,9 +194,10 @@ export function statusOf<T>(
 
     readonly warnings?: (object: T, old: T) => readonly string[];
   } = {},
-): Subresource {
+): PartSubresource {
   const { keep = ['spec'], keepMetadata = [], prepare, validate, warnings } = rules;
   return {
+    type: 'part',
     name: 'status',
     verbs: ['get', 'update', 'patch'],
     resetFields: rules.resetFields ?? [...keep, ...keepMetadata.map((part) => `metadata.${part}`)],

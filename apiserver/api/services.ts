@@ -23,6 +23,8 @@ export interface BuiltInServices {
   readonly reviewSelf: ReviewHandler<SelfSubjectReview>;
   readonly reviewSubjectAccess: ReviewHandler<SubjectAccessReview>;
   readonly reviewSelfAccess: ReviewHandler<SelfSubjectAccessReview>;
+  /** The audiences of a token whose request names none. */
+  readonly apiAudiences?: readonly string[];
   /** The namespace is `context.info.namespace`. */
   readonly reviewLocalAccess: ReviewHandler<LocalSubjectAccessReview>;
   readonly reviewSelfRules: ReviewHandler<SelfSubjectRulesReview>;

@@ -9,10 +9,9 @@ export const TOKEN_CACHE_ENTRIES = 4096;
  * time.
  */
 export const TOKEN_CACHE_TTL_MS = 10_000;
-/** TokenRequest: the shortest and longest life that may be asked for, and what is given when nothing is asked. */
+/** TokenRequest: the shortest and longest life that may be asked for. */
 export const MIN_EXPIRATION_SECONDS = 600;
 export const MAX_EXPIRATION_SECONDS = 2 ** 32;
-export const DEFAULT_EXPIRATION_SECONDS = 3600;
 /** A deleted object keeps its tokens alive for at most this long after its deletion time. */
 export const DELETION_LEEWAY_MS = 60_000;
 /**

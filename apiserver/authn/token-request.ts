@@ -2,9 +2,9 @@ import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { TokenRequest, TokenRequestSpec } from '../api/authentication/token-request.ts';
 import type { Pod } from '../api/core/pod.ts';
-import type { ServiceAccount } from '../api/core/service-account.ts';
+import { DEFAULT_TOKEN_SECONDS, type ServiceAccount } from '../api/core/service-account.ts';
 import { ApiError, badRequest, conflict, fieldInvalid, invalid, notFound } from '../errors.ts';
-import { DEFAULT_EXPIRATION_SECONDS, MAX_EXPIRATION_SECONDS, MIN_EXPIRATION_SECONDS } from './limits.ts';
+import { MAX_EXPIRATION_SECONDS, MIN_EXPIRATION_SECONDS } from './limits.ts';
 import type { ObjectLookup } from './service-account.ts';
 import { type BoundObject, issueToken } from './service-account-token.ts';
 import type { VerifyingKey } from './token-keys.ts';
@@ -67,7 +67,7 @@ export async function createToken(
 const seconds = (atMs: number): string => `${new Date(atMs).toISOString().slice(0, 19)}Z`;
 
 function expirationOf({ expirationSeconds }: TokenRequestSpec): number {
-  const value = expirationSeconds ?? DEFAULT_EXPIRATION_SECONDS;
+  const value = expirationSeconds ?? DEFAULT_TOKEN_SECONDS;
   const path = 'spec.expirationSeconds';
   if (value < MIN_EXPIRATION_SECONDS) {
     throw invalid(TOKEN_REQUEST, '', [fieldInvalid(path, value, 'may not specify a duration less than 10 minutes')]);

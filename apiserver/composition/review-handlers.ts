@@ -40,6 +40,7 @@ export function reviewHandlers(
       return answer;
     },
     reviewToken: (review) => reviewToken(review, tokens, apiAudiences),
+    apiAudiences,
     reviewSelf,
     reviewSubjectAccess: (review) => reviewSubjectAccess(review, authorizer),
     reviewSelfAccess: (review, context) => reviewSelfAccess(review, context, authorizer),

@@ -155,7 +155,7 @@ class Workbench implements Tools {
     const { definition } = cache;
     // The registry takes over the effect of such an endpoint on the object, as its own work.
     const isTakenOver = definition.subresources.some(
-      ({ name: endpoint, change: effect }) => endpoint === options.subresource && effect !== undefined,
+      ({ name: endpoint, type }) => endpoint === options.subresource && type === 'action',
     );
     const { object } = await this.#services.registry.update(
       definition,

@@ -1,7 +1,8 @@
 import type { Scale } from '../api/autoscaling/scale.ts';
 import type { Scales, ScaleTarget } from '../client/api-client.ts';
 import { ApiError, notFound } from '../errors.ts';
-import type { ResourceDefinition, Subresource } from '../registry/definition.ts';
+import type { ResourceDefinition } from '../registry/definition.ts';
+import type { View } from '../registry/subresource.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ControllerServices } from './controller.ts';
 import { systemContext } from './system-context.ts';
@@ -11,10 +12,10 @@ export function localScales({ registry, catalog }: ControllerServices): Scales {
   const find = ({ kind, apiVersion = 'v1' }: ScaleTarget) => {
     const [version = '', group = ''] = apiVersion.split('/').reverse();
     const definition = catalog.lookupKind(group, version, kind);
-    const view = definition?.subresources.find(({ name }) => name === 'scale')?.view;
-    if (definition === undefined || view === undefined)
+    const scale = definition?.subresources.find(({ name }) => name === 'scale');
+    if (definition === undefined || scale?.type !== 'view')
       throw new ApiError(404, 'NotFound', `no matches for kind "${kind}" in group "${group}"`);
-    return { definition, view };
+    return { definition, view: scale.view };
   };
   return {
     async read(namespace, reference) {
@@ -32,7 +33,7 @@ export function localScales({ registry, catalog }: ControllerServices): Scales {
 }
 
 const change =
-  (definition: ResourceDefinition, view: NonNullable<Subresource['view']>, name: string, replicas: number) =>
+  (definition: ResourceDefinition, view: View, name: string, replicas: number) =>
   (current: KubeObject | undefined): KubeObject => {
     if (current === undefined) throw notFound({ group: definition.group, resource: definition.plural }, name);
     const scale = view.read(current) as unknown as Scale;

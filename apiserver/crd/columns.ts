@@ -1,6 +1,6 @@
 import type { CustomResourceColumnDefinition } from '../api/apiextensions/crd-schema.ts';
 import { nameColumn } from '../api/columns.ts';
-import type { Column } from '../registry/definition.ts';
+import type { Column } from '../registry/column.ts';
 import { goText } from '../scheme/go-text.ts';
 import type { Json } from '../scheme/json.ts';
 import { compileJsonPath } from './json-path.ts';

@@ -1,6 +1,7 @@
 import type { CustomResourceDefinitionVersion, JSONSchemaProps } from '../api/apiextensions/crd-schema.ts';
 import { goQuoted } from '../errors.ts';
-import type { Strategy, Subresource } from '../registry/definition.ts';
+import type { Strategy } from '../registry/definition.ts';
+import type { PartSubresource, Subresource } from '../registry/subresource.ts';
 import { applyDefaults, copyJson } from '../scheme/defaults.ts';
 import { assignOwn, isObject, type KubeObject } from '../scheme/json.ts';
 import { evaluateRules } from './rule-evaluation.ts';
@@ -76,7 +77,8 @@ function finalizerWarnings(object: KubeObject, old: KubeObject | undefined): rea
 }
 
 /** PUT and PATCH of /status: everything is the old object's but status and managedFields. */
-const STATUS: Subresource = {
+const STATUS: PartSubresource = {
+  type: 'part',
   name: 'status',
   verbs: ['get', 'patch', 'update'],
   resetFields: ['apiVersion', 'kind', 'metadata', 'spec'],

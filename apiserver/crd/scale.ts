@@ -1,7 +1,7 @@
 import type { CustomResourceSubresourceScale } from '../api/apiextensions/crd-schema.ts';
 import { type Scale, scale, scaleOf } from '../api/autoscaling/scale.ts';
 import { badRequest, type FieldError, fieldInvalid, internalError } from '../errors.ts';
-import type { Subresource } from '../registry/definition.ts';
+import type { ViewSubresource } from '../registry/subresource.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import { goText } from '../scheme/go-text.ts';
 import { at, isArray, isObject, type Json, type JsonObject, ownOf, setOwn, textAt } from '../scheme/json.ts';
@@ -11,7 +11,7 @@ const UNSET = -(2 ** 31);
 const MOST = 2 ** 31 - 1;
 
 /** Returns `/scale` of a version whose CRD names the fields with the replicas. Source: apiextensions ScaleREST. */
-export function scaleSubresource(paths: CustomResourceSubresourceScale): Subresource {
+export function scaleSubresource(paths: CustomResourceSubresourceScale): ViewSubresource {
   const { specReplicasPath, statusReplicasPath, labelSelectorPath = '' } = paths;
   const quotedPath = JSON.stringify(specReplicasPath);
   // The functions are given custom resources, which share only their metadata with a Scale.
@@ -27,6 +27,7 @@ export function scaleSubresource(paths: CustomResourceSubresourceScale): Subreso
   });
   return {
     ...subresource,
+    replicasAt: namesIn(specReplicasPath).join('.'),
     validateUpdate: (next) => scaleErrors(next, paths),
     view: {
       ...view,

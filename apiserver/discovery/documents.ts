@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { ResourceDefinition, Subresource } from '../registry/definition.ts';
+import type { ResourceDefinition } from '../registry/definition.ts';
+import type { Subresource } from '../registry/subresource.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import type { ServedGroup, ServedVersion } from './group-order.ts';
 

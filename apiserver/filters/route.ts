@@ -2,7 +2,8 @@ import type { APIService } from '../api/apiregistration/api-service.ts';
 import type { ApiError } from '../errors.ts';
 import { badRequest, methodNotAllowed, noSuchPath } from '../errors.ts';
 import type { Catalog } from '../registry/catalog.ts';
-import type { Connect, ResourceDefinition, Subresource } from '../registry/definition.ts';
+import type { ResourceDefinition } from '../registry/definition.ts';
+import type { Connect, Subresource } from '../registry/subresource.ts';
 import type { RequestInfo, Verb } from '../request.ts';
 import { decodePath } from '../scheme/url-path.ts';
 import { type ParsedRequest, parseRequest } from './request-info.ts';
@@ -69,15 +70,18 @@ function routeOf({ exposed, aggregation }: Routes, method: string, parsed: Parse
   const isLocal = remoteGroup === '' || remoteGroup === 'apiregistration.k8s.io';
   const api = isLocal ? undefined : aggregation.apis.find(remoteGroup, remoteVersion);
   if (api !== undefined) return { type: 'aggregated', api };
+  if (path.startsWith('/apis//')) return NOT_SERVED;
   if (!isResourceRequest) return DOCUMENT;
-  if (!path.startsWith(`/${apiPrefix}/`) || (apiPrefix === 'apis' && group === '')) return NOT_SERVED;
+  if (!path.startsWith(`/${apiPrefix}/`)) return NOT_SERVED;
   const definition = exposed.lookup(group, version, resource);
   if (definition === undefined)
     return exposed.all().some((one) => one.group === group && one.version === version) ? NOT_FOUND : NOT_SERVED;
   if (!isInScope(definition, parsed)) return NOT_FOUND;
-  return parsed.info.parts.length > 2
-    ? subresourceRoute(definition, method, parsed)
-    : resourceRoute(definition, method, parsed);
+  const { parts, namespace } = parsed.info;
+  const route = (parts.length > 2 ? subresourceRoute : resourceRoute)(definition, method, parsed);
+  const dots = [namespace, parts[1]].find((name) => name === '.' || name === '..');
+  if (route.type === 'none' || dots === undefined) return route;
+  return { type: 'none', error: () => badRequest(`Name parameter invalid: "${dots}": may not be '${dots}'`) };
 }
 
 /** Reports whether the namespace that is authorized is the namespace of the objects that would be served. */
@@ -93,6 +97,7 @@ const VERBS_ACROSS_NAMESPACES: readonly Verb[] = ['list', 'watch'];
 
 function resourceRoute(definition: ResourceDefinition, method: string, { info, hasVerbPrefix }: ParsedRequest): Route {
   if (hasVerbPrefix && (info.verb !== 'watch' || !definition.verbs.includes('watch'))) return NOT_FOUND;
+  if (info.parts.length > 1 && !definition.verbs.includes('get')) return NOT_FOUND;
   // kube-apiserver routes custom resources separately, and treats HEAD as GET only there.
   if (method === 'HEAD' ? definition.builtIn : hasVerbPrefix && method !== 'GET') return NOT_ALLOWED;
   const isAcross = definition.scope === 'Namespaced' && info.namespace === '';
@@ -115,9 +120,9 @@ function subresourceRoute(definition: ResourceDefinition, method: string, parsed
   const subresource = definition.subresources.find(({ name }) => name === info.subresource);
   const [, name, , ...rest] = info.parts;
   if (subresource === undefined || hasVerbPrefix || name === '') return NOT_FOUND;
-  const { connect } = subresource;
-  if (rest.length > 0 && connect?.type !== 'proxy') return NOT_FOUND;
-  if (connect !== undefined) {
+  if (rest.length > 0 && !(subresource.type === 'connect' && subresource.connect.type === 'proxy')) return NOT_FOUND;
+  if (subresource.type === 'connect') {
+    const { connect } = subresource;
     if (!CONNECT_METHODS[connect.type].includes(method)) return NOT_ALLOWED;
     const path = ['', ...rest, ...(info.path.endsWith('/') ? [''] : [])].join('/');
     return { type: 'connect', definition, subresource, connect, path };

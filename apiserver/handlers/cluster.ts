@@ -1,7 +1,8 @@
 import { notFound } from '../errors.ts';
-import type { Cluster, ResourceDefinition } from '../registry/definition.ts';
+import type { ResourceDefinition } from '../registry/definition.ts';
 import { metaOf, timestamp } from '../registry/object-meta.ts';
 import type { DeleteOptions } from '../registry/registry.ts';
+import type { Cluster } from '../registry/subresource.ts';
 import type { HandlerDeps } from './resource-call.ts';
 
 type Resource = Parameters<Cluster['read']>[0];

@@ -1,5 +1,5 @@
 import { badRequest } from '../errors.ts';
-import type { SubresourceKind } from '../registry/definition.ts';
+import type { SubresourceKind } from '../registry/subresource.ts';
 import { isArray, type Json, type KubeObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { flag } from './query.ts';

@@ -1,5 +1,5 @@
 import { badRequest } from '../errors.ts';
-import type { Connect, ConnectRequest } from '../registry/definition.ts';
+import type { Connect, ConnectRequest } from '../registry/subresource.ts';
 import { textAt } from '../scheme/json.ts';
 import { encodePath } from '../scheme/url-path.ts';
 import { clusterOf } from './cluster.ts';

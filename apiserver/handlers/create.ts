@@ -21,7 +21,7 @@ export async function create(call: ResourceCall): Promise<Reply> {
     subresource?.kind === undefined ? definition : { ...subresource.kind, builtIn: definition.builtIn };
   const object = await readObject(call, wanted, options.fieldValidation);
   const { namespace, name } = placeOf(call);
-  if (subresource !== undefined) {
+  if (subresource?.type === 'action') {
     const answer = await deps.registry.createSubresource({ definition, namespace, name }, subresource, object, {
       ...options,
       context,
@@ -47,7 +47,7 @@ async function createThrough(call: ResourceCall, body: KubeObject, options: Writ
   const { plural = '', subresource = '' } = definition.createdThrough ?? {};
   const parent = deps.catalog.lookup(definition.group, definition.version, plural);
   const through = parent?.subresources.find(({ name }) => name === subresource);
-  if (parent === undefined || through === undefined) throw noSuchPath();
+  if (parent === undefined || through?.type !== 'action') throw noSuchPath();
   const target = { definition: parent, namespace: placeOf(call).namespace, name: nameOf(body), postedTo: definition };
   const answer = await deps.registry.createSubresource(target, through, body, {
     ...options,

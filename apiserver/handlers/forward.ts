@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { trustOptions } from '../../client/trust.ts';
 import { isGlobalUnicast } from '../api/core/workload-address.ts';
 import { ApiError, badRequest, internalError, serviceUnavailable } from '../errors.ts';
-import type { Destination } from '../registry/definition.ts';
+import type { Destination } from '../registry/subresource.ts';
 import { encodePath } from '../scheme/url-path.ts';
 import { HOP_BY_HOP } from './forwarded-headers.ts';
 import { HANDLER_LIMITS } from './limits.ts';

@@ -1,6 +1,7 @@
 import type { CachedObject } from '../cache/types.ts';
 import { badRequest, notFound } from '../errors.ts';
 import { groupResource } from '../registry/object-meta.ts';
+import type { View } from '../registry/subresource.ts';
 import { documentReply } from './encode.ts';
 import { formFor } from './forms.ts';
 import { freshen } from './list.ts';
@@ -15,7 +16,7 @@ import { viewOf } from './view.ts';
 export async function get(call: ResourceCall): Promise<Reply> {
   if (flag(call.context.query, 'export') === true)
     throw badRequest('the export parameter, deprecated since v1.14, is no longer supported');
-  if (call.subresource?.view !== undefined) return getView(call);
+  if (call.subresource?.type === 'view') return getView(call, call.subresource.view);
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'] });
   const includeObject = includeObjectOf(call.context.query);
   const form = formFor(call.definition, output, includeObject, call.deps.clock);
@@ -24,12 +25,12 @@ export async function get(call: ResourceCall): Promise<Reply> {
 }
 
 /** A subresource of another kind is made of the decoded object. */
-async function getView(call: ResourceCall): Promise<Reply> {
+async function getView(call: ResourceCall, view: View): Promise<Reply> {
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'] });
   const { namespace, name } = placeOf(call);
   const { definition, read } = viewOf(call);
   const parent = await call.deps.registry.get(call.definition, namespace, name);
-  call.subresource?.view?.checkReadable?.(parent);
+  view.checkReadable?.(parent);
   return objectReply({ ...call, definition }, 200, read(parent), output);
 }
 

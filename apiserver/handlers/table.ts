@@ -1,6 +1,7 @@
 import { badRequest } from '../errors.ts';
 import { ageOf } from '../printers/duration.ts';
-import type { Column, ResourceDefinition } from '../registry/definition.ts';
+import type { Column } from '../registry/column.ts';
+import type { ResourceDefinition } from '../registry/definition.ts';
 import { isObject, type Json, type JsonObject, type KubeObject } from '../scheme/json.ts';
 
 export type IncludeObject = 'None' | 'Metadata' | 'Object';

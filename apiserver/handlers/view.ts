@@ -16,9 +16,9 @@ export interface ObjectView {
 
 /** How the object of a get, update or patch is seen. */
 export function viewOf({ definition, subresource }: Pick<ResourceCall, 'definition' | 'subresource'>): ObjectView {
-  const { view, kind, columns = [] } = subresource ?? {};
-  if (view === undefined || kind === undefined)
+  if (subresource?.type !== 'view')
     return { wanted: definition, definition, read: (stored) => stored, write: (_stored, body) => body };
+  const { view, kind, columns } = subresource;
   const wanted = { ...kind, builtIn: true };
   return {
     wanted,

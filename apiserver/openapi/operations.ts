@@ -1,4 +1,5 @@
-import type { Connect, ResourceDefinition, Subresource } from '../registry/definition.ts';
+import type { ResourceDefinition } from '../registry/definition.ts';
+import type { Connect, Subresource } from '../registry/subresource.ts';
 import { deleteOptions, status } from '../scheme/meta-v1.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { publishedKinds } from './kinds.ts';
@@ -245,7 +246,7 @@ function subresourceOperations(site: Site, path: string, subresource: Subresourc
   };
   // kube-apiserver labels all operations of a custom resource with its own kind.
   const { group, version, kind } = (definition.builtIn ? subresource.kind : undefined) ?? definition;
-  if (subresource.connect !== undefined)
+  if (subresource.type === 'connect')
     return connectOperations(site, path, { connect: subresource.connect, subject, kind: { group, version, kind } });
   return subresource.verbs.map((verb) => ({
     ...subresourceOperation(site, path, subject, verb),

@@ -31,9 +31,9 @@ export async function admitMutation(
   const request = admissionRequest(target, change);
   if (request === undefined) return undefined;
   await admission.mutate(request);
-  const view = subresourceOf(target)?.view;
-  if (view !== undefined && change.object !== undefined && request.object !== undefined) {
-    const { metadata: _, ...written } = view.write(change.object, request.object);
+  const subresource = subresourceOf(target);
+  if (subresource?.type === 'view' && change.object !== undefined && request.object !== undefined) {
+    const { metadata: _, ...written } = subresource.view.write(change.object, request.object);
     assignOwn(change.object, written);
   }
   // Fields that a plugin added get their defaults too (conformance: "mutate pod and apply defaults after mutation").
@@ -41,16 +41,24 @@ export async function admitMutation(
   return request.namespacePrecondition;
 }
 
-/** Runs all plugins on the body of a POST on a subresource, which has no defaults. Errors: ApiError. */
-export const admitSubresourceBody = (parts: RegistryParts, target: WriteTarget, object: KubeObject): Promise<void> =>
-  admitUnstored(parts, target, { operation: 'CREATE', object });
+/** Runs one phase of admission on the body of a POST on a subresource. Errors: ApiError. */
+export async function admitSubresourceBody(
+  { admission }: RegistryParts,
+  target: WriteTarget,
+  object: KubeObject,
+  phase: 'mutate' | 'validate',
+): Promise<void> {
+  const request = admissionRequest(target, { operation: 'CREATE', object });
+  if (request !== undefined) await admission[phase](request);
+}
 
 /** Runs all plugins on the options of a CONNECT. Errors: ApiError. */
-export const admitConnection = (parts: RegistryParts, target: WriteTarget, object: KubeObject): Promise<void> =>
-  admitUnstored(parts, target, { operation: 'CONNECT', object });
-
-async function admitUnstored({ admission }: RegistryParts, target: WriteTarget, change: AdmittedChange): Promise<void> {
-  const request = admissionRequest(target, change);
+export async function admitConnection(
+  { admission }: RegistryParts,
+  target: WriteTarget,
+  object: KubeObject,
+): Promise<void> {
+  const request = admissionRequest(target, { operation: 'CONNECT', object });
   if (request === undefined) return;
   await admission.mutate(request);
   await admission.validate(request);
@@ -81,9 +89,11 @@ function admissionRequest(target: WriteTarget, change: AdmittedChange): Admissio
   const { context } = options;
   if (context === undefined) return undefined;
   const { operation, deletion } = change;
-  const { view, kind: own } = subresourceOf(target) ?? {};
-  const kind = own && { ...own, builtIn: true };
-  const [object, oldObject] = [change.object, change.old].map((one) => one && (view?.read(one) ?? one));
+  const own = subresourceOf(target);
+  const kind = own?.kind && { ...own.kind, builtIn: true };
+  const [object, oldObject] = [change.object, change.old].map((one) =>
+    one && own?.type === 'view' ? own.view.read(one) : one,
+  );
   const dryRun = options.dryRun === true;
   return { operation, definition, subresource, kind, namespace, name, object, oldObject, dryRun, deletion, context };
 }

@@ -1,45 +1,41 @@
-import { methodNotAllowed } from '../errors.ts';
 import type { RequestContext } from '../request.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { admitSubresourceBody } from './admit.ts';
-import type { Cluster, ResourceDefinition, Subresource } from './definition.ts';
-import { takeNamespace, timestamp } from './object-meta.ts';
+import type { ResourceDefinition } from './definition.ts';
+import { takeNamespace } from './object-meta.ts';
 import type { Registry, WriteOptions } from './registry.ts';
+import type { Action, ActionSubresource, Cluster } from './subresource.ts';
 import type { RegistryParts, WriteTarget } from './write-target.ts';
 
-/** The answer when the parent was changed. */
-const SUCCESS: KubeObject = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
+/** The object that an action is for. */
+export interface Parent extends Pick<WriteTarget, 'definition' | 'namespace' | 'name'> {
+  /** The resource of the request, if the body and not the path names the parent (`bindings`). */
+  readonly postedTo?: ResourceDefinition;
+}
 
 /** Answers a POST on a subresource (TokenRequest, Binding, Eviction). Errors: ApiError, 404 without the parent. */
 export async function createSubresource(
   parts: RegistryParts & { readonly registry: Registry },
-  {
-    definition,
-    namespace,
-    name,
-    postedTo,
-  }: Pick<WriteTarget, 'definition' | 'namespace' | 'name'> & {
-    /** The resource of the request, if the body and not the path names the parent (`bindings`). */
-    readonly postedTo?: ResourceDefinition;
-  },
-  subresource: Subresource,
+  { definition, namespace, name, postedTo }: Parent,
+  subresource: ActionSubresource,
   body: KubeObject,
   options: WriteOptions & { readonly context: RequestContext; readonly cluster: Cluster },
 ): Promise<KubeObject> {
-  const { registry, clock } = parts;
-  const { create, change } = subresource;
-  if (create === undefined && change === undefined) throw methodNotAllowed();
+  const { registry } = parts;
   const object = copyJson(body);
-  const target: WriteTarget = { definition, namespace, name, subresource: subresource.name, options };
   takeNamespace(definition, object, namespace);
-  const admitted = postedTo === undefined ? target : { ...target, definition: postedTo, subresource: '' };
-  await admitSubresourceBody(parts, admitted, object);
+  const requested =
+    postedTo === undefined ? { definition, subresource: subresource.name } : { definition: postedTo, subresource: '' };
+  const target: WriteTarget = { ...requested, namespace, name, options };
+  await admitSubresourceBody(parts, target, object, 'mutate');
   const parent = await registry.get(definition, namespace, name);
+  subresource.prepare?.(object, parent);
+  await admitSubresourceBody(parts, target, object, 'validate');
+  const changeParent: Action['changeParent'] = async (change) => {
+    const changed = (current: KubeObject = parent): KubeObject => change(current);
+    await registry.update(definition, namespace, name, changed, { ...options, subresource: subresource.name });
+  };
   const { context, cluster, dryRun = false } = options;
-  if (create !== undefined) return create(object, parent, context, { dryRun, cluster });
-  const changed = (current: KubeObject = parent): KubeObject =>
-    change?.(current, object, timestamp(clock.wallMs())) ?? parent;
-  await registry.update(definition, namespace, name, changed, { ...options, subresource: subresource.name });
-  return copyJson(SUCCESS);
+  return subresource.create(object, parent, { context, dryRun, cluster, changeParent });
 }

@@ -1,31 +1,10 @@
-import type { Random } from '../../base/random.ts';
 import type { FieldError } from '../errors.ts';
 import type { RequestContext, Verb } from '../request.ts';
 import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
 import type { Schema } from '../scheme/schema.ts';
-
-export interface GroupVersionKind {
-  readonly group: string;
-  readonly version: string;
-  readonly kind: string;
-}
-
-/** A column of `kubectl get`. Source: meta/v1 TableColumnDefinition. */
-export interface Column {
-  readonly name: string;
-  readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'date';
-  readonly format?: string;
-  readonly description: string;
-  /** 0 is always shown, above 0 only with -o wide. */
-  readonly priority: number;
-  /** Its cells are sent without the column, as kube-apiserver does for one kind; kubectl does not show them. */
-  readonly isUnnamed?: boolean;
-  /** A date that is shown as the moment that it is. */
-  readonly isMoment?: boolean;
-  /** The cell. `nowMs` for ages. Cells of type date given as RFC 3339 are shown as an age by the printer. */
-  readonly of: (object: KubeObject, nowMs: number) => Json;
-}
+import type { Column } from './column.ts';
+import type { Subresource } from './subresource.ts';
 
 /** Resources that an object got from a shared pool. Neither function fails. */
 export interface Reservation {
@@ -121,138 +100,6 @@ export interface Strategy {
   readonly returnsDeleted?: boolean;
   /** An object that is being deleted may go at this update (default: deletionTimestamp set and no finalizers). */
   readonly isFinalized?: (object: KubeObject) => boolean;
-}
-
-/** An object seen as one of another kind. Neither function changes what it is given. */
-export interface View {
-  /** Called before `read` for a GET. Errors: ApiError for a parent that can only be written through the view. */
-  readonly checkReadable?: (parent: KubeObject) => void;
-  readonly read: (parent: KubeObject) => KubeObject;
-  readonly write: (parent: KubeObject, body: KubeObject) => KubeObject;
-}
-
-/** Reads an object for a subresource that needs others than its parent. Errors: ApiError 404. */
-export type ReadObject = (resource: ResourceName, namespace: string, name: string) => Promise<KubeObject>;
-
-interface ResourceName {
-  readonly group: string;
-  readonly version: string;
-  readonly plural: string;
-}
-
-/**
- * The cluster, for a subresource that does more than change its parent (Eviction). It acts as the server itself.
- * Errors: ApiError.
- */
-export interface Cluster {
-  readonly read: ReadObject;
-  /** The objects of a namespace; none for a resource that is not served. */
-  readonly list: (resource: ResourceName, namespace: string) => Promise<readonly KubeObject[]>;
-  /** Reads, changes and writes until no other write comes between. `change` may throw. */
-  readonly update: (
-    resource: ResourceName,
-    object: KubeObject,
-    change: (current: KubeObject) => KubeObject,
-  ) => Promise<KubeObject>;
-  readonly delete: (resource: ResourceName, object: KubeObject, options: JsonObject) => Promise<void>;
-  /** As metadata has moments. */
-  readonly now: () => string;
-}
-
-/** The part of a request that goes on to another server. */
-export interface ConnectRequest {
-  readonly namespace: string;
-  /** As the path has it: a proxy's may say more than a name (`https:web:8443`). */
-  readonly name: string;
-  readonly query: URLSearchParams;
-  /** The rest of the path after the subresource, with its slash. */
-  readonly path: string;
-  readonly read: ReadObject;
-  /** Picks one of several servers that could answer. */
-  readonly random: Random;
-  /** The kinds of addresses at which kubelets are reached, best first; default: kube-apiserver's. */
-  readonly kubeletAddressTypes?: readonly string[] | undefined;
-}
-
-/** Where a request goes on to. */
-export interface Destination {
-  /** `kubelet`: with the credentials that kubelets ask for; its address is found in the Node. */
-  readonly server: 'kubelet' | 'workload';
-  readonly scheme: 'http' | 'https';
-  readonly host: string;
-  /** '': the scheme's. */
-  readonly port: string;
-  /** Path and query, as they are sent. */
-  readonly path: string;
-  /** The certificate of the other server is not looked at. */
-  readonly isInsecure?: boolean;
-  /**
-   * The client's own request goes on, with its headers: never to the API server's own machine, even if a host name
-   * leads there.
-   */
-  readonly isProxied?: boolean;
-}
-
-/** An answer that needs no other server. */
-export interface Written {
-  readonly text: string;
-}
-
-/** A subresource that another server answers: the kubelet (logs, exec …) or what runs in the cluster (proxy). */
-export interface Connect {
-  /**
-   * `stream`: both sides talk after an upgrade; `read`: a text is fetched; `proxy`: any request, with any method and
-   * path.
-   */
-  readonly type: 'stream' | 'read' | 'proxy';
-  /** Query parameters, as OpenAPI tells them. */
-  readonly parameters: Readonly<Record<string, 'string' | 'boolean' | 'integer'>>;
-  /** Undefined: there is nothing yet that could answer, and no fault in that. Errors: ApiError. */
-  readonly locate: (request: ConnectRequest) => Promise<Destination | Written | undefined>;
-}
-
-/** The kind of a subresource's objects: Scale, Eviction, PodExecOptions. */
-export type SubresourceKind = GroupVersionKind & {
-  readonly schema: Schema;
-  readonly otherVersions?: readonly string[];
-};
-
-/** `/status`, `/finalize`, `/token`, `/scale` … of a resource. */
-export interface Subresource {
-  readonly name: string;
-  readonly verbs: readonly ('get' | 'update' | 'patch' | 'create' | 'delete')[];
-  readonly connect?: Connect;
-  /** The kind it speaks, when not the parent's (TokenRequest of authentication.k8s.io/v1). */
-  readonly kind?: SubresourceKind;
-  /** update/patch: takes from `next` what this subresource may change, the rest from `old`. Mutates `next`. */
-  readonly prepareForUpdate?: (next: KubeObject, old: KubeObject, nowMs: number) => void;
-  readonly validateUpdate?: (next: KubeObject, old: KubeObject) => readonly FieldError[];
-  /** The warnings for an update or patch. The strategy's apply only to the main resource and to views. */
-  readonly warnings?: (next: KubeObject, old: KubeObject) => readonly string[];
-  /**
-   * get, update and patch in a kind of its own (Scale): the parent as that kind, and the parent with what a body of
-   * that kind wants.
-   */
-  readonly view?: View;
-  /** How `kubectl get --subresource` shows the kind of the view. */
-  readonly columns?: readonly Column[];
-  /** The fields that an update or patch does not change, and so gives no manager: `spec`, `metadata.labels`. */
-  readonly resetFields?: readonly string[];
-  /** For `/scale`: the field of the parent with the number of replicas, if it is not `spec.replicas`. */
-  readonly replicasAt?: string;
-  /**
-   * create that changes the parent (Binding); answered with a Status. It judges the name in the body. Returns the
-   * parent as it is to be stored: no strategy and no admission judge that change, only the body was admitted. `now`: as
-   * metadata has moments. Errors: ApiError.
-   */
-  readonly change?: (parent: KubeObject, body: KubeObject, now: string) => KubeObject;
-  /** create: answers the posted object (TokenRequest). `parent` exists. */
-  readonly create?: (
-    body: KubeObject,
-    parent: KubeObject,
-    context: RequestContext,
-    options: { readonly dryRun: boolean; readonly cluster: Cluster },
-  ) => Promise<KubeObject>;
 }
 
 /** A part of the control plane. */

@@ -8,10 +8,11 @@ import { apiVersionOf } from '../scheme/decode.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import { isArray, isObject, type Json, type KubeObject } from '../scheme/json.ts';
 import { fillUnset } from '../scheme/unset.ts';
-import type { ResourceDefinition, Subresource } from './definition.ts';
+import type { ResourceDefinition } from './definition.ts';
 import { timestamp } from './object-meta.ts';
 import type { WriteOptions } from './registry.ts';
 import { toVersion } from './stored-form.ts';
+import type { Subresource } from './subresource.ts';
 
 /** Finds the definition of a resource in another version; undefined when it is not served. */
 export type VersionLookup = (definition: ResourceDefinition, apiVersion: string) => ResourceDefinition | undefined;
@@ -22,9 +23,9 @@ export function managedKind(
   subresource: Subresource | undefined,
   versions: VersionLookup,
 ): ManagedKind {
-  const { schema, group, kind, builtIn } =
-    subresource?.view === undefined ? definition : scaleOf(subresource, definition);
-  const apiVersion = apiVersionOf(subresource?.view === undefined ? definition : scaleOf(subresource, definition));
+  const written = subresource?.type === 'view' ? { ...subresource.kind, builtIn: true } : definition;
+  const { schema, group, kind, builtIn } = written;
+  const apiVersion = apiVersionOf(written);
   return {
     group,
     kind,
@@ -48,17 +49,12 @@ export function managedKind(
   };
 }
 
-const scaleOf = (
-  { kind }: Subresource,
-  definition: ResourceDefinition,
-): Pick<ResourceDefinition, 'group' | 'version' | 'kind' | 'schema' | 'builtIn'> =>
-  kind === undefined ? definition : { ...kind, builtIn: true };
-
 const STATUS = namedFields('status');
 
 /** The fields that an endpoint does not change. Source: the strategies' GetResetFields. */
 function resetFields(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind['reset'] {
-  if (subresource?.resetFields !== undefined) return namedFields(...subresource.resetFields);
+  if (subresource?.type === 'part' && subresource.resetFields !== undefined)
+    return namedFields(...subresource.resetFields);
   if (subresource === undefined && definition.strategy.resetFields !== undefined)
     return namedFields(...definition.strategy.resetFields);
   const hasStatus = subresource === undefined && definition.subresources.some(({ name }) => name === 'status');
@@ -103,8 +99,8 @@ export interface ManagedView {
 const WHOLE: ManagedView = { read: (parent) => parent, write: (_parent, body) => body };
 
 export function managedView(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedView {
-  const { view, replicasAt = 'spec.replicas' } = subresource ?? {};
-  if (view === undefined) return WHOLE;
+  if (subresource?.type !== 'view') return WHOLE;
+  const { view, replicasAt = 'spec.replicas' } = subresource;
   return {
     read: (parent) => {
       const scale = view.read(parent);

@@ -42,7 +42,7 @@ function record(parts: RegistryParts, target: WriteTarget, next: KubeObject, old
   const subresource = subresourceOf(target);
   const kind = managedKindOf(parts, definition, subresource);
   const writer = writerOf(options, parts.clock.wallMs());
-  if (subresource?.view !== undefined && old !== undefined) {
+  if (subresource?.type === 'view' && old !== undefined) {
     const shown = subresource.view.read(next);
     trackUpdate(kind, managedView(definition, subresource).read(old), shown, writer);
     const managers = [storedManagers(old), storedManagers(shown)] as const;

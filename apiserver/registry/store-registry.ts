@@ -9,12 +9,13 @@ import type { ObjectStore } from '../store/object-store.ts';
 import { admitConnection } from './admit.ts';
 import type { CachePool } from './cache-pool.ts';
 import { createObject } from './create.ts';
-import { createSubresource } from './create-subresource.ts';
-import type { ResourceDefinition, Subresource } from './definition.ts';
+import { createSubresource, type Parent } from './create-subresource.ts';
+import type { ResourceDefinition } from './definition.ts';
 import { type Deleted, deleteObject } from './delete.ts';
 import { groupResource } from './object-meta.ts';
 import { ObjectReads } from './object-reads.ts';
 import type { DeleteOptions, Registry } from './registry.ts';
+import type { ActionSubresource, Subresource } from './subresource.ts';
 import { type Change, type UpdateOptions, updateObject } from './update.ts';
 import { type AppliedWriteOptions, managedKindOf, type RegistryParts, type WriteTarget } from './write-target.ts';
 
@@ -77,8 +78,8 @@ export class StoreRegistry implements Registry {
 
   /** Answers a POST on a subresource (TokenRequest, Binding, Eviction). Errors: ApiError 404 without the parent. */
   createSubresource(
-    parent: Parameters<typeof createSubresource>[1],
-    subresource: Subresource,
+    parent: Parent,
+    subresource: ActionSubresource,
     body: KubeObject,
     options: Parameters<typeof createSubresource>[4],
   ): Promise<KubeObject> {

@@ -5,7 +5,7 @@ import type { StoredValue } from '../store/object-store.ts';
 import { admitMutation, admitValidation, nothingToUndo, type Undo } from './admit.ts';
 import { Claim } from './claim.ts';
 import { createObject } from './create.ts';
-import type { ResourceDefinition, Subresource } from './definition.ts';
+import type { ResourceDefinition } from './definition.ts';
 import { goesWithUpdate } from './deletion.ts';
 import { writeFitting } from './fitting-write.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
@@ -24,6 +24,7 @@ import {
 import { recordManagers } from './record-managers.ts';
 import { lossOnRewrite } from './rewrite.ts';
 import { applyAllDefaults, asRead, isInStorageVersion, rememberWritten } from './stored-form.ts';
+import type { Subresource } from './subresource.ts';
 import { validateChanged } from './validation.ts';
 import {
   type AppliedWriteOptions,
@@ -211,7 +212,7 @@ async function prepareUpdate(
   const { definition, options } = target;
   const subresource = subresourceOf(target);
   // The body was admitted, and its effect on the parent is the server's own work.
-  if (subresource?.change !== undefined) return nothingToUndo;
+  if (subresource?.type === 'action' || subresource?.type === 'connect') return nothingToUndo;
   applyAllDefaults(definition, next, options);
   // kube-apiserver looks for repeated owners in a patched object only after admission.
   if (options.context?.info.verb !== 'patch') dropRepeatedOwners(next, options.context, 'before admission');
@@ -224,7 +225,7 @@ async function prepareUpdate(
   // A status does not change the desired state; its annotations may change all the same.
   if (subresource?.name !== 'status') bumpGeneration(definition, next, old);
   validateChanged(definition, next, old, subresource);
-  const { warnings } = subresource === undefined || subresource.view !== undefined ? definition.strategy : subresource;
+  const { warnings } = subresource?.type === 'part' ? subresource : definition.strategy;
   for (const text of warnings?.(next, old) ?? []) options.context?.warn(text);
   return admitValidation(parts, target, { operation: 'UPDATE', object: next, old });
 }
@@ -238,7 +239,7 @@ function keepServerFields(
 ): void {
   const { managedFields } = metaOf(next);
   if (subresource === undefined) strategy.prepareForUpdate?.(next, old, clock.wallMs());
-  else subresource.prepareForUpdate?.(next, old, clock.wallMs());
+  else if (subresource.type === 'part') subresource.prepareForUpdate(next, old, clock.wallMs());
   keepForUpdate(next, old);
   if (managedFields === undefined) delete metaOf(next).managedFields;
   else metaOf(next).managedFields = managedFields;

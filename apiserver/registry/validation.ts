@@ -4,8 +4,9 @@ import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { validateFinalizerNames, validateObjectMeta, validateObjectMetaUpdate } from '../scheme/metadata.ts';
 import { pathSegment, subdomainName } from '../scheme/names.ts';
 import { customErrors } from './custom-validation.ts';
-import type { MetadataChecks, ResourceDefinition, Subresource } from './definition.ts';
+import type { MetadataChecks, ResourceDefinition } from './definition.ts';
 import { metaOf, nameOf } from './object-meta.ts';
+import type { PartSubresource, ViewSubresource } from './subresource.ts';
 
 /** Custom resources accept finalizers without a domain. */
 const OF_CUSTOM_RESOURCES: MetadataChecks = {
@@ -36,7 +37,7 @@ export function validateChanged(
   definition: ResourceDefinition,
   next: KubeObject,
   old: KubeObject,
-  subresource: Subresource | undefined,
+  subresource: PartSubresource | ViewSubresource | undefined,
 ): void {
   withinStack(definition, next, () => checkChanged(definition, next, old, subresource));
 }
@@ -55,7 +56,7 @@ function checkChanged(
   definition: ResourceDefinition,
   next: KubeObject,
   old: KubeObject,
-  subresource: Subresource | undefined,
+  subresource: PartSubresource | ViewSubresource | undefined,
 ): void {
   const { strategy } = definition;
   const own =
@@ -67,7 +68,7 @@ function checkChanged(
       : (subresource.validateUpdate?.(next, old) ?? []);
   const [metadata, before] = [metaOf(next), metaOf(old)];
   const { onUpdate, onStatus } = strategy.metadataChecks ?? OF_CUSTOM_RESOURCES;
-  const checks = subresource === undefined || subresource.view !== undefined ? onUpdate : onStatus;
+  const checks = subresource?.type === 'part' ? onStatus : onUpdate;
   refuse(definition, next, [
     ...commonMetadataErrors(definition, metadata),
     ...validateObjectMetaUpdate(metadata, before),

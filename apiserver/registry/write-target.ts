@@ -5,11 +5,12 @@ import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectStore, StoreCall, StoredValue } from '../store/object-store.ts';
 import type { CachePool } from './cache-pool.ts';
-import type { ResourceDefinition, Subresource } from './definition.ts';
+import type { ResourceDefinition } from './definition.ts';
 import { managedKind } from './managed-fields.ts';
 import { groupResource } from './object-meta.ts';
 import type { ObjectReads } from './object-reads.ts';
 import type { WriteOptions } from './registry.ts';
+import type { Subresource } from './subresource.ts';
 
 /** The services that the verbs of the registry use. */
 export interface RegistryParts {

@@ -1,5 +1,6 @@
 import { type FieldError, invalid } from '../../errors.ts';
-import type { ResourceDefinition, Subresource, View } from '../../registry/definition.ts';
+import type { ResourceDefinition } from '../../registry/definition.ts';
+import type { ViewSubresource } from '../../registry/subresource.ts';
 import { copyJson } from '../../scheme/defaults.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
 import { type ObjectMeta, objectMeta } from '../../scheme/meta-v1.ts';
@@ -52,11 +53,9 @@ export interface ScaleFacts<T> {
 }
 
 /** `/scale` of a built-in kind: its number of replicas, read and written alike for every kind that has one. */
-export function scaleOf<T extends Scalable>(
-  _shape: Shape<T>,
-  facts: ScaleFacts<T>,
-): Subresource & { readonly view: View } {
+export function scaleOf<T extends Scalable>(_shape: Shape<T>, facts: ScaleFacts<T>): ViewSubresource {
   return {
+    type: 'view',
     name: 'scale',
     verbs: ['get', 'update', 'patch'],
     kind: { group: 'autoscaling', version: 'v1', kind: 'Scale', schema: scale },

@@ -1,4 +1,4 @@
-import type { Subresource } from '../../registry/definition.ts';
+import type { SubresourceKind } from '../../registry/subresource.ts';
 import type { Schema } from '../../scheme/schema.ts';
 
 const STRING: Schema = { type: 'string' };
@@ -18,7 +18,7 @@ const FIELDS = {
 export type OptionsKindName = keyof typeof FIELDS;
 
 /** Returns such a kind with its schema. */
-export const optionsKind = (kind: OptionsKindName): NonNullable<Subresource['kind']> => ({
+export const optionsKind = (kind: OptionsKindName): SubresourceKind => ({
   group: '',
   version: 'v1',
   kind,

@@ -1,5 +1,5 @@
 import { type FieldError, fieldInvalid } from '../../errors.ts';
-import type { Subresource } from '../../registry/definition.ts';
+import type { Subresource } from '../../registry/subresource.ts';
 import { objectMeta } from '../../scheme/meta-v1.ts';
 import { labelName, qualifiedName } from '../../scheme/names.ts';
 import { type Infer, kind, list, message, shape, text, time } from '../../scheme/shapes.ts';

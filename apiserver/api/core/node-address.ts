@@ -1,5 +1,5 @@
 import { ApiError, notFound } from '../../errors.ts';
-import type { ConnectRequest, Destination, ReadObject } from '../../registry/definition.ts';
+import type { ConnectRequest, Destination, ReadObject } from '../../registry/subresource.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import type { Node } from './node.ts';
 import { SIMULATED, simulated } from './simulated-node.ts';

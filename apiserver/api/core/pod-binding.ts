@@ -1,20 +1,23 @@
 import { ApiError, badRequest, conflict } from '../../errors.ts';
-import type { Subresource } from '../../registry/definition.ts';
+import type { Subresource } from '../../registry/subresource.ts';
 import { copyJson } from '../../scheme/defaults.ts';
-import type { KubeObject } from '../../scheme/json.ts';
 import { type Binding, binding } from './binding.ts';
 import type { Pod } from './pod.ts';
 import { setPodCondition } from './pod-conditions.ts';
 
 /** `/binding`: the scheduler gives a Pod to a node. Source: Kubernetes registry/core/pod/storage BindingREST. */
 export const bindingOf = (): Subresource => ({
+  type: 'action',
   name: 'binding',
   verbs: ['create'],
   kind: { group: '', version: 'v1', kind: 'Binding', schema: binding },
-  change: (parent, body, now) => {
-    const next = copyJson(parent);
-    assign(next as Pod, body as Binding, now);
-    return next as KubeObject;
+  create: async (body, _parent, { changeParent, cluster }) => {
+    await changeParent((current) => {
+      const next = copyJson(current);
+      assign(next as Pod, body as Binding, cluster.now());
+      return next;
+    });
+    return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
   },
 });
 

@@ -1,5 +1,5 @@
 import { badRequest } from '../../errors.ts';
-import type { Connect, ConnectRequest, Destination, Subresource, Written } from '../../registry/definition.ts';
+import type { Connect, ConnectRequest, Destination, Subresource, Written } from '../../registry/subresource.ts';
 import { type OptionsKindName, optionsKind } from './connect-options.ts';
 import { kubeletOf } from './node-address.ts';
 import type { Pod } from './pod.ts';
@@ -18,8 +18,14 @@ export const podConnections = (): readonly Subresource[] => [
     inContainer(request, 'exec'),
   ),
   streaming('portforward', 'PodPortForwardOptions', { ports: 'integer' }, locatePorts),
-  { name: 'log', verbs: ['get'], connect: { type: 'read', parameters: LOG_PARAMETERS, locate: locateLog } },
   {
+    type: 'connect',
+    name: 'log',
+    verbs: ['get'],
+    connect: { type: 'read', parameters: LOG_PARAMETERS, locate: locateLog },
+  },
+  {
+    type: 'connect',
     name: 'proxy',
     verbs: ['create', 'delete', 'get', 'patch', 'update'],
     kind: optionsKind('PodProxyOptions'),
@@ -47,6 +53,7 @@ const streaming = (
   parameters: Connect['parameters'],
   locate: Connect['locate'],
 ): Subresource => ({
+  type: 'connect',
   name,
   verbs: ['create', 'get'],
   kind: optionsKind(kind),

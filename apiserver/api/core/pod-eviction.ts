@@ -1,5 +1,5 @@
 import { ApiError, badRequest, conflict, fieldInvalid, forbidden, invalid, type StatusCause } from '../../errors.ts';
-import type { Cluster, Subresource } from '../../registry/definition.ts';
+import type { Cluster, Subresource } from '../../registry/subresource.ts';
 import { copyJson } from '../../scheme/defaults.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
 import { selects, validateLabelSelector } from '../meta/label-selector.ts';
@@ -20,10 +20,11 @@ const MAX_ATTEMPTS = 20;
  * EvictionREST.
  */
 export const evictionOf = (): Subresource => ({
+  type: 'action',
   name: 'eviction',
   verbs: ['create'],
   kind: { group: 'policy', version: 'v1', kind: 'Eviction', schema: eviction, otherVersions: ['policy/v1beta1'] },
-  create: async (body, parent, _context, { dryRun, cluster }) => {
+  create: async (body, parent, { dryRun, cluster }) => {
     const pod = parent as Pod;
     const wanted = body as Eviction;
     const options = deletionOf(wanted, pod.metadata.name ?? '', dryRun);

@@ -1,5 +1,5 @@
 import { type FieldError, fieldForbidden } from '../../errors.ts';
-import type { Subresource } from '../../registry/definition.ts';
+import type { Subresource } from '../../registry/subresource.ts';
 import { copyJson } from '../../scheme/defaults.ts';
 import type { Json } from '../../scheme/json.ts';
 import { byName } from '../../scheme/lists.ts';
@@ -23,6 +23,7 @@ const VERBS = ['get', 'update', 'patch'] as const;
 
 /** `/ephemeralcontainers`: containers for looking into a running Pod; they are added and never changed. */
 export const ephemeralContainersOf = (): Subresource => ({
+  type: 'part',
   name: 'ephemeralcontainers',
   verbs: VERBS,
   prepareForUpdate: (next, old) => {
@@ -57,6 +58,7 @@ function validateEphemeral(next: Pod, old: Pod): readonly FieldError[] {
 
 /** `/resize`: other amounts of CPU and memory for containers that go on running. */
 export const resizeOf = (): Subresource => ({
+  type: 'part',
   name: 'resize',
   verbs: VERBS,
   prepareForUpdate: (next, old) => {

@@ -27,6 +27,9 @@ export const serviceAccount = kind(
 );
 export type ServiceAccount = Infer<typeof serviceAccount>;
 
+/** The lifetime of a token whose request names none. */
+export const DEFAULT_TOKEN_SECONDS = 3600;
+
 /** Answers a TokenRequest for an account that exists. Errors: ApiError. */
 export type CreateToken = (
   request: TokenRequest,
@@ -35,7 +38,7 @@ export type CreateToken = (
 ) => Promise<TokenRequest>;
 
 /** ServiceAccount, with serviceaccounts/token. Source: Kubernetes core/v1. */
-export function serviceAccounts(createToken: CreateToken): ResourceDefinition {
+export function serviceAccounts(createToken: CreateToken, apiAudiences: readonly string[] = []): ResourceDefinition {
   return defineKind(serviceAccount, {
     plural: 'serviceaccounts',
     shortNames: ['sa'],
@@ -46,14 +49,18 @@ export function serviceAccounts(createToken: CreateToken): ResourceDefinition {
     warnings: (next, old) => (enforcesSecrets(next) && !(old && enforcesSecrets(old)) ? [ENFORCE_WARNING] : []),
     subresources: [
       {
+        type: 'action',
         name: 'token',
         verbs: ['create'],
         kind: { group: 'authentication.k8s.io', version: 'v1', kind: 'TokenRequest', schema: tokenRequest },
-        create: (body, parent, context) => {
-          const [request, account] = [body as TokenRequest, parent as ServiceAccount];
-          checkAccount(request.metadata, account.metadata);
-          return createToken(request, account, context);
+        prepare: (body, parent) => {
+          const [{ metadata, spec }, { metadata: account }] = [body as TokenRequest, parent as ServiceAccount];
+          checkAccount(metadata, account);
+          Object.assign(metadata, { name: account.name, uid: account.uid });
+          spec.expirationSeconds ??= DEFAULT_TOKEN_SECONDS;
+          if (!spec.audiences?.length) spec.audiences = [...apiAudiences];
         },
+        create: (body, parent, { context }) => createToken(body as TokenRequest, parent as ServiceAccount, context),
       },
     ],
     columns: [

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { ApiError, badRequest, notFound, serviceUnavailable } from '../../errors.ts';
-import type { ConnectRequest, Destination, Subresource } from '../../registry/definition.ts';
+import type { ConnectRequest, Destination, Subresource } from '../../registry/subresource.ts';
 import { type OptionsKindName, optionsKind } from './connect-options.ts';
 import type { EndpointAddress, Endpoints } from './endpoints.ts';
 import { kubeletOf } from './node-address.ts';
@@ -10,6 +10,7 @@ import { addressOf, proxiedPath, splitPortName } from './workload-address.ts';
 
 /** The proxies of Services and Nodes. Source: Kubernetes registry/core/service and registry/core/node ResourceLocation. */
 const proxy = (kind: OptionsKindName, locate: (request: ConnectRequest) => Promise<Destination>): Subresource => ({
+  type: 'connect',
   name: 'proxy',
   verbs: ['create', 'delete', 'get', 'patch', 'update'],
   kind: optionsKind(kind),

@@ -1,6 +1,6 @@
 import { isIP, isIPv4 } from 'node:net';
 import { badRequest } from '../../errors.ts';
-import type { ConnectRequest } from '../../registry/definition.ts';
+import type { ConnectRequest } from '../../registry/subresource.ts';
 import { isSimulatedAddress, simulated } from './simulated-node.ts';
 
 /**

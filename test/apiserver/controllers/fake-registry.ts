@@ -137,7 +137,7 @@ export class FakeRegistry implements Registry {
     const next = structuredClone(await change(structuredClone(old)));
     const subresource = definition.subresources.find((each) => each.name === options.subresource);
     if (subresource === undefined) definition.strategy.prepareForUpdate?.(next, old, 0);
-    else subresource.prepareForUpdate?.(next, old, 0);
+    else if (subresource.type === 'part') subresource.prepareForUpdate(next, old, 0);
     if (JSON.stringify(next) === JSON.stringify(old)) return { object: next, created: false };
     this.writes.push(
       `update ${definition.plural} ${namespace}/${name}${options.subresource === undefined ? '' : `/${options.subresource}`}`,

@@ -96,7 +96,9 @@ describe('what a CRD serves', () => {
       spec: { size: 9 },
       status: { ok: true },
     };
-    definition.subresources[0]?.prepareForUpdate?.(status, old, 0);
+    const [part] = definition.subresources;
+    assert.ok(part?.type === 'part');
+    part.prepareForUpdate(status, old, 0);
     assert.deepEqual([status['status'], status['spec'], status.metadata], [{ ok: true }, old['spec'], { name: 'w' }]);
     const fresh = widget();
     definition.strategy.prepareForCreate?.(fresh, undefined, 0);
@@ -137,7 +139,7 @@ it('a scale subresource reads and writes where the CRD says', () => {
   const scale = { specReplicasPath: '.spec.r', statusReplicasPath: '.status.r', labelSelectorPath: '.status.s' };
   const crd = widgetCrd(undefined, {}, { subresources: { scale } });
   settleNames(crd, [], '2026-01-01T00:00:00Z');
-  const view = definitionsOf(crd)[0]?.subresources.find(({ name }) => name === 'scale')?.view;
+  const view = definitionsOf(crd)[0]?.subresources.find((one) => one.type === 'view')?.view;
   const widget: KubeObject = { metadata: { name: 'a' }, spec: { r: 2 }, status: { r: 1, s: 'app=a' } };
   const seen = view?.read(widget);
   assert.deepEqual([seen?.['spec'], seen?.['status']], [{ replicas: 2 }, { replicas: 1, selector: 'app=a' }]);

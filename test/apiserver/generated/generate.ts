@@ -148,7 +148,7 @@ function change(sources: Sources, operation: Operation, object: JsonObject): Cas
   const near = random.chance(0.6) ? fields.filter((field) => depthIn(object, field) >= field.length - 1) : fields;
   const field = pickField(near, random, { statusWeight: 1 });
   const endpoints = definition.subresources
-    .filter(({ verbs, kind, connect }) => verbs.includes('patch') && kind === undefined && connect === undefined)
+    .filter(({ verbs, type }) => verbs.includes('patch') && type === 'part')
     .map(({ name }) => name);
   const usual = field[0]?.name === 'status' && endpoints.includes('status') ? 'status' : '';
   const subresource = random.chance(0.8) ? usual : random.pick(['', ...endpoints]);

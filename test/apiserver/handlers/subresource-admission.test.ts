@@ -105,6 +105,18 @@ describe('admission of subresources', () => {
       assert.equal(at(seen, 'object', 'metadata', 'namespace'), 'default');
     });
 
+  it('validates a TokenRequest with its defaults', async () => {
+    await server.send('POST', `${CORE}/serviceaccounts/a/token`, {});
+    assert.deepEqual(
+      [
+        at(seen, 'object', 'metadata', 'name'),
+        at(seen, 'object', 'spec', 'audiences'),
+        at(seen, 'object', 'spec', 'expirationSeconds'),
+      ],
+      ['a', ['https://test'], 3600],
+    );
+  });
+
   it('does not see logs, or options that do not parse', async () => {
     assert.equal((await server.send('GET', `${CORE}/pods/p/log`)).code, 204);
     assert.equal((await server.send('GET', `${CORE}/pods/p/portforward?ports=http`)).code, 400);

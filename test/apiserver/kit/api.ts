@@ -67,6 +67,7 @@ const widgetBase = defineResource({
   fieldSelectors: { 'spec.color': (o) => String(at(o, 'spec', 'color') ?? '') },
   subresources: [
     {
+      type: 'part',
       name: 'status',
       verbs: ['get', 'update', 'patch'],
       prepareForUpdate: (next, old) => {

@@ -122,11 +122,12 @@ test('namespaces', () => {
   Object.assign(object.metadata ?? {}, { deletionTimestamp: '2020-01-01T00:00:00Z' });
   assert.equal(namespaces.strategy.isFinalized?.(object), false);
   const finalized = { ...object, spec: {} };
-  const finalize = namespaces.subresources.find(({ name }) => name === 'finalize');
+  const parts = namespaces.subresources.filter((one) => one.type === 'part');
+  const finalize = parts.find(({ name }) => name === 'finalize');
   finalize?.prepareForUpdate?.(finalized, object, 0);
   assert.equal(namespaces.strategy.isFinalized?.(finalized), true);
 
-  const status = namespaces.subresources.find(({ name }) => name === 'status');
+  const status = parts.find(({ name }) => name === 'status');
   assert.equal(status?.validateUpdate?.(object, object).length, 0);
   assert.equal(status?.validateUpdate?.({ ...object, status: { phase: 'Active' } }, object).length, 1);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeProxy, serviceProxy } from '../../../../apiserver/api/core/service-connect.ts';
 import { ApiError, notFound } from '../../../../apiserver/errors.ts';
-import type { Subresource } from '../../../../apiserver/registry/definition.ts';
+import type { Subresource } from '../../../../apiserver/registry/subresource.ts';
 import type { KubeObject } from '../../../../apiserver/scheme/json.ts';
 import { seededRandom } from '../../kit/seeded-random.ts';
 
@@ -70,7 +70,7 @@ async function lead(subresource: Subresource, name: string, kubeletAddressTypes?
     },
   };
   try {
-    const destination = await subresource.connect?.locate(request);
+    const destination = subresource.type === 'connect' ? await subresource.connect.locate(request) : undefined;
     assert.ok(destination !== undefined && 'server' in destination && destination.isProxied);
     const { server, scheme, host, port, path } = destination;
     return `${server} ${scheme}://${host}:${port}${path}`;

@@ -1,0 +1,17 @@
+import type { Json, KubeObject } from '../scheme/json.ts';
+
+/** A column of `kubectl get`. Source: meta/v1 TableColumnDefinition. */
+export interface Column {
+  readonly name: string;
+  readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'date';
+  readonly format?: string;
+  readonly description: string;
+  /** 0 is always shown, above 0 only with -o wide. */
+  readonly priority: number;
+  /** Its cells are sent without the column, as kube-apiserver does for one kind; kubectl does not show them. */
+  readonly isUnnamed?: boolean;
+  /** A date that is shown as the moment that it is. */
+  readonly isMoment?: boolean;
+  /** The cell. `nowMs` for ages. Cells of type date given as RFC 3339 are shown as an age by the printer. */
+  readonly of: (object: KubeObject, nowMs: number) => Json;
+}

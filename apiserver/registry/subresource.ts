@@ -1,0 +1,164 @@
+import type { Random } from '../../base/random.ts';
+import type { FieldError } from '../errors.ts';
+import type { RequestContext } from '../request.ts';
+import type { JsonObject, KubeObject } from '../scheme/json.ts';
+import type { Schema } from '../scheme/schema.ts';
+import type { Column } from './column.ts';
+
+/** A subresource. The four types differ in what a request carries, and so in what admission sees. */
+export type Subresource = PartSubresource | ViewSubresource | ActionSubresource | ConnectSubresource;
+
+interface Named {
+  readonly name: string;
+  readonly verbs: readonly ('get' | 'update' | 'patch' | 'create' | 'delete')[];
+}
+
+/** The kind that a subresource's requests carry: Scale, Eviction, PodExecOptions. */
+export interface SubresourceKind {
+  readonly group: string;
+  readonly version: string;
+  readonly kind: string;
+  readonly schema: Schema;
+  readonly otherVersions?: readonly string[];
+}
+
+/** Carries the whole parent and changes one part of it: `/status`, `/finalize`, `/resize`. */
+export interface PartSubresource extends Named {
+  readonly type: 'part';
+  readonly kind?: never;
+  /** Keeps in `next` the part that may change, and copies the rest from `old`. */
+  readonly prepareForUpdate: (next: KubeObject, old: KubeObject, nowMs: number) => void;
+  readonly validateUpdate?: (next: KubeObject, old: KubeObject) => readonly FieldError[];
+  /** Replaces the strategy's warnings. */
+  readonly warnings?: (next: KubeObject, old: KubeObject) => readonly string[];
+  /** The fields that a write does not change, and for which it records no manager: `spec`, `metadata.labels`. */
+  readonly resetFields?: readonly string[];
+}
+
+/** Reads and writes the parent as an object of another kind: `/scale`. */
+export interface ViewSubresource extends Named {
+  readonly type: 'view';
+  readonly kind: SubresourceKind;
+  readonly view: View;
+  /** The columns of `kubectl get --subresource`. */
+  readonly columns: readonly Column[];
+  /** Validates the parent after a write. */
+  readonly validateUpdate?: (next: KubeObject, old: KubeObject) => readonly FieldError[];
+  /** The parent's field with the number of replicas. Default: `spec.replicas`. */
+  readonly replicasAt?: string;
+}
+
+/** Acts on a POST whose body is not stored: `/binding`, `/eviction`, `/token`. */
+export interface ActionSubresource extends Named {
+  readonly type: 'action';
+  readonly kind: SubresourceKind;
+  /** Checks the body and fills in its defaults, between mutating and validating admission. Errors: ApiError. */
+  readonly prepare?: (body: KubeObject, parent: KubeObject) => void;
+  /** Returns the answer. Errors: ApiError. */
+  readonly create: (body: KubeObject, parent: KubeObject, action: Action) => Promise<KubeObject>;
+}
+
+/** The request of an action, and its means. */
+export interface Action {
+  readonly context: RequestContext;
+  readonly dryRun: boolean;
+  readonly cluster: Cluster;
+  /** Stores what `change` returns for the current parent, without strategy and admission. Errors: ApiError. */
+  readonly changeParent: (change: (current: KubeObject) => KubeObject) => Promise<void>;
+}
+
+/** Passes the request to another server: `/exec`, `/log`, `/proxy`. */
+export interface ConnectSubresource extends Named {
+  readonly type: 'connect';
+  /** The options that admission sees. Absent for `/log`, which is an ordinary read. */
+  readonly kind?: SubresourceKind;
+  readonly connect: Connect;
+}
+
+/** An object seen as one of another kind. Neither function changes what it is given. */
+export interface View {
+  /** Called before `read` for a GET. Errors: ApiError for a parent that can only be written through the view. */
+  readonly checkReadable?: (parent: KubeObject) => void;
+  readonly read: (parent: KubeObject) => KubeObject;
+  readonly write: (parent: KubeObject, body: KubeObject) => KubeObject;
+}
+
+/** Reads an object for a subresource that needs others than its parent. Errors: ApiError 404. */
+export type ReadObject = (resource: ResourceName, namespace: string, name: string) => Promise<KubeObject>;
+
+interface ResourceName {
+  readonly group: string;
+  readonly version: string;
+  readonly plural: string;
+}
+
+/**
+ * The cluster, for a subresource that does more than change its parent (Eviction). It acts as the server itself.
+ * Errors: ApiError.
+ */
+export interface Cluster {
+  readonly read: ReadObject;
+  /** The objects of a namespace; none for a resource that is not served. */
+  readonly list: (resource: ResourceName, namespace: string) => Promise<readonly KubeObject[]>;
+  /** Reads, changes and writes until no other write comes between. `change` may throw. */
+  readonly update: (
+    resource: ResourceName,
+    object: KubeObject,
+    change: (current: KubeObject) => KubeObject,
+  ) => Promise<KubeObject>;
+  readonly delete: (resource: ResourceName, object: KubeObject, options: JsonObject) => Promise<void>;
+  /** As metadata has moments. */
+  readonly now: () => string;
+}
+
+/** The part of a request that goes on to another server. */
+export interface ConnectRequest {
+  readonly namespace: string;
+  /** As the path has it: a proxy's may say more than a name (`https:web:8443`). */
+  readonly name: string;
+  readonly query: URLSearchParams;
+  /** The rest of the path after the subresource, with its slash. */
+  readonly path: string;
+  readonly read: ReadObject;
+  /** Picks one of several servers that could answer. */
+  readonly random: Random;
+  /** The kinds of addresses at which kubelets are reached, best first; default: kube-apiserver's. */
+  readonly kubeletAddressTypes?: readonly string[] | undefined;
+}
+
+/** Where a request goes on to. */
+export interface Destination {
+  /** `kubelet`: with the credentials that kubelets ask for; its address is found in the Node. */
+  readonly server: 'kubelet' | 'workload';
+  readonly scheme: 'http' | 'https';
+  readonly host: string;
+  /** '': the scheme's. */
+  readonly port: string;
+  /** Path and query, as they are sent. */
+  readonly path: string;
+  /** The certificate of the other server is not looked at. */
+  readonly isInsecure?: boolean;
+  /**
+   * The client's own request goes on, with its headers: never to the API server's own machine, even if a host name
+   * leads there.
+   */
+  readonly isProxied?: boolean;
+}
+
+/** An answer that needs no other server. */
+export interface Written {
+  readonly text: string;
+}
+
+/** A subresource that another server answers: the kubelet (logs, exec …) or what runs in the cluster (proxy). */
+export interface Connect {
+  /**
+   * `stream`: both sides talk after an upgrade; `read`: a text is fetched; `proxy`: any request, with any method and
+   * path.
+   */
+  readonly type: 'stream' | 'read' | 'proxy';
+  /** Query parameters, as OpenAPI tells them. */
+  readonly parameters: Readonly<Record<string, 'string' | 'boolean' | 'integer'>>;
+  /** Undefined: there is nothing yet that could answer, and no fault in that. Errors: ApiError. */
+  readonly locate: (request: ConnectRequest) => Promise<Destination | Written | undefined>;
+}
