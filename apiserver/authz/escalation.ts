@@ -23,13 +23,20 @@ const FULL_AUTHORITY: readonly PolicyRule[] = [
  * registry/rbac, policybased storage.
  */
 export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): AdmissionPlugin {
+  // kube-apiserver compares the body before it fills in the server's fields, so a PUT without them counts as a change.
+  const incomplete = new WeakSet<KubeObject>();
   return {
     name: 'RBACEscalationCheck',
+    async mutate({ definition, object }: AdmissionRequest): Promise<void> {
+      if (definition.group !== GROUP || object === undefined) return;
+      if (!object.metadata?.uid || !object.metadata.creationTimestamp) incomplete.add(object);
+    },
     async validate(request: AdmissionRequest): Promise<void> {
       const { definition, object, operation } = request;
       if (definition.group !== GROUP || object === undefined || (operation !== 'CREATE' && operation !== 'UPDATE'))
         return;
-      if (request.context.user.groups.includes('system:masters') || onlyGarbageCollectionChanged(request)) return;
+      if (request.context.user.groups.includes('system:masters')) return;
+      if (!incomplete.has(object) && onlyGarbageCollectionChanged(request)) return;
       if (definition.plural.endsWith('bindings')) await checkBinding(request, object as RoleBinding);
       else await checkRole(request, object as ClusterRole);
     },

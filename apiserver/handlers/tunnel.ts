@@ -1,7 +1,8 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { Destination } from '../registry/definition.ts';
+import { internalError } from '../errors.ts';
+import type { Destination } from '../registry/subresource.ts';
 import { passedOn, sendOn } from './forward.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import type { Reply } from './reply.ts';
@@ -14,7 +15,12 @@ import type { ResourceCall } from './resource-call.ts';
  */
 export async function tunnel(call: ResourceCall, destination: Destination): Promise<Reply> {
   const answer = await sendOn(call, destination, upgradeHeaders(call.headers));
-  return 'socket' in answer ? joined(answer.response, answer) : passedOn(answer.response);
+  if ('socket' in answer) return joined(answer.response, answer);
+  const { statusCode = 0 } = answer.response;
+  if (statusCode >= 400) return passedOn(answer.response);
+  // A client that followed a node's redirect would run its command in a Pod of that node's choice.
+  answer.response.destroy();
+  throw internalError(`invalid upgrade response: status code ${statusCode}`);
 }
 
 /** The answer of a server that has agreed to an upgrade: from now on the client speaks with it. */

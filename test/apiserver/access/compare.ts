@@ -1,15 +1,18 @@
-/** `npm run compare -- access [--show N]`: runs the whole access matrix and prints what differs. See README.md. */
+/** `npm run compare -- access [--show N] [--step N]`: runs the access matrix and prints what differs. See README.md. */
 import { parseArgs } from 'node:util';
 import { KUBE_APISERVER } from '../../conformance/kube-apiserver/kit.ts';
 import { type Cell, describeCell, isHole, runMatrix } from './matrix.ts';
 
-const { values } = parseArgs({ allowPositionals: true, options: { show: { type: 'string', default: '3' } } });
+const { values } = parseArgs({
+  allowPositionals: true,
+  options: { show: { type: 'string', default: '3' }, step: { type: 'string', default: '1' } },
+});
 if (KUBE_APISERVER === undefined) {
   console.error('set KEELSON_TEST_KUBE_APISERVER to the path of a kube-apiserver');
   process.exit(2);
 }
 
-const cells = await runMatrix();
+const cells = await runMatrix(Number(values.step));
 const classes = new Map<string, Cell[]>();
 for (const cell of cells.filter(({ ours, real }) => ours !== real)) {
   const title = `${isHole(cell) ? 'ONLY KEELSON ALLOWS: ' : ''}${cell.ours} where the real server answers ${cell.real}`;

@@ -35,6 +35,9 @@ export async function runMatrix(step = 1): Promise<readonly Cell[]> {
     const [ours, real] = await startServers(cleanUp);
     const [ourTokens, realTokens] = await Promise.all([fill(ours), fill(real)]);
     const known = new Set((await discover(ours)).map(({ base, name }) => `${base}/${name}`));
+    // Before 1.36, nodes and the default roles may use only the Events of the core group.
+    const { minor } = await until<{ minor: string }>(real, { method: 'GET', path: '/version' }, TOKEN);
+    if (Number.parseInt(minor, 10) < 36) known.delete('apis/events.k8s.io/v1/events');
     const probes = probesOf((await discover(real)).filter(({ base, name }) => known.has(`${base}/${name}`)));
     const all = [...ourTokens.keys()].flatMap((user) => probes.map((probe) => ({ user, probe })));
     const waiting = all.filter((_, i) => i % step === 0).values();

@@ -12,14 +12,19 @@ export interface Served {
 }
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'];
+/** Go answers a bad escape with a body even to HEAD, which breaks the client's connection. */
+const methodsFor = (path: string): readonly string[] =>
+  path.includes('%zz') ? METHODS.filter((method) => method !== 'HEAD') : METHODS;
 const BY_NAME = 'fieldSelector=metadata.name%3Dx';
 /** Every odd form is tried on these resources and their subresources. The router is the same for the others. */
 const IN_DEPTH = /^(?:pods|nodes|namespaces|secrets|ships|seas)(?:\/|$)/;
 
 /** Returns every request of the matrix for one user. */
 export const probesOf = (served: readonly Served[]): readonly Probe[] => [
-  ...served.flatMap((one) => pathsOf(one).flatMap((path) => METHODS.map((method) => probe(method, path, one)))),
-  ...OTHER_PATHS.flatMap((path) => METHODS.map((method) => ({ method, path }))),
+  ...served.flatMap((one) =>
+    pathsOf(one).flatMap((path) => methodsFor(path).map((method) => probe(method, path, one))),
+  ),
+  ...OTHER_PATHS.flatMap((path) => methodsFor(path).map((method) => ({ method, path }))),
   ...HEADERS.flatMap((headers) => HEADER_PATHS.map((path) => ({ method: 'GET', path, headers }))),
 ];
 

@@ -55,6 +55,14 @@ describe('changes of roles', () => {
     it(`answers ${code} to ${JSON.stringify(change)} on ${role}`, async () =>
       assert.equal((await patch(role, change, AS_EDITOR)).code, code));
 
+  it('takes an unchanged role only as it was read', async () => {
+    const path = `${ROLES}/strong`;
+    const { body } = await server.send('GET', path);
+    assert.equal((await server.send('PUT', path, body, AS_EDITOR)).code, 200);
+    const { uid: _, creationTimestamp: __, ...metadata } = body.metadata;
+    assert.equal((await server.send('PUT', path, { ...body, metadata }, AS_EDITOR)).code, 403);
+  });
+
   it('takes `escalate` on one name only from the URL', async () => {
     assert.equal((await create('mine', { rules: SECRETS }, AS_EDITOR)).code, 403);
     const role = { metadata: { name: 'mine' }, rules: SECRETS };

@@ -27,6 +27,10 @@ async function startKubelet(): Promise<{ readonly server: Server; readonly port:
       socket.end('HTTP/1.1 403 Forbidden\r\ncontent-length: 2\r\n\r\nno');
       return;
     }
+    if (request.url?.includes('redirect') === true) {
+      socket.end('HTTP/1.1 302 Found\r\nlocation: /other\r\ncontent-length: 0\r\n\r\n');
+      return;
+    }
     const protocol = request.headers['x-stream-protocol-version'];
     socket.write(
       `HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: ${request.headers.upgrade}\r\nx-stream-protocol-version: ${protocol}\r\n\r\n`,
@@ -135,6 +139,11 @@ describe('requests that a kubelet answers', () => {
     // For logs it is asked, whatever address it has.
     assert.equal((await server.send('GET', `${PODS}/web/log`)).code, 200);
     assert.equal((await hostname('127.0.0.1')).code, 200);
+  });
+
+  it("do not pass on a kubelet's redirect", async () => {
+    const answer = await upgraded(server, `${PODS}/web/exec?command=redirect`, '');
+    assert.match(answer, /^HTTP\/1\.1 500 [\s\S]*invalid upgrade response: status code 302/);
   });
 
   it('are answered with the refusal of the kubelet', async () => {

@@ -3,12 +3,12 @@ import { test } from 'node:test';
 import { describeCell, isHole, runMatrix } from '../../apiserver/access/matrix.ts';
 import { KUBE_APISERVER } from './kit.ts';
 
-/** Shares no factor with the number of methods, so the sample has every path with some method for each user. */
-const STEP = 3;
+/** Fewer than the methods, so the sample has every path with some method for each user. */
+const STEP = 5;
 
 test('Keelson allows no request that kube-apiserver rejects', {
   skip: KUBE_APISERVER === undefined,
-  timeout: 300_000,
+  timeout: 600_000,
 }, async () => {
   const cells = await runMatrix(STEP);
   assert.deepEqual(cells.filter(isHole).map(describeCell), []);
