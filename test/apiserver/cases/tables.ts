@@ -42,6 +42,7 @@ import { persistentVolumeClaimCases } from './core/persistent-volume-claim.ts';
 import { podCases } from './core/pod.ts';
 import { podDetailCases } from './core/pod-details.ts';
 import { podLegacyCases } from './core/pod-legacy.ts';
+import { decodingCases } from './core/decoding.ts';
 import { podTemplateCases } from './core/pod-template.ts';
 import { replicationControllerCases } from './core/replication-controller.ts';
 import { resourceQuotaCases } from './core/resource-quota.ts';
@@ -141,6 +142,7 @@ export const TABLES: Readonly<Record<string, CaseTable>> = {
   'core/pod': podCases,
   'core/pod-details': podDetailCases,
   'core/pod-legacy': podLegacyCases,
+  'core/decoding': decodingCases,
   'core/pod-template': podTemplateCases,
   'core/replication-controller': replicationControllerCases,
   'core/resource-quota': resourceQuotaCases,
