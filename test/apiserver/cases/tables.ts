@@ -33,6 +33,7 @@ import { certificateSigningRequestCases, issuedCertificateCases } from './certif
 import { leaseCases } from './coordination/lease.ts';
 import { collectionCases, customCollectionCases } from './core/collections.ts';
 import { configMapCases } from './core/config-map.ts';
+import { decodingCases } from './core/decoding.ts';
 import { endpointsCases } from './core/endpoints.ts';
 import { limitRangeCases } from './core/limit-range.ts';
 import { namespaceCases } from './core/namespace.ts';
@@ -42,7 +43,6 @@ import { persistentVolumeClaimCases } from './core/persistent-volume-claim.ts';
 import { podCases } from './core/pod.ts';
 import { podDetailCases } from './core/pod-details.ts';
 import { podLegacyCases } from './core/pod-legacy.ts';
-import { decodingCases } from './core/decoding.ts';
 import { podTemplateCases } from './core/pod-template.ts';
 import { replicationControllerCases } from './core/replication-controller.ts';
 import { resourceQuotaCases } from './core/resource-quota.ts';

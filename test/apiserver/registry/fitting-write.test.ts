@@ -6,7 +6,11 @@ import { writeFitting } from '../../../apiserver/registry/fitting-write.ts';
 
 /** Writes an object whose managedFields exceed the store's limit, and resolves to the stored metadata. */
 async function write(isApplied: boolean): Promise<unknown> {
-  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', managedFields: [{ manager: 'm'.repeat(500) }] } };
+  const object = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'a', managedFields: [{ manager: 'm'.repeat(500) }] },
+  };
   const target = { definition: configMaps, namespace: 'default', name: 'a', subresource: '', options: { isApplied } };
   await writeFitting(target, object, async (bytes) => {
     if (bytes.length > 500) throw tooLarge('too large');
