@@ -28,8 +28,8 @@ export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
     story: 'fast failover: the evidence of one follower overrides the leader lease of the others',
     profile: 'failover',
     file: 'raft/leader-loss.js',
-    find: 'campaign(core, { transfer: false });',
-    replace: 'campaign(core, { transfer: true });',
+    find: 'core.setLeader(NO_MEMBER);',
+    replace: 'campaign(core, { transfer: true }); return;',
   }),
   planted('evidence-never-expires', {
     story: 'fast failover: links that fail one after the other add up to a quorum',
