@@ -69,6 +69,7 @@ function definitionOf(
       groupVersionKinds: [{ group, version: name, kind: names.kind }],
     },
     storageVersion: storageVersionOf(crd)?.name ?? '',
+    knownVersions: (crd.spec.versions ?? []).map((known) => known.name),
     convert: (object, toVersion) => {
       const apiVersion = `${group}/${toVersion}`;
       if (converter !== undefined && !isEmptyObject(object)) return convertRemotely(converter, object, apiVersion);

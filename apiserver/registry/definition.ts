@@ -124,6 +124,8 @@ export interface ResourceDefinition {
   readonly schema: Schema;
   /** The version objects are stored in; convert() is applied to and from it. */
   readonly storageVersion: string;
+  /** All versions that a custom resource's CRD names, served or not. */
+  readonly knownVersions?: readonly string[];
   /**
    * The group of the stored form when it is another one's (events.k8s.io is stored as core v1); convert() then looks at
    * the object's apiVersion.

@@ -31,15 +31,24 @@ const partial = new WeakSet<Buffer>();
  */
 export function servedBytes(storage: ResourceDefinition, value: Buffer, revision: number): Buffer {
   if (isCurrentForm(storage, value)) return spliceResourceVersion(value, revision);
-  const { object, unknown } = readStoredObject(storage, value);
-  const current = refresh(storage, toVersion(storage, object, apiVersionOf(storage)));
-  const served = spliceResourceVersion(encodeStored(current), revision);
+  const { object, unknown } = readInVersion(storage, storage, value);
+  const served = spliceResourceVersion(encodeStored(object), revision);
   if (unknown.length > 0) partial.add(served);
   return served;
 }
 
 /** Reports whether a result of `servedBytes` has all fields of the stored value, so that an update may start from it. */
 export const isComplete = (served: Buffer): boolean => !partial.has(served);
+
+function readInVersion(definition: ResourceDefinition, storage: ResourceDefinition, value: Buffer): StoredObject {
+  const { object: stored, unknown } = readStoredObject(storage, value);
+  const { group, knownVersions } = definition;
+  const isKnown = knownVersions?.some((version) => stored.apiVersion === `${group}/${version}`) ?? true;
+  const object = toVersion(definition, stored, apiVersionOf(definition));
+  // No schema says that the fields of a version which the CRD no longer names may go.
+  const pruned = isKnown ? [] : prune(object, definition.schema);
+  return { object: refresh(definition, object), unknown: pruned.length === 0 ? unknown : [...unknown, ...pruned] };
+}
 
 /** Brings an object of `definition`'s version up to its present schema. Mutates and returns. */
 function refresh(definition: ResourceDefinition, object: KubeObject): KubeObject {
@@ -68,10 +77,9 @@ export function decodeStored(
   storage: ResourceDefinition,
   { value, revision }: { readonly value: Buffer; readonly revision: number },
 ): StoredObject {
-  const { object: stored, unknown } = readStoredObject(storage, value);
-  const object = refresh(definition, toVersion(definition, stored, apiVersionOf(definition)));
-  metaOf(object).resourceVersion = String(revision);
-  return { object, unknown };
+  const stored = readInVersion(definition, storage, value);
+  metaOf(stored.object).resourceVersion = String(revision);
+  return stored;
 }
 
 /** The same for a caller that does not write the object back. */

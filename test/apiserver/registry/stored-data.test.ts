@@ -116,6 +116,16 @@ it('each version of a custom resource shows its own fields, also when the storag
   await soon('the new schema applies', async () => (await fieldsIn('v3')) === 'd' || undefined);
 });
 
+it('a custom object in a version that its CRD lacks is written back only if nothing is lost', async () => {
+  storeCrd('e.example', 'apiextensions.k8s.io/v1beta1', { validation: schema, preserveUnknownFields: false });
+  for (const [field, code] of Object.entries({ size: 200, weight: 422 })) {
+    const object = { apiVersion: 'e.example/v0', kind: 'Crate', metadata: { name: field }, [field]: 1 };
+    put(`/registry/e.example/crates/${field}`, object);
+    await until('/apis/e.example/v1/crates', 200);
+    assert.equal((await server.send('PATCH', `/apis/e.example/v1/crates/${field}`, LABEL, MERGE)).code, code);
+  }
+});
+
 describe('an object with a field that the server does not know', () => {
   const object = (name: string) => ({
     kind: 'ConfigMap',
