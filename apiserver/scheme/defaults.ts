@@ -1,23 +1,50 @@
+import { tooLarge } from '../errors.ts';
 import { copyNotes } from './empty-lists.ts';
+import { writeJson } from './exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject, ownOf, setOwn } from './json.ts';
+import { SCHEME_LIMITS } from './limits.ts';
 import { type Schema, shapeOf } from './schema.ts';
 
 /**
  * Fills absent properties that have a `default`, in place, from the outside in (a default object gets its own
  * defaults). A null that may not be null counts as absent when there is a default. Source: apiextensions
- * pkg/apiserver/schema/defaulting.
+ * pkg/apiserver/schema/defaulting. Errors: ApiError 413 if the defaults add too much.
  */
-export function applyDefaults(value: Json, lazy: Schema): void {
+export function applyDefaults(value: Json, schema: Schema): void {
+  fill(value, schema, { addedCharacters: 0 });
+}
+
+/** Counts what defaults have added: a large default in each item of a long list would exhaust the memory. */
+interface Growth {
+  addedCharacters: number;
+}
+
+const defaultSizes = new WeakMap<Schema, number>();
+
+function defaultOf(schema: Schema, growth: Growth): Json {
+  const value = schema.default ?? null;
+  let size = defaultSizes.get(schema);
+  if (size === undefined) defaultSizes.set(schema, (size = writeJson(value).length));
+  growth.addedCharacters += size + PROPERTY_CHARACTERS;
+  if (growth.addedCharacters > SCHEME_LIMITS.maxDefaultedCharacters)
+    throw tooLarge(`the defaults of the schema add more than ${SCHEME_LIMITS.maxDefaultedCharacters} characters`);
+  return copyJson(value);
+}
+
+/** An allowance for the name of each property that is added. */
+const PROPERTY_CHARACTERS = 16;
+
+function fill(value: Json, lazy: Schema, growth: Growth): void {
   if (!hasDefaults(lazy)) return;
   const schema = shapeOf(lazy);
   if (isArray(value)) {
     const items = schema.items;
     if (items === undefined) return;
     for (let i = 0; i < value.length; i++) {
-      if (value[i] === null && !mayBeNull(items) && items.default !== undefined) value[i] = copyJson(items.default);
-      applyDefaults(value[i] as Json, items);
+      if (value[i] === null && !mayBeNull(items) && items.default !== undefined) value[i] = defaultOf(items, growth);
+      fill(value[i] as Json, items, growth);
     }
-  } else if (isObject(value)) defaultProperties(value, schema);
+  } else if (isObject(value)) defaultProperties(value, schema, growth);
 }
 
 /** Whether a shape has a default, in itself or below. */
@@ -62,15 +89,15 @@ export function copyJson<T extends Json>(value: T): T {
   return copy as T;
 }
 
-function defaultProperties(object: JsonObject, schema: Schema): void {
+function defaultProperties(object: JsonObject, schema: Schema, growth: Growth): void {
   if (schema.properties !== undefined) {
     for (const [name, property] of defaultedProperties(schema)) {
       const value = ownOf(object, name);
       if (property.default !== undefined && (value === undefined || (value === null && !mayBeNull(property)))) {
-        setOwn(object, name, copyJson(property.default));
+        setOwn(object, name, defaultOf(property, growth));
       }
       const now = ownOf(object, name);
-      if (typeof now === 'object' && now !== null) applyDefaults(now, property);
+      if (typeof now === 'object' && now !== null) fill(now, property, growth);
     }
   }
   const additional = schema.additionalProperties;
@@ -78,9 +105,9 @@ function defaultProperties(object: JsonObject, schema: Schema): void {
   for (const name of Object.keys(object)) {
     if (schema.properties !== undefined && Object.hasOwn(schema.properties, name)) continue;
     if (object[name] === null && !mayBeNull(additional) && additional.default !== undefined) {
-      object[name] = copyJson(additional.default);
+      object[name] = defaultOf(additional, growth);
     }
-    applyDefaults(object[name] as Json, additional);
+    fill(object[name] as Json, additional, growth);
   }
 }
 

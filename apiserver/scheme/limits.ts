@@ -4,6 +4,8 @@ export const SCHEME_LIMITS = {
   maxDepth: 512,
   /** Characters of the scalars that aliases add to a YAML document; more is excessive aliasing (400). */
   maxAliasedCharacters: 8 * 1024 * 1024,
+  /** Characters that the defaults of a schema add to one object; more is rejected with 413. */
+  maxDefaultedCharacters: 16 * 1024 * 1024,
   /** Tokens of one YAML document, which cost about 30 times as much as those of JSON; more is rejected with 400. */
   maxYamlTokens: 1_000_000,
   /** Faults reported of one body; the rest is left out. */

@@ -73,8 +73,12 @@ function setScheduling(
   if (merged.length > 0) spec.tolerations = merged;
 }
 
+/** The search for covered tolerations is quadratic. A longer list keeps them, which does not affect scheduling. */
+const MAX_COMPARED_TOLERATIONS = 1000;
+
 /** Merges tolerations, without those that another one covers. Source: pkg/util/tolerations. */
 export function mergeTolerations(all: readonly Toleration[]): Toleration[] {
+  if (all.length > MAX_COMPARED_TOLERATIONS) return all.map((one) => ({ ...one }));
   const merged: Toleration[] = [];
   for (const [i, one] of all.entries()) {
     const isCovered =

@@ -343,3 +343,10 @@ test('patterns in RE2 syntax', () => {
   assert.equal(patternError('('), 'error parsing regexp: missing closing ): `(`');
   assert.match(patternError('a'.repeat(9000)) ?? '', /longer than/);
 });
+
+test('a large default in each item of a long list is rejected', () => {
+  const items: Schema = { type: 'object', properties: { text: { type: 'string', default: 'x'.repeat(100_000) } } };
+  const listOf = (length: number): JsonObject[] => Array.from({ length }, () => ({}));
+  applyDefaults(listOf(10), { type: 'array', items });
+  assert.throws(() => applyDefaults(listOf(100_000), { type: 'array', items }), { code: 413 });
+});
