@@ -54,7 +54,7 @@ function record(parts: RegistryParts, target: WriteTarget, next: KubeObject, old
     trackUpdate(kind, old, next, writer);
   } catch (error) {
     if (!(error instanceof ItemError)) throw error;
-    // A list whose items cannot be told apart has no owners. Validation judges it; the managers stay as they were.
-    setManagers(next, old === undefined ? [] : storedManagers(old));
+    // An object with list items that cannot be told apart has no managers. Validation decides whether it is stored.
+    setManagers(next, []);
   }
 }

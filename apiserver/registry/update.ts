@@ -159,7 +159,8 @@ async function writeChanged(
   checkPreconditions(definition, next, old, {
     revision: stored.revision,
     key: shownKey,
-    isPatch: options.context?.info.verb === 'patch',
+    // The uid of a Scale is a precondition even in a patch.
+    isPatch: options.context?.info.verb === 'patch' && target.subresource !== 'scale',
   });
   metaOf(next).resourceVersion = String(stored.revision);
   const undo = await prepareUpdate(parts, target, { next, old, claim });

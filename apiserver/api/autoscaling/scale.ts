@@ -4,7 +4,7 @@ import type { ViewSubresource } from '../../registry/subresource.ts';
 import { copyJson } from '../../scheme/defaults.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
 import { type ObjectMeta, objectMeta } from '../../scheme/meta-v1.ts';
-import { validateObjectMeta } from '../../scheme/metadata.ts';
+import { validateFinalizerNames, validateObjectMeta } from '../../scheme/metadata.ts';
 import { type Infer, int32, kind, message, type Shape, shape, text } from '../../scheme/shapes.ts';
 import { ageColumn, type ColumnOf, column } from '../columns.ts';
 import { nonNegative } from '../meta/rules.ts';
@@ -99,5 +99,6 @@ const withoutUndefined = (metadata: ObjectMeta): ObjectMeta =>
 
 const validateScale = ({ metadata, spec }: Scale): readonly FieldError[] => [
   ...validateObjectMeta(metadata as JsonObject, { namespaced: true }),
+  ...validateFinalizerNames(metadata),
   ...nonNegative(spec.replicas, 'spec.replicas'),
 ];

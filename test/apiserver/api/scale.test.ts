@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startWholeServer } from '../kit/server.ts';
 
-test('a Scale is shown with the replicas that are wanted and those that there are', async () => {
+test('a Scale shows the desired and the current replicas, and its metadata is checked', async () => {
   const server = await startWholeServer();
   const path = '/apis/apps/v1/namespaces/default/deployments';
   const labels = { app: 'web' };
@@ -17,6 +17,10 @@ test('a Scale is shown with the replicas that are wanted and those that there ar
       ['Name: string', 'Desired: integer', 'Available: integer', 'Age: string'],
     );
     assert.deepEqual(body.rows[0].cells.slice(0, 3), ['web', 3, 0]);
+    const patch = (metadata: object) =>
+      server.send('PATCH', `${path}/web/scale`, { metadata }, { 'content-type': 'application/merge-patch+json' });
+    assert.equal((await patch({ uid: 'other' })).code, 409);
+    assert.equal((await patch({ finalizers: ['plain'] })).code, 422);
   } finally {
     await server.close();
   }
