@@ -2,6 +2,8 @@ import type { Registry } from 'prom-client';
 import type { ServerSettings } from './composition/options.ts';
 import { buildServerCore, type ServerCore } from './composition/server-core.ts';
 import type { Presence } from './controllers/leadership.ts';
+import type { ApiRequest } from './handlers/api-request.ts';
+import type { Reply } from './handlers/reply.ts';
 import { serveApi } from './http/serve.ts';
 import type { ServingTls } from './http/serving-tls.ts';
 
@@ -13,6 +15,11 @@ export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem'> {
   readonly tls: ServingTls & { readonly clientCa: string };
   /** Lets a standby take over the controllers as soon as their server exits. Absent: it waits for the lease. */
   readonly presence?: (port: number) => Presence;
+  /**
+   * Serves paths outside the Kubernetes API on the same port, with their own authentication. Returns undefined for all
+   * other requests, and never rejects.
+   */
+  readonly ownRoutes?: (request: ApiRequest) => Promise<Reply> | undefined;
   /** Adds the metrics of the process. Absent: /metrics has none. */
   readonly collectProcess?: (metrics: Registry) => void;
 }
@@ -41,11 +48,11 @@ export interface ApiServer {
  * kin.
  */
 export async function startApiServer(options: ApiServerOptions): Promise<ApiServer> {
-  const { bindAddress, port, tls, logger } = options;
+  const { bindAddress, port, tls, logger, ownRoutes } = options;
   const core = buildServerCore({ ...options, clientCaPem: tls.clientCa });
   options.collectProcess?.(core.metrics);
   const socket = await serveApi({
-    handler: core.handle,
+    handler: ownRoutes === undefined ? core.handle : (request) => ownRoutes(request) ?? core.handle(request),
     host: bindAddress,
     port,
     tls,

@@ -32,7 +32,8 @@ export const createFrontProxy = (nowMs: number = Date.now()): FrontProxy => fron
 
 const newCa = (nowMs: number): KeyPair => createCa('keelson-front-proxy-ca', nowMs);
 
-function frontProxyOf(ca: KeyPair): FrontProxy {
+/** Returns the front proxy of an existing CA. */
+export function frontProxyOf(ca: KeyPair): FrontProxy {
   let made: { readonly pair: KeyPair; readonly renewAtMs: number } | undefined;
   const client = (atMs: number = Date.now()): KeyPair => {
     if (made === undefined || atMs > made.renewAtMs) {

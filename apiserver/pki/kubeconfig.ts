@@ -4,7 +4,13 @@ import { keptKubeconfig } from './kept-kubeconfig.ts';
 import { writePrivate } from './store.ts';
 
 /** A kubeconfig with one cluster and one user, everything inside it. `caPem` undefined: plain http. */
-export function kubeconfig(server: string, caPem: string | undefined, client: KeyPair | undefined): string {
+export function kubeconfig(
+  server: string,
+  caPem: string | undefined,
+  client: KeyPair | undefined,
+  userName = 'kubernetes-admin',
+): string {
+  const name = /^[a-z]+(?:-[a-z]+)+$/.test(userName) ? userName : JSON.stringify(userName);
   const base64 = (text: string): string => Buffer.from(text, 'utf8').toString('base64');
   const ca = caPem === undefined ? '' : `\n      certificate-authority-data: ${base64(caPem)}`;
   const user =
@@ -21,13 +27,13 @@ clusters:
     cluster:
       server: ${server}${ca}
 users:
-  - name: kubernetes-admin
+  - name: ${name}
     user:${user}
 contexts:
   - name: keelson
     context:
       cluster: keelson
-      user: kubernetes-admin
+      user: ${name}
 current-context: keelson
 `;
 }

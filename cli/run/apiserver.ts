@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { formatIp } from '../../apiserver/api/meta/ip.ts';
 import { signingKey, type VerifyingKey, verifyingKey } from '../../apiserver/authn/token-keys.ts';
 import type { ServingTls } from '../../apiserver/http/serving-tls.ts';
 import { type KeyPair, LEAF_VALIDITY_MS } from '../../apiserver/pki/certificate.ts';
@@ -10,7 +11,7 @@ import { ensureFrontProxy, FRONT_PROXY_CLIENT, type FrontProxy } from '../../api
 import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import { rootCaOf } from '../../apiserver/pki/root-ca.ts';
 import { ensurePki, type Pki, servingCertificate } from '../../apiserver/pki/store.ts';
-import { type ApiServer, startApiServer } from '../../apiserver/server.ts';
+import { type ApiServer, type ApiServerOptions, startApiServer } from '../../apiserver/server.ts';
 import { type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../client/kv-client.ts';
@@ -21,6 +22,7 @@ import type { Logger } from '../log.ts';
 import { UsageError } from '../usage-error.ts';
 import { openAudit } from './audit.ts';
 import { warnOfDates } from './certificate-dates.ts';
+import { compareCredentials, credentialsOf } from './compare-credentials.ts';
 import { machineClock, machineRandom } from './machine.ts';
 import { presenceOf } from './presence.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
@@ -36,6 +38,7 @@ export interface RunOptions {
   readonly random?: Random;
   /** Those in --cert-dir unless given. */
   readonly keys?: ClusterKeys;
+  readonly ownRoutes?: ApiServerOptions['ownRoutes'];
 }
 
 /** The certificates and keys that no flag gives. */
@@ -59,6 +62,7 @@ export async function runApiServer(
     storeClock = machineClock,
     random = machineRandom,
     keys: given,
+    ownRoutes,
   }: RunOptions = {},
 ): Promise<ApiServer> {
   const keys = given ?? (await keysIn(settings.certDir));
@@ -79,9 +83,11 @@ export async function runApiServer(
     );
   const encryption = encryptionOf(settings, logger);
   const signing = settings.serviceAccountSigningKey ?? pki.serviceAccountKeyPem;
+  const verifying = verifyingKeys(settings, signing);
   const audit = settings.audit === undefined ? {} : { audit: await openAudit(settings.audit, logger) };
   const server = await startApiServer({
     ...audit,
+    ...(ownRoutes === undefined ? {} : { ownRoutes }),
     clock,
     storeClock,
     random,
@@ -105,7 +111,7 @@ export async function runApiServer(
     ...(settings.tokenFile === undefined ? {} : { tokenFile: settings.tokenFile }),
     serviceAccounts: {
       signing: keyOf(signing, signingKey, '--service-account-signing-key-file'),
-      verifying: verifyingKeys(settings, signing),
+      verifying,
       issuers: settings.issuers,
       apiAudiences: settings.apiAudiences,
       maxTokenSeconds: settings.maxTokenSeconds,
@@ -128,6 +134,15 @@ export async function runApiServer(
   });
   await announce(settings, pki, server, logger);
   const stop = reread(tls, (changed) => server.useTls(changed), { logger, what: 'serving certificate and client CA' });
+  // Servers that are given their keys share them by construction.
+  const stopComparing =
+    given === undefined
+      ? compareCredentials(await kv, {
+          storePrefix: settings.storePrefix,
+          own: () => credentialsOf(`${hostname()} (${server.url})`, { clientCaPem: tls().clientCa, verifying }),
+          logger,
+        })
+      : undefined;
   const stopAuthorizers =
     settings.rereadAuthorization === undefined
       ? undefined
@@ -142,6 +157,7 @@ export async function runApiServer(
     ...server,
     close: () => {
       stop();
+      stopComparing?.();
       stopIssuers?.();
       stopAuthorizers?.();
       encryption.stop();
@@ -209,7 +225,7 @@ function servingTls(settings: ApiServerSettings, pki: Pki): () => ServingTls & {
   let made: { readonly pair: KeyPair; readonly renewAtMs: number } | undefined;
   const own = (): KeyPair => {
     if (made === undefined || Date.now() > made.renewAtMs) {
-      const pair = servingCertificate(pki, [...settings.hosts, ...ownAddress(settings)]);
+      const pair = servingCertificate(pki, servingHosts(settings));
       made = { pair, renewAtMs: Date.now() + 0.9 * LEAF_VALIDITY_MS };
     }
     return made.pair;
@@ -241,8 +257,11 @@ function servingFromCertDir({ certDir }: ApiServerSettings): KeyPair | undefined
   return Date.parse(new X509Certificate(certificatePem).validTo) > Date.now() ? { certificatePem, keyPem } : undefined;
 }
 
-const ownAddress = ({ bindAddress }: ApiServerSettings): readonly string[] =>
-  bindAddress === '0.0.0.0' || bindAddress === '::' ? [] : [bindAddress];
+/** Returns the names and addresses of this server, including those of the Service `kubernetes`, which Pods use. */
+export function servingHosts({ hosts, bindAddress, serviceNetwork }: ApiServerSettings): readonly string[] {
+  const bound = bindAddress === '0.0.0.0' || bindAddress === '::' ? [] : [bindAddress];
+  return [...hosts, ...bound, ...serviceNetwork.ranges.map(({ family, first }) => formatIp(family, first + 1n))];
+}
 
 /** Keys of the flag; the signing key's own public half is always among them. */
 function verifyingKeys(settings: ApiServerSettings, signing: string): readonly VerifyingKey[] {

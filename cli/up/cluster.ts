@@ -4,6 +4,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import { ensurePki, type Pki } from '../../apiserver/pki/store.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
+import { readPair } from '../certs/leaves.ts';
+import { keepRenewed } from '../certs/renewal.ts';
 import { browserGuardFlags } from '../flags/exposure.ts';
 import { variableOf } from '../flags/member-sources.ts';
 import { UsageError } from '../usage-error.ts';
@@ -12,7 +14,7 @@ import { type Endpoints, writeEndpoints } from './endpoints.ts';
 import { UP_LIMITS } from './limits.ts';
 import type { ClusterPlan, PlannedMember } from './plan.ts';
 import { untilReady } from './ready.ts';
-import type { StorePki } from './store-pki.ts';
+import { localLeaves, type StorePki } from './store-pki.ts';
 
 export interface LocalClusterOptions {
   readonly dataDir: string;
@@ -43,6 +45,7 @@ export class LocalCluster {
   readonly #refused: Promise<never>;
   #refuse: (error: Error) => void = () => {};
   #writing: Promise<void> = Promise.resolve();
+  #stopRenewing: (() => Promise<void>) | undefined;
 
   constructor(options: LocalClusterOptions) {
     this.#options = options;
@@ -86,6 +89,7 @@ export class LocalCluster {
     ]);
     this.#ids = ids;
     await this.#writeKubeconfig(await pki);
+    this.#stopRenewing = this.#keepRenewed(await pki);
     this.#isReady = true;
     await this.#write();
   }
@@ -93,6 +97,7 @@ export class LocalCluster {
   /** API servers first, so that they find their store to the end. */
   async stop(): Promise<void> {
     this.#isReady = false;
+    await this.#stopRenewing?.();
     await this.#writing;
     await Promise.all(this.#apiServers.map((child) => child.stop()));
     await Promise.all(this.#members.map((child) => child.stop()));
@@ -219,6 +224,18 @@ export class LocalCluster {
     } finally {
       await kv.close();
     }
+  }
+
+  /** Members and API servers read the renewed files by themselves. */
+  #keepRenewed(pki: Pki): () => Promise<void> {
+    const { dataDir, plan, say } = this.#options;
+    return keepRenewed(localLeaves(dataDir, plan.host), {
+      onRenewed: async (leaves) => {
+        await this.#writeKubeconfig({ ...pki, admin: await readPair(join(dataDir, 'pki', 'admin')) });
+        say(`renewed ${leaves.map(({ path }) => `${path}.crt`).join(', ')}`);
+      },
+      onError: (error) => say(`cannot renew certificates: ${String(error)}`),
+    });
   }
 
   async #writeKubeconfig({ ca, admin }: Pki): Promise<void> {

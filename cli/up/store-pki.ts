@@ -1,14 +1,9 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import {
-  createCa,
-  issueClient,
-  issueServing,
-  type KeyPair,
-  LEAF_VALIDITY_MS,
-} from '../../apiserver/pki/certificate.ts';
-import { writePrivate } from '../../apiserver/pki/store.ts';
+import { createCa, LEAF_VALIDITY_MS } from '../../apiserver/pki/certificate.ts';
+import { ADMIN } from '../../apiserver/pki/store.ts';
+import { ensureLeaves, type Leaf, readPair, writePair } from '../certs/leaves.ts';
 
 /** Certificates between API servers and the store, as files. */
 export interface StorePki {
@@ -23,19 +18,15 @@ export interface StorePki {
 }
 
 /**
- * The store's own PKI in `directory`, made or renewed where need be. Its CA is another than the API servers': a
- * certificate of Kubernetes must not prove a name in the store. One process at a time.
+ * Creates or renews the store's PKI in `directory`. Its CA is separate from the API servers', so that no certificate of
+ * Kubernetes opens the store. Only one process may call it at a time.
  */
 export async function ensureStorePki(directory: string, host: string, nowMs: number = Date.now()): Promise<StorePki> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  const ca = await ensurePair(join(directory, 'ca'), nowMs, () => createCa('keelson-store-ca', nowMs));
-  const hosts = [...new Set(['127.0.0.1', '::1', 'localhost', host])];
-  await Promise.all([
-    ensurePair(join(directory, 'server'), nowMs, () =>
-      issueServing(ca, { commonName: 'keelson-member' }, hosts, nowMs),
-    ),
-    ensurePair(join(directory, 'root'), nowMs, () => issueClient(ca, { commonName: 'root' }, nowMs)),
-  ]);
+  const ca = await readPair(join(directory, 'ca')).catch(() => undefined);
+  const leftMs = ca === undefined ? 0 : Date.parse(new X509Certificate(ca.certificatePem).validTo) - nowMs;
+  if (leftMs <= LEAF_VALIDITY_MS / 10) await writePair(join(directory, 'ca'), createCa('keelson-store-ca', nowMs));
+  await ensureLeaves(storeLeaves(directory, host), { nowMs });
   const files = (name: string): StorePki['root'] => ({
     cert: join(directory, `${name}.crt`),
     key: join(directory, `${name}.key`),
@@ -43,18 +34,17 @@ export async function ensureStorePki(directory: string, host: string, nowMs: num
   return { ca: join(directory, 'ca.crt'), server: files('server'), root: files('root') };
 }
 
-/** The pair that lies at `path`, or a new one when there is none or it ends soon. The certificate is written last. */
-async function ensurePair(path: string, nowMs: number, make: () => KeyPair): Promise<KeyPair> {
-  const [certificatePem, keyPem] = await Promise.all(
-    [`${path}.crt`, `${path}.key`].map((file) => readFile(file, 'utf8').catch(() => '')),
-  );
-  if (certificatePem && keyPem && leftMs(certificatePem, nowMs) > LEAF_VALIDITY_MS / 10)
-    return { certificatePem, keyPem };
-  const pair = make();
-  await writePrivate(`${path}.key`, pair.keyPem);
-  await writePrivate(`${path}.crt`, pair.certificatePem);
-  return pair;
+/** Returns the certificates that a local cluster keeps on disk. */
+export function localLeaves(dataDir: string, host: string): readonly Leaf[] {
+  const admin = { path: join(dataDir, 'pki', 'admin'), caPath: join(dataDir, 'pki', 'ca'), subject: ADMIN };
+  return [admin, ...storeLeaves(join(dataDir, 'store-pki'), host)];
 }
 
-const leftMs = (certificatePem: string, nowMs: number): number =>
-  Date.parse(new X509Certificate(certificatePem).validTo) - nowMs;
+function storeLeaves(directory: string, host: string): readonly Leaf[] {
+  const caPath = join(directory, 'ca');
+  const hosts = [...new Set(['127.0.0.1', '::1', 'localhost', host])];
+  return [
+    { path: join(directory, 'server'), caPath, subject: { commonName: 'keelson-member' }, hosts },
+    { path: join(directory, 'root'), caPath, subject: { commonName: 'root' } },
+  ];
+}
