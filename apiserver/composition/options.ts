@@ -10,6 +10,7 @@ import type { AuditSettings } from '../audit/audit-log.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Extension } from '../client/api-client.ts';
+import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
 import type { KeyPair } from '../pki/certificate.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
@@ -80,6 +81,8 @@ export interface ServerSettings {
   readonly maxWrites: number;
   /** Default: on. */
   readonly priorityAndFairness?: boolean;
+  /** Headers that are removed from requests to other servers. Default: those of `requestHeaders`. */
+  readonly identityHeaders?: IdentityHeaders;
   /** Containers may be privileged. Default: true. */
   readonly allowPrivileged?: boolean;
   /** Versions that are served besides the usual ones, and those that are not. */

@@ -70,7 +70,7 @@ export function buildRequestHandler(
     ...(audit === undefined ? {} : { audit }),
     authenticator,
     audiences: serviceAccounts.apiAudiences,
-    identityHeaders: requestHeaders,
+    identityHeaders: settings.identityHeaders ?? requestHeaders,
     frontProxyUser: trustsFrontProxies && requestHeaders ? frontProxyUser(requestHeaders) : undefined,
     authorizer,
     limit,

@@ -1,4 +1,5 @@
 import type { RequestHeaders } from '../../apiserver/authn/front-proxy.ts';
+import type { IdentityHeaders } from '../../apiserver/handlers/forwarded-headers.ts';
 import type { KeyPair } from '../../apiserver/pki/certificate.ts';
 import { certificatesOf, checkKeyPair, privateKeyOf } from '../../apiserver/pki/pem.ts';
 import { UsageError } from '../usage-error.ts';
@@ -7,6 +8,8 @@ import type { Flag, FlagReader } from './flag.ts';
 
 /** The proxy in front of this server, and this server as the proxy in front of aggregated ones. */
 export interface FrontProxySettings {
+  /** Clients' own copies of these are never passed on, even if no proxy is trusted. */
+  readonly identityHeaders: IdentityHeaders;
   /** Undefined: no proxy is believed. */
   readonly requestHeaders?: RequestHeaders;
   /** Undefined: a certificate is made. */
@@ -54,6 +57,7 @@ export function frontProxySettings(flags: FlagReader): FrontProxySettings {
   if ((cert === '') !== (key === ''))
     throw new UsageError('--proxy-client-cert-file and --proxy-client-key-file go together');
   return {
+    identityHeaders: identityHeaders(flags),
     ...(ca === '' ? {} : { requestHeaders: requestHeaders(flags, ca) }),
     ...(cert === '' ? {} : { proxyClient: pairOf(cert, key) }),
   };
@@ -64,6 +68,12 @@ function requestHeaders(flags: FlagReader, ca: string): RequestHeaders {
   return {
     clientCaPem: certificatesOf(readPem(ca, flag), ca, flag),
     allowedNames: flags.list('requestheader-allowed-names'),
+    ...identityHeaders(flags),
+  };
+}
+
+function identityHeaders(flags: FlagReader): IdentityHeaders {
+  return {
     usernameHeaders: flags.list('requestheader-username-headers'),
     uidHeaders: flags.list('requestheader-uid-headers'),
     groupHeaders: flags.list('requestheader-group-headers'),

@@ -208,8 +208,12 @@ describe('an API server', () => {
         'enable-admission-plugins': 'NodeRestriction',
       }),
     );
-    assert.deepEqual(settings.idle, ['allow-privileged']);
+    assert.deepEqual(settings.idle, []);
     assert.deepEqual(settings.authorizationModes, ['Node', 'RBAC']);
+  });
+  it('knows the identity headers also without a CA of front proxies', () => {
+    const { frontProxy } = apiServerSettings(given({ 'requestheader-group-headers': 'X-Teams' }));
+    assert.deepEqual([frontProxy.identityHeaders.groupHeaders, frontProxy.requestHeaders], [['X-Teams'], undefined]);
   });
   const csv = file('tokens.csv', 'a,b\n');
   const rows: readonly (readonly [Readonly<Record<string, string>>, RegExp])[] = [
@@ -217,6 +221,10 @@ describe('an API server', () => {
     [{ 'bind-address': 'localhost' }, /must be an IP address/],
     [{ 'authorization-mode': 'RBCA' }, /"RBCA" is not a valid mode \(Did you mean RBAC\?\)$/],
     [{ 'authorization-mode': 'node,rbac' }, /"node" is not a valid mode \(Did you mean Node\?\)$/],
+    [
+      { 'feature-gates': 'A=true,ConstrainedImpersonation=false' },
+      /ConstrainedImpersonation=false would restrict access/,
+    ],
     [{ 'authorization-mode': 'xyz' }, /"xyz" is not a valid mode$/],
     [{ 'authorization-mode': 'Webhook' }, /the mode Webhook needs --authorization-webhook-config-file/],
     [{ 'authorization-webhook-config-file': 'x' }, /cannot specify --authorization-webhook-config-file without mode/],

@@ -134,7 +134,7 @@ it('--help has examples and --version is a version', async () => {
 
 it('--help names flags without effect in a paragraph of their own, and no flag without saying what it does', async () => {
   const { out } = await keelson(['apiserver', '--help']);
-  assert.match(out, /without effect here:\n(?: {2}--.*\n)*.*--allow-privileged/);
+  assert.match(out, /without effect here:\n(?: {2}--.*\n)*.*--profiling/);
   const [list = ''] = out.split('Accepted so that');
   assert.doesNotMatch(list, /^ {2}--.*\n(?! {6})/m, 'a flag in the list has a line that explains it');
   assert.doesNotMatch(out, /preset/);

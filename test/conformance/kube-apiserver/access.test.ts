@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { TOKEN_USERS } from '../../apiserver/access/fixtures.ts';
 import { describeCell, isHole, runMatrix } from '../../apiserver/access/matrix.ts';
 import { KUBE_APISERVER } from './kit.ts';
 
@@ -14,5 +15,5 @@ test('Keelson allows no request that kube-apiserver rejects', {
   assert.deepEqual(cells.filter(isHole).map(describeCell), []);
   // A matrix in which everything is denied would prove nothing.
   const served = new Set(cells.filter(({ ours, real }) => ours < 300 && real < 300).map(({ user }) => user));
-  assert.equal(served.size, 7);
+  for (const user of [...Object.keys(TOKEN_USERS), 'service-account']) assert.ok(served.has(user), user);
 });
