@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { runCommandLine } from './command-line.ts';
 import { apiServerCommand } from './commands/apiserver.ts';
+import { backupCommand } from './commands/backup.ts';
 import { checkStoreCommand } from './commands/check-store.ts';
 import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
@@ -36,6 +37,7 @@ Examples:
     consoleCommand(exit),
     statusCommand(),
     snapshotCommand(),
+    backupCommand(exit),
     clusterCommand(),
     checkStoreCommand(exit),
     completionCommand(() => program),

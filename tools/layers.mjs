@@ -31,7 +31,7 @@ const MAY_IMPORT = {
   watch: ['base', 'proto'],
   client: ['base', 'proto', 'http2'],
   member: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client'],
-  backup: ['base', 'io', 'proto', 'raft', 'storage', 'member'],
+  backup: ['base', 'io', 'proto', 'raft', 'storage', 'client', 'member'],
   rpc: ['base', 'io', 'proto', 'http2', 'websocket', 'client'],
   apiserver: ['base', 'io', 'proto', 'http2', 'websocket', 'client'],
   workloads: ['base', 'io', 'apiserver'],

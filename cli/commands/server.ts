@@ -4,6 +4,7 @@ import { addFlags } from '../flags/add-flags.ts';
 import { APISERVER_FLAGS, PREFIX_FLAG } from '../flags/apiserver-flags.ts';
 import { grouped } from '../flags/apiserver-groups.ts';
 import type { ApiServerSettings } from '../flags/apiserver-options.ts';
+import { withCertificates } from '../flags/backup-options.ts';
 import { type Flag, type Given, isForCompatibility } from '../flags/flag.ts';
 import { MEMBER_FLAGS, MEMBER_SECTIONS } from '../flags/member-flags.ts';
 import { guardedMemberOptions } from '../flags/member-options.ts';
@@ -48,7 +49,8 @@ Examples:
     // This member shares its thread with the API server, so it polls only when it is told to.
     const busyPollMs = sources.settings.has('busy-poll') ? options.busyPollMs : 0;
     // While the member waits for its disk, the rest is loaded, and the API server's keys are made.
-    const starting = runMember({ ...options, busyPollMs }, logger);
+    const certificates = { layout: 'server', path: settings.certDir } as const;
+    const starting = runMember(withCertificates({ ...options, busyPollMs }, certificates), logger);
     const kv = starting.then((member) => member.kv);
     kv.catch(() => undefined); // told by `starting`
     const serving = startApiServerOn(kv, settings, logger);

@@ -8,6 +8,8 @@ import { MAX_NODES } from '../../workloads/nodes/limits.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { APISERVER_FLAGS } from '../flags/apiserver-flags.ts';
 import { grouped } from '../flags/apiserver-groups.ts';
+import { ARCHIVE_FLAGS } from '../flags/backup-flags.ts';
+import { archiveSettings } from '../flags/backup-options.ts';
 import { isLoopback } from '../flags/exposure.ts';
 import { type Flag, FlagReader, type Given } from '../flags/flag.ts';
 import { GRPC_TRANSPORT_FLAG, grpcTransportOf } from '../flags/grpc-transport.ts';
@@ -50,6 +52,7 @@ const UP_FLAGS: readonly Flag[] = [
     help: `its port; 0 picks a free one (default: ${CONSOLE_PORT}, a free one with --port 0)`,
   },
   GRPC_TRANSPORT_FLAG,
+  ...ARCHIVE_FLAGS,
   { name: 'log-level', value: 'LEVEL', help: 'of the files in DIR/logs', default: 'info' },
 ];
 
@@ -90,6 +93,8 @@ async function up(given: Given): Promise<NodeJS.Signals> {
   await checkPassed(given);
   logLevelOf(flags.text('log-level'));
   const memberArgs = flags.has('grpc-transport') ? [`--grpc-transport=${grpcTransportOf(flags)}`] : [];
+  archiveSettings(flags, process.env); // a mistake is reported once, before anything is written
+  for (const { name } of ARCHIVE_FLAGS) if (flags.has(name)) memberArgs.push(`--${name}=${flags.text(name)}`);
   const dataDir = flags.directory('data-dir');
   const { planCluster, checkMembers, savePlan, assertPortsFree, keptSettings } = await import('../up/plan.ts');
   const members = flags.has('members') ? flags.integer('members', 1) : undefined;

@@ -1,4 +1,5 @@
 import { POLLING_LIMITS } from '../../io/node/polling.ts';
+import { ARCHIVE_FLAGS } from './backup-flags.ts';
 import type { Flag } from './flag.ts';
 import { GRPC_TRANSPORT_FLAG } from './grpc-transport.ts';
 import { FLAGS_WITHOUT_EFFECT, RENAMED } from './member-flags-without-effect.ts';
@@ -129,6 +130,7 @@ export const MEMBER_SECTIONS: readonly FlagSection[] = [
       count('bcrypt-cost', 'work of hashing a password, from 4 to 31', '10'),
     ],
   },
+  { title: 'Continuous backup', flags: ARCHIVE_FLAGS },
   {
     title: 'Monitoring',
     flags: [

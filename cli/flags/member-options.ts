@@ -9,6 +9,7 @@ import type { AutoCompaction } from '../../member/upkeep/auto-compactor.ts';
 import type { ConnectionOptions, TransportName } from '../../rpc/connection-options.ts';
 import { UsageError } from '../usage-error.ts';
 import { authOptions } from './auth-options.ts';
+import { type ArchiveSettings, archiveSettings } from './backup-options.ts';
 import { browserGuardFlags, exposureNotices } from './exposure.ts';
 import { enabledFeatureGates, SERVED_GATES } from './feature-gates.ts';
 import { FlagReader, type Given, urlFault, withoutSlash } from './flag.ts';
@@ -35,6 +36,7 @@ export interface MemberOptions {
   readonly trustsCertificates: boolean;
   readonly peerTls: TlsChoice | undefined;
   readonly log: LogOptions;
+  readonly backup: ArchiveSettings | undefined;
   /** How long the member's thread polls for a message that is about to come; 0: never. */
   readonly busyPollMs: number;
   /** Unsafe: nothing waits for the disk. */
@@ -71,6 +73,7 @@ export function memberOptions(settings: Given): MemberOptions {
     trustsCertificates: flags.bool('client-cert-auth'),
     peerTls: peerTls(flags, [...urls.peer, ...urls.advertisePeer]),
     log: logOptions(flags),
+    backup: archiveSettings(flags, process.env),
     busyPollMs: busyPollMs(flags),
     withoutFsync: flags.bool('unsafe-no-fsync'),
     notices: [...noticesOf(flags, apiUrls), ...exposureNotices(flags, { client: apiUrls, peer: urls.peer })],

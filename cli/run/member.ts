@@ -63,6 +63,8 @@ export async function runMember(
   });
   const logFact = factLog(logger);
   const polling = pollingOfThisThread(options.busyPollMs);
+  // Loaded first, so that the archiver sees the first entry that the member applies.
+  const backup = options.backup && { settings: options.backup, ...(await import('../backup/archiver.ts')) };
   const member = await startIt(options, {
     clock: nodeClock,
     random: nodeRandom,
@@ -88,6 +90,7 @@ export async function runMember(
     expectMessage: () => polling.expect(),
     ...io,
   });
+  const archiver = backup?.startArchiver(member, backup.settings, { registry, logger });
   const kv = localClient(member);
   exportMemberMetrics(registry, member);
   exportPollingMetric(registry, polling);
@@ -100,10 +103,11 @@ export async function runMember(
       clientUrls: server.urls,
       ready: published,
       ended: member.ended.then(endingOf),
-      close: () => closeAll(server, kv, member),
+      close: () => closeAll(server, kv, member).finally(() => archiver?.close()),
     };
   } catch (error) {
     await member.stop();
+    await archiver?.close();
     throw error;
   }
 }

@@ -20,7 +20,7 @@ import type { ImportSettings, RestoreSettings } from '../flags/snapshot-options.
  * Makes a member's data directory from a snapshot file. Errors: EtcdFileError, naming the file; StoreError; DiskError.
  */
 export function restoreSnapshot(path: string, settings: RestoreSettings): Promise<Imported> {
-  return inFile(path, restoreEtcdFile(configOf(settings), io(), { path, ...settings }));
+  return inFile(path, restoreEtcdFile(restoreConfig(settings), restoreIo(), { path, ...settings }));
 }
 
 /** Makes a member's data directory from that of an etcd that has stopped. Errors: as restoreSnapshot. */
@@ -33,10 +33,16 @@ export async function importSnapshot(settings: ImportSettings): Promise<Imported
       `${from} is in use by etcd (process ${owner}): stop it first. Nothing was written`,
     );
   const walDir = fromWalDir === undefined ? {} : { walDir: fromWalDir };
-  return importEtcdDirectory(configOf(settings), io(), { dataDir: from, ...walDir, bumpRevision, dropAuth });
+  return importEtcdDirectory(restoreConfig(settings), restoreIo(), {
+    dataDir: from,
+    ...walDir,
+    bumpRevision,
+    dropAuth,
+  });
 }
 
-function configOf(settings: RestoreSettings): MemberConfig {
+/** Returns the configuration of the member that a restore founds. */
+export function restoreConfig(settings: RestoreSettings): MemberConfig {
   const { name, dataDir, advertisePeerUrls, initialCluster, initialClusterToken } = settings;
   return {
     name,
@@ -51,7 +57,7 @@ function configOf(settings: RestoreSettings): MemberConfig {
   };
 }
 
-const io = (): MemberIo => ({
+export const restoreIo = (): MemberIo => ({
   clock: nodeClock,
   random: nodeRandom,
   disk: nodeDisk,

@@ -2,10 +2,12 @@ import { readReports, type UnreadableReport } from '../../apiserver/store/unread
 import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { AlarmAction, AlarmType, type Member, type StatusResponse } from '../../proto/gen/etcd.ts';
+import { type BackupStatus, backupStatusAt, backupStatusText } from '../backup/status.ts';
 import type { StatusSettings } from '../flags/status-options.ts';
 import { ask } from '../up/ready.ts';
 import { EXIT, ExitError } from '../usage-error.ts';
 import { reasonOf } from './connection.ts';
+import { sizeText } from './size-text.ts';
 
 /** The output of `keelson status --json`. */
 export interface ClusterStatus {
@@ -20,6 +22,8 @@ export interface ClusterStatus {
   readonly apiServers: readonly { readonly url: string; readonly ready: boolean; readonly error?: string }[];
   /** Stored objects that a running API server cannot read. Absent if there are none. */
   readonly unreadable?: UnreadableReport;
+  /** As the leader reports it. Absent without continuous backup or without a leader. */
+  readonly backup?: BackupStatus;
 }
 
 export interface MemberStatus {
@@ -58,6 +62,7 @@ export async function clusterStatus(settings: StatusSettings): Promise<ClusterSt
   const statuses = members.map((member, i) => statusOfMember(member, answers[i]));
   const leaderId = answers.find((answer) => typeof answer === 'object' && answer.leader !== 0n);
   const leader = members.find(({ ID }) => typeof leaderId === 'object' && ID === leaderId.leader);
+  const backup = await backupStatusAt(leader?.clientURLs[0], { tls: connection.tls, timeoutMs });
   return {
     clusterId,
     leader: leader === undefined ? null : shown(leader),
@@ -65,6 +70,7 @@ export async function clusterStatus(settings: StatusSettings): Promise<ClusterSt
     members: statuses,
     alarms,
     apiServers,
+    ...(backup !== undefined && { backup }),
     ...(unreadable === undefined || unreadable.count === 0 ? {} : { unreadable }),
   };
 }
@@ -198,6 +204,7 @@ export function statusText(status: ClusterStatus): string {
       ? 'No alarms.'
       : `Alarms: ${alarms.map(({ member, alarm }) => `${alarm} of ${member}`).join(', ')}.`,
   ];
+  if (status.backup !== undefined) parts.push(backupStatusText(status.backup));
   if (apiServers.length > 0)
     parts.push(
       columns([
@@ -229,12 +236,4 @@ function columns(rows: readonly (readonly string[])[]): string {
   const width = (at: number): number =>
     Math.max(...rows.map((row) => (at < row.length - 1 ? (row[at] ?? '').length : 0)));
   return rows.map((row) => row.map((cell, i) => cell.padEnd(i < row.length - 1 ? width(i) : 0)).join('  ')).join('\n');
-}
-
-/** In units of 1000, as etcdctl has them. */
-function sizeText(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB'];
-  const at = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
-  const value = bytes / 1000 ** at;
-  return `${value >= 10 || at === 0 ? Math.round(value) : value.toFixed(1)} ${units[at]}`;
 }

@@ -30,6 +30,16 @@ groups:
         expr: keelson_fenced{job="etcd"} == 1
         labels: { severity: critical }
         annotations: { summary: 'Member {{ $labels.instance }} found its data to be wrong: start it again' }
+      - alert: KeelsonBackupBehind
+        expr: keelson_backup_lag_seconds{job="etcd"} > 60
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: 'The backup of {{ $labels.instance }} lacks the last {{ $value | humanizeDuration }}' }
+      - alert: KeelsonBackupFailing
+        expr: keelson_backup_failing{job="etcd"} == 1 or keelson_backup_conflict{job="etcd"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} cannot use its archive, or shares it with another cluster' }
   - name: api-server
     rules:
       - alert: ApiServerDown

@@ -25,6 +25,14 @@ export interface ReplicaOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
+/** Observes every change of a replica's machine. Its methods must be quick and must not throw. */
+export interface ReplicaFollower {
+  /** Called when the machine has just applied `entry`. The entry's data must be copied to be retained. */
+  applied(entry: Entry): void;
+  /** Called when a snapshot has replaced the machine. */
+  replaced(): void;
+}
+
 /** This member's copy of the store: the state machine, its backend, and the queue of entries to apply. */
 export class Replica {
   readonly applied: AppliedIndex;
@@ -37,6 +45,7 @@ export class Replica {
   #idle: (() => void)[] = [];
   #compacting = false;
   #compactedTo: Revision;
+  #follower: ReplicaFollower | undefined;
 
   constructor(machine: Machine, backend: Backend, options: ReplicaOptions) {
     this.#machine = machine;
@@ -54,6 +63,11 @@ export class Replica {
   /** The newest compact revision with no compaction steps left. A freshly restored machine has none left in memory. */
   get compactedTo(): Revision {
     return this.#compactedTo;
+  }
+
+  /** Sets the one follower, which sees every change from now on. */
+  follow(follower: ReplicaFollower): void {
+    this.#follower = follower;
   }
 
   /** Queues committed entries. Applying starts now or, if `later` is given, when it calls back. */
@@ -76,6 +90,7 @@ export class Replica {
     const machine = await this.writer.replace(load);
     this.#machine = machine;
     this.#compactedTo = machine.compactRevision;
+    this.#follower?.replaced();
     this.applied.advance(machine.applied);
     this.compact();
   }
@@ -140,6 +155,7 @@ export class Replica {
     const applied = this.#machine.apply(entry, values);
     const change = this.#machine.confChange();
     if (change !== undefined) onConfChange(change);
+    this.#follower?.applied(entry);
     onApplied(applied, entry);
     this.writer.applied(entry.data.length);
     if (applied.outcome.type === 'compact') this.compact();

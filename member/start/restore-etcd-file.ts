@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
+import { type Disk, DiskError } from '../../io/interfaces.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { auditBoltFile, BoltReader } from '../../storage/etcd-file/bolt-reader.ts';
 import { assertDigest, databaseBytes, digestOf } from '../../storage/etcd-file/digest.ts';
@@ -38,35 +38,47 @@ export async function restoreEtcdFile(config: MemberConfig, io: MemberIo, option
     // Without a matching digest, verify the file's structure.
     if (!digest.isEqual) await auditBoltFile(file, databaseBytes(await file.size()).sizeBytes);
     const token = `${config.initialClusterToken}/${digest.digest.toString('hex')}/${options.bumpRevision}`;
-    const lock = await takeEmpty(io, config, await file.size());
-    try {
-      return await restoreInside(io.disk, config.dataDir, async (dataDir) => {
-        const own = { ...config, dataDir, initialClusterState: 'new', initialClusterToken: token } as const;
-        const imported = await found(own, io, { file, options });
-        await options.confirm?.();
-        return imported;
-      });
-    } finally {
-      await lock.release();
-    }
+    const sizeBytes = await file.size();
+    const reader = await BoltReader.open(file, databaseBytes(sizeBytes).sizeBytes, { audit: false });
+    const loadFile = (backend: Backend): Promise<Imported> => load(reader, backend, options);
+    return await restoreRows(config, io, { token, neededBytes: sizeBytes, load: loadFile, confirm: options.confirm });
   } finally {
     await file.close();
   }
 }
 
-/** Founds a member in the usual way and adds the file's rows to its initial state. */
-async function found(
-  config: MemberConfig,
-  io: MemberIo,
-  { file, options }: { readonly file: DiskFile; readonly options: ImportOptions },
-): Promise<Imported> {
-  const { sizeBytes } = databaseBytes(await file.size());
-  const reader = await BoltReader.open(file, sizeBytes, { audit: false });
+/** The initial state of a restored member. */
+export interface RestoredRows<T> {
+  /** Replaces the cluster token. It must identify the rows, because it stands in for the founding protocol. */
+  readonly token: string;
+  readonly neededBytes: number;
+  /** Adds the rows to the new member's backend and syncs it. */
+  readonly load: (backend: Backend) => Promise<T>;
+  readonly confirm?: (() => Promise<void>) | undefined;
+}
+
+/** Atomically founds a member whose store has the given rows. Errors: as for `restoreEtcdFile`, and those of `load`. */
+export async function restoreRows<T>(config: MemberConfig, io: MemberIo, rows: RestoredRows<T>): Promise<T> {
+  const lock = await takeEmpty(io, config, rows.neededBytes);
+  try {
+    return await restoreInside(io.disk, config.dataDir, async (dataDir) => {
+      const own = { ...config, dataDir, initialClusterState: 'new', initialClusterToken: rows.token } as const;
+      const result = await found(own, io, rows);
+      await rows.confirm?.();
+      return result;
+    });
+  } finally {
+    await lock.release();
+  }
+}
+
+/** Founds a member in the usual way and adds the rows to its initial state. */
+async function found<T>(config: MemberConfig, io: MemberIo, rows: RestoredRows<T>): Promise<T> {
   const { wal, backends } = await openMember(config, io, { clock: io.clock, synced: () => undefined });
   try {
     // The cluster id already identifies the initial state, so the founding protocol is not needed.
     await dropFounding(io.disk, config.dataDir);
-    return await load(reader, backends.backend, options);
+    return await rows.load(backends.backend);
   } finally {
     await wal.close();
     await backends.close();

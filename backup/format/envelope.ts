@@ -1,0 +1,217 @@
+import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto';
+import { utf8Bytes } from '../../base/bytes.ts';
+import { crc32 } from '../../base/crc32.ts';
+import type { Random } from '../../base/random.ts';
+import { ArchiveError } from '../archive-error.ts';
+import { ARCHIVE_LIMITS } from '../limits.ts';
+import type { Pieces } from '../object-store.ts';
+import { type ArchiveKey, KEY_BYTES } from './keys.ts';
+
+/** The container of every object: a header and a sequence of protected chunks. backup/README.md has the layout. */
+
+export const ARCHIVE_FORMAT = 1;
+
+const MAGIC = Buffer.from('KEELARCH', 'latin1');
+const AT = { version: 8, cipher: 10, owner: 12, keyId: 20, salt: 28, checksum: 60 } as const;
+const HEADER_BYTES = 64;
+const CIPHER = { none: 0, aes256Gcm: 1 } as const;
+const LAST = 2 ** 31;
+
+/** The `owner` of a timeline's own record, which is read before the timeline's id is known. */
+export const NO_OWNER = '0'.repeat(16);
+
+/** The place of an object. An object that was copied to another name or timeline does not open. */
+export interface Address {
+  readonly name: string;
+  /** The id of the timeline, 16 hexadecimal digits. */
+  readonly owner: string;
+}
+
+/** The address at which an object is read. An undefined owner accepts any timeline. */
+type Expected = { readonly name: string; readonly owner: string | undefined };
+
+/** Wraps chunks into an object. It is encrypted if there is a key. */
+export async function* seal(
+  { name, owner }: Address,
+  chunks: Pieces,
+  { key, random }: { readonly key: ArchiveKey | undefined; readonly random: Random },
+): AsyncGenerator<Uint8Array, void> {
+  const header = Buffer.alloc(HEADER_BYTES);
+  MAGIC.copy(header);
+  header.writeUInt16LE(ARCHIVE_FORMAT, AT.version);
+  header.write(owner, AT.owner, 'hex');
+  if (key !== undefined) {
+    header.writeUInt16LE(CIPHER.aes256Gcm, AT.cipher);
+    header.set(key.id, AT.keyId);
+    header.set(random.bytes(AT.checksum - AT.salt), AT.salt);
+  }
+  header.writeUInt32LE(crc32(header.subarray(0, AT.checksum)), AT.checksum);
+  yield header;
+  const protection = protectionOf(header, name, key);
+  const framed = (chunk: Uint8Array, flag: number): readonly Uint8Array[] => {
+    const prefix = uint32(chunk.length + flag);
+    return [prefix, ...protection.seal(prefix, chunk)];
+  };
+  for await (const chunk of chunks) yield* framed(chunk, 0);
+  yield* framed(Buffer.alloc(0), LAST);
+}
+
+/**
+ * Yields the chunks of an object, each after it is verified. The object is complete only if the iteration ends.
+ * Errors: ArchiveError DAMAGED, FOREIGN, KEY, NEWER, and those of `content`.
+ */
+export async function* unseal(
+  address: Expected,
+  content: AsyncIterable<Uint8Array>,
+  keys: readonly ArchiveKey[],
+): AsyncGenerator<Buffer, void> {
+  const { name } = address;
+  const reader = new ByteReader(name, content);
+  try {
+    const header = await reader.take(HEADER_BYTES);
+    const protection = protectionOf(header, name, checkHeader(header, address, keys));
+    for (;;) {
+      const at = reader.offset;
+      const prefix = await reader.take(4);
+      const isLast = prefix.readUInt32LE() === LAST;
+      const sizeBytes = isLast ? 0 : prefix.readUInt32LE();
+      const chunk =
+        sizeBytes > ARCHIVE_LIMITS.maxChunkBytes
+          ? undefined
+          : protection.open(prefix, await reader.take(sizeBytes), await reader.take(protection.tagBytes));
+      if (chunk === undefined)
+        throw new ArchiveError('DAMAGED', `${name} is corrupted or was renamed: the chunk at byte ${at} is invalid`);
+      if (isLast) break;
+      yield chunk;
+    }
+    if (await reader.has(1)) throw new ArchiveError('DAMAGED', `${name} is corrupted: it has data after its end`);
+  } finally {
+    await reader.close();
+  }
+}
+
+/** Returns the object's key, or undefined if it is not encrypted. */
+function checkHeader(header: Buffer, { name, owner }: Expected, keys: readonly ArchiveKey[]): ArchiveKey | undefined {
+  if (!header.subarray(0, MAGIC.length).equals(MAGIC))
+    throw new ArchiveError('FOREIGN', `${name} is not an object of a Keelson archive`);
+  if (crc32(header.subarray(0, AT.checksum)) !== header.readUInt32LE(AT.checksum))
+    throw new ArchiveError('DAMAGED', `${name} is corrupted: its header is invalid`);
+  const [version, cipher] = [header.readUInt16LE(AT.version), header.readUInt16LE(AT.cipher)];
+  if (version > ARCHIVE_FORMAT || cipher > CIPHER.aes256Gcm)
+    throw new ArchiveError('NEWER', `${name} has archive format ${version}, cipher ${cipher}: upgrade Keelson`);
+  if (owner !== undefined && header.toString('hex', AT.owner, AT.keyId) !== owner)
+    throw new ArchiveError('FOREIGN', `${name} is foreign: it belongs to another cluster or timeline`);
+  if (cipher === CIPHER.none) {
+    // Otherwise write access to the store would be enough to forge the content of an encrypted archive.
+    if (keys.length > 0) throw new ArchiveError('KEY', `${name} is not encrypted, but --backup-key-file is given`);
+    return undefined;
+  }
+  if (keys.length === 0) throw new ArchiveError('KEY', `${name} is encrypted: give --backup-key-file`);
+  const key = keys.find(({ id }) => id.equals(header.subarray(AT.keyId, AT.salt)));
+  if (key === undefined) throw new ArchiveError('KEY', `${name} is encrypted with a key that is not in the key file`);
+  return key;
+}
+
+/** Protects the chunks of one object, in order. */
+interface Protection {
+  readonly tagBytes: number;
+  seal(prefix: Buffer, chunk: Uint8Array): readonly [body: Uint8Array, tag: Uint8Array];
+  /** Returns undefined if the chunk is not the one that was sealed at this position. */
+  open(prefix: Buffer, body: Buffer, tag: Buffer): Buffer | undefined;
+}
+
+function protectionOf(header: Buffer, name: string, key: ArchiveKey | undefined): Protection {
+  const context = Buffer.concat([header.subarray(0, AT.checksum), utf8Bytes(name)]);
+  if (key === undefined) return checksummed(crc32(context));
+  const salt = header.subarray(AT.salt, AT.checksum);
+  return encrypted(Buffer.from(hkdfSync('sha256', key.secret, salt, context, KEY_BYTES)));
+}
+
+function checksummed(seed: number): Protection {
+  let checksum = seed;
+  const next = (prefix: Buffer, chunk: Uint8Array): Buffer => {
+    checksum = crc32(chunk, crc32(prefix, checksum));
+    return uint32(checksum);
+  };
+  return {
+    tagBytes: 4,
+    seal: (prefix, chunk) => [chunk, next(prefix, chunk)],
+    open: (prefix, body, tag) => (next(prefix, body).equals(tag) ? body : undefined),
+  };
+}
+
+/** The STREAM construction (Hoang, Reyhanitabar, Rogaway, Vizár 2015): the nonce is a counter and a last-chunk flag. */
+function encrypted(objectKey: Buffer): Protection {
+  let counter = 0;
+  const nonce = (prefix: Buffer): Buffer => {
+    const bytes = Buffer.alloc(12);
+    bytes.writeUIntBE(counter++, 5, 6);
+    bytes[11] = prefix.readUInt32LE() === LAST ? 1 : 0;
+    return bytes;
+  };
+  return {
+    tagBytes: 16,
+    seal(prefix, chunk) {
+      const cipher = createCipheriv('aes-256-gcm', objectKey, nonce(prefix));
+      const body = cipher.update(chunk);
+      cipher.final();
+      return [body, cipher.getAuthTag()];
+    },
+    open(prefix, body, tag) {
+      const decipher = createDecipheriv('aes-256-gcm', objectKey, nonce(prefix)).setAuthTag(tag);
+      const chunk = decipher.update(body);
+      try {
+        decipher.final();
+        return chunk;
+      } catch {
+        return undefined;
+      }
+    },
+  };
+}
+
+function uint32(value: number): Buffer {
+  const bytes = Buffer.allocUnsafe(4);
+  bytes.writeUInt32LE(value);
+  return bytes;
+}
+
+/** Reads exact numbers of bytes from pieces of any size. */
+class ByteReader {
+  offset = 0;
+  readonly #name: string;
+  readonly #source: AsyncIterator<Uint8Array>;
+  #pieces: Buffer[] = [];
+  #heldBytes = 0;
+
+  constructor(name: string, source: AsyncIterable<Uint8Array>) {
+    this.#name = name;
+    this.#source = source[Symbol.asyncIterator]();
+  }
+
+  async has(sizeBytes: number): Promise<boolean> {
+    while (this.#heldBytes < sizeBytes) {
+      const next = await this.#source.next();
+      if (next.done === true) return false;
+      this.#pieces.push(Buffer.from(next.value.buffer, next.value.byteOffset, next.value.length));
+      this.#heldBytes += next.value.length;
+    }
+    return true;
+  }
+
+  async take(sizeBytes: number): Promise<Buffer> {
+    if (!(await this.has(sizeBytes)))
+      throw new ArchiveError('DAMAGED', `${this.#name} is truncated: it ends at byte ${this.offset + this.#heldBytes}`);
+    // Only the last piece can reach beyond the requested bytes.
+    const last = this.#pieces.at(-1) ?? Buffer.alloc(0);
+    const taken = this.#pieces.length > 1 ? Buffer.concat(this.#pieces, sizeBytes) : last.subarray(0, sizeBytes);
+    this.#heldBytes -= sizeBytes;
+    this.#pieces = this.#heldBytes === 0 ? [] : [last.subarray(last.length - this.#heldBytes)];
+    this.offset += sizeBytes;
+    return taken;
+  }
+
+  async close(): Promise<void> {
+    await this.#source.return?.();
+  }
+}

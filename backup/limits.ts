@@ -1,0 +1,58 @@
+const MIB = 1024 * 1024;
+
+/** The limits of the archiver. Tests and the simulator use smaller ones. */
+export const ARCHIVER_LIMITS = {
+  /** How often the archiver looks for work. */
+  tickMs: 100,
+  /** The minimum time between two segments, unless a full one is waiting. It bounds the writes that can be lost. */
+  segmentMs: 1000,
+  segmentBytes: 8 * MIB,
+  /** Entries that are not archived yet, per member. Beyond it the oldest are dropped, and a new base is needed. */
+  tailBytes: 64 * MIB,
+  /** The unit in which the tail is allocated and released. */
+  blockBytes: MIB / 4,
+  /** A base is due when the log since the last one exceeds both that base and this size. */
+  leastLogBytes: 64 * MIB,
+  /** The size that each segment adds to that log besides its content, because a restore pays for every request. */
+  requestBytes: 32 * 1024,
+  /** An idle leader writes an empty segment this often, to record that nothing changed. */
+  heartbeatMs: 60_000,
+  /** How often the leader checks that the objects of the current chain still exist. */
+  auditMs: 60_000,
+  /** How often a follower checks the archive. It uploads entries itself that the leader has left for this long. */
+  followerMs: 10_000,
+  /** How often the leader looks for changed certificates and keys. */
+  filesMs: 5000,
+  /** The pause after a failed request, and after a failed base. */
+  retryMs: 500,
+  baseRetryMs: 10_000,
+  /** How long a stopping member may take to upload its last entries. */
+  closeMs: 3000,
+};
+
+export type ArchiverLimits = Readonly<typeof ARCHIVER_LIMITS>;
+
+export const ARCHIVE_LIMITS = {
+  /** A reader rejects a larger chunk instead of allocating it. */
+  maxChunkBytes: 256 * MIB,
+  /** Rows per chunk of a base, and entries per write to the backend during a replay. */
+  batchRows: 4096,
+  batchBytes: MIB,
+  /** Segments that a replay downloads ahead, and their total size. */
+  prefetchSegments: 16,
+  prefetchBytes: 32 * MIB,
+  parallelDeletes: 16,
+  /** Two timelines that both have objects within this time of each other count as two running clusters. */
+  rivalMs: 600_000,
+} as const;
+
+export const S3_LIMITS = {
+  /** Larger objects are uploaded in parts of this size. With S3's 10,000 parts, a base may have 156 GiB. */
+  partBytes: 16 * MIB,
+  /** A connection that transfers nothing for this long fails. */
+  idleMs: 10_000,
+  attempts: 4,
+  firstRetryMs: 100,
+  /** The largest listing or error document that is read. */
+  documentBytes: 8 * MIB,
+} as const;

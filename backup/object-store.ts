@@ -1,0 +1,23 @@
+export interface StoredObject {
+  readonly name: string;
+  readonly sizeBytes: number;
+}
+
+export type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
+/** A flat set of immutable objects. Names are ASCII paths. Methods fail with ArchiveError UNAVAILABLE. */
+export interface ObjectStore {
+  /**
+   * Creates an object atomically and durably. If the name exists, the object should stay as it is. The archive
+   * tolerates a store that replaces it instead.
+   */
+  put(name: string, content: Pieces): Promise<void>;
+  /** Streams an object. Errors: ArchiveError MISSING. */
+  get(name: string): AsyncIterable<Uint8Array>;
+  /** Returns the objects below `prefix`, which ends with a slash, whose names sort after `after`, in order. */
+  list(prefix: string, after?: string): Promise<readonly StoredObject[]>;
+  /** Does nothing if the object does not exist. */
+  remove(name: string): Promise<void>;
+  /** Fails the requests in progress and all later ones. */
+  close(): void;
+}

@@ -1,0 +1,125 @@
+import { crc32 } from '../../base/crc32.ts';
+import { EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
+import type { Machine } from '../../storage/machine/machine.ts';
+import type { Archive, Listing } from '../archive.ts';
+import { ArchiveError } from '../archive-error.ts';
+import { type Chain, chainsOf, headOf } from '../chains.ts';
+import { type Base, folderOf, type Point, pointText } from '../format/names.ts';
+import { listArchive, listedProblems } from './plan.ts';
+import { Replay } from './replay.ts';
+import { memoryBackend, type OnProgress } from './restore.ts';
+
+export interface Verified {
+  /** Empty if the archive is sound. Each problem names its object. */
+  readonly problems: readonly string[];
+  /** The newest point that a replay reached. */
+  readonly latest: (Point & { readonly timeline: number }) | undefined;
+  readonly bases: number;
+  readonly entries: number;
+  readonly agreedHashes: number;
+}
+
+/**
+ * Reads every object and replays every chain. The replay must reproduce the state hash after each entry, the hashes
+ * that the members agreed on, and the content of the next base. Errors: ArchiveError if the archive cannot be read.
+ */
+export async function verifyArchive(
+  archive: Archive,
+  options: { readonly timeline?: number | undefined; readonly onProgress?: OnProgress | undefined } = {},
+): Promise<Verified> {
+  const all = await listArchive(archive);
+  const listings = all.filter(({ timeline }) => (options.timeline ?? timeline.number) === timeline.number);
+  if (listings.length === 0) throw new ArchiveError('OUT_OF_RANGE', `there is no timeline ${options.timeline}`);
+  const objects = listings.flatMap(({ bases, segments }) => [...bases, ...segments]);
+  const totalBytes = objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  let doneBytes = 0;
+  const verifier = new Verifier(archive, (sizeBytes) => {
+    doneBytes += sizeBytes;
+    options.onProgress?.(doneBytes, totalBytes);
+  });
+  for (const listing of listings) {
+    for (const problem of listedProblems(listing, listings)) verifier.problems.add(problem);
+    await verifier.timeline(listing);
+  }
+  const { latest, bases, entries, agreedHashes } = verifier;
+  return { problems: [...verifier.problems], latest, bases, entries, agreedHashes };
+}
+
+class Verifier {
+  readonly problems = new Set<string>();
+  latest: Verified['latest'];
+  bases = 0;
+  entries = 0;
+  agreedHashes = 0;
+  readonly #archive: Archive;
+  readonly #onBytes: (sizeBytes: number) => void;
+
+  constructor(archive: Archive, onBytes: (sizeBytes: number) => void) {
+    this.#archive = archive;
+    this.#onBytes = onBytes;
+  }
+
+  async timeline(listing: Listing): Promise<void> {
+    const { timeline, segments, gaps } = listing;
+    const chains = chainsOf(listing);
+    const head = headOf(listing);
+    if (head === undefined || head.index > (chains.at(-1)?.end.index ?? 0)) {
+      const what = head === undefined ? 'the timeline' : pointText(head);
+      this.problems.add(`no base in ${folderOf(timeline.number, 'base')} leads to ${what}`);
+    }
+    const read = new Set<string>();
+    for (const chain of chains) await this.#chain(listing, chain, read);
+    const rest = [...[...segments, ...gaps].map(({ name }) => name), ...(await this.#archive.fileSets(timeline))];
+    for (const name of rest) if (!read.has(name)) await this.#noting(this.#archive.readAll(timeline, name));
+  }
+
+  /** Replays from each base to the next, so that memory use is bounded by one base and its log. */
+  async #chain({ timeline, segments }: Listing, { bases, end }: Chain, read: Set<string>): Promise<void> {
+    let replay: Replay | undefined;
+    for (const [i, base] of bases.entries()) {
+      const options = { archive: this.#archive, timeline, backend: await memoryBackend(), onBytes: this.#onBytes };
+      const loaded = await this.#noting(Replay.from(base, options));
+      if (loaded !== undefined) this.#compare(base, loaded, replay);
+      const current = loaded ?? replay;
+      if (current === undefined) continue;
+      const last = bases[i + 1]?.index ?? end.index;
+      const own = segments.filter(({ first, index }) => index > current.mark.index && first <= last);
+      const [entries, agreedHashes] = [current.entries, current.agreedHashes];
+      const isStopped = await this.#noting(current.run(own, { isBeyond: (_, next) => next.index > last }));
+      for (const { message } of current.damage) this.problems.add(message);
+      if (isStopped === false && current.mark.index === last)
+        for (const { name, first, index } of own) if (first <= index) read.add(name);
+      this.entries += current.entries - entries;
+      this.agreedHashes += current.agreedHashes - agreedHashes;
+      const { index, revision, timeMs } = current.mark;
+      this.latest = { timeline: timeline.number, index, revision, timeMs };
+      replay = isStopped === undefined ? undefined : current;
+    }
+  }
+
+  #compare(base: Base, loaded: Replay, replayed: Replay | undefined): void {
+    this.bases++;
+    if (replayed?.mark.index === base.index && contentOf(replayed.machine) !== contentOf(loaded.machine))
+      this.problems.add(`${base.name} differs from the state that the previous base and the log produce`);
+  }
+
+  /** Returns undefined, and records the problem, if `work` finds a fault in an object. */
+  async #noting<T>(work: Promise<T>): Promise<T | undefined> {
+    try {
+      return await work;
+    } catch (error) {
+      if (!(error instanceof ArchiveError) || error.code === 'UNAVAILABLE') throw error;
+      this.problems.add(error.message);
+      return undefined;
+    }
+  }
+}
+
+/** Returns a digest of the state that does not depend on how far a compaction has proceeded. */
+function contentOf(machine: Machine): string {
+  const all = machine.range({ ...EMPTY_RANGE_REQUEST, key: '\0', rangeEnd: '\0' });
+  const keys = all.type === 'ready' ? all.kvs.reduce((checksum, kv) => crc32(kv, checksum), 0) : all.type;
+  const { revision, compactRevision, stateHash, auth } = machine;
+  const leases = machine.leaseIds().map(String).sort();
+  return JSON.stringify([revision, compactRevision, stateHash.value, keys, leases, auth.revision, auth.enabled]);
+}

@@ -1,0 +1,136 @@
+import { randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { link, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { nodeDisk } from '../../io/node/disk.ts';
+import { errnoOf } from '../../io/node/disk-error.ts';
+import { ArchiveError, messageOf } from '../archive-error.ts';
+import { ARCHIVE_LIMITS } from '../limits.ts';
+import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
+
+/** The folder of unfinished uploads. Those that a crash left are removed after this long without a write. */
+const PARTIAL = '.partial';
+const PARTIAL_MS = 3_600_000;
+
+/** Objects as files below a directory, which all members share (NFS, for example). Only the owner can read them. */
+export class FileStore implements ObjectStore {
+  readonly #root: string;
+  #isClosed = false;
+  #isSwept = false;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  put(name: string, content: Pieces): Promise<void> {
+    return this.#attempt(async () => {
+      const path = join(this.#root, name);
+      const partial = join(this.#root, PARTIAL, randomUUID());
+      await nodeDisk.makeDirectory(dirname(partial));
+      await this.#sweep();
+      try {
+        await this.#write(partial, content);
+        await nodeDisk.makeDirectory(dirname(path));
+        // Unlike a rename, a link never replaces a file. Some network file systems have no links.
+        await link(partial, path).catch((error: unknown) =>
+          errnoOf(error) === 'EEXIST' ? undefined : rename(partial, path),
+        );
+        await nodeDisk.syncDirectory(dirname(path));
+      } finally {
+        await rm(partial, { force: true });
+      }
+    });
+  }
+
+  async *get(name: string): AsyncGenerator<Uint8Array, void> {
+    try {
+      yield* createReadStream(join(this.#root, name), { highWaterMark: ARCHIVE_LIMITS.batchBytes });
+    } catch (error) {
+      throw errnoOf(error) === 'ENOENT' ? new ArchiveError('MISSING', `${name} is missing`) : unavailable(error);
+    }
+  }
+
+  list(prefix: string, after = ''): Promise<readonly StoredObject[]> {
+    const found: StoredObject[] = [];
+    const visit = async (folder: string): Promise<void> => {
+      const entries = (await readdir(join(this.#root, folder), { withFileTypes: true }).catch(ifAbsent)) ?? [];
+      const names = entries.map((entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`).sort();
+      // One call at a time, because the member's own disk writes share Node's thread pool.
+      for (const name of names) {
+        if (name.endsWith('/')) {
+          if (name > after || after.startsWith(name)) await visit(name);
+        } else if (name > after) {
+          const file = await stat(join(this.#root, name)).catch(ifAbsent);
+          if (file !== undefined) found.push({ name, sizeBytes: file.size });
+        }
+      }
+    };
+    return this.#attempt(() => visit(prefix).then(() => found));
+  }
+
+  remove(name: string): Promise<void> {
+    return this.#attempt(async () => {
+      const path = join(this.#root, name);
+      await rm(path, { force: true });
+      // This succeeds only for a folder of segments that is now empty.
+      if (basename(dirname(dirname(path))) === 'log') await rmdir(dirname(path)).catch(() => undefined);
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async #write(path: string, content: Pieces): Promise<void> {
+    const file = await open(path, 'wx', 0o600);
+    try {
+      let pieces: Uint8Array[] = [];
+      let heldBytes = 0;
+      const flush = async (): Promise<void> => {
+        this.#assertOpen();
+        const { bytesWritten } = await file.writev(pieces);
+        if (bytesWritten < heldBytes) throw new ArchiveError('UNAVAILABLE', `${this.#root}: the disk is full`);
+        [pieces, heldBytes] = [[], 0];
+      };
+      for await (const piece of content) {
+        pieces.push(piece);
+        heldBytes += piece.length;
+        if (heldBytes >= ARCHIVE_LIMITS.batchBytes) await flush();
+      }
+      if (heldBytes > 0) await flush();
+      await file.datasync();
+    } finally {
+      await file.close();
+    }
+  }
+
+  async #sweep(): Promise<void> {
+    if (this.#isSwept) return;
+    this.#isSwept = true;
+    for (const name of await readdir(join(this.#root, PARTIAL))) {
+      const path = join(this.#root, PARTIAL, name);
+      const file = await stat(path).catch(ifAbsent);
+      if (file !== undefined && Date.now() - file.mtimeMs > PARTIAL_MS) await rm(path, { force: true });
+    }
+  }
+
+  #assertOpen(): void {
+    if (this.#isClosed) throw new ArchiveError('UNAVAILABLE', 'the archive is closed');
+  }
+
+  async #attempt<T>(work: () => Promise<T>): Promise<T> {
+    this.#assertOpen();
+    return work().catch((error: unknown) => {
+      throw unavailable(error);
+    });
+  }
+}
+
+function ifAbsent(error: unknown): undefined {
+  if (errnoOf(error) !== 'ENOENT') throw error;
+  return undefined;
+}
+
+function unavailable(error: unknown): ArchiveError {
+  return error instanceof ArchiveError ? error : new ArchiveError('UNAVAILABLE', messageOf(error));
+}

@@ -1,0 +1,131 @@
+import type { Random } from '../../base/random.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { ArchiveError, messageOf } from '../archive-error.ts';
+import { S3_LIMITS } from '../limits.ts';
+import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
+import { elementsOf, S3Client, S3Error, type S3Request, textIn } from './s3-client.ts';
+import type { S3Settings } from './s3-settings.ts';
+
+/** Objects below a prefix of an S3 bucket. */
+export class S3Store implements ObjectStore {
+  readonly #client: S3Client;
+  readonly #prefix: string;
+  #hasConditions = true;
+
+  constructor(settings: S3Settings, io: { readonly clock: Clock; readonly random: Random }) {
+    this.#client = new S3Client(settings, io);
+    this.#prefix = settings.prefix;
+  }
+
+  async put(name: string, content: Pieces): Promise<void> {
+    const key = this.#prefix + name;
+    let body: Uint8Array[] = [];
+    let heldBytes = 0;
+    let uploadId: string | undefined;
+    const parts: string[] = [];
+    const sendPart = async (): Promise<void> => {
+      uploadId ??= await this.#beginUpload(key);
+      const partNumber = String(parts.length + 1);
+      const { etag } = await this.#client.call({ method: 'PUT', key, query: { partNumber, uploadId }, body });
+      parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${etag}</ETag></Part>`);
+      [body, heldBytes] = [[], 0];
+    };
+    let isComplete = false;
+    try {
+      for await (const piece of content) {
+        // Parts have exactly the same size, which some servers require.
+        for (let rest = piece; rest.length > 0; ) {
+          if (heldBytes === S3_LIMITS.partBytes) await sendPart();
+          const taken = rest.subarray(0, S3_LIMITS.partBytes - heldBytes);
+          body.push(taken);
+          heldBytes += taken.length;
+          rest = rest.subarray(taken.length);
+        }
+      }
+      if (uploadId === undefined) {
+        await this.#create({ method: 'PUT', key, body });
+        return;
+      }
+      await sendPart();
+      const list = Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`);
+      isComplete = await this.#create({ method: 'POST', key, query: { uploadId }, body: [list] });
+    } finally {
+      if (uploadId !== undefined && !isComplete)
+        await this.#client.call({ method: 'DELETE', key, query: { uploadId } }).catch(() => undefined);
+    }
+  }
+
+  /** Streams an object. A download that breaks off continues where it stopped. */
+  async *get(name: string): AsyncGenerator<Uint8Array, void> {
+    let offset = 0;
+    for (let failures = 0; ; failures++) {
+      const headers = offset === 0 ? {} : { range: `bytes=${offset}-` };
+      try {
+        const response = await this.#client.stream({ method: 'GET', key: this.#prefix + name, headers });
+        if (offset > 0 && response.statusCode !== 206) response.destroy(new Error('the server ignores ranges'));
+        for await (const piece of response as AsyncIterable<Buffer>) {
+          offset += piece.length;
+          failures = 0;
+          yield piece;
+        }
+        return;
+      } catch (error) {
+        if (error instanceof S3Error && error.s3Code === 'NoSuchKey')
+          throw new ArchiveError('MISSING', `${name} is missing`);
+        if (error instanceof ArchiveError) throw error;
+        if (failures >= S3_LIMITS.attempts) throw new ArchiveError('UNAVAILABLE', `${name}: ${messageOf(error)}`);
+      }
+    }
+  }
+
+  async list(prefix: string, after?: string): Promise<readonly StoredObject[]> {
+    const found: StoredObject[] = [];
+    let position: Readonly<Record<string, string>> = after === undefined ? {} : { 'start-after': this.#prefix + after };
+    for (;;) {
+      const query = { 'list-type': '2', prefix: this.#prefix + prefix, ...position };
+      const { document } = await this.#client.call({ method: 'GET', key: '', query });
+      if (!document.includes('<ListBucketResult')) throw new ArchiveError('UNAVAILABLE', 'the endpoint is not S3');
+      for (const object of elementsOf(document, 'Contents')) {
+        const name = textIn(object, 'Key')?.slice(this.#prefix.length) ?? '';
+        if (name > (after ?? '')) found.push({ name, sizeBytes: Number(textIn(object, 'Size')) });
+      }
+      if (textIn(document, 'IsTruncated') !== 'true') return found.sort((a, b) => (a.name < b.name ? -1 : 1));
+      const token = textIn(document, 'NextContinuationToken');
+      if (token === undefined || token === position['continuation-token'])
+        throw new ArchiveError('UNAVAILABLE', 'the S3 server did not continue a listing');
+      position = { 'continuation-token': token };
+    }
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#client.call({ method: 'DELETE', key: this.#prefix + name }).catch((error: unknown) => {
+      if (!(error instanceof S3Error && error.s3Code === 'NoSuchKey')) throw error;
+    });
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  async #beginUpload(key: string): Promise<string> {
+    const { document } = await this.#client.call({ method: 'POST', key, query: { uploads: '' } });
+    const uploadId = textIn(document, 'UploadId');
+    if (uploadId === undefined) throw new ArchiveError('UNAVAILABLE', 'the S3 server did not start an upload');
+    return uploadId;
+  }
+
+  /** Sends the request that creates an object, unless the object exists. Reports whether it did. */
+  async #create(request: S3Request): Promise<boolean> {
+    const isConditional = this.#hasConditions;
+    try {
+      await this.#client.call(isConditional ? { ...request, headers: { 'if-none-match': '*' } } : request);
+      return true;
+    } catch (error) {
+      if (!(error instanceof S3Error)) throw error;
+      if (error.status === 412 || error.s3Code === 'PreconditionFailed') return false;
+      if (error.status !== 501 || !isConditional) throw error;
+      this.#hasConditions = false;
+      return this.#create(request);
+    }
+  }
+}

@@ -1,0 +1,60 @@
+import type { Clock, Logger } from '../../io/interfaces.ts';
+import { messageOf } from '../archive-error.ts';
+
+export interface JobOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The pause after a success and after a failure. */
+  readonly pauseMs: number;
+  readonly retryMs: number;
+  /** Reports whether failures are expected, because the member is stopping. */
+  readonly isExcused: () => boolean;
+}
+
+/** A recurring task of the archiver. It runs once at a time, and logs when it starts to fail and when it recovers. */
+export class Job {
+  failures = 0;
+  readonly #name: string;
+  readonly #options: JobOptions;
+  #error: Error | undefined;
+  #isRunning = false;
+  #notBeforeMs = Number.NEGATIVE_INFINITY;
+
+  constructor(name: string, options: JobOptions) {
+    this.#name = name;
+    this.#options = options;
+  }
+
+  /** The error of the last run, if it failed. */
+  get error(): Error | undefined {
+    return this.#error;
+  }
+
+  get isReady(): boolean {
+    return !this.#isRunning && this.#options.clock.nowMs() >= this.#notBeforeMs;
+  }
+
+  /** Forgets the last error, because the task is no longer this member's. */
+  forget(): void {
+    this.#error = undefined;
+  }
+
+  /** Runs `work` if the job is ready. It never rejects. */
+  async run(work: () => Promise<void>): Promise<void> {
+    if (!this.isReady) return;
+    const { clock, logger, pauseMs, retryMs, isExcused } = this.#options;
+    this.#isRunning = true;
+    try {
+      await work();
+      if (this.#error !== undefined) logger.info({ task: this.#name }, 'continuous backup works again');
+      this.#error = undefined;
+    } catch (error) {
+      if (this.#error === undefined && !isExcused())
+        logger.error({ task: this.#name, error: messageOf(error) }, 'continuous backup is failing');
+      this.#error = error instanceof Error ? error : new Error(String(error));
+      this.failures++;
+    }
+    this.#notBeforeMs = clock.nowMs() + (this.#error === undefined ? pauseMs : retryMs);
+    this.#isRunning = false;
+  }
+}

@@ -1,0 +1,108 @@
+import type { Member } from '../../member/member.ts';
+import type { Archive, Timeline } from '../archive.ts';
+import { ArchiveError } from '../archive-error.ts';
+import { isSameState, type Mark } from '../format/records.ts';
+import { clusterOf, originOf } from './member-state.ts';
+import { Position } from './position.ts';
+import type { Tail } from './tail.ts';
+
+/** The result of a leader's periodic check of its timeline. */
+export interface Audit {
+  /** `gone`: the timeline was deleted or replaced. `forked`: a copy of this cluster writes to it too. */
+  readonly finding: 'whole' | 'broken' | 'gone' | 'forked';
+  /** Whether another cluster has started a later timeline at the same URL. */
+  readonly isSuperseded: boolean;
+}
+
+/** Finds the timeline that a member's history belongs to. Methods fail with ArchiveError or StoreError. */
+export class Locator {
+  readonly #member: Member;
+  readonly #archive: Archive;
+  readonly #tail: Tail;
+  #position: Position | undefined;
+  /** The id of a timeline that has another history than this member. */
+  #forked: string | undefined;
+
+  constructor(member: Member, parts: { readonly archive: Archive; readonly tail: Tail }) {
+    this.#member = member;
+    this.#archive = parts.archive;
+    this.#tail = parts.tail;
+  }
+
+  /** Returns the position that a leader continues from, in a new timeline if necessary. */
+  async asLeader(): Promise<Position> {
+    const [cluster, timelines] = await Promise.all([clusterOf(this.#member), this.#archive.timelines()]);
+    const own = timelines.findLast((timeline) => timeline.cluster === cluster);
+    if (own !== undefined && own.id !== this.#forked) {
+      const position = this.#positionIn(own);
+      if (!(await this.#contradicts(await position.refresh(this.#archive)))) return position;
+    }
+    const origin = await originOf(this.#member);
+    const parent = own ?? timelines.find(({ id }) => id === origin);
+    const newest = timelines.at(-1);
+    // Accepting a stranger would make its data the latest backup, for example after a start on empty disks.
+    if (newest !== undefined && parent === undefined) throw taken(newest);
+    await this.#member.readBarrier(this.#member.deadline());
+    const claimed = await this.#archive.claim({
+      number: (newest?.number ?? 0) + 1,
+      cluster,
+      createdMs: Math.floor(this.#member.io.clock.wallMs()),
+      parent: parent?.number ?? 0,
+    });
+    if (claimed.cluster !== cluster) throw taken(claimed);
+    const position = this.#positionIn(claimed);
+    await position.refresh(this.#archive);
+    return position;
+  }
+
+  /** Returns the position of the cluster's timeline, or undefined if there is none that fits this member's history. */
+  async asFollower(): Promise<Position | undefined> {
+    const [cluster, timelines] = await Promise.all([clusterOf(this.#member), this.#archive.timelines()]);
+    const own = timelines.findLast((timeline) => timeline.cluster === cluster);
+    if (own === undefined) return undefined;
+    const position = this.#positionIn(own);
+    const head = await position.refresh(this.#archive);
+    return head === undefined || this.#differs(head) ? undefined : position;
+  }
+
+  /** Lists a timeline afresh and checks that it can be restored up to `index`, which was uploaded before the call. */
+  async audit(timeline: Timeline, index: number): Promise<Audit> {
+    const timelines = await this.#archive.timelines();
+    const isSuperseded = timelines.some(({ number }) => number > timeline.number);
+    const own = timelines.findLast(({ cluster }) => cluster === timeline.cluster);
+    if (!timelines.some(({ id }) => id === timeline.id)) return { finding: 'gone', isSuperseded };
+    const fresh = new Position(timeline);
+    if (await this.#contradicts(await fresh.refresh(this.#archive))) {
+      this.#forked = own?.id;
+      return { finding: 'forked', isSuperseded };
+    }
+    return { finding: fresh.reach >= index ? 'whole' : 'broken', isSuperseded };
+  }
+
+  #positionIn(timeline: Timeline): Position {
+    if (this.#position?.timeline.id !== timeline.id) this.#position = new Position(timeline);
+    return this.#position;
+  }
+
+  /** Reports whether an archived mark proves that the timeline has another history than this member. */
+  async #contradicts(head: Mark | undefined): Promise<boolean> {
+    if (head === undefined) return false;
+    // After the barrier, this member has applied every entry that its own cluster can have uploaded.
+    if (head.index > this.#tail.last.index) await this.#member.readBarrier(this.#member.deadline());
+    return head.index > this.#tail.last.index || this.#differs(head);
+  }
+
+  #differs(head: Mark): boolean {
+    const { start } = this.#tail;
+    if (head.index < start.index) return head.term > start.term || head.revision > start.revision;
+    const own = this.#tail.markAt(head.index);
+    return own !== undefined && !isSameState(own, head);
+  }
+}
+
+function taken({ cluster, number }: Timeline): ArchiveError {
+  return new ArchiveError(
+    'FOREIGN',
+    `the archive belongs to another cluster (${cluster}, timeline ${number}), and this cluster was not restored from it: give each cluster its own --backup-url`,
+  );
+}

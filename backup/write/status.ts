@@ -1,0 +1,45 @@
+import type { MetricSample } from '../../member/observer.ts';
+
+/** The state of continuous backup as one member sees it. The counts are those of its own uploads. */
+export interface ArchiverStatus {
+  readonly isLeader: boolean;
+  /** 0 until the member has found its timeline. */
+  readonly timeline: number;
+  /** The newest revision that the member knows to be restorable; 0 for none. */
+  readonly revision: number;
+  /** The age of the oldest entry that the member does not know to be restorable. */
+  readonly lagMs: number;
+  readonly tailBytes: number;
+  readonly isFailing: boolean;
+  /** Whether another cluster uses the same URL. */
+  readonly isConflict: boolean;
+  readonly segments: number;
+  readonly bases: number;
+  readonly bytes: number;
+  readonly gaps: number;
+  readonly failures: number;
+}
+
+export const METRIC_PREFIX = 'keelson_backup_';
+
+export function archiverMetrics(status: ArchiverStatus): readonly MetricSample[] {
+  const sample = (name: string, value: number | boolean, help: string): MetricSample => ({
+    name: `${METRIC_PREFIX}${name}`,
+    type: name.endsWith('_total') ? 'counter' : 'gauge',
+    value: Number(value),
+    help,
+  });
+  return [
+    sample('lag_seconds', status.lagMs / 1000, 'Age of the oldest write that is not known to be restorable.'),
+    sample('revision', status.revision, 'Newest revision that is known to be restorable.'),
+    sample('timeline', status.timeline, 'Number of the timeline that this cluster writes.'),
+    sample('failing', status.isFailing, 'Whether the last attempt to use the archive failed.'),
+    sample('conflict', status.isConflict, 'Whether another cluster uses the same backup URL.'),
+    sample('buffer_bytes', status.tailBytes, 'Memory that holds entries until they are archived.'),
+    sample('segments_total', status.segments, 'Log segments that this member uploaded.'),
+    sample('bases_total', status.bases, 'Bases that this member uploaded.'),
+    sample('uploaded_bytes_total', status.bytes, 'Bytes of entries and rows that this member uploaded.'),
+    sample('gaps_total', status.gaps, 'Times that entries were left out of the archive.'),
+    sample('failures_total', status.failures, 'Failed attempts to use the archive.'),
+  ];
+}

@@ -1,0 +1,103 @@
+import type { Entry } from '../../raft/types.ts';
+import { ENTRY_HEADER_BYTES, entryEnd, type Mark, readMark, writeEntry } from '../format/records.ts';
+import type { ArchiverLimits } from '../limits.ts';
+
+/** Consecutive entries in the encoding of a segment's chunk. */
+interface Block {
+  readonly bytes: Buffer;
+  usedBytes: number;
+  last: Mark;
+}
+
+/**
+ * The newest applied entries of a member. Every member keeps them until they are archived, so that a new leader can
+ * continue where the old one stopped. It is a copy, so the archive never holds back the compaction of the Raft log.
+ */
+export class Tail {
+  readonly #limits: Pick<ArchiverLimits, 'tailBytes' | 'blockBytes'>;
+  #blocks: Block[] = [];
+  #start: Mark;
+  #sizeBytes = 0;
+
+  constructor(start: Mark, limits: Pick<ArchiverLimits, 'tailBytes' | 'blockBytes'>) {
+    this.#start = start;
+    this.#limits = limits;
+  }
+
+  /** The state before the oldest retained entry. */
+  get start(): Mark {
+    return this.#start;
+  }
+
+  get last(): Mark {
+    return this.#blocks.at(-1)?.last ?? this.#start;
+  }
+
+  /** The allocated memory. */
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  /** Copies the entry that follows `last`. If the tail is full, its oldest entries are dropped. */
+  append(entry: Entry, mark: Mark): void {
+    const neededBytes = ENTRY_HEADER_BYTES + entry.data.length;
+    let block = this.#blocks.at(-1);
+    if (block === undefined || block.usedBytes + neededBytes > block.bytes.length) {
+      const bytes = Buffer.allocUnsafeSlow(Math.max(neededBytes, this.#limits.blockBytes));
+      while (this.#blocks.length > 0 && this.#sizeBytes + bytes.length > this.#limits.tailBytes) this.#dropOldest();
+      block = { bytes, usedBytes: 0, last: mark };
+      this.#blocks.push(block);
+      this.#sizeBytes += bytes.length;
+    }
+    block.usedBytes = writeEntry(block.bytes, block.usedBytes, entry, mark);
+    block.last = mark;
+  }
+
+  /** Drops everything, because a snapshot replaced the member's state. */
+  reset(start: Mark): void {
+    this.#blocks = [];
+    this.#sizeBytes = 0;
+    this.#start = start;
+  }
+
+  /** Frees the full blocks that have no entry after `index`. */
+  release(index: number): void {
+    while (this.#blocks.length > 1 && (this.#blocks[0]?.last.index ?? 0) <= index) this.#dropOldest();
+  }
+
+  /** Returns the mark at `index`, or undefined if it is outside the tail. */
+  markAt(index: number): Mark | undefined {
+    if (index === this.last.index) return this.last;
+    if (index <= this.#start.index) return index === this.#start.index ? this.#start : undefined;
+    const block = this.#blocks.find(({ last }) => last.index >= index);
+    return block && readMark(block.bytes, offsetOf(block, index));
+  }
+
+  /** Returns about `maxBytes` of the entries after `index`, which must be in the tail, and the mark after the last. */
+  after(index: number, maxBytes: number): { readonly chunks: readonly Buffer[]; readonly last: Mark } {
+    const chunks: Buffer[] = [];
+    let sizeBytes = 0;
+    for (const block of this.#blocks) {
+      if (block.last.index <= index) continue;
+      const chunk = block.bytes.subarray(offsetOf(block, index + 1), block.usedBytes);
+      chunks.push(chunk);
+      sizeBytes += chunk.length;
+      if (sizeBytes >= maxBytes) return { chunks, last: block.last };
+    }
+    return { chunks, last: this.last };
+  }
+
+  #dropOldest(): void {
+    const block = this.#blocks.shift();
+    if (block === undefined) return;
+    this.#start = block.last;
+    this.#sizeBytes -= block.bytes.length;
+  }
+}
+
+/** Returns the offset of the block's first entry at or after `index`. */
+function offsetOf({ bytes }: Block, index: number): number {
+  let at = 0;
+  for (let skipped = readMark(bytes, 0).index; skipped < index; skipped++) at = entryEnd(bytes, at);
+  return at;
+}

@@ -1,0 +1,130 @@
+import { existsSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { Archive } from '../../backup/archive.ts';
+import { newestFiles } from '../../backup/files.ts';
+import { type Base, pointText } from '../../backup/format/names.ts';
+import { type Plan, planRestore } from '../../backup/read/plan.ts';
+import { fromAnyBase, type Restored, raisedRevision, restoreInto } from '../../backup/read/restore.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
+import { restoreRows } from '../../member/start/restore-etcd-file.ts';
+import type { Backend } from '../../storage/backend/backend.ts';
+import { rocksStore } from '../../storage/backend/rocks.ts';
+import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
+import { formedStore } from '../../storage/snapshots/backend-forms.ts';
+import type { BackupRestoreSettings } from '../flags/backup-command-options.ts';
+import type { RestoreSettings } from '../flags/snapshot-options.ts';
+import { restoreConfig, restoreIo } from '../run/snapshot-restore.ts';
+import { UsageError } from '../usage-error.ts';
+import { checkCertificates, layoutOf, writeCertificates } from './certificates.ts';
+import { progressOf } from './progress.ts';
+import { counted, pointData, type Report } from './reports.ts';
+
+/** Fills a backend with the restored state. */
+type Fill = (backend: Backend) => Promise<Restored>;
+
+/** Runs `keelson backup restore`. A failure leaves no data behind. Errors: ArchiveError, UsageError, DiskError. */
+export async function restoreReport(archive: Archive, settings: BackupRestoreSettings): Promise<Report> {
+  const { target, snapshotFile } = settings;
+  const plan = await planRestore(archive, target, settings.timeline);
+  const { timeline } = plan.listing;
+  const files = await newestFiles(archive, timeline);
+  const layout = layoutOf(files);
+  const { member } = settings;
+  const usualCertDir = layout === undefined || snapshotFile !== undefined ? undefined : `${member.dataDir}-pki`;
+  const certDir = settings.certDir ?? usualCertDir;
+  if (certDir !== undefined && layout === undefined)
+    throw new UsageError(
+      '--cert-dir: the archive has no certificates; `keelson server` archives them when it encrypts',
+    );
+  if (certDir !== undefined) checkCertificates(files, certDir);
+  for (const warning of plan.warnings) warn(warning);
+  const raiseTo = raisedRevision(plan, member.bumpRevision);
+  const attempt = (base: Base): Promise<Restored> => {
+    const fill: Fill = async (backend) => {
+      const options = { archive, backend, raiseTo, dropAuth: member.dropAuth, onProgress: progressOf('Restoring') };
+      const restored = await restoreInto(plan, base, options);
+      // Before the data takes effect, so that no server starts on it and creates another CA.
+      if (certDir !== undefined) await writeCertificates(files, certDir);
+      return restored;
+    };
+    return snapshotFile === undefined ? toDirectory(member, { plan, base, raiseTo, fill }) : toFile(snapshotFile, fill);
+  };
+  const { point, keys, leases } = await fromAnyBase(plan, attempt, ({ message }) =>
+    warn(`${message}; using an earlier base`),
+  );
+  const revision = raiseTo ?? point.revision;
+  const place = snapshotFile === undefined ? { dataDir: member.dataDir } : { snapshotFile };
+  return {
+    data: { timeline: timeline.number, ...pointData(point), newRevision: revision, keys, leases, ...place, certDir },
+    lines: [
+      ...(target.type === 'time' ? [`The requested time is ${new Date(target.timeMs).toISOString()}.`] : []),
+      `Restored ${pointText(point)} of timeline ${timeline.number} into ${snapshotFile ?? member.dataDir}: ${counted(keys, 'key')}, ${counted(leases, 'lease')}.`,
+      `The store continues at revision ${revision}.`,
+      ...(certDir === undefined ? [] : [`Restored the certificates and keys into ${certDir}.`]),
+      ...(snapshotFile === undefined ? nextSteps(member, certDir) : []),
+    ],
+  };
+}
+
+async function toDirectory(
+  member: RestoreSettings,
+  how: { readonly plan: Plan; readonly base: Base; readonly raiseTo: number | undefined; readonly fill: Fill },
+): Promise<Restored> {
+  const { plan, base, raiseTo = 0, fill } = how;
+  // The cluster id derives from this text, so members that were restored to different points reject each other.
+  const { listing, target, end } = plan;
+  const origin = [listing.timeline.id, JSON.stringify(target), target.type === 'latest' && end.index, raiseTo];
+  const token = [member.initialClusterToken, ...origin, member.dropAuth].join('/');
+  return restoreRows(restoreConfig(member), restoreIo(), { token, neededBytes: base.sizeBytes, load: fill });
+}
+
+async function toFile(path: string, fill: Fill): Promise<Restored> {
+  if (existsSync(path)) throw new UsageError(`--snapshot-file: ${path} already exists`);
+  if (!existsSync(dirname(path))) throw new UsageError(`--snapshot-file: ${dirname(path)} does not exist`);
+  const scratch = await mkdtemp(`${path}.part-`);
+  try {
+    const backend = await formedStore(rocksStore(nodeDisk), 'apart', () => undefined).open(join(scratch, 'backend'));
+    try {
+      const restored = await fill(backend);
+      await writeSnapshot(backend, join(scratch, 'snapshot'));
+      await nodeDisk.rename(join(scratch, 'snapshot'), path);
+      await nodeDisk.syncDirectory(dirname(path));
+      return restored;
+    } finally {
+      await backend.close();
+    }
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}
+
+async function writeSnapshot(backend: Backend, path: string): Promise<void> {
+  const onProgress = progressOf('Writing the snapshot');
+  const file = await nodeDisk.open(path, 'create');
+  try {
+    let offset = 0;
+    for await (const { bytes, remainingBytes } of etcdSnapshot(backend.view())) {
+      await file.write(offset, [bytes]);
+      offset += bytes.length;
+      onProgress(offset, offset + remainingBytes);
+    }
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+function nextSteps({ name, dataDir, initialCluster }: RestoreSettings, certDir: string | undefined): readonly string[] {
+  const command = certDir === undefined ? 'member' : `server --cert-dir ${certDir}`;
+  return [
+    initialCluster.length > 1
+      ? 'Restore the other members to the same point before you start any, then start each:'
+      : 'Start it; with the same --backup-url it begins a new timeline:',
+    `  keelson ${command} --name ${name} --data-dir ${dataDir} ...`,
+  ];
+}
+
+function warn(text: string): void {
+  process.stderr.write(`keelson: warning: ${text}\n`);
+}

@@ -1,0 +1,94 @@
+import { Command, Option } from 'commander';
+import type { Archive } from '../../backup/archive.ts';
+import type { Report } from '../backup/reports.ts';
+import { addFlags } from '../flags/add-flags.ts';
+import { ARCHIVE_FLAGS, BACKUP_PRUNE_FLAGS, BACKUP_RESTORE_FLAGS, BACKUP_VERIFY_FLAGS } from '../flags/backup-flags.ts';
+import { type Flag, FlagReader, type Given } from '../flags/flag.ts';
+import { EXIT } from '../usage-error.ts';
+
+interface Subcommand {
+  readonly name: string;
+  readonly summary: string;
+  readonly description: string;
+  readonly examples: readonly string[];
+  readonly flags: readonly Flag[];
+  run(archive: Archive, flags: FlagReader, given: Given): Promise<Report>;
+}
+
+const options = () => import('../flags/backup-command-options.ts');
+const reports = () => import('../backup/reports.ts');
+
+const SUBCOMMANDS: readonly Subcommand[] = [
+  {
+    name: 'list',
+    summary: 'show the times and revisions that can be restored',
+    description:
+      'Lists the timelines of an archive and the ranges that can be restored, from the names of its objects.',
+    examples: ['list --backup-url s3://backups/prod'],
+    flags: ARCHIVE_FLAGS,
+    run: async (archive) => (await reports()).listReport(archive),
+  },
+  {
+    name: 'restore',
+    summary: 'create a data directory or an etcd snapshot file from any point',
+    description:
+      'Restores keys, leases and users as they were at a time or revision, into the data directory of a member of a new cluster or into an etcd snapshot file. The revision is raised above all in the archive. An encrypted archive of `keelson server` also restores its certificates and keys. The archive is only read.',
+    examples: [
+      'restore --backup-url s3://backups/prod --backup-key-file backup.key --latest --data-dir ./keelson',
+      'restore --backup-url file:///mnt/backup --to-time "10m ago" --snapshot-file before.db',
+    ],
+    flags: BACKUP_RESTORE_FLAGS,
+    async run(archive, flags, given) {
+      const settings = (await options()).backupRestoreSettings(flags, given, Date.now());
+      return (await import('../backup/restore.ts')).restoreReport(archive, settings);
+    },
+  },
+  {
+    name: 'verify',
+    summary: 'replay the archive and check the state hashes',
+    description:
+      'Reads every object and replays the log. The replay must reproduce the state hashes that the members agreed on, and each following base. The exit code is 1 if there is a problem.',
+    examples: ['verify --backup-url s3://backups/prod --backup-key-file backup.key'],
+    flags: BACKUP_VERIFY_FLAGS,
+    run: async (archive, flags) => (await reports()).verifyReport(archive, (await options()).timelineOf(flags)),
+  },
+  {
+    name: 'prune',
+    summary: 'delete old objects, keeping fewer points with age',
+    description:
+      'Deletes the log before the retained period and thins out the older bases. It never deletes an object that a retained point needs, and may run while the cluster writes.',
+    examples: ['prune --backup-url s3://backups/prod --keep-all 3d --dry-run'],
+    flags: BACKUP_PRUNE_FLAGS,
+    async run(archive, flags) {
+      const retention = (await options()).retentionOf(flags, Date.now());
+      return (await reports()).pruneReport(archive, { retention, isDryRun: flags.bool('dry-run') });
+    },
+  },
+];
+
+/** `keelson backup`: reads and maintains the archive that members write with --backup-url. */
+export function backupCommand(exit: (code: number) => void): Command {
+  const command = new Command('backup')
+    .summary('list, restore, verify and prune a continuous backup')
+    .description('Works on the archive that members write with --backup-url. It needs no running cluster.');
+  for (const subcommand of SUBCOMMANDS) command.addCommand(commandOf(subcommand, exit));
+  return command;
+}
+
+function commandOf(
+  { name, summary, description, examples, flags, run }: Subcommand,
+  exit: (code: number) => void,
+): Command {
+  const command = new Command(name).summary(summary).description(description);
+  const given = addFlags(command, flags);
+  command.addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).default('text'));
+  command.addHelpText('after', `\nExamples:${examples.map((line) => `\n  keelson backup ${line}`).join('')}`);
+  return command.allowExcessArguments(false).action(async ({ output }: { readonly output: string }) => {
+    const reader = new FlagReader(flags, given);
+    const settings = (await options()).requiredArchive(reader);
+    const { withArchive } = await import('../backup/open.ts');
+    const { data, lines, isFailure } = await withArchive(settings, (archive) => run(archive, reader, given));
+    process.stdout.write(`${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.join('\n')}\n`);
+    if (isFailure === true) exit(EXIT.failure);
+  });
+}
