@@ -3,24 +3,24 @@ import { parseArgs } from 'node:util';
 
 const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, three members each, in turn on this machine
 
-  npm run bench                                        all loads at their sizes, then growth; the loads alone take more than an hour
+  npm run bench                                        all loads, then growth; the loads alone take over an hour
   npm run bench -- put --clients 1000 --against etcd   one load at one size (10 clients a connection)
-  npm run bench -- put range --rounds 3                some loads; their rows of the results are replaced
+  npm run bench -- put range --rounds 3                selected loads; replaces their rows in the results
   npm run bench -- fresh                               the first ten seconds of a store that has just been started
-  npm run bench -- tool                                with etcd's own program, which KEELSON_TEST_ETCD_BENCHMARK names
+  npm run bench -- tool                                use etcd's benchmark tool, named by KEELSON_TEST_ETCD_BENCHMARK
   npm run bench -- growth                              how cost grows with the number of keys, up to a million
   npm run bench -- growth-puts --keys 10000000         one part of that, up to ten million
   npm run bench -- range --against none --save none    Keelson alone, nothing written
   npm run bench -- kube                                the API servers: see npm run bench -- kube --help
-  npm run bench -- put --profile profiles              leaves a profile and a flame graph of each member in that folder
+  npm run bench -- put --profile profiles              write a profile and a flame graph of each member to that folder
 
-  --rounds N      alternations (5)                 --seconds S   of each run (4)
-  --extra-rounds N  at most so many more in place of disturbed ones (5)
-  --warm-up S     the most that each side runs before its first run of a load that counts (60)
+  --rounds N      number of rounds (5)             --seconds S   duration of each run (4)
+  --extra-rounds N  maximum number of extra rounds that replace disturbed ones (5)
+  --warm-up S     maximum warm-up of each side before its first measured run of a load (60)
   --connections C, --clients C                     --against etcd or none (etcd)
-  --save FOLDER   results.json, results.md and results.svg there (docs/benchmarks); none: nowhere
-  --json FILE     these runs alone, as JSON        --profile FOLDER   profiles and flame graphs
-  --keys N        up to which growth goes (1000000)
+  --save FOLDER   folder for results.json, results.md and results.svg (docs/benchmarks); none writes nothing
+  --json FILE     write only these runs as JSON    --profile FOLDER   folder for profiles and flame graphs
+  --keys N        maximum number of keys for growth (1000000)
 
 `;
 
@@ -64,8 +64,8 @@ export function optionsOf(args: readonly string[], known: Names): Options | unde
   const groups = GROUPS.filter((group) => all.some((name) => isOf(group, name)));
   const unknown = positionals.find((name) => !groups.includes(name) && !all.includes(name));
   if (unknown !== undefined)
-    throw new UsageError(`no load "${unknown}" (there are: ${[...all, ...groups].join(', ')})`);
-  if (values.against !== 'etcd' && values.against !== 'none') throw new UsageError('--against is etcd or none');
+    throw new UsageError(`unknown load "${unknown}" (available: ${[...all, ...groups].join(', ')})`);
+  if (values.against !== 'etcd' && values.against !== 'none') throw new UsageError('--against must be etcd or none');
   return {
     names: namesOf(positionals, known),
     connections: values.connections === undefined ? undefined : positive('connections', values.connections),
@@ -121,13 +121,13 @@ function parsed(args: readonly string[]) {
 
 function positive(name: string, text: string): number {
   const value = Number(text);
-  if (!(value > 0)) throw new UsageError(`--${name} takes a number above 0, not "${text}"`);
+  if (!(value > 0)) throw new UsageError(`--${name} must be a number above 0, not "${text}"`);
   return value;
 }
 
 function notNegative(name: string, text: string): number {
   const value = Number(text);
-  if (!(value >= 0)) throw new UsageError(`--${name} takes a number from 0 on, not "${text}"`);
+  if (!(value >= 0)) throw new UsageError(`--${name} must be a number of at least 0, not "${text}"`);
   return value;
 }
 

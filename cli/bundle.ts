@@ -110,7 +110,7 @@ function readWhole(path: string): Promise<Buffer> {
     read(file, Buffer.allocUnsafeSlow(size), 0, size, 0, (error, length, bytes) => {
       closeSync(file);
       if (error === null && length === size) resolve(bytes);
-      else reject(error ?? new Error(`${path} has become shorter`));
+      else reject(error ?? new Error(`${path} is truncated`));
     });
   });
 }

@@ -19,11 +19,11 @@ function causeIn(problem: string): string {
 /** For errors of Node and OpenSSL. */
 function adviceOn(problem: string): string | undefined {
   if (/has expired|not yet valid/i.test(problem)) return "renew the server's certificate, or set this machine's clock";
-  if (/certificate required/i.test(problem)) return 'the server wants a client certificate: give --cert and --key';
-  if (/certificate|altname|self.signed|unable to verify/i.test(problem)) return 'look at --cacert, --cert and --key';
+  if (/certificate required/i.test(problem)) return 'the server requires a client certificate: set --cert and --key';
+  if (/certificate|altname|self.signed|unable to verify/i.test(problem)) return 'check --cacert, --cert and --key';
   if (/wrong version number|packet length too long|EPROTO/i.test(problem))
-    return 'this server does not speak TLS; its URL begins with http://';
+    return 'this server does not use TLS; use an http:// URL';
   if (/closed the connection|hang up|ECONNRESET|disconnected before secure/i.test(problem))
-    return 'if the server speaks TLS, its URL begins with https://, and its log tells whether it refuses --cert';
+    return 'if the server uses TLS, use an https:// URL, and check its log for a rejected --cert';
   return undefined;
 }

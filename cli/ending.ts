@@ -38,7 +38,7 @@ const REMEDIES: readonly { readonly cause: RegExp; readonly text: string; readon
     text: 'run this as the user that owns it, or change its owner (chown -R)',
     code: EXIT.usage,
   },
-  { cause: /etcdserver: user name is empty/, text: 'this store has users: give --user NAME:PASSWORD' },
+  { cause: /etcdserver: user name is empty/, text: 'authentication is enabled: set --user NAME:PASSWORD' },
 ];
 
 /** Also where a file is written without the member's disk. */

@@ -121,7 +121,7 @@ export class EmbeddedMachine {
 async function inTime(ready: Promise<void>): Promise<void> {
   const late = new AbortController();
   const timeout = pause(EMBED_LIMITS.readyMs, undefined, { signal: late.signal }).then(() => {
-    throw new Error(`an API server is not ready after ${EMBED_LIMITS.readyMs / 1000} s; logFile tells more`);
+    throw new Error(`an API server is not ready after ${EMBED_LIMITS.readyMs / 1000} s; set logFile for details`);
   });
   timeout.catch(() => undefined); // aborted
   await Promise.race([ready, timeout]).finally(() => late.abort());

@@ -133,7 +133,7 @@ export class NodePorts {
           ? await this.#store.create(this.#key, value, 0, CALL)
           : await this.#store.update(this.#key, value, stored.revision, 0, CALL);
       if (written.done) return answer;
-      if (attempt === ATTEMPTS) throw serviceUnavailable('the ports of the nodes are being changed too often');
+      if (attempt === ATTEMPTS) throw serviceUnavailable('node port allocations are changing too often');
       stored = written.current;
     }
   }

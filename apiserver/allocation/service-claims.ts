@@ -30,7 +30,7 @@ export function serviceClaims(options: ServiceClaimsOptions): Pick<Strategy, 're
   const giveBack = async (owner: Owner, addresses: readonly string[], nodePorts: readonly number[]): Promise<void> => {
     const work = [...addresses.map((ip) => ips.release(ip, owner)), ports.release(nodePorts)];
     for (const result of await Promise.allSettled(work))
-      if (result.status === 'rejected') onError(`giving back what ${ownerText(owner)} had`, result.reason);
+      if (result.status === 'rejected') onError(`releasing the allocations of ${ownerText(owner)}`, result.reason);
   };
   return {
     reserve: async (object, before, { dryRun }) => {

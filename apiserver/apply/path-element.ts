@@ -45,7 +45,7 @@ function goJson(value: Json): string {
  * SyntaxError.
  */
 export function readElement(text: string): PathElement | undefined {
-  if (text.length < 2 || text[1] !== ':') throw new SyntaxError(`${JSON.stringify(text)} is no step of a path`);
+  if (text.length < 2 || text[1] !== ':') throw new SyntaxError(`${JSON.stringify(text)} is not a path element`);
   switch (text[0]) {
     case 'f':
       return text;

@@ -11,7 +11,7 @@ export class AuditMetrics {
     const registers = [registry];
     this.#events = new Counter({
       name: 'apiserver_audit_event_total',
-      help: 'Audit events that were made.',
+      help: 'Number of audit events generated.',
       registers,
     });
     this.#errors = new Counter({
@@ -28,7 +28,7 @@ export class AuditMetrics {
     });
     this.#rejected = new Counter({
       name: 'apiserver_audit_requests_rejected_total',
-      help: 'Requests that were refused because they could not be recorded.',
+      help: 'Number of requests rejected because they could not be recorded.',
       registers,
     });
   }

@@ -185,7 +185,7 @@ function unverifiedIssuer(token: string): string | undefined {
 const unverifiedKeyId = (token: string): Json | undefined => segment(token, 0)?.['kid'];
 
 function readClaims(payload: Json, issuer: string): TokenClaims {
-  if (!isObject(payload)) throw new TokenError('the claims are no object', true);
+  if (!isObject(payload)) throw new TokenError('the claims are not an object', true);
   const claims = issuer === LEGACY_ISSUER ? legacyClaims(payload) : boundClaims(payload);
   if (payload['sub'] !== serviceAccountUserName(claims.namespace, claims.serviceAccount.name)) {
     throw new TokenError('sub claim does not match the service account', true);

@@ -49,7 +49,7 @@ export function tokenWebhook(server: WebhookServer, options: TokenWebhookOptions
       try {
         return await answers.get(key, () => ask(token, audiences));
       } catch (error) {
-        onError('the authentication webhook gave no answer', error);
+        onError('the authentication webhook did not respond', error);
         return { type: 'rejected', why: error instanceof Error ? error.message : String(error) };
       }
     },

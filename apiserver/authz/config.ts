@@ -7,10 +7,10 @@ const connection = shape('apiserver.v1.WebhookConnectionInfo', 'Where the webhoo
   type: text(1, 'KubeConfigFile', { required: true }),
   kubeConfigFile: text(2, 'Its absolute path.', { optional: true }),
 });
-const condition = shape('apiserver.v1.WebhookMatchCondition', 'When the webhook is asked.', {
+const condition = shape('apiserver.v1.WebhookMatchCondition', 'Condition for calling the webhook.', {
   expression: text(1, 'CEL on request, the spec of a SubjectAccessReview.', { required: true }),
 });
-const webhook = shape('apiserver.v1.WebhookConfiguration', 'How a webhook is asked.', {
+const webhook = shape('apiserver.v1.WebhookConfiguration', 'Connection settings of a webhook.', {
   authorizedTTL: text(1, 'How long a yes is good.', { default: '5m' }),
   cacheAuthorizedRequests: bool(2, 'Keep them.', { optional: true, default: true }),
   unauthorizedTTL: text(3, 'How long a no is good.', { default: '30s' }),
@@ -20,7 +20,7 @@ const webhook = shape('apiserver.v1.WebhookConfiguration', 'How a webhook is ask
   matchConditionSubjectAccessReviewVersion: text(7, 'v1', { required: true }),
   failurePolicy: text(8, 'NoOpinion or Deny.', { required: true }),
   connectionInfo: message(9, connection, 'Where it is.'),
-  matchConditions: list(10, condition, 'It is asked when all hold.'),
+  matchConditions: list(10, condition, 'The webhook is called if all conditions match.'),
 });
 const authorizer = shape('apiserver.v1.AuthorizerConfiguration', 'One authorizer.', {
   type: text(1, 'Webhook, RBAC, Node, AlwaysAllow or AlwaysDeny.', { required: true }),
@@ -30,7 +30,7 @@ const authorizer = shape('apiserver.v1.AuthorizerConfiguration', 'One authorizer
 const configuration = shape('apiserver.v1.AuthorizationConfiguration', 'The authorizers of an API server, in order.', {
   apiVersion: text(0, 'apiserver.config.k8s.io/v1'),
   kind: text(0, 'AuthorizationConfiguration'),
-  authorizers: list(1, authorizer, 'Asked in this order.', { required: true, omitted: true }),
+  authorizers: list(1, authorizer, 'Authorizers, consulted in order.', { required: true, omitted: true }),
 });
 export type AuthorizationConfiguration = Infer<typeof configuration>;
 export type AuthorizerConfiguration = Infer<typeof authorizer>;

@@ -81,7 +81,7 @@ export function webhookAuthorizer(server: WebhookServer, options: AuthorizationW
           chosenChars(attributes) < LIMITS.keptChars ? await answers.get(key, () => ask(spec)) : await ask(spec),
         );
       } catch (error) {
-        onError(`the authorization webhook ${name} gave no answer`, error);
+        onError(`the authorization webhook ${name} did not respond`, error);
         return { decision: onFailure, reason: '' };
       }
     },

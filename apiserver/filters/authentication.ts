@@ -34,14 +34,14 @@ export function authentication({
     }
     const bearerToken = bearerTokenOf(exchange);
     if (badCertificate && bearerToken === undefined) {
-      logger.info({ why: certificateFault }, 'credentials were refused');
+      logger.info({ why: certificateFault }, 'credentials were rejected');
       throw unauthorized();
     }
     const result = await authenticator.authenticate(
       { bearerToken, clientCertificate, headers, path: exchange.info.path },
       audiences,
     );
-    if (result.type === 'rejected') logger.info({ why: result.why }, 'credentials were refused');
+    if (result.type === 'rejected') logger.info({ why: result.why }, 'credentials were rejected');
     if (result.type !== 'user') throw unauthorized();
     const { expiresMs } = clientCertificate ?? {};
     if (expiresMs !== undefined) metrics.certificate((expiresMs - clock.wallMs()) / 1_000);

@@ -48,7 +48,7 @@ export class RequestMetrics {
     });
     this.#duration = new RowHistogram(registry, {
       name: 'apiserver_request_duration_seconds',
-      help: 'Time to answer a request, watches left out.',
+      help: 'Response latency of requests, excluding watches.',
       buckets: DURATION_BUCKETS,
     });
     this.#indicator = new RowHistogram(registry, {
@@ -58,7 +58,7 @@ export class RequestMetrics {
     });
     this.#expiry = new RowHistogram(registry, {
       name: 'apiserver_client_certificate_expiration_seconds',
-      help: 'What is left of the life of the certificates that requests come with.',
+      help: 'Remaining lifetime of the client certificates presented with requests.',
       buckets: EXPIRY_BUCKETS,
     }).row({});
     this.#longRunning = new Gauge({
@@ -81,7 +81,7 @@ export class RequestMetrics {
     });
     new Gauge({
       name: 'apiserver_current_inflight_requests',
-      help: 'Requests under way, watches left out.',
+      help: 'Number of requests in flight, excluding watches.',
       labelNames: ['request_kind'],
       registers,
       collect() {

@@ -28,7 +28,7 @@ export class StoreMetrics {
     this.#errors = new Counter({ ...shared, name: 'etcd_request_errors_total', help: 'Those that failed.' });
     this.#duration = new RowHistogram(registry, {
       name: 'etcd_request_duration_seconds',
-      help: 'Time that the store took to answer.',
+      help: 'Latency of requests to the store.',
       buckets: DURATION_BUCKETS,
     });
     new Gauge({

@@ -22,7 +22,7 @@ const META = { group: 'meta.k8s.io', version: 'v1' };
 export const partialObjectMetadata: Schema = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.PartialObjectMetadata',
   { ...META, kind: 'PartialObjectMetadata' },
-  'An object of which only the metadata is told.',
+  'An object reduced to its metadata.',
   { metadata: message(1, objectMeta, 'The metadata.') },
 );
 

@@ -19,14 +19,14 @@ const serverAddress: Schema = shape(
   },
 );
 
-const apiResource: Schema = shape(`${META}.APIResource`, 'A resource and what can be done with it.', {
+const apiResource: Schema = shape(`${META}.APIResource`, 'A resource and the verbs that it supports.', {
   name: text(1, 'Plural name.', { required: true }),
   singularName: text(6, 'Singular name.', { required: true }),
-  namespaced: bool(2, 'Objects lie in namespaces.', { required: true }),
+  namespaced: bool(2, 'Whether objects of the resource are namespaced.', { required: true }),
   group: text(8, 'Group of the kind, when not that of the list.'),
   version: text(9, 'Version of the kind, when not that of the list.'),
   kind: text(3, 'Kind of the objects.', { required: true }),
-  verbs: list(4, 'string', 'What can be done.', { required: true }),
+  verbs: list(4, 'string', 'Supported verbs.', { required: true }),
   shortNames: list(5, 'string', 'Short names.', { listType: 'atomic' }),
   categories: list(7, 'string', 'Groups of resources like "all".', { listType: 'atomic' }),
   storageVersionHash: text(10, 'Changes when objects are stored in another form.'),
@@ -49,9 +49,14 @@ export const apiGroupShape: Schema = kind(`${META}.APIGroup`, gvk('APIGroup'), '
   serverAddressByClientCIDRs: list(4, serverAddress, 'Where to reach the server.', { listType: 'atomic' }),
 });
 
-export const apiGroupListShape: Schema = kind(`${META}.APIGroupList`, gvk('APIGroupList'), 'The groups there are.', {
-  groups: list(1, apiGroupShape, 'The groups.', { required: true, listType: 'atomic' }),
-});
+export const apiGroupListShape: Schema = kind(
+  `${META}.APIGroupList`,
+  gvk('APIGroupList'),
+  'The API groups that the server supports.',
+  {
+    groups: list(1, apiGroupShape, 'The groups.', { required: true, listType: 'atomic' }),
+  },
+);
 
 export const apiVersionsShape: Schema = kind(
   `${META}.APIVersions`,

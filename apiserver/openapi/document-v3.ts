@@ -53,7 +53,7 @@ function pathParameters(path: string): JsonObject[] {
   const named = [
     ['{name}', 'name', 'Name of the object.'],
     ['{namespace}', 'namespace', 'Namespace of the object.'],
-    ['{path}', 'path', 'What is asked of the other server.'],
+    ['{path}', 'path', 'Path to request from the proxied server.'],
   ] as const;
   const parameters: JsonObject[] = named
     .filter(([placeholder]) => path.includes(placeholder))

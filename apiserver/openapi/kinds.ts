@@ -32,9 +32,9 @@ function customKind(definition: ResourceDefinition): Schema {
     type: 'object',
     properties: {
       apiVersion: { type: 'string', description: 'Versioned schema of this object.' },
-      kind: { type: 'string', description: 'What this object is, in CamelCase.' },
+      kind: { type: 'string', description: 'Kind of the object, in CamelCase.' },
       metadata: placeOf(
-        message(1, objectMeta, 'Name, labels and the rest of what every object has.', { optional: true }),
+        message(1, objectMeta, 'Standard object metadata, such as the name and labels.', { optional: true }),
       ),
       ...rest,
     },

@@ -14,17 +14,14 @@ const fieldManager = text(
   'fieldManager',
   'Name of the manager that makes the change, at most 128 printable characters.',
 );
-const fieldValidation = text(
-  'fieldValidation',
-  'What becomes of unknown and duplicate fields: Ignore, Warn or Strict.',
-);
+const fieldValidation = text('fieldValidation', 'How to handle unknown and duplicate fields: Ignore, Warn or Strict.');
 const labelSelector = text('labelSelector', 'Only objects with these labels.');
 const fieldSelector = text('fieldSelector', 'Only objects with these fields.');
 const resourceVersion = text('resourceVersion', 'Which version will do; where a watch begins.');
 const resourceVersionMatch = text('resourceVersionMatch', 'How resourceVersion is meant: Exact or NotOlderThan.');
-const limit = count('limit', 'Most objects in one answer.');
+const limit = count('limit', 'Maximum number of objects in one response.');
 const continueToken = text('continue', 'Token of the previous page.');
-const timeoutSeconds = count('timeoutSeconds', 'Ends the call after this many seconds.');
+const timeoutSeconds = count('timeoutSeconds', 'Timeout for the call, in seconds.');
 const sendInitialEvents = flag('sendInitialEvents', 'Begin a watch with the present state and a bookmark.');
 const shardSelector = text('shardSelector', 'Needs an alpha feature, and is ignored.');
 const ignoreReadError = flag(
@@ -32,7 +29,7 @@ const ignoreReadError = flag(
   'Needs an alpha feature, and is ignored.',
 );
 
-export const PRETTY: QueryParameter = text('pretty', 'true: the answer is indented.');
+export const PRETTY: QueryParameter = text('pretty', 'If true, the response is indented.');
 
 export const PARAMETERS = {
   list: [
@@ -54,14 +51,14 @@ export const PARAMETERS = {
     dryRun,
     fieldManager,
     fieldValidation,
-    flag('force', 'Take fields over from other managers; only with apply.'),
+    flag('force', 'Takes ownership of conflicting fields from other managers. Valid only for apply requests.'),
   ],
   delete: [
     dryRun,
-    count('gracePeriodSeconds', 'Seconds until the object goes; 0 is at once.'),
+    count('gracePeriodSeconds', 'Seconds before the object is deleted; 0 deletes it immediately.'),
     ignoreReadError,
     flag('orphanDependents', 'Deprecated: use propagationPolicy.'),
-    text('propagationPolicy', 'What becomes of dependents: Orphan, Background or Foreground.'),
+    text('propagationPolicy', 'How dependents are garbage collected: Orphan, Background or Foreground.'),
   ],
   deletecollection: [
     continueToken,
@@ -72,7 +69,7 @@ export const PARAMETERS = {
     labelSelector,
     limit,
     flag('orphanDependents', 'Deprecated: use propagationPolicy.'),
-    text('propagationPolicy', 'What becomes of dependents: Orphan, Background or Foreground.'),
+    text('propagationPolicy', 'How dependents are garbage collected: Orphan, Background or Foreground.'),
     resourceVersion,
     resourceVersionMatch,
     sendInitialEvents,

@@ -79,7 +79,7 @@ function named(config: Json, list: string, name: string, field: string): Json {
 function serverOf(cluster: Json): URL {
   const server = textAt(cluster, 'server');
   if (!/^https?:\/\/./.test(server) || !URL.canParse(server))
-    throw invalid(`${JSON.stringify(server)} is no URL of a server`);
+    throw invalid(`${JSON.stringify(server)} is not a server URL`);
   return new URL(server);
 }
 

@@ -8,9 +8,9 @@ import { checkApiServer } from '../run/preflight.ts';
 /** `keelson apiserver`: one stateless API server. */
 export function apiServerCommand(exit: (code: number) => void): Command {
   const command = new Command('apiserver')
-    .summary('one API server on a store; flags of kube-apiserver')
+    .summary("run an API server (takes kube-apiserver's flags)")
     .description(
-      'Runs one API server. It is stateless: any number may run on one store, which is Keelson members or an etcd cluster.\nFlags are those of kube-apiserver.',
+      "Runs one API server. It is stateless: any number can share one store, either a Keelson or an etcd cluster.\nIt takes kube-apiserver's flags.",
     );
   const given = addFlags(command, grouped([...STORE_FLAGS, PREFIX_FLAG, ...APISERVER_FLAGS]));
   command.addHelpText(

@@ -8,10 +8,12 @@ export function checkStoreCommand(exit: (code: number) => void): Command {
   const command = new Command('check-store')
     .summary('list the objects of a store that Keelson could not read or write back unchanged')
     .description(
-      "Checks the Kubernetes objects in a running store or a snapshot file, and writes nothing. Run it before you start Keelson's API server on data that a kube-apiserver wrote. The exit code is 0 if there are no findings, and 1 if there are some or the store does not answer.",
+      "Checks the Kubernetes objects in a running store or a snapshot file, and writes nothing. Run it before you start Keelson's API server on data that a kube-apiserver wrote. The exit code is 0 if there are no findings, and 1 if there are findings or the store is unreachable.",
     );
   const given = addFlags(command, CHECK_STORE_FLAGS);
-  command.addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).default('text'));
+  command.addOption(
+    new Option('-o, --output <FORMAT>', 'output format: text or json').choices(['text', 'json']).default('text'),
+  );
   command.addHelpText(
     'after',
     `

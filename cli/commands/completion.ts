@@ -5,14 +5,14 @@ import { wordsOf } from '../completion/words.ts';
 /** `keelson completion SHELL`: a script that completes the commands and flags of `program`. */
 export function completionCommand(program: () => Command): Command {
   return new Command('completion')
-    .summary('print a script that completes commands and flags in your shell')
-    .description('Prints a script that makes the Tab key complete commands, flags and files.')
+    .summary('print a shell completion script')
+    .description('Prints a shell script for Tab completion of commands, flags and file names.')
     .addArgument(new Argument('<shell>', `${SHELLS.join(', ')}`).choices(SHELLS))
     .addHelpText(
       'after',
       `
 Examples:
-  source <(keelson completion bash)                                      this shell; for all: put the line into ~/.bashrc
+  source <(keelson completion bash)                                      current shell; add to ~/.bashrc to make it permanent
   keelson completion zsh > "\${fpath[1]}/_keelson"                        then start a new shell
   keelson completion fish > ~/.config/fish/completions/keelson.fish`,
     )

@@ -13,22 +13,22 @@ const CONSOLE_FLAGS: readonly Flag[] = [
   {
     name: 'kubeconfig',
     value: 'FILE',
-    help: 'the cluster, and the user that the printed link signs in as (default: KUBECONFIG, then ~/.kube/config)',
+    help: 'kubeconfig with the cluster and the user that the printed link signs in as (default: KUBECONFIG, then ~/.kube/config)',
   },
   { name: 'port', value: 'PORT', help: 'port on 127.0.0.1; 0 picks a free one', default: CONSOLE_PORT },
-  { name: 'log-level', value: 'LEVEL', help: 'of the lines on standard error', default: 'info' },
+  { name: 'log-level', value: 'LEVEL', help: 'minimum level of the log on standard error', default: 'info' },
   ...STORE_FLAGS.map((flag) => ({
     ...flag,
-    group: 'The store, to show its members',
+    group: 'Store connection (to show its members)',
   })),
 ];
 
 /** `keelson console`: the web page of a cluster that `keelson up` does not run. */
 export function consoleCommand(exit: (code: number) => void): Command {
   const command = new Command('console')
-    .summary('a web page that shows a cluster; `keelson up` has it already')
+    .summary('serve the web console for a cluster (included in `keelson up`)')
     .description(
-      'Serves a web page on 127.0.0.1 that shows the objects of a cluster, their events and their history, and the members of its store where --etcd-servers names them.\nOn a terminal it prints a link that signs one browser in.',
+      'Serves a web page on 127.0.0.1 that shows the objects of a cluster, their events and their history, and the members of its store if --etcd-servers is set.\nOn a terminal it prints a link that signs one browser in.',
     );
   const given = addFlags(command, CONSOLE_FLAGS);
   command.addHelpText(

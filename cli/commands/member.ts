@@ -21,7 +21,7 @@ export async function runMemberCommand(
   io: Partial<MemberIo> = {},
 ): Promise<number> {
   if (args[0] === 'gateway' || args[0] === 'grpc-proxy')
-    throw new UsageError(`'${args[0]}' is not served: clients find every member by themselves`);
+    throw new UsageError(`'${args[0]}' is not supported: connect clients to the members directly`);
   const { given, wantsHelp, wantsVersion } = parseGoFlags(MEMBER_FLAGS, args);
   if (wantsHelp || wantsVersion) {
     process.stdout.write(wantsHelp ? memberHelp(name) : versionText());

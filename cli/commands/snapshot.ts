@@ -9,9 +9,9 @@ import { UsageError } from '../usage-error.ts';
 /** `keelson snapshot`: backups in etcd's file format, of and for Keelson and etcd alike. */
 export function snapshotCommand(): Command {
   const command = new Command('snapshot')
-    .summary("save, look at and restore a store; etcd's file format")
+    .summary("save, inspect and restore snapshots in etcd's file format")
     .description(
-      "Backups of a store. Files are etcd's: one that etcdctl saved from an etcd cluster is restored here, one that was saved here etcdutl restores.",
+      "Backs up and restores a store. Snapshots use etcd's file format: Keelson restores files that etcdctl saved, and etcdutl restores files that Keelson saved.",
     );
   return command
     .addCommand(saveCommand())
@@ -22,9 +22,9 @@ export function snapshotCommand(): Command {
 
 function saveCommand(): Command {
   const command = new Command('save')
-    .summary('save the store of a running member into a file')
-    .description('Saves the store of one running member, of Keelson or of etcd, into a file.')
-    .argument('[file]', 'file to write; it must not be there');
+    .summary('save a snapshot of a running member to a file')
+    .description('Saves a snapshot of one running Keelson or etcd member to a file.')
+    .argument('[file]', 'file to write; must not exist');
   const given = addFlags(command, SAVE_FLAGS);
   command.addHelpText('after', '\nExample:\n  keelson snapshot save backup.db --endpoints http://127.0.0.1:2379');
   return command.allowExcessArguments(false).action(async (argument?: string) => {
@@ -39,9 +39,9 @@ function saveCommand(): Command {
 function statusCommand(): Command {
   const formats = ['simple', 'json', 'table', 'fields'] as const;
   return new Command('status')
-    .summary('check a file and tell what is in it')
+    .summary('verify a snapshot file and print a summary')
     .description(
-      'Checks a snapshot file: its SHA-256, its pages, its rows. Prints the hash of the content, the revision, the number of keys and the size of the database.',
+      'Verifies the SHA-256, pages and rows of a snapshot file. Prints the content hash, the revision, the number of keys and the database size.',
     )
     .argument('<file>', 'file to read')
     .addOption(new Option('-w, --write-out <FORMAT>', 'output format').choices(formats).default('simple'))
@@ -54,9 +54,9 @@ function statusCommand(): Command {
 
 function restoreCommand(): Command {
   const command = new Command('restore')
-    .summary('make the data directory of a new member from a file')
+    .summary("create a new member's data directory from a snapshot file")
     .description(
-      'Makes the data directory of a member of a new cluster from a snapshot file. Run it for every member, with the same file.\nThe newest revision is raised and everything before it compacted, so that no client that knew the old cluster goes on from a revision that means something else now.',
+      'Creates the data directory for a member of a new cluster from a snapshot file. Run it for every member, with the same file.\nThe revision is increased and all earlier history is compacted, so that clients of the old cluster cannot resume from a revision that now refers to different data.',
     )
     .argument('[file]', 'file to read');
   const given = addFlags(command, RESTORE_FLAGS);
@@ -78,9 +78,9 @@ Examples:
 
 function importCommand(): Command {
   const command = new Command('import')
-    .summary('make the data directory of a new member from that of an etcd')
+    .summary("create a new member's data directory from an etcd data directory")
     .description(
-      'Makes the data directory of a member of a new cluster from the data directory of an etcd that has stopped, which is only read. Keys with their history, revisions, leases, users and roles stay as they are, so clients go on where they were. What etcd had in its log and not in its database is never left out silently: the import is refused then.',
+      "Creates the data directory for a member of a new cluster from the data directory of a stopped etcd, which is not modified. Keys, history, revisions, leases, users and roles are preserved, so clients can resume where they stopped. The import fails if etcd's log has entries that are missing from its database.",
     );
   const given = addFlags(command, IMPORT_FLAGS);
   command.addHelpText(

@@ -5,9 +5,9 @@ import { STATUS_FLAGS, statusSettings } from '../flags/status-options.ts';
 /** `keelson status`: a cluster on one screen. */
 export function statusCommand(): Command {
   const command = new Command('status')
-    .summary('members, leader, sizes, alarms and API servers on one screen')
+    .summary('show members, leader, sizes, alarms and API servers')
     .description(
-      'Asks every member of a cluster, of Keelson or of etcd, and the API servers of a local cluster. A server that does not answer is shown as down; the exit code is 1 only when no member answers. Connection flags can come from the environment as for etcdctl (ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER).',
+      'Queries every member of a Keelson or etcd cluster, and the API servers of a local cluster. An unreachable server is shown as down; the exit code is 1 only if no member is reachable. Connection flags can come from the environment as for etcdctl (ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER).',
     );
   const given = addFlags(command, STATUS_FLAGS);
   command.addHelpText(

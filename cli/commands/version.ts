@@ -7,7 +7,7 @@ import { VERSION } from '../version.ts';
 /** `keelson version`: of this program, and of the APIs that it speaks. */
 export function versionCommand(): Command {
   return new Command('version')
-    .summary('print the versions of this program and of the APIs it speaks')
+    .summary('print the versions of Keelson and of the APIs it serves')
     .description(
       'Prints the version of this program, the etcd and Kubernetes releases whose APIs it serves, and the format of new data directories.',
     )

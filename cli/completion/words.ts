@@ -32,7 +32,7 @@ function visit(command: Command, path: string): readonly CommandWords[] {
     commands: command.commands.map((each) => ({ name: each.name(), help: each.summary() })),
     flags: [
       ...(isMember ? MEMBER_SECTIONS.flatMap(({ flags }) => flags.map(ofFlag)) : command.options.flatMap(ofOption)),
-      { name: '--help', help: 'what the command does, and its flags', value: 'none' },
+      { name: '--help', help: 'show help for a command', value: 'none' },
     ],
     choices: command.registeredArguments.flatMap((argument) => argument.argChoices ?? []),
   };

@@ -36,8 +36,8 @@ function compatibilityText(flags: readonly Flag[]): string {
   const idle = names((flag) => flag.idle === true);
   const refused = names((flag) => flag.only !== undefined);
   return [
-    idle && `\nAccepted so that existing command lines work, without effect here:\n${folded(idle)}`,
-    refused && `\nNot supported; refused when they ask for something:\n${folded(refused)}`,
+    idle && `\nAccepted for compatibility and ignored:\n${folded(idle)}`,
+    refused && `\nNot supported; rejected if they enable a feature:\n${folded(refused)}`,
   ]
     .filter((text) => text !== '')
     .join('\n');

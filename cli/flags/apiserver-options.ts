@@ -170,7 +170,7 @@ export function storeSettings(given: Given): StoreSettings {
   if (!flags.has('etcd-servers')) throw new UsageError('--etcd-servers must be specified');
   const endpoints = flags.urls('etcd-servers');
   if (flags.has('etcd-certfile') !== flags.has('etcd-keyfile'))
-    throw new UsageError('--etcd-certfile and --etcd-keyfile go together');
+    throw new UsageError('--etcd-certfile and --etcd-keyfile must be specified together');
   const tls: ClientTls = readClientTls(flags, { ca: 'etcd-cafile', cert: 'etcd-certfile', key: 'etcd-keyfile' });
   return { endpoints, ...(Object.keys(tls).length === 0 ? {} : { tls }) };
 }
@@ -229,7 +229,8 @@ function adminKubeconfig(flags: FlagReader): string | undefined {
 function serving(flags: FlagReader): { readonly serving?: KeyPair } {
   const [certificate, key] = [flags.text('tls-cert-file'), flags.text('tls-private-key-file')];
   if (certificate === '' && key === '') return {};
-  if (certificate === '' || key === '') throw new UsageError('--tls-cert-file and --tls-private-key-file go together');
+  if (certificate === '' || key === '')
+    throw new UsageError('--tls-cert-file and --tls-private-key-file must be specified together');
   const pair = {
     certificatePem: certificatesOf(readPem(certificate, '--tls-cert-file'), certificate, '--tls-cert-file'),
     keyPem: privateKeyOf(readPem(key, '--tls-private-key-file'), key, '--tls-private-key-file'),
@@ -267,7 +268,7 @@ function pemFile<Name extends string>(
 
 function kubelets(flags: FlagReader): ApiServerSettings['kubelets'] {
   if (flags.has('kubelet-client-certificate') !== flags.has('kubelet-client-key'))
-    throw new UsageError('--kubelet-client-certificate and --kubelet-client-key go together');
+    throw new UsageError('--kubelet-client-certificate and --kubelet-client-key must be specified together');
   return {
     ...pemFile(flags, 'kubelet-client-certificate', 'cert', certificatesOf),
     ...pemFile(flags, 'kubelet-client-key', 'key', privateKeyOf),
@@ -382,5 +383,5 @@ function currentName(name: string): string {
 export function storePrefix(flags: FlagReader): string {
   const prefix = flags.text('etcd-prefix');
   if (/^\/[\x21-\x7e]*$/.test(prefix) && prefix !== '/') return prefix.replace(/\/+$/, '');
-  throw new UsageError(`invalid value "${prefix}" for --etcd-prefix: must begin with / and hold no blanks`);
+  throw new UsageError(`invalid value "${prefix}" for --etcd-prefix: must begin with / and contain no whitespace`);
 }

@@ -86,7 +86,7 @@ function keysOf(
         );
   if (signKey === undefined) {
     if (publicKey === undefined)
-      throw invalid('jwt', 'needs priv-key=FILE, or pub-key=FILE to take tokens from elsewhere');
+      throw invalid('jwt', 'needs priv-key=FILE, or pub-key=FILE to verify tokens issued elsewhere');
     return { verifyKey: publicKey };
   }
   const verifyKey = createPublicKey(signKey);
@@ -107,7 +107,7 @@ function readKey(path: string, parse: (bytes: Buffer) => KeyObject): KeyObject {
   } catch {
     // The reason might quote the key.
   }
-  throw invalid(path, 'is no key in PEM');
+  throw invalid(path, 'is not a PEM-encoded key');
 }
 
 /** However an editor saved the file. */
@@ -118,7 +118,7 @@ const pemOf = (bytes: Buffer): string =>
 
 function checked(path: string, key: KeyObject, types: readonly string[]): KeyObject {
   const type = key.asymmetricKeyType ?? 'unknown';
-  if (!types.includes(type)) throw invalid(path, `is a key for ${type}, which the sign-method does not take`);
+  if (!types.includes(type)) throw invalid(path, `is a key for ${type}, which the sign-method does not support`);
   return key;
 }
 

@@ -6,11 +6,11 @@ export const CHECK_STORE_FLAGS: readonly Flag[] = [
   {
     name: 'endpoints',
     value: 'URLS',
-    help: 'members of a running store, etcd or Keelson (default: ETCDCTL_ENDPOINTS)',
+    help: 'client URLs of a running etcd or Keelson cluster (default: ETCDCTL_ENDPOINTS)',
   },
-  { name: 'snapshot', value: 'FILE', help: 'a snapshot file to check instead' },
+  { name: 'snapshot', value: 'FILE', help: 'snapshot file to check instead of a running store' },
   ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
-  { name: 'timeout', value: 'DURATION', help: 'how long each read may take', default: '30s' },
-  { name: 'etcd-prefix', value: 'PREFIX', help: "the API servers' prefix of all keys", default: '/registry' },
+  { name: 'timeout', value: 'DURATION', help: 'timeout for each read', default: '30s' },
+  { name: 'etcd-prefix', value: 'PREFIX', help: 'key prefix that the API servers use', default: '/registry' },
   { name: 'encryption-provider-config', value: 'FILE', help: "the API servers' EncryptionConfiguration" },
 ];

@@ -6,12 +6,12 @@ import { tlsOf, userOf } from './snapshot-options.ts';
 
 /** The flags of `keelson cluster replace`. */
 export const REPLACE_FLAGS: readonly Flag[] = [
-  { name: 'endpoints', value: 'URLS', help: 'members of the cluster', default: 'http://127.0.0.1:2379' },
+  { name: 'endpoints', value: 'URLS', help: "client URLs of the cluster's members", default: 'http://127.0.0.1:2379' },
   ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
-  { name: 'dead', value: 'ID|NAME', help: 'the member to replace' },
+  { name: 'dead', value: 'ID|NAME', help: 'name or ID of the member to replace' },
   { name: 'name', value: 'NAME', help: 'name of the new member' },
-  { name: 'peer-url', value: 'URL', help: 'where other members will reach it' },
-  { name: 'timeout', value: 'DURATION', help: 'how long to wait for it to start and to catch up', default: '10m' },
+  { name: 'peer-url', value: 'URL', help: 'peer URL of the new member' },
+  { name: 'timeout', value: 'DURATION', help: 'how long to wait for the member to start and catch up', default: '10m' },
 ];
 
 export interface ReplaceSettings {
@@ -24,13 +24,13 @@ export interface ReplaceSettings {
 
 /** The flags of `keelson cluster rebuild`. */
 export const REBUILD_FLAGS: readonly Flag[] = [
-  { name: 'endpoints', value: 'URLS', help: 'the other members of the cluster', default: 'http://127.0.0.1:2379' },
+  { name: 'endpoints', value: 'URLS', help: 'client URLs of the other members', default: 'http://127.0.0.1:2379' },
   ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
   { name: 'name', value: 'NAME', help: 'name of the damaged member' },
-  { name: 'peer-url', value: 'URL', help: 'where other members reach it' },
-  { name: 'data-dir', value: 'DIR', help: 'its data directory, on this machine' },
-  { name: 'wal-dir', value: 'DIR', help: 'where its log lies, when it was started with --wal-dir' },
-  { name: 'timeout', value: 'DURATION', help: 'how long to wait for it to start and to catch up', default: '10m' },
+  { name: 'peer-url', value: 'URL', help: 'peer URL of the damaged member' },
+  { name: 'data-dir', value: 'DIR', help: "the member's data directory on this machine" },
+  { name: 'wal-dir', value: 'DIR', help: "the member's log directory, if it was started with --wal-dir" },
+  { name: 'timeout', value: 'DURATION', help: 'how long to wait for the member to start and catch up', default: '10m' },
 ];
 
 export interface RebuildSettings extends Omit<ReplaceSettings, 'dead'> {
@@ -65,7 +65,7 @@ function successorOf(flags: FlagReader, needed: readonly string[]): Omit<Replace
   if (why !== undefined) throw new UsageError(`invalid value "${peerUrl}" for --peer-url: ${why}`);
   const endpoints = flags.list('endpoints');
   if (endpoints.length === 0) throw new UsageError('--endpoints needs at least one URL');
-  if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key go together');
+  if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
   const [tls, user] = [tlsOf(flags), userOf(flags)];
   return {
     connection: { endpoints, ...(tls !== undefined && { tls }), ...(user !== undefined && { user }) },

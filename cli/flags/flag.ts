@@ -73,7 +73,7 @@ export class FlagReader {
   /** An absolute path. Errors: UsageError for an empty one, which a variable that is not set gives: it is no directory. */
   directory(name: string): string {
     const text = this.text(name);
-    if (text === '') throw new UsageError(`--${name} is empty: name a directory`);
+    if (text === '') throw new UsageError(`--${name} must not be empty`);
     return resolve(text);
   }
 

@@ -20,34 +20,38 @@ export const FRONT_PROXY_FLAGS: readonly Flag[] = [
   {
     name: 'requestheader-client-ca-file',
     value: 'FILE',
-    help: 'CA of proxies that may name the user of a request in headers (default: none may)',
+    help: 'CA bundle that verifies proxies allowed to identify users in request headers (default: no proxy is trusted)',
   },
-  { name: 'requestheader-allowed-names', value: 'NAMES', help: 'common names of their certificates (default: all)' },
+  {
+    name: 'requestheader-allowed-names',
+    value: 'NAMES',
+    help: 'allowed common names of proxy certificates (default: any)',
+  },
   {
     name: 'requestheader-username-headers',
     value: 'NAMES',
-    help: 'headers with the name of the user',
+    help: 'request headers that carry the user name',
     default: 'X-Remote-User',
   },
-  { name: 'requestheader-uid-headers', value: 'NAMES', help: "headers with the user's UID" },
+  { name: 'requestheader-uid-headers', value: 'NAMES', help: "request headers that carry the user's UID" },
   {
     name: 'requestheader-group-headers',
     value: 'NAMES',
-    help: "headers with the user's groups",
+    help: "request headers that carry the user's groups",
     default: 'X-Remote-Group',
   },
   {
     name: 'requestheader-extra-headers-prefix',
     value: 'PREFIXES',
-    help: 'how headers with more about the user begin',
+    help: 'prefixes of request headers that carry extra user attributes',
     default: 'X-Remote-Extra-',
   },
   {
     name: 'proxy-client-cert-file',
     value: 'FILE',
-    help: 'certificate shown to aggregated API servers (default: made, with a CA in --cert-dir)',
+    help: 'client certificate for connections to aggregated API servers (default: generated, with a CA in --cert-dir)',
   },
-  { name: 'proxy-client-key-file', value: 'FILE', help: 'its private key' },
+  { name: 'proxy-client-key-file', value: 'FILE', help: 'private key for --proxy-client-cert-file' },
 ];
 
 /** Errors: UsageError. */
@@ -55,7 +59,7 @@ export function frontProxySettings(flags: FlagReader): FrontProxySettings {
   const ca = flags.text('requestheader-client-ca-file');
   const [cert, key] = [flags.text('proxy-client-cert-file'), flags.text('proxy-client-key-file')];
   if ((cert === '') !== (key === ''))
-    throw new UsageError('--proxy-client-cert-file and --proxy-client-key-file go together');
+    throw new UsageError('--proxy-client-cert-file and --proxy-client-key-file must be specified together');
   return {
     identityHeaders: identityHeaders(flags),
     ...(ca === '' ? {} : { requestHeaders: requestHeaders(flags, ca) }),

@@ -5,7 +5,7 @@ import type { Flag, FlagReader } from './flag.ts';
 export const GRPC_TRANSPORT_FLAG: Flag = {
   name: 'grpc-transport',
   value: 'NAME',
-  help: "the store's gRPC server (not in etcd): own, or grpc-js for the @grpc/grpc-js library, which needs more CPU",
+  help: 'gRPC server implementation (not in etcd): own, or grpc-js for the @grpc/grpc-js library, which needs more CPU',
   default: 'own',
 };
 

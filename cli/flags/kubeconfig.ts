@@ -34,7 +34,7 @@ export function readKubeconfig(path: string): KubeContext {
   const user = named(config, 'users', 'user', context['user']) ?? {};
   const server = cluster['server'];
   if (typeof server !== 'string' || !/^https?:\/\//.test(server) || !URL.canParse(server))
-    return refuse('the cluster has no URL of a server');
+    return refuse('the cluster has no server URL');
   if (cluster['insecure-skip-tls-verify'] === true) refuse('insecure-skip-tls-verify is not supported');
   for (const method of ['exec', 'auth-provider', 'username'])
     if (user[method] !== undefined)

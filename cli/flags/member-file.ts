@@ -71,7 +71,8 @@ function fromWebPage(text: string): { readonly line: number; readonly message: s
   const found = /[\u00a0\u2007\u200b\u202f]|^```/m.exec(text);
   if (found === null) return undefined;
   const line = text.slice(0, found.index).split('\n').length;
-  const what = found[0] === '```' ? 'a fence of Markdown, which must go' : 'a blank that is no plain space';
+  const what =
+    found[0] === '```' ? 'a Markdown code fence, which must be removed' : 'whitespace other than a plain space';
   return { line, message: `has ${what}` };
 }
 

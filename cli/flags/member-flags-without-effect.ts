@@ -1,8 +1,8 @@
 import type { Flag } from './flag.ts';
 
 const NO_BBOLT = 'Keelson has no bbolt file';
-const NO_V2 = "etcd's v2 store is not there";
-const NO_DISCOVERY = 'founding members are named by --initial-cluster';
+const NO_V2 = "etcd's v2 store is not implemented";
+const NO_DISCOVERY = 'the initial members are listed in --initial-cluster';
 const NO_TRACING = 'no traces are collected';
 const PROFILE = 'Node has its own profiler: start it with --cpu-prof, or with --inspect for a debugger';
 const SPACE = 'space is freed in the background, and Defragment returns at once';
@@ -13,11 +13,11 @@ const IDLE: readonly (readonly [name: string, isSwitch: boolean, why: string])[]
   [
     'initial-election-tick-advance',
     true,
-    'a single member leads at once, a member of a larger cluster waits for an election timeout',
+    'a single member becomes leader immediately; a member of a larger cluster waits for an election timeout',
   ],
   ['max-snapshots', false, 'one state snapshot is kept while it is sent'],
-  ['max-wals', false, 'log segments go when they are no longer needed'],
-  ['memory-mlock', true, 'pages of RocksDB are not locked'],
+  ['max-wals', false, 'log segments are deleted when they are no longer needed'],
+  ['memory-mlock', true, "RocksDB's pages are not locked in memory"],
   ['backend-bbolt-freelist-type', false, NO_BBOLT],
   ['backend-batch-interval', false, 'the backend is written after the log, and requests wait only for the log'],
   ['backend-batch-limit', false, 'the backend is written after the log, and requests wait only for the log'],
@@ -28,7 +28,7 @@ const IDLE: readonly (readonly [name: string, isSwitch: boolean, why: string])[]
   ['stop-grpc-service-on-defrag', true, SPACE],
   ['socket-reuse-address', true, 'it is always on'],
   ['raft-read-timeout', false, 'heartbeats detect broken connections between members'],
-  ['raft-write-timeout', false, 'a connection between members is closed when nothing moves for 30 s'],
+  ['raft-write-timeout', false, 'a connection between members is closed after 30 s without traffic'],
   ['v2-deprecation', false, NO_V2],
   ['proxy-failure-wait', false, NO_V2],
   ['proxy-refresh-interval', false, NO_V2],
@@ -37,10 +37,14 @@ const IDLE: readonly (readonly [name: string, isSwitch: boolean, why: string])[]
   ['proxy-read-timeout', false, NO_V2],
   ['enable-pprof', true, PROFILE],
   ['metrics', false, 'all metrics are always served'],
-  ['logger', false, 'log lines always have the format of zap'],
+  ['logger', false, "log lines always use zap's format"],
   ['log-rotation-config-json', false, ROTATION],
-  ['enable-lease-checkpoint', true, 'a new leader gives every lease its full time, as etcd does without it'],
-  ['enable-lease-checkpoint-persist', true, 'a new leader gives every lease its full time, as etcd does without it'],
+  ['enable-lease-checkpoint', true, 'a new leader resets every lease to its full TTL, as etcd does without this flag'],
+  [
+    'enable-lease-checkpoint-persist',
+    true,
+    'a new leader resets every lease to its full TTL, as etcd does without this flag',
+  ],
   ['downgrade-check-time', false, 'a cluster cannot be downgraded'],
   ['warning-apply-duration', false, 'see the histograms in /metrics'],
   ['warning-unary-request-duration', false, 'see the histograms in /metrics'],
@@ -59,13 +63,13 @@ const IDLE: readonly (readonly [name: string, isSwitch: boolean, why: string])[]
 
 /** Flags that would change what is promised: only values that ask for nothing are taken. */
 const REFUSED: readonly (readonly [name: string, only: readonly string[], why: string])[] = [
-  ['socket-reuse-port', ['false'], 'Node 20 cannot ask for it'],
+  ['socket-reuse-port', ['false'], 'Node 20 cannot set this socket option'],
   ['enable-v2', ['false'], NO_V2],
   ['enable-v2v3', [''], NO_V2],
   ['proxy', ['off'], NO_V2],
   ['enable-log-rotation', ['false'], ROTATION],
   ['enable-distributed-tracing', ['false'], NO_TRACING],
-  ['max-learners', ['1'], 'one member learns at a time'],
+  ['max-learners', ['1'], 'a cluster has at most one learner'],
   ...[
     'discovery',
     'discovery-proxy',

@@ -5,14 +5,14 @@ export const SAVE_FLAGS: readonly Flag[] = [
   {
     name: 'endpoints',
     value: 'URL',
-    help: 'the member to save, of Keelson or of etcd',
+    help: 'client URL of the Keelson or etcd member to save',
     default: 'http://127.0.0.1:2379',
   },
-  { name: 'cacert', value: 'FILE', help: "CA of the member's certificate" },
-  { name: 'cert', value: 'FILE', help: 'certificate to show' },
-  { name: 'key', value: 'FILE', help: 'its private key' },
-  { name: 'insecure-skip-tls-verify', help: "take any certificate of the member's" },
-  { name: 'user', value: 'NAME:PASSWORD', help: 'for a cluster with authentication' },
+  { name: 'cacert', value: 'FILE', help: "CA bundle that verifies the member's certificate" },
+  { name: 'cert', value: 'FILE', help: 'client certificate' },
+  { name: 'key', value: 'FILE', help: 'private key for --cert' },
+  { name: 'insecure-skip-tls-verify', help: "do not verify the member's certificate" },
+  { name: 'user', value: 'NAME:PASSWORD', help: 'credentials, if authentication is enabled' },
 ];
 
 /**
@@ -27,38 +27,45 @@ export const RESTORE_FLAGS: readonly Flag[] = [
   {
     name: 'data-dir',
     value: 'DIR',
-    help: 'its data directory, which must not be there or be empty (default: NAME.etcd)',
+    help: 'data directory to create; must be empty or not exist (default: NAME.etcd)',
   },
   {
     name: 'initial-advertise-peer-urls',
     value: 'URLS',
-    help: 'its peer URLs, as --initial-cluster has them',
+    help: "the member's peer URLs, as listed in --initial-cluster",
     default: 'http://localhost:2380',
   },
-  { name: 'initial-cluster', value: 'NAME=URL,...', help: 'all members of the new cluster (default: this one)' },
+  {
+    name: 'initial-cluster',
+    value: 'NAME=URL,...',
+    help: 'names and peer URLs of all members of the new cluster (default: this member only)',
+  },
   {
     name: 'initial-cluster-token',
     value: 'TEXT',
-    help: 'text that keeps the ids of this cluster unique',
+    help: 'token that makes the cluster and member IDs unique',
     default: 'etcd-cluster',
   },
-  { name: 'skip-hash-check', help: 'take a file without its SHA-256: a database copied from a data directory' },
+  { name: 'skip-hash-check', help: 'accept a file without a SHA-256, such as a database copied from a data directory' },
   {
     name: 'bump-revision',
     value: 'N',
-    help: 'how much to raise the newest revision; 0: revisions stay as they are, with all their history',
+    help: 'amount to add to the latest revision; 0 preserves the revisions and their history',
     default: DEFAULT_BUMP,
   },
-  { name: 'mark-compacted', help: 'make the raised revision the compact revision; always so unless --bump-revision 0' },
-  { name: 'drop-auth', help: 'leave users and roles out: the new cluster is open to every client' },
+  {
+    name: 'mark-compacted',
+    help: 'compact the history up to the increased revision; always on unless --bump-revision is 0',
+  },
+  { name: 'drop-auth', help: 'omit users and roles; the new cluster accepts every client' },
   { name: 'wal-dir', value: 'DIR', help: '', only: [] },
   { name: 'initial-memory-map-size', value: 'BYTES', help: '', idle: true },
 ];
 
 /** The flags of `keelson snapshot import`: those of a restore that make sense where nothing is lost. */
 export const IMPORT_FLAGS: readonly Flag[] = [
-  { name: 'from', value: 'DIR', help: 'data directory of an etcd that has stopped; it is only read' },
-  { name: 'from-wal-dir', value: 'DIR', help: 'where its log lies, when it was started with --wal-dir' },
+  { name: 'from', value: 'DIR', help: 'data directory of a stopped etcd; it is not modified' },
+  { name: 'from-wal-dir', value: 'DIR', help: "etcd's log directory, if it was started with --wal-dir" },
   ...RESTORE_FLAGS.filter(({ name }) =>
     [
       'name',
@@ -69,5 +76,5 @@ export const IMPORT_FLAGS: readonly Flag[] = [
       'drop-auth',
     ].includes(name),
   ),
-  { name: 'bump-revision', value: 'N', help: 'how much to raise the newest revision', default: '0' },
+  { name: 'bump-revision', value: 'N', help: 'amount to add to the latest revision', default: '0' },
 ];

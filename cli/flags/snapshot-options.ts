@@ -13,7 +13,7 @@ export function saveSettings(given: Given): KvClientOptions {
   const flags = new FlagReader(SAVE_FLAGS, given);
   const endpoints = flags.list('endpoints');
   if (endpoints.length !== 1) throw new UsageError('--endpoints: a snapshot is of one selected member, not of several');
-  if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key go together');
+  if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
   const user = userOf(flags);
   const tls = tlsOf(flags);
   return { endpoints, ...(tls === undefined ? {} : { tls }), ...(user === undefined ? {} : { user }) };
@@ -99,6 +99,8 @@ function bumpOf(flags: FlagReader): number {
   if (bump === 0 && flags.bool('mark-compacted'))
     throw new UsageError('--mark-compacted required if --bump-revision > 0, disallowed otherwise');
   if (bump > 0 && !flags.bool('mark-compacted'))
-    throw new UsageError('--mark-compacted=false needs --bump-revision 0: a raised revision is compacted up to');
+    throw new UsageError(
+      '--mark-compacted=false needs --bump-revision 0: increasing the revision always compacts the history',
+    );
   return bump;
 }

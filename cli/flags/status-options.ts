@@ -15,15 +15,15 @@ export const STATUS_FLAGS: readonly Flag[] = [
   {
     name: 'endpoints',
     value: 'URLS',
-    help: `members of the cluster; one is enough (default: ETCDCTL_ENDPOINTS, then those of --data-dir, then ${DEFAULT_ENDPOINT})`,
+    help: `client URLs of the members; one is enough (default: ETCDCTL_ENDPOINTS, then those of --data-dir, then ${DEFAULT_ENDPOINT})`,
   },
   {
     name: 'data-dir',
     value: 'DIR',
-    help: 'the directory of `keelson up`: its endpoints.json names members and API servers (default: ./keelson-data when it is there)',
+    help: 'data directory of `keelson up`, whose endpoints.json lists the members and API servers (default: ./keelson-data if it exists)',
   },
   ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
-  { name: 'timeout', value: 'DURATION', help: 'how long each server may take to answer', default: '3s' },
+  { name: 'timeout', value: 'DURATION', help: "timeout for each server's response", default: '3s' },
   { name: 'json', help: 'print JSON' },
 ];
 
@@ -49,7 +49,7 @@ export function statusSettings(given: Given, environment: Environment): StatusSe
     if (value !== '' && !all.has(name) && !(name === 'endpoints' && given.has('data-dir'))) all.set(name, value);
   }
   const flags = new FlagReader(STATUS_FLAGS, all);
-  if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key go together');
+  if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
   const [tls, user] = [tlsOf(flags), userOf(flags)];
   const local = localCluster(flags);
   const endpoints = flags.has('endpoints') ? flags.list('endpoints') : (local?.members ?? [DEFAULT_ENDPOINT]);

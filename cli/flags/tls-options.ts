@@ -102,7 +102,7 @@ function filesOf(
   names: FlagOf,
 ): Pick<TlsSettings, 'certFile' | 'keyFile' | 'dialCertFile' | 'dialKeyFile' | 'trustedCaFile' | 'crlFile'> {
   if (flags.has(names.dialCertFile) !== flags.has(names.dialKeyFile))
-    throw new UsageError(`--${names.dialCertFile} and --${names.dialKeyFile} go together`);
+    throw new UsageError(`--${names.dialCertFile} and --${names.dialKeyFile} must be specified together`);
   const optional = (['dialCertFile', 'dialKeyFile', 'trustedCaFile', 'crlFile'] as const).filter((role) =>
     flags.has(names[role]),
   );
@@ -121,7 +121,7 @@ function auto(flags: FlagReader, urls: readonly string[], flag: string, names: F
   const others = [names.trustedCaFile, names.crlFile].filter((name) => flags.has(name));
   const demanded = names === CLIENT ? 'client-cert-auth' : 'peer-client-cert-auth';
   if (flags.bool(demanded)) others.push(demanded);
-  if (others.length > 0) throw new UsageError(`--${flag} and --${others.join(', --')} exclude each other`);
+  if (others.length > 0) throw new UsageError(`--${flag} and --${others.join(', --')} are mutually exclusive`);
   return {
     type: 'auto',
     hosts: [

@@ -68,7 +68,7 @@ export async function runApiServer(
   const keys = given ?? (await keysIn(settings.certDir));
   const { pki } = keys;
   if (settings.idle.length > 0)
-    logger.warn({ flags: settings.idle }, 'flags without effect: what they are about is not served');
+    logger.warn({ flags: settings.idle }, 'ignoring flags for features that are not implemented');
   const tls = servingTls(settings, pki);
   const first = tls();
   warnOfDates(first.cert, logger, { flag: '--tls-cert-file' });

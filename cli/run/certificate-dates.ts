@@ -8,6 +8,6 @@ export function warnOfDates(pem: string, logger: Logger, fields: Readonly<Record
   if (Date.parse(validFrom) <= nowMs && nowMs <= Date.parse(validTo)) return;
   logger.warn(
     { ...fields, subject, notBefore: validFrom, notAfter: validTo },
-    "this server's certificate has expired or is not valid yet: clients refuse it. Replace the file; no restart is needed",
+    "this server's certificate has expired or is not valid yet: clients reject it. Replace the file; no restart is needed",
   );
 }

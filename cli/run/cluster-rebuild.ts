@@ -48,7 +48,7 @@ export async function rebuildMember(options: RebuildOptions): Promise<void> {
     options,
     successor,
     (members) =>
-      `start ${name} now, the way you always do: it joins under its new id ${shown(successor)}. Members that have changed since its first start must have changed in its --initial-cluster, too: ${initialCluster(members, successor.ID, name)}`,
+      `start ${name} now with its usual flags: it joins under its new id ${shown(successor)}. If the membership has changed since its first start, update its --initial-cluster: ${initialCluster(members, successor.ID, name)}`,
   );
   await promoted(options, successor.ID);
   const { members } = await inWords(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
@@ -60,14 +60,14 @@ async function makeRoom({ disk, dataDir, walDir, say }: RebuildOptions, id: bigi
     setDirectoryAside(disk, { dataDir, walDir }, id),
     `cannot move the data in ${dataDir} aside`,
   );
-  if (aside !== undefined) say(`the old data lies in ${aside}: delete it when it is not needed any more`);
+  if (aside !== undefined) say(`the old data is in ${aside}: delete it when you no longer need it`);
 }
 
 /** The member with this peer URL: the damaged one, or what an earlier run of this command has put in its place. */
 async function present({ cluster, peerUrl, name }: RebuildOptions): Promise<Member | undefined> {
   const { members } = await inWords(
     cluster.memberList({ linearizable: true }, CALL),
-    'cannot ask the cluster, nothing was done',
+    'cannot query the cluster, nothing was done',
   );
   const found = members.find(({ peerURLs }) => peerURLs.includes(peerUrl));
   if (found !== undefined && found.name !== '' && found.name !== name)
@@ -97,16 +97,16 @@ async function stopped({ disk, dataDir, walDir }: RebuildOptions): Promise<{ rel
   try {
     if (!(await disk.exists(dataDir)))
       throw refused(
-        `${dataDir} does not exist. If the disk of this member was replaced, make the directory. Nothing was done`,
+        `${dataDir} does not exist. If the disk of this member was replaced, create the directory. Nothing was done`,
       );
     const kind = await kindOfDirectory(disk, dataDir);
     if (kind === 'etcd' || kind === 'strange')
-      throw refused(`${dataDir} has other files than those of a Keelson member. Nothing was done`);
+      throw refused(`${dataDir} contains files that do not belong to a Keelson member. Nothing was done`);
     return await lockDirectories(disk, walDir === undefined ? { dataDir } : { dataDir, walDir });
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     if (error.code !== 'LOCKED') throw refused(`${error.message}. Nothing was done`);
     if ((await rejoinId(disk, dataDir).catch(() => undefined)) !== undefined) return undefined;
-    throw refused(`the member still runs: ${error.message}. Nothing was done`);
+    throw refused(`the member is still running: ${error.message}. Nothing was done`);
   }
 }

@@ -54,31 +54,32 @@ async function checked(options: ReplaceOptions): Promise<Plan> {
   say('checking the cluster ...');
   const { members } = await inWords(
     cluster.memberList({ linearizable: true }, CALL),
-    'cannot ask the cluster, nothing was done',
+    'cannot query the cluster, nothing was done',
   );
   const old = oldOf(members, dead);
   const successor = members.find((member) => member.peerURLs.includes(peerUrl) && member.ID !== old?.ID);
   if (old === undefined && successor === undefined)
-    throw refused(`there is no member ${dead}; there are ${members.map(shown).join(', ')}`);
+    throw refused(`there is no member ${dead}; the members are ${members.map(shown).join(', ')}`);
   if (old?.peerURLs.includes(peerUrl))
     throw refused(`${shown(old)} has the peer URL ${peerUrl} itself: give the new member one of its own`);
   if (successor !== undefined && successor.name !== '' && successor.name !== name)
     throw refused(`${shown(successor)} has the peer URL ${peerUrl} already`);
   const learner = members.find((member) => member.isLearner && member.ID !== successor?.ID && member.ID !== old?.ID);
-  if (learner !== undefined) throw refused(`${shown(learner)} is learning already: promote or remove it first`);
+  if (learner !== undefined) throw refused(`${shown(learner)} is already a learner: promote or remove it first`);
   await assertWell(
     options,
     members.filter(({ ID }) => ID !== old?.ID && ID !== successor?.ID),
   );
   const isOldAlive = old !== undefined && (await leaderAsSeenBy(options, old)) !== undefined;
-  if (old === undefined) say(`${dead} is gone already; going on with ${successor?.isLearner ? 'its successor' : name}`);
-  else say(`${shown(old)} ${isOldAlive ? 'answers: it stays until its successor votes' : 'does not answer'}`);
+  if (old === undefined)
+    say(`${dead} has already been removed; continuing with ${successor?.isLearner ? 'its successor' : name}`);
+  else say(`${shown(old)} ${isOldAlive ? 'is running: it stays until its successor is a voter' : 'is unreachable'}`);
   return { old, isOldAlive, successor };
 }
 
 function oldOf(members: readonly Member[], dead: string): Member | undefined {
   const found = members.filter(({ ID, name }) => name === dead || ID.toString(16) === dead.toLowerCase());
-  if (found.length > 1) throw refused(`${found.length} members are called ${dead}: name the one by its id`);
+  if (found.length > 1) throw refused(`${found.length} members are named ${dead}: specify one by its id`);
   return found[0];
 }
 
@@ -98,7 +99,7 @@ function howToStart({ name, peerUrl }: ReplaceOptions, members: readonly Member[
     ...(isSecure([peerUrl]) ? [tls('peer-')] : []),
     ...(areClientsSecure ? [tls('')] : []),
   ];
-  return `start it now, on an empty data directory, with your values for what is in capital letters:\n  keelson member ${flags.join(' ')}`;
+  return `start it now, on an empty data directory, replacing the placeholders in capital letters:\n  keelson member ${flags.join(' ')}`;
 }
 
 /** A leader that goes hands over first, so that clients do not wait for an election. */
@@ -106,12 +107,12 @@ async function leaveLeadership(options: ReplaceOptions, old: Member, to: bigint)
   if ((await leaderAsSeenBy(options, old)) !== old.ID) return;
   const [url = ''] = old.clientURLs;
   const client = options.connect(url);
-  options.say(`${shown(old)} leads: handing over to ${options.name} ...`);
+  options.say(`${shown(old)} is the leader: transferring leadership to ${options.name} ...`);
   try {
     await client.moveLeader({ targetID: to }, CALL);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    options.say(`it did not: ${statusOf(error).text}; the others will elect a leader`);
+    options.say(`the transfer failed: ${statusOf(error).text}; the others will elect a leader`);
   } finally {
     await client.close();
   }

@@ -33,11 +33,11 @@ export async function assertWell(options: StepOptions, others: readonly Member[]
   if (silent.length > 0) {
     const urls = silent.flatMap(({ clientURLs }) => clientURLs).join(', ') || 'it has no client URL';
     throw refused(
-      `${silent.map(shown).join(' and ')} must be well, and does not answer under its client URLs (${urls}). Nothing was done`,
+      `${silent.map(shown).join(' and ')} must be healthy, but is unreachable at its client URLs (${urls}). Nothing was done`,
     );
   }
   const without = others.filter((_, i) => views[i] === 0n);
-  if (without.length > 0) throw refused(`${without.map(shown).join(' and ')} knows no leader. Nothing was done`);
+  if (without.length > 0) throw refused(`${without.map(shown).join(' and ')} has no leader. Nothing was done`);
 }
 
 /** The leader that a member knows (0: none); undefined when it does not answer. */
@@ -68,7 +68,7 @@ export async function add({ cluster, name, peerUrl, say }: StepOptions): Promise
   const request = { peerURLs: [peerUrl], isLearner: true };
   // Connections must have lasted for a while before members change.
   const added = await retried('UNHEALTHY', () => cluster.memberAdd(request, CALL), `cannot add ${name}`);
-  if (added.member === undefined) throw refused(`the cluster did not say under which id it added ${name}`);
+  if (added.member === undefined) throw refused(`the cluster did not return an id for ${name}`);
   return added.member;
 }
 
@@ -82,7 +82,7 @@ export async function started(
   for (const untilMs = Date.now() + timeoutMs; ; await pause(ASK_MS)) {
     const { members } = await inWords(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
     const own = members.find((member) => member.ID === ID);
-    if (own === undefined) throw refused(`${ID.toString(16)} was removed meanwhile`);
+    if (own === undefined) throw refused(`${ID.toString(16)} was removed in the meantime`);
     if (own.name !== '') {
       if (isTold) say(`${shown(own)} has started`);
       return;
@@ -109,7 +109,7 @@ export async function promoted({ cluster, name, say, timeoutMs }: StepOptions, I
       const isLate = Date.now() > untilMs;
       if (error.code !== 'LEARNER_NOT_READY' && !error.code.startsWith('TIMEOUT'))
         throw refused(`cannot promote ${name}: ${statusOf(error).text}`);
-      if (isLate) throw refused(`${name} did not catch up in time; it goes on learning: run this command again`);
+      if (isLate) throw refused(`${name} did not catch up in time; it remains a learner: run this command again`);
     }
   }
 }
@@ -154,7 +154,7 @@ function reasonOf(error: StoreError): string {
   const { text } = statusOf(error);
   const problem = problemIn(error.message);
   if (problem !== undefined)
-    return `no connection to --endpoints (${problem.cause}): ${problem.advice ?? 'are the URLs right, and do the members run?'}`;
+    return `no connection to --endpoints (${problem.cause}): ${problem.advice ?? 'check the URLs and that the members are running'}`;
   return WITHOUT_QUORUM.has(error.code) ? `${text}. Without a quorum nothing can be changed` : text;
 }
 

@@ -15,7 +15,7 @@ export function exportMemberMetrics(registry: Registry, member: { metrics(): Pro
 export function exportPollingMetric(registry: Registry, polling: Polling): void {
   new Counter({
     name: 'keelson_busy_poll_seconds_total',
-    help: 'Time for which the member stayed awake for a client that reads in a loop.',
+    help: 'Time spent busy-polling for clients that read in a loop.',
     registers: [registry],
     collect() {
       this.reset();

@@ -19,8 +19,8 @@ export async function openTls(
 ): Promise<TlsSource | undefined> {
   if (choice === undefined) return undefined;
   const onFact = (fact: TlsFact): void => {
-    if (fact.type === 'reloaded') logger.info({ side, files: fact.files }, 'certificates have been read again');
-    else logger.warn({ side, error: fact.reason }, 'new certificates cannot be used; the old ones still are');
+    if (fact.type === 'reloaded') logger.info({ side, files: fact.files }, 'certificates have been reloaded');
+    else logger.warn({ side, error: fact.reason }, 'new certificates cannot be used; the old ones remain in use');
   };
   if (choice.type === 'files') {
     const { certFile } = choice.settings;

@@ -156,7 +156,7 @@ function reasonOf(error: unknown): string {
     ENOTDIR: 'a file is in its place',
     EROFS: 'the file system is read-only',
     ENOSPC: 'the disk is full',
-    ENOENT: 'it cannot be made there',
+    ENOENT: 'it cannot be created there',
   };
   return words[code] ?? code;
 }

@@ -17,7 +17,7 @@ const ADVICE: readonly (readonly [part: string, advice: string])[] = [
   ],
   [
     'has lost entries',
-    "this member's data was replaced by a backup or an old copy: put its own data back, or stop it and run `keelson cluster rebuild` on this machine, which lets a new member take its place",
+    "this member's data was replaced by a backup or an old copy: restore its own data, or stop it and run `keelson cluster rebuild` on this machine, which replaces it with a new member",
   ],
   [
     'another member uses the id of this one',

@@ -19,10 +19,10 @@ export function reread<T>(
     seen = text;
     try {
       use(read());
-      to.logger.info({}, `${to.what} have been read again`);
+      to.logger.info({}, `${to.what} have been reloaded`);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      to.logger.warn({ error: reason }, `${to.what} have changed and cannot be used; the old ones still are`);
+      to.logger.warn({ error: reason }, `${to.what} have changed and cannot be used; the old ones remain in use`);
     }
   };
   const timer = setInterval(look, EVERY_MS).unref();

@@ -12,7 +12,7 @@ import { assertDigest, digestOf } from '../../storage/etcd-file/digest.ts';
  */
 export async function saveSnapshot(file: string, options: KvClientOptions, disk: Disk = nodeDisk): Promise<void> {
   const path = resolve(file);
-  if (await disk.exists(path)) throw new DiskError('EXISTS', path, 'is there already');
+  if (await disk.exists(path)) throw new DiskError('EXISTS', path, 'already exists');
   const part = `${path}.part`;
   if (await disk.exists(part)) await disk.remove(part);
   const kv = connectKvClient(options);

@@ -22,7 +22,7 @@ export function serviceManager(environment: NodeJS.ProcessEnv, logger: Logger): 
   const tell = (assignments: readonly string[], next?: readonly string[]): void => {
     const child = spawn('systemd-notify', [`--pid=${process.pid}`, ...assignments], { stdio: 'ignore' });
     const failed = (why: unknown): void =>
-      logger.warn({ why, message: assignments[0] }, 'systemd was not told: is systemd-notify installed?');
+      logger.warn({ why, message: assignments[0] }, 'cannot notify systemd: is systemd-notify installed?');
     child.once('error', (error) => failed(error.message));
     child.once('exit', (code) => {
       if (code !== 0) failed(`exit code ${code}`);

@@ -156,14 +156,14 @@ export class LocalCluster {
         if (this.#isReady) void this.#write();
       },
       onRefused: (why) => {
-        if (!this.#isReady) this.#refuse(new UsageError(`${name} refuses to start: ${why}`));
+        if (!this.#isReady) this.#refuse(new UsageError(`${name} failed to start: ${why}`));
       },
       onDied: (how, againMs) => {
-        const next = againMs === undefined ? 'it is not started again' : `starting it again in ${againMs} ms`;
+        const next = againMs === undefined ? 'it will not be restarted' : `restarting it in ${againMs} ms`;
         say(
           how === last
-            ? `${name} ended for the same reason; ${next}`
-            : `${name} ended (${how}); ${next}; its log is ${logPath}`,
+            ? `${name} exited for the same reason; ${next}`
+            : `${name} exited (${how}); ${next}; its log is ${logPath}`,
         );
         last = how;
       },

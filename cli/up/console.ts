@@ -47,7 +47,7 @@ export async function openConsole(options: UpConsoleOptions): Promise<{ close():
   } catch (error) {
     const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
     const why = isTaken ? `port ${port} is in use; choose another with --console-port` : textOf(error);
-    say(`there is no console: ${why}`);
+    say(`cannot start the console: ${why}`);
     return undefined;
   }
 }

@@ -24,7 +24,7 @@ test('a group is all names that begin with it, and no group is one that has none
   const known = { loads: ['put', 'fresh-put', 'tool-put', 'fresh-tool-put'], growth: [] };
   assert.deepEqual(optionsOf(['fresh'], known)?.names, ['fresh-put', 'fresh-tool-put']);
   assert.deepEqual(optionsOf(['tool', 'put'], known)?.names, ['put', 'tool-put']);
-  assert.throws(() => optionsOf(['growth'], known), /no load "growth" \(there are: .*, fresh, tool\)/);
+  assert.throws(() => optionsOf(['growth'], known), /unknown load "growth" \(available: .*, fresh, tool\)/);
 });
 
 test('what has no other side is not saved', () => {
@@ -38,7 +38,7 @@ for (const [args, message] of [
   [['--clients', 'many'], /--clients takes a number above 0, not "many"/],
   [['--rounds', '0'], /--rounds takes a number above 0/],
   [['--warm-up=-1'], /--warm-up takes a number from 0 on/],
-  [['--against', 'zookeeper'], /--against is etcd or none/],
+  [['--against', 'zookeeper'], /--against must be etcd or none/],
   [['--quick'], /--quick/],
 ] as const)
   test(`${args.join(' ')} is refused`, () => {

@@ -30,8 +30,8 @@ test('rebuild names the members that the flags of the rebuilt one must name', { 
   ]);
   const running = [m1, rebuild];
   try {
-    await rebuild.waitFor(/start m2 now.*--initial-cluster, too: \S+\n/, 40_000);
-    const [, members = ''] = /--initial-cluster, too: (\S+)/.exec(rebuild.output() + rebuild.errors()) ?? [];
+    await rebuild.waitFor(/start m2 now.*update its --initial-cluster: \S+\n/, 40_000);
+    const [, members = ''] = /update its --initial-cluster: (\S+)/.exec(rebuild.output() + rebuild.errors()) ?? [];
     assert.deepEqual(members.split(',').sort(), [`m1=${peer1}`, `m2=${peer2}`]);
     running.push(member('m2', client2, peer2, '--initial-cluster', members));
     await rebuild.waitFor(/^done: .*m2/m, 40_000);

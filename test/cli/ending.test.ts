@@ -25,16 +25,16 @@ const CASES: readonly (readonly [error: unknown, code: number, message: string |
     2,
     /FORMAT': run this as the user that owns it, or .*chown/,
   ],
-  [new Error('etcdserver: user name is empty'), 1, /: this store has users: give --user NAME:PASSWORD$/],
+  [new Error('etcdserver: user name is empty'), 1, /: authentication is enabled: set --user NAME:PASSWORD$/],
   [noConnection('connect ECONNREFUSED 127.0.0.1:1'), 1, 'no connection: connect ECONNREFUSED 127.0.0.1:1'],
   [noConnection('certificate has expired'), 1, /^no connection: certificate has expired: renew the server's/],
   [
     noConnection(`${OPENSSL}../ssl/rec_layer_s3.c:1601:SSL alert number 116\n`),
     1,
-    /required: .* give --cert and --key$/,
+    /required: .* set --cert and --key$/,
   ],
-  [noConnection('unable to get local issuer certificate'), 1, /: look at --cacert, --cert and --key$/],
-  [noConnection('the server closed the connection'), 1, /its URL begins with https:/],
+  [noConnection('unable to get local issuer certificate'), 1, /: check --cacert, --cert and --key$/],
+  [noConnection('the server closed the connection'), 1, /use an https:/],
 ];
 
 test('the last line of a command names the cause and what to do, the exit code the kind', () => {

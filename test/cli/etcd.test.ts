@@ -84,7 +84,7 @@ suite('a program called etcd', { skip }, () => {
     assert.match((await say(['-h'])).stdout, /^Usage: etcd \[flags\][\s\S]+--listen-client-urls URLS/);
     const rows: readonly (readonly [readonly string[], Readonly<Record<string, string>>, RegExp])[] = [
       [['-nmae', 'x'], {}, /flag provided but not defined: -nmae/],
-      [['gateway', 'start'], {}, /'gateway' is not served/],
+      [['gateway', 'start'], {}, /'gateway' is not supported/],
       [[], { ETCD_HEARTBEAT_INTERVAL: 'x' }, /invalid value "x" for --heartbeat-interval/],
       [
         ['--cert-file', server.cert],

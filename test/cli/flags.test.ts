@@ -107,9 +107,9 @@ describe('a member', () => {
       { 'socket-reuse-port': 'true' },
       /--socket-reuse-port is not supported with the value "true": only "false" is \(Node 20 cannot/,
     ],
-    [{ 'discovery-srv': 'example.com' }, /--discovery-srv is not supported .* \(founding members are named by/],
+    [{ 'discovery-srv': 'example.com' }, /--discovery-srv is not supported .* \(the initial members are listed in/],
     [{ discovery: 'https://discovery.etcd.io/x' }, /--discovery is not supported/],
-    [{ 'enable-v2': 'true' }, /--enable-v2 is not supported .* \(etcd's v2 store is not there\)/],
+    [{ 'enable-v2': 'true' }, /--enable-v2 is not supported .* \(etcd's v2 store is not implemented\)/],
     [{ 'listen-client-urls': 'http://example.com:1' }, /expected IP in URL for binding/],
     [{ 'listen-client-urls': 'http://0.0.0.0:1' }, /--advertise-client-urls is required when/],
     [{ 'tls-min-version': 'TLS1.1' }, /--tls-min-version: unexpected TLS version "TLS1.1"/],
@@ -121,7 +121,7 @@ describe('a member', () => {
     ],
     [
       { 'listen-client-urls': 'https://127.0.0.1:1', 'auto-tls': 'true', 'client-cert-auth': 'true' },
-      /--auto-tls and --client-cert-auth exclude each other/,
+      /--auto-tls and --client-cert-auth are mutually exclusive/,
     ],
     [{ 'feature-gates': 'Foo=true' }, /--feature-gates: unrecognized feature gate: Foo/],
     [{ 'feature-gates': 'AllAlpha' }, /missing bool value for feature gate AllAlpha/],
@@ -256,7 +256,7 @@ describe('an API server', () => {
     [{ 'disable-admission-plugins': 'podsecurity' }, /"podsecurity" is unknown \(Did you mean PodSecurity\?\)$/],
     [{ 'token-auth-file': csv }, /must have at least 3 columns/],
     [{ 'token-auth-file': '/nope' }, /--token-auth-file: cannot read \/nope: ENOENT/],
-    [{ 'tls-cert-file': csv }, /--tls-cert-file and --tls-private-key-file go together/],
+    [{ 'tls-cert-file': csv }, /--tls-cert-file and --tls-private-key-file must be specified together/],
     [{ 'client-ca-file': csv }, /--client-ca-file: .* holds no PEM certificate/],
     [{ 'service-account-key-file': csv }, /holds no RSA or EC key/],
     [{ 'audit-policy-file': '/nope' }, /--audit-policy-file: cannot read \/nope: ENOENT/],
@@ -289,7 +289,10 @@ describe('an API server', () => {
     it(`refuses ${JSON.stringify(flags)}`, () => refused(() => apiServerSettings(given(flags)), text));
   it('needs a store', () => {
     refused(() => storeSettings(new Map()), /--etcd-servers must be specified/);
-    refused(() => storeSettings(given({ 'etcd-servers': 'http://a:1', 'etcd-certfile': 'x' })), /go together/);
+    refused(
+      () => storeSettings(given({ 'etcd-servers': 'http://a:1', 'etcd-certfile': 'x' })),
+      /must be specified together/,
+    );
     assert.deepEqual(storeSettings(given({ 'etcd-servers': 'http://a:1,http://b:1' })).endpoints, [
       'http://a:1',
       'http://b:1',

@@ -46,7 +46,7 @@ describe('a kubeconfig', () => {
   it('is refused where it asks for what is not supported', async () => {
     await assert.rejects(read({ exec: { command: 'login' } }), /users that sign in with "exec" are not supported/);
     await assert.rejects(read({}, { 'insecure-skip-tls-verify': true }), /insecure-skip-tls-verify is not supported/);
-    await assert.rejects(read({}, { server: 'elsewhere' }), /the cluster has no URL of a server/);
+    await assert.rejects(read({}, { server: 'elsewhere' }), /the cluster has no server URL/);
     await assert.rejects(
       read({ 'client-certificate': 'none.crt', 'client-key': 'none.key' }),
       /cannot read .*none\.crt/,

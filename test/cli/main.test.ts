@@ -52,7 +52,7 @@ describe('what is wrong is one line, exit code 2, and nothing is written', () =>
     ],
     [['up', '--token-auth-file', '/nope'], /cannot read \/nope: ENOENT: no such file or directory\n$/],
     [['up', 'extra'], /too many arguments/],
-    [['up', '--port', '0', '--data-dir', ''], /--data-dir is empty: name a directory/],
+    [['up', '--port', '0', '--data-dir', ''], /--data-dir must not be empty/],
     [['apiserver', '--etcd-servers', 'http://127.0.0.1:1', '--cert-dir', ''], /--cert-dir is empty/],
     [['up', '--member', '3'], /unknown option '--member' \(Did you mean --members\?\)/],
     [['up', '--port', '0', '--host', '192.0.2.1'], /--host: .*192\.0\.2\.1 is not an address of this machine/],
@@ -134,8 +134,8 @@ it('--help has examples and --version is a version', async () => {
 
 it('--help names flags without effect in a paragraph of their own, and no flag without saying what it does', async () => {
   const { out } = await keelson(['apiserver', '--help']);
-  assert.match(out, /without effect here:\n(?: {2}--.*\n)*.*--profiling/);
-  const [list = ''] = out.split('Accepted so that');
+  assert.match(out, /for compatibility and ignored:\n(?: {2}--.*\n)*.*--profiling/);
+  const [list = ''] = out.split('Accepted for compatibility');
   assert.doesNotMatch(list, /^ {2}--.*\n(?! {6})/m, 'a flag in the list has a line that explains it');
   assert.doesNotMatch(out, /preset/);
 });

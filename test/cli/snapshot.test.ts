@@ -54,7 +54,7 @@ test('save: the file is its owner’s alone, an existing one stays, nothing is l
   assert.equal((await stat(backup)).mode & 0o777, 0o600);
   const before = await readFile(backup);
   const again = await keelson('snapshot', 'save', backup, '--endpoints', server.url);
-  assert.deepEqual([again.code, again.stderr], [1, `keelson: ${backup}: is there already\n`]);
+  assert.deepEqual([again.code, again.stderr], [1, `keelson: ${backup}: already exists\n`]);
   assert.deepEqual(await readFile(backup), before);
   const broken = await serveFake(
     fakeKv({
@@ -198,7 +198,7 @@ const REFUSALS: readonly (readonly [readonly string[], number, RegExp])[] = [
   [['restore', 'a', '--initial-cluster', 'default=ftp://h:1'], 2, /URL must begin with http/],
   [['save'], 2, /missing argument: the snapshot file/],
   [['save', 'a', '--endpoints', 'http://a:1,http://b:1'], 2, /one selected member/],
-  [['save', 'a', '--cert', 'c'], 2, /--cert and --key go together/],
+  [['save', 'a', '--cert', 'c'], 2, /--cert and --key must be specified together/],
   [['save', 'a', '--cacert', 'nothing.pem'], 2, /--cacert: cannot read nothing\.pem/],
   [['save', 'a', '--endpoints', 'http://127.0.0.1:1'], 1, /connect|ECONNREFUSED|No connection/i],
   [['import', '--data-dir', 'd'], 2, /--from is needed/],

@@ -38,7 +38,7 @@ test('status of a cluster whose founders have not all started yet', { timeout: 6
 
     const wrongScheme = await status('--endpoints', url.replace('http:', 'https:'), '--timeout', '1s');
     assert.equal(wrongScheme.code, 1);
-    assert.match(wrongScheme.stderr, /: this server does not speak TLS; its URL begins with http:/);
+    assert.match(wrongScheme.stderr, /: this server does not use TLS; use an http:/);
   } finally {
     await member.stop();
   }

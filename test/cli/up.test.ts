@@ -119,7 +119,7 @@ describe('keelson up: a cluster of one', { timeout: 240_000 }, () => {
     const args = [MAIN, 'up', '--members', '1', '--port', '0', '--data-dir', scratch];
     const { code, stderr } = await run(process.execPath, args, { env: { ETCD_SNAPSHOT_COUNT: 'many' } });
     assert.equal(code, 2, stderr);
-    assert.match(stderr, /\nkeelson: m1 refuses to start: invalid value "many" for --snapshot-count[^\n]*\n$/);
+    assert.match(stderr, /\nkeelson: m1 failed to start: invalid value "many" for --snapshot-count[^\n]*\n$/);
   });
 
   it('leaves no process behind when it is killed, and starts again with its data; a terminal that closes stops it', async () => {

@@ -271,8 +271,8 @@ test('a leader that is alive is replaced: it hands over, and goes last', TIMEOUT
     spawn(m6, { cluster: /--initial-cluster (\S+)/.exec(replace.output())?.[1] ?? '', state: 'existing' });
     await replace.waitFor(/^done: /m, 30_000);
     assert.equal(await exitOf(replace), 0);
-    assert.match(replace.output(), /answers: it stays until its successor votes/);
-    assert.match(replace.output(), /leads: handing over to m6/);
+    assert.match(replace.output(), /is running: it stays until its successor is a voter/);
+    assert.match(replace.output(), /is the leader: transferring leadership to m6/);
     await eventually('the old leader stops', () => nodeOf(leader).process.child.exitCode ?? undefined, {
       timeoutMs: 15_000,
     });

@@ -112,7 +112,7 @@ test('a damaged log: the member names the command, which takes up where it was s
   await first.stop('SIGKILL');
   const second = start(process.execPath, [KEELSON, ...command.trim().split(' ')]);
   await second.waitFor(/start m3 now/, 60_000);
-  assert.match(second.output(), /the old data lies in .*m3\/damaged-1/);
+  assert.match(second.output(), /the old data is in .*m3\/damaged-1/);
   spawn('m3');
   await second.waitFor(/^done: /m, 60_000);
   assert.equal(await exitOf(second), 0);

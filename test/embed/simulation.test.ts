@@ -57,11 +57,11 @@ test('a mistake in the file is told', async (t) => {
   t.after(() => rm(folder, { recursive: true }));
   const path = join(folder, 'simulation.yaml');
   for (const [text, why] of [
-    ['image: x', /is no list of rules/],
+    ['image: x', /is not a list of rules/],
     ['- { exit-code: [3] }', /rule 1: exit-code is neither a text nor a number/],
-    ['- { exit-cod: 3 }', /rule 1: there is no setting "exit-cod"; there are start-seconds, /],
-    ['- [x]', /rule 1 is no map/],
-    ['- { image: 3 }', /rule 1: image is no text/],
+    ['- { exit-cod: 3 }', /rule 1: unknown setting "exit-cod"; valid settings are start-seconds, /],
+    ['- [x]', /rule 1 is not a map/],
+    ['- { image: 3 }', /rule 1: image is not a string/],
     ['- {', /--simulation-file: .*simulation\.yaml: /],
   ] as const) {
     await writeFile(path, text);

@@ -20,19 +20,19 @@ const PACKAGE = 'io.k8s.metrics.pkg.apis.metrics.v1beta1';
 const WINDOW = '10s';
 
 const common = {
-  metadata: message(1, objectMeta, 'Name and labels of what was measured.'),
+  metadata: message(1, objectMeta, 'Name and labels of the measured object.'),
   timestamp: time(2, 'When the measurement ended.'),
   window: text(3, 'How long it took.'),
 };
-const containerMetrics = shape(`${PACKAGE}.ContainerMetrics`, 'What a container uses.', {
+const containerMetrics = shape(`${PACKAGE}.ContainerMetrics`, 'Resource usage of a container.', {
   name: text(1, 'Name of the container.', { required: true }),
   usage: map(2, 'quantity', 'Amounts by the name of the resource.'),
 });
-const podMetrics = kind(`${PACKAGE}.PodMetrics`, { ...GROUP, kind: 'PodMetrics' }, 'What a Pod uses.', {
+const podMetrics = kind(`${PACKAGE}.PodMetrics`, { ...GROUP, kind: 'PodMetrics' }, 'Resource usage of a Pod.', {
   ...common,
-  containers: list(4, containerMetrics, 'What each container uses.', { listType: 'atomic' }),
+  containers: list(4, containerMetrics, 'Resource usage of each container.', { listType: 'atomic' }),
 });
-const nodeMetrics = kind(`${PACKAGE}.NodeMetrics`, { ...GROUP, kind: 'NodeMetrics' }, 'What a node uses.', {
+const nodeMetrics = kind(`${PACKAGE}.NodeMetrics`, { ...GROUP, kind: 'NodeMetrics' }, 'Resource usage of a node.', {
   ...common,
   usage: map(4, 'quantity', 'Amounts by the name of the resource.'),
 });

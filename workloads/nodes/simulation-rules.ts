@@ -17,17 +17,17 @@ export interface SimulationRule {
  * the rules, or as text what is wrong with the list.
  */
 export function readRules(list: Json | undefined): readonly SimulationRule[] | string {
-  if (!Array.isArray(list)) return 'is no list of rules';
+  if (!Array.isArray(list)) return 'is not a list of rules';
   const rules: SimulationRule[] = [];
   for (const [i, item] of list.entries()) {
-    if (!isObject(item)) return `rule ${i + 1} is no map`;
+    if (!isObject(item)) return `rule ${i + 1} is not a map`;
     const { image, namespace, labels = {}, ...rest } = item;
     for (const [name, value] of Object.entries({ image, namespace }))
-      if (value !== undefined && typeof value !== 'string') return `rule ${i + 1}: ${name} is no text`;
-    if (!isObject(labels)) return `rule ${i + 1}: labels is no map`;
+      if (value !== undefined && typeof value !== 'string') return `rule ${i + 1}: ${name} is not a string`;
+    if (!isObject(labels)) return `rule ${i + 1}: labels is not a map`;
     const unknown = Object.keys(rest).find((name) => !SETTINGS.includes(name));
     if (unknown !== undefined)
-      return `rule ${i + 1}: there is no setting ${JSON.stringify(unknown)}; there are ${SETTINGS.join(', ')}`;
+      return `rule ${i + 1}: unknown setting ${JSON.stringify(unknown)}; valid settings are ${SETTINGS.join(', ')}`;
     const odd = Object.entries({ ...labels, ...rest }).find(([, value]) => typeof value === 'object');
     if (odd !== undefined) return `rule ${i + 1}: ${odd[0]} is neither a text nor a number`;
     rules.push({

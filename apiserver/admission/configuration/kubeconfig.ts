@@ -22,7 +22,7 @@ export function webhookAccess(path: string, readFile: (path: string) => string):
   const user = textAt(context, 'user') === '' ? {} : named('users', textAt(context, 'user'), 'user');
   const url = textAt(cluster, 'server');
   if (!/^https?:$/.test(URL.canParse(url) ? new URL(url).protocol : ''))
-    throw fault(`cluster.server: "${url}" is no URL`);
+    throw fault(`cluster.server: "${url}" is not a URL`);
   const files = { path, readFile };
   const server = {
     ca: pemAt(cluster, 'certificate-authority', files),

@@ -81,7 +81,7 @@ function parse(path: string, readFile: ReadFile): JsonObject {
   try {
     const { value, faults } = parseYaml(text);
     if (faults[0] !== undefined) throw new ConfigurationError(`${path}: ${oneLine(faults[0])}`);
-    if (!isObject(value)) throw new ConfigurationError(`${path}: is no configuration`);
+    if (!isObject(value)) throw new ConfigurationError(`${path}: is not a configuration`);
     return value;
   } catch (error) {
     if (error instanceof TextError) throw new ConfigurationError(`${path}: ${oneLine(error.message)}`);

@@ -9,25 +9,25 @@ import { bool, type Infer, int32, int64, list, map, message, rawExtension, shape
 
 const pluginConfiguration = shape('AdmissionPluginConfiguration', 'The configuration of one plugin.', {
   name: text(1, 'The plugin.'),
-  path: text(2, 'A file that holds it, relative to this one.'),
+  path: text(2, 'Path of the configuration file, relative to this file.'),
   configuration: rawExtension(3, 'The same in place.', { optional: true }),
 });
-export const admissionConfiguration = shape('AdmissionConfiguration', 'What plugins are configured with.', {
+export const admissionConfiguration = shape('AdmissionConfiguration', 'Configuration of the admission plugins.', {
   plugins: list(1, pluginConfiguration, 'One each.'),
 });
 
-const eventLimit = shape('Limit', 'How many events come through.', {
-  type: text(1, 'What shares a bucket: Server, Namespace, User or SourceAndObject.'),
+const eventLimit = shape('Limit', 'Rate limits for events.', {
+  type: text(1, 'Scope of a bucket: Server, Namespace, User or SourceAndObject.'),
   qps: int32(2, 'Events a second.'),
   burst: int32(3, 'Events at once.'),
   cacheSize: int32(4, 'Buckets that are remembered.'),
 });
 export type EventLimit = Infer<typeof eventLimit>;
 export const eventRateLimits = shape('Configuration', 'Limits on events.', {
-  limits: list(1, eventLimit, 'All of them hold.'),
+  limits: list(1, eventLimit, 'All limits apply.'),
 });
 
-export const podTolerations = shape('Configuration', 'Tolerations of Pods in namespaces that say nothing.', {
+export const podTolerations = shape('Configuration', 'Tolerations of Pods in namespaces that set no default.', {
   default: list(1, toleration, 'Every Pod gets them.'),
   whitelist: list(2, toleration, 'No Pod may have others.'),
 });
@@ -37,19 +37,19 @@ export const podNodeSelectors = shape('PodNodeSelector', 'Node selectors by name
   podNodeSelectorPluginConfig: map(
     1,
     'string',
-    'What nodes a namespace may ask for; clusterDefaultNodeSelector is for all.',
+    'Node selectors allowed per namespace; clusterDefaultNodeSelector is the default for all.',
   ),
 });
 
-const limitedResource = shape('LimitedResource', 'A resource that nobody uses without a quota for it.', {
+const limitedResource = shape('LimitedResource', 'A resource that can be consumed only under a quota.', {
   apiGroup: text(1, 'Its API group; empty: core.'),
   resource: text(2, 'The resource whose objects use it, such as pods.'),
-  matchContains: list(3, 'string', 'Parts of the names of what objects use.'),
+  matchContains: list(3, 'string', 'Substrings of the names of consumed resources.'),
   matchScopes: list(4, scopedResourceSelectorRequirement, 'Objects that need a quota with such a scope.'),
 });
 export type LimitedResource = Infer<typeof limitedResource>;
 export const resourceQuotaConfiguration = shape('ResourceQuotaConfiguration', '', {
-  limitedResources: list(1, limitedResource, 'What needs a quota.'),
+  limitedResources: list(1, limitedResource, 'Resources that require a quota.'),
 });
 
 export const webhookAdmissionConfiguration = shape('WebhookAdmissionConfiguration', '', {
@@ -68,7 +68,7 @@ export const imagePolicyFile = shape('ImagePolicyWebhook', '', {
   imagePolicy: message(1, imagePolicy, 'Its settings.'),
 });
 
-const podSecurityDefaults = shape('PodSecurityDefaults', 'What holds in namespaces without labels.', {
+const podSecurityDefaults = shape('PodSecurityDefaults', 'Defaults for namespaces without labels.', {
   enforce: text(1, 'Level that Pods must keep.'),
   'enforce-version': text(2, 'Its version.'),
   audit: text(3, 'Level that the audit log notes.'),
@@ -78,12 +78,12 @@ const podSecurityDefaults = shape('PodSecurityDefaults', 'What holds in namespac
 });
 export type PodSecurityDefaults = Infer<typeof podSecurityDefaults>;
 const podSecurityExemptions = shape('PodSecurityExemptions', 'Whose Pods are not judged.', {
-  usernames: list(1, 'string', 'Users who make them.'),
+  usernames: list(1, 'string', 'Exempt users.'),
   namespaces: list(2, 'string', 'Where they are.'),
-  runtimeClasses: list(3, 'string', 'What they run with.'),
+  runtimeClasses: list(3, 'string', 'Exempt runtime classes.'),
 });
 export const podSecurityConfiguration = shape('PodSecurityConfiguration', '', {
-  defaults: message(1, podSecurityDefaults, 'What holds in namespaces without labels.'),
+  defaults: message(1, podSecurityDefaults, 'Defaults for namespaces without labels.'),
   exemptions: message(2, podSecurityExemptions, 'Whose Pods are not judged.'),
 });
 export type PodSecurityConfiguration = Infer<typeof podSecurityConfiguration>;

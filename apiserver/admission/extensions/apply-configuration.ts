@@ -11,7 +11,7 @@ import type { Schema } from '../../scheme/schema.ts';
  * Errors: EvaluationError. Source: apiserver pkg/admission/plugin/policy/mutating/patch/smd.go.
  */
 export function withConfiguration(schema: Schema, object: KubeObject, configuration: Json): KubeObject {
-  if (!isObject(configuration)) throw new EvaluationError('the apply configuration is no object');
+  if (!isObject(configuration)) throw new EvaluationError('the apply configuration is not an object');
   const faults = patchFaults(schema, configuration);
   if (faults.length > 0)
     throw new EvaluationError(

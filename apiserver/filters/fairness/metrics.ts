@@ -32,7 +32,7 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
   });
   const rejected = new Counter({
     name: name('rejected_requests_total'),
-    help: 'Requests that were refused, by reason.',
+    help: 'Number of rejected requests, by reason.',
     labelNames: [...LABELS, 'reason'],
     registers,
   });
@@ -45,9 +45,9 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
   });
   const gauges: [what: string, help: string, of: (flow: FlowState) => number][] = [
     ['current_inqueue_requests', 'Requests that wait in queues.', ({ waiting }) => waiting],
-    ['current_inqueue_seats', 'Seats that the requests in queues want.', ({ waitingSeats }) => waitingSeats],
+    ['current_inqueue_seats', 'Number of seats demanded by queued requests.', ({ waitingSeats }) => waitingSeats],
     ['current_executing_requests', 'Requests under way; of watches, those that still begin.', (f) => f.executing],
-    ['current_executing_seats', 'Seats that the requests under way take.', ({ seats }) => seats],
+    ['current_executing_seats', 'Number of seats occupied by executing requests.', ({ seats }) => seats],
   ];
   for (const [what, help, of] of gauges) {
     const collect = function (this: Gauge<(typeof LABELS)[number]>): void {
@@ -94,12 +94,12 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
   });
   const took = new RowHistogram<(typeof LABELS)[number] | 'type'>(registry, {
     name: name('request_execution_seconds'),
-    help: 'Time that requests took once they were let in; of watches, until they have told what there was.',
+    help: 'Execution time of requests after dispatch; for watches, until the initial events have been sent.',
     buckets: WAIT_BUCKETS,
   });
   const width = new RowHistogram<(typeof LABELS)[number]>(registry, {
     name: name('work_estimated_seats'),
-    help: 'Seats that a request takes.',
+    help: 'Number of seats that a request occupies.',
     buckets: SEAT_BUCKETS,
   });
   // Finding a counter by its labels costs more than counting.

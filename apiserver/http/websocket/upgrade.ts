@@ -34,7 +34,7 @@ export function acceptUpgrades(server: HttpServer, options: UpgradeOptions): voi
     const socket = stream as Socket;
     options.onUpgrade(socket);
     exchange(options, request, socket, head).catch((error: unknown) => {
-      options.logger.error({ err: error, url: request.url }, 'an answer could not be written');
+      options.logger.error({ err: error, url: request.url }, 'cannot write a response');
       socket.destroy();
     });
   });

@@ -9,7 +9,7 @@ import { resourceErrors } from './resource-names.ts';
  */
 
 const key = shape('apiserver.v1.Key', 'A key.', {
-  name: text(1, 'What values that it encrypted name it by.', { required: true }),
+  name: text(1, 'Name that identifies the key in the values it encrypted.', { required: true }),
   secret: text(2, 'The key itself, in base64.', { required: true }),
 });
 const keys = shape('apiserver.v1.Keys', 'A provider with keys: the first one encrypts, all decrypt.', {
@@ -18,10 +18,10 @@ const keys = shape('apiserver.v1.Keys', 'A provider with keys: the first one enc
 const identity = shape('apiserver.v1.IdentityConfiguration', 'No encryption.', {});
 const kms = shape('apiserver.v1.KMSConfiguration', 'A key management service.', {
   apiVersion: text(1, 'v1 or v2.'),
-  name: text(2, 'What values that it encrypted name it by.', { required: true }),
-  cachesize: int32(3, 'How many keys are kept.', { optional: true }),
+  name: text(2, 'Name that identifies the key in the values it encrypted.', { required: true }),
+  cachesize: int32(3, 'Maximum number of cached keys.', { optional: true }),
   endpoint: text(4, 'Where it listens.', { required: true }),
-  timeout: text(5, 'How long it may take.', { optional: true }),
+  timeout: text(5, 'Timeout for a call.', { optional: true }),
 });
 const provider = shape('apiserver.v1.ProviderConfiguration', 'One way to encrypt.', {
   aesgcm: message(1, keys, 'AES-GCM.', { optional: true }),
@@ -34,11 +34,15 @@ const resources = shape('apiserver.v1.ResourceConfiguration', 'How some resource
   resources: list(1, 'string', 'secrets, deployments.apps, *.apps, *. or *.*', { required: true, omitted: true }),
   providers: list(2, provider, 'The first one encrypts, all decrypt.', { required: true, omitted: true }),
 });
-const configuration = shape('apiserver.v1.EncryptionConfiguration', 'What is encrypted in the store, and how.', {
-  apiVersion: text(0, 'apiserver.config.k8s.io/v1'),
-  kind: text(0, 'EncryptionConfiguration'),
-  resources: list(1, resources, 'The first entry that names a resource counts.', { required: true, omitted: true }),
-});
+const configuration = shape(
+  'apiserver.v1.EncryptionConfiguration',
+  'The resources to encrypt in the store, and their providers.',
+  {
+    apiVersion: text(0, 'apiserver.config.k8s.io/v1'),
+    kind: text(0, 'EncryptionConfiguration'),
+    resources: list(1, resources, 'The first entry that names a resource counts.', { required: true, omitted: true }),
+  },
+);
 export type EncryptionConfiguration = Infer<typeof configuration>;
 export type Provider = Infer<typeof provider>;
 

@@ -205,7 +205,7 @@ function proposalOf(sync: Sync, metric: MetricSpec, target: Scale, usageOf: Usag
   const { behavior } = autoscaler.spec;
   const source = metric.resource ?? metric.containerResource;
   try {
-    if (!source) throw new MetricError(`metrics of the type ${metric.type} need a metrics API that is not there`);
+    if (!source) throw new MetricError(`metrics of the type ${metric.type} need a metrics API that is not available`);
     const selector = parseLabelSelector(target.status.selector ?? '');
     const all = tools.list(podShape, autoscaler.metadata.namespace ?? '');
     const pods = selector.everything ? [] : all.filter(({ metadata }) => selector.matches(metadata.labels ?? {}));
