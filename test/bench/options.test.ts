@@ -34,10 +34,10 @@ test('what has no other side is not saved', () => {
 });
 
 for (const [args, message] of [
-  [['delete'], /no load "delete" \(there are: put, range, growth-reads, growth-puts, growth\)/],
-  [['--clients', 'many'], /--clients takes a number above 0, not "many"/],
-  [['--rounds', '0'], /--rounds takes a number above 0/],
-  [['--warm-up=-1'], /--warm-up takes a number from 0 on/],
+  [['delete'], /unknown load "delete" \(available: put, range, growth-reads, growth-puts, growth\)/],
+  [['--clients', 'many'], /--clients must be a number above 0, not "many"/],
+  [['--rounds', '0'], /--rounds must be a number above 0/],
+  [['--warm-up=-1'], /--warm-up must be a number of at least 0/],
   [['--against', 'zookeeper'], /--against must be etcd or none/],
   [['--quick'], /--quick/],
 ] as const)
