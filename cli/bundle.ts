@@ -26,22 +26,22 @@ const DIRECTORY = fileURLToPath(new URL('../bundle/', import.meta.url));
 const CACHES = `${DIRECTORY}caches/`;
 /** Commands that start often enough for a cache of their own; the others share one. */
 const COMMANDS: readonly (string | undefined)[] = ['server', 'up', 'embed'];
-/** When a process has run everything that a start runs. */
+/** Time after which a process is assumed to have run all of its startup code. */
 const SETTLED_MS = 2000;
-/** Each version of Node, and each set of V8's flags, makes its own. */
+/** Each Node version and each set of V8 flags needs its own cache. */
 const MAX_CACHES = 32;
-/** A CRC-32, little endian, after the code: V8 copies code that does not begin where its words do. */
+/** A little-endian CRC-32. It follows the code, because V8 copies code that is not word-aligned. */
 const CHECKSUM_BYTES = 4;
 /** The first bytes of a bundle: `//` and the digest of the rest. */
 const HEAD_BYTES = 18;
-/** Those of Node's modules that every server loads, and that take longest. */
+/** The built-in Node modules that every server needs and that are slowest to load. */
 const BUILT_IN = ['node:crypto', 'node:https', 'node:zlib', 'node:dns/promises', 'node:child_process'];
 
 /**
- * The whole program as one file whose code V8 compiled in an earlier run: it starts in half the time that its modules
- * take to load. Undefined where the build made none, with KEELSON_NO_BUNDLE, and under a profiler or a debugger, which
- * shows files. The code is kept beside the bundle; a cache that cannot be written or read, or is another's, costs time
- * and nothing else. `started` resolves when a process that may end soon has run what a start runs.
+ * Loads the program from a single file with V8's code cache from an earlier run, which halves the startup time. Returns
+ * undefined if the build has no bundle, if KEELSON_NO_BUNDLE is set, or under a profiler or debugger, which need the
+ * original files. The cache is stored next to the bundle; an unwritable, unreadable or foreign cache only costs time.
+ * `started` resolves when a short-lived process has run its startup code.
  */
 export async function openBundle<T = Program>(
   name: ProgramName,
@@ -54,7 +54,7 @@ export async function openBundle<T = Program>(
   const cachePath = `${CACHES}${name}-${cacheName(head, command)}`;
   const files = Promise.all([readWhole(path), readCache(cachePath)]);
   const require = createRequire(path);
-  // Other threads read the files meanwhile.
+  // Load them while other threads read the files.
   if (name !== 'program' || COMMANDS.includes(command)) for (const module of BUILT_IN) require(module);
   const [bytes, cached] = await files;
   const script = new Script(bytes.toString('latin1'), {
@@ -72,7 +72,7 @@ function wantsModules(): boolean {
   return process.execArgv.some((flag) => /^--(?:cpu-prof|heap-prof|prof|inspect)/.test(flag));
 }
 
-/** Undefined: the build made no bundle. */
+/** Returns the first bytes of the bundle, or undefined if the build has none. */
 function headOf(path: string): string | undefined {
   try {
     const file = openSync(path, 'r');
@@ -85,7 +85,7 @@ function headOf(path: string): string | undefined {
   }
 }
 
-/** V8 compares no more of the source than its length: so the digest that the bundle begins with is part of the name. */
+/** Returns the cache's file name. It includes the bundle's digest, because V8 checks only the source's length. */
 function cacheName(head: string, command: string | undefined): string {
   const whose = COMMANDS.includes(command) ? `${command}-` : '';
   return `${whose}${head.slice(2)}-${cachedDataVersionTag().toString(16)}`;
@@ -102,7 +102,7 @@ async function readCache(path: string): Promise<Buffer | undefined> {
   }
 }
 
-/** In one call of the system, so that another thread does all of it. Errors: those of the system. */
+/** Reads the file with one system call, so that all the work happens on another thread. Errors: system errors. */
 function readWhole(path: string): Promise<Buffer> {
   const file = openSync(path, 'r');
   const { size } = fstatSync(file);
@@ -115,7 +115,7 @@ function readWhole(path: string): Promise<Buffer> {
   });
 }
 
-/** Not of a process that ends before it has run what a start runs. */
+/** Saves the code cache, unless the process exits before it has run its startup code. */
 function keepCode(script: Script, path: string, started: Promise<void> | undefined): void {
   let isKept = false;
   const keep = (): void => {
@@ -136,6 +136,6 @@ function writeCache(path: string, code: Buffer): void {
     writeFileSync(scratch, Buffer.concat([code, checksum]));
     renameSync(scratch, path);
   } catch {
-    // The directory is read-only, or full: the next start compiles again.
+    // The directory is read-only or full; the next start compiles again.
   }
 }

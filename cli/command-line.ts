@@ -4,8 +4,8 @@ import { EXIT } from './usage-error.ts';
 import { VERSION } from './version.ts';
 
 /**
- * Runs the command that `args` name, and answers the exit code. `addCommands` gives the program its commands, which
- * tell their codes to `exit`.
+ * Runs the command that `args` name and returns the exit code. `addCommands` registers the commands, which report their
+ * exit codes through `exit`.
  */
 export async function runCommandLine(
   args: readonly string[],
@@ -32,7 +32,8 @@ export async function runCommandLine(
 }
 
 /**
- * Flags as `keelson member --help` has them: the name in one line, what it does in the next. Commands stand in columns.
+ * Formats flags like `keelson member --help`: the name on one line, the description on the next. Commands are listed in
+ * columns.
  */
 const HELP: HelpConfiguration = {
   optionTerm: ({ flags }) => flags.replace(/ <(.*)>$/, ' $1').replace(/ \[true\|false\]$/, ''),

@@ -1,22 +1,22 @@
 /** Why there is no connection to a server. */
 export interface ConnectionProblem {
   readonly cause: string;
-  /** What to look at where the two sides do not agree on TLS; otherwise undefined. */
+  /** A hint if the two sides disagree about TLS; otherwise undefined. */
   readonly advice: string | undefined;
 }
 
-/** The problem that an error of the client is about; undefined for other errors. */
+/** Extracts the connection problem from a client error message. Returns undefined for other errors. */
 export function problemIn(message: string): ConnectionProblem | undefined {
   const [, problem] = /^No connection established\. Last error: (.*)$/s.exec(message) ?? [];
   return problem === undefined ? undefined : { cause: causeIn(problem), advice: adviceOn(problem) };
 }
 
-/** Of an error of OpenSSL only its reason: the rest is a thread, a source file and a line. */
+/** Reduces an OpenSSL error to its reason, dropping the thread, source file and line. */
 function causeIn(problem: string): string {
   return (/:error:[0-9A-F]+:[^:]*:[^:]*:([^:]+):/.exec(problem)?.[1] ?? problem).trim().replace(/:$/, '');
 }
 
-/** For errors of Node and OpenSSL. */
+/** Returns a hint for a Node or OpenSSL error. */
 function adviceOn(problem: string): string | undefined {
   if (/has expired|not yet valid/i.test(problem)) return "renew the server's certificate, or set this machine's clock";
   if (/certificate required/i.test(problem)) return 'the server requires a client certificate: set --cert and --key';

@@ -2,16 +2,13 @@ import { diskFull } from '../member/failure.ts';
 import { problemIn } from './connection-problem.ts';
 import { EXIT, ExitError, UsageError } from './usage-error.ts';
 
-/** One line on standard error and the exit code. */
+/** Prints the error as one line on standard error and returns the exit code. */
 export function failed(error: unknown): number {
   const { message, code } = endingOf(error);
   return reportError(message, code);
 }
 
-/**
- * The cause and what to do, and the exit code: 2 for what the caller did wrong, 4 for a full disk, 1 for what went
- * wrong.
- */
+/** Returns the cause with a remedy, and the exit code: 2 for a usage error, 4 for a full disk, 1 for other failures. */
 export function endingOf(error: unknown): { readonly message: string; readonly code: number } {
   const { message, code } = causeOf(error);
   const remedy = REMEDIES.find(({ cause }) => cause.test(message));
@@ -30,9 +27,9 @@ function causeOf(error: unknown): { readonly message: string; readonly code: num
   return { message: ['no connection', problem.cause, problem.advice ?? []].flat().join(': '), code: EXIT.failure };
 }
 
-/** For errors of the system and of the store that do not tell what to do. */
+/** Remedies for system and store errors whose messages offer none. */
 const REMEDIES: readonly { readonly cause: RegExp; readonly text: string; readonly code?: number }[] = [
-  // The files are often those of an earlier start by root.
+  // The files often belong to root after an earlier start as root.
   {
     cause: /\b(?:EACCES|EPERM): /,
     text: 'run this as the user that owns it, or change its owner (chown -R)',
@@ -41,7 +38,7 @@ const REMEDIES: readonly { readonly cause: RegExp; readonly text: string; readon
   { cause: /etcdserver: user name is empty/, text: 'authentication is enabled: set --user NAME:PASSWORD' },
 ];
 
-/** Also where a file is written without the member's disk. */
+/** Reports whether the disk is full, including for files that are not written through the member's `Disk`. */
 function isDiskFull(error: unknown): boolean {
   return diskFull(error) !== undefined || (error as NodeJS.ErrnoException | undefined)?.code === 'ENOSPC';
 }

@@ -2,8 +2,8 @@ import { setCollector } from '../io/node/collector.ts';
 import { openBundle, type Program, type ProgramName } from './bundle.ts';
 
 /**
- * Runs the command line, from the bundle where there is one, and answers the exit code. `calledAs`: a program called
- * `etcd` is a member and nothing else, one called `kube-apiserver` an API server.
+ * Runs the command line, from the bundle if there is one, and returns the exit code. Invoked as `etcd`, the program
+ * runs a member; as `kube-apiserver`, an API server.
  */
 export async function launch(given: readonly string[], calledAs = 'keelson'): Promise<number> {
   const args = calledAs === 'kube-apiserver' ? apiServerArguments(given) : given;
@@ -24,8 +24,9 @@ function programFor(command: string | undefined): ProgramName {
 }
 
 /**
- * `kube-apiserver --version` prints a line that scripts read; it comes before all other flags. Collecting garbage and
- * the like is kube-controller-manager's work there: tests that run without one count on objects that stay.
+ * Translates kube-apiserver's arguments. `--version` takes precedence over all other flags and prints a line that
+ * scripts parse. Garbage collection and similar work belongs to kube-controller-manager upstream, and tests that run
+ * without one rely on objects not being deleted.
  */
 function apiServerArguments(given: readonly string[]): readonly string[] {
   if (given.some((argument) => /^--version(?:=true)?$/.test(argument))) return ['version', '--kubernetes'];

@@ -5,12 +5,12 @@ import { UsageError } from './usage-error.ts';
 
 export type Logger = Pick<Pino, 'debug' | 'info' | 'warn' | 'error' | 'fatal'>;
 
-/** Parts of a record that never reach a log, wherever they lie in it. */
+/** Fields that are redacted wherever they appear in a log record. */
 const SECRET = ['token', 'password', 'authorization', 'cookie', 'keyPem', 'key', 'secret'];
 
 /**
- * A logger whose lines have the shape of etcd's (zap): `level` as a word, `ts`, `msg`. Errors: UsageError when a file
- * cannot be written.
+ * Creates a logger whose lines have the shape of etcd's (zap): `level` as a word, `ts`, `msg`. Errors: UsageError when
+ * a file cannot be written.
  */
 export function createLogger({ level, format, outputs }: LogOptions, base: Readonly<Record<string, string>>): Logger {
   const paths = SECRET.flatMap((name) => [name, `*.${name}`, `*.*.${name}`]);
@@ -30,7 +30,7 @@ export function createLogger({ level, format, outputs }: LogOptions, base: Reado
   );
 }
 
-/** Writes what there is to know about the settings. */
+/** Logs the notices about the settings. */
 export function logNotices(logger: Logger, notices: readonly Notice[]): void {
   for (const { level, message, fields } of notices) logger[level](fields, message);
 }
@@ -45,7 +45,7 @@ function streamOf(output: LogOptions['outputs'][number]): { write(text: string):
   }
 }
 
-/** Time, level and message in columns, and the rest as JSON. */
+/** Formats a line with the time, level and message in columns and the remaining fields as JSON. */
 function consoleLine(line: string): string {
   const { ts, level, msg, ...rest } = JSON.parse(line) as Record<string, unknown>;
   return `${ts}\t${level}\t${msg}\t${JSON.stringify(rest)}\n`;

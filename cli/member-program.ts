@@ -2,8 +2,8 @@ import { runMemberCommand } from './commands/member.ts';
 import { failed } from './ending.ts';
 
 /**
- * `keelson member`, or a program called `etcd`: by itself, since it starts sooner without the other commands. Answers
- * the exit code.
+ * Runs `keelson member` (or `etcd`) and returns the exit code. It is a separate program, because it starts faster
+ * without the other commands.
  */
 export async function main(args: readonly string[], calledAs = 'keelson'): Promise<number> {
   try {

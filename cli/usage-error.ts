@@ -1,5 +1,5 @@
 /**
- * A mistake in the command line, its files or its variables; `message` is one line. The process ends with exit code 2
+ * A mistake in the command line, its files or its variables; `message` is one line. The process exits with exit code 2
  * before anything is written.
  */
 export class UsageError extends Error {
@@ -19,7 +19,7 @@ export const EXIT = {
   corrupt: 5,
 } as const;
 
-/** Why the process ends, in one line, and with which code. */
+/** A fatal error with a one-line message and an exit code. */
 export class ExitError extends Error {
   override readonly name = 'ExitError';
   readonly code: number;

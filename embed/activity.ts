@@ -2,30 +2,30 @@ import type { KvClient } from '../client/kv-client.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
 /**
- * What the API servers of a cluster have under way, counted at their I/O interfaces: calls of the store, and turns that long work
- * leaves to others. Everything else that they do follows at once from an answer, an event or a timer.
+ * Tracks the work in progress in a cluster's API servers at their I/O interfaces: store calls, and yields of
+ * long-running work. All other work follows immediately from a response, an event or a timer.
  */
 export class Activity {
   readonly #onCall: () => void;
   #pending = 0;
   #begun = 0;
 
-  /** `onCall`: a call of the store begins. */
+  /** `onCall` is called when a store call begins. */
   constructor(onCall: () => void = () => undefined) {
     this.#onCall = onCall;
   }
 
-  /** Whether a call of the store waits for its answer. */
+  /** Whether a store call is waiting for its response. */
   get isPending(): boolean {
     return this.#pending > 0;
   }
 
-  /** Something happened that other things may follow. */
+  /** Records an event that may trigger further work. */
   note(): void {
     this.#begun++;
   }
 
-  /** `kv`, whose calls are counted while they are under way; watches are not. */
+  /** Wraps `kv` so that its calls in progress are counted. Watches are not counted. */
   counted(kv: KvClient): KvClient {
     return new Proxy(kv, {
       get: (target, name) => {
@@ -37,9 +37,9 @@ export class Activity {
   }
 
   /**
-   * Resolves when nothing was under way for some turns of the event loop, so that whatever follows from the last answer
-   * has begun. Turns are counted, not time: the same work takes the same number of them. Work that never ends is not
-   * waited for beyond a bound.
+   * Resolves after several event loop turns without activity, so that all work triggered by the last response has
+   * begun. It counts turns rather than time, because the same work always takes the same number of turns. The wait is
+   * bounded.
    */
   idle(): Promise<void> {
     return new Promise((resolve) => {

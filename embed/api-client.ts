@@ -9,7 +9,7 @@ export interface ApiAnswer {
 
 /** A client of one API server for this program's own requests, with an administrator's certificate. */
 export interface ApiClient {
-  /** Errors: those of the network, and no answer in time. A refusal is an answer. */
+  /** Sends a request. An error status is returned as a response. Errors: network errors and timeouts. */
   send(method: string, path: string, body?: { readonly type: string; readonly text: string }): Promise<ApiAnswer>;
   close(): void;
 }

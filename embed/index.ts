@@ -9,7 +9,7 @@ const firstStart = new Promise<void>((resolve) => {
   started = resolve;
 });
 
-/** What `import … from 'keelson'` offers; keelson.d.ts describes it. */
+/** The entry point of `import … from 'keelson'`, documented in keelson.d.ts. */
 export async function startCluster(options?: ClusterOptions): Promise<Cluster> {
   program ??= load();
   const cluster = await (await program).startCluster(options);

@@ -1,24 +1,24 @@
-/** Bounds of an embedded cluster. Milliseconds. */
+/** Limits of an embedded cluster. Times are in milliseconds. */
 export const EMBED_LIMITS = {
   maxMembers: 9,
   /** How long a request of this program may take. */
   requestMs: 30_000,
-  /** How long everything may take to be ready. */
+  /** The deadline for the cluster to become ready. */
   readyMs: 60_000,
-  /** How long a resource that was just defined may take to be served, and how often it is asked for. */
+  /** The deadline for a newly defined resource to be served, and the polling interval. */
   servedMs: 10_000,
   askMs: 10,
-  /** How long the clock waits for what programs outside do in one moment before it goes on. */
+  /** How long the clock waits for external programs to react before it moves on. */
   quietMs: 1_000,
-  /** Turns of the event loop without a call of the store after which everything rests, and how many are waited for. */
+  /** The number of event loop turns without a store call that counts as idle, and the maximum number to wait. */
   quietTurns: 6,
   longestTurns: 100_000,
-  /** With a seed: how much of the store's time a turn is, and which of its timers fire without a call. */
+  /** With a seed: the store time that passes per turn, and the limit for store timers that fire without a call. */
   turnMs: 0.1,
   storeShortMs: 10,
-  /** With a seed: timers of the API server that fire without the clock being told to go forward. */
+  /** With a seed: API server timers up to this length fire without a call to `advance`. */
   shortMs: 100,
   maxSeed: 2 ** 32 - 1,
-  /** How far one call puts the clock forward: a month. */
+  /** The most that one call can advance the clock: a month. */
   maxAdvanceMs: 31 * 24 * 3_600_000,
 } as const;

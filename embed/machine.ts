@@ -32,7 +32,7 @@ export interface MachineOptions {
 export class EmbeddedMachine {
   readonly #options: MachineOptions;
   #running: { readonly member: RunningMember; readonly server: ApiServer } | undefined;
-  /** Starts and stops follow each other. */
+  /** Serializes starts and stops. */
   #last: Promise<void> = Promise.resolve();
 
   constructor(options: MachineOptions) {
@@ -51,21 +51,24 @@ export class EmbeddedMachine {
     return this.#running !== undefined;
   }
 
-  /** The store's revision as this machine has it; undefined while it is stopped. */
+  /** Returns this member's revision, or undefined while it is stopped. */
   async revision(): Promise<number | undefined> {
     const status = await this.#running?.member.kv.status({ timeoutMs: 5_000 });
     return status?.header?.revision;
   }
 
-  /** How many programs are connected to the API server. */
+  /** Returns the number of connections to the API server. */
   async connections(): Promise<number> {
     return (await this.#running?.server.connections()) ?? 0;
   }
 
-  /** Resolves when the API server is ready. One that runs goes on. Errors: those of the start, no answer in time. */
+  /**
+   * Starts the machine unless it is running, and resolves when its API server is ready. Errors: startup errors and
+   * timeouts.
+   */
   async start(): Promise<void> {
     await this.#next(() => this.#start());
-    // Not within the turn: a machine that waits for the others of its cluster can still be stopped.
+    // Wait outside the start/stop queue, so that a machine that is waiting for its peers can still be stopped.
     const server = this.#running?.server;
     if (server !== undefined) await inTime(server.ready);
   }
@@ -76,7 +79,7 @@ export class EmbeddedMachine {
     const settings = this.#settings();
     const starting = startEmbeddedMember(place, names, { network, logger, io: world.storeIo });
     const kv = starting.then((member) => world.activity.counted(member.kv));
-    kv.catch(() => undefined); // told by `starting`
+    kv.catch(() => undefined); // reported by `starting`
     const serving = runApiServer(settings, kv, logger, { ...world.serverIo, keys: apiServer.keys });
     const [member, server] = await Promise.all([starting, serving]).catch(async (error: unknown) => {
       await (await starting).close();

@@ -41,7 +41,7 @@ async function filesAt(path: string): Promise<readonly string[]> {
   return names.map((name) => join(path, name));
 }
 
-/** The documents of a YAML or JSON text; empty ones are left out. */
+/** Parses the documents of a YAML or JSON text, skipping empty ones. */
 export function parseManifests(text: string, from = 'the manifest'): readonly object[] {
   return documentsOf(text, from).flatMap((value) => {
     if (value === null) return [];
@@ -59,8 +59,8 @@ function documentsOf(text: string, from: string): readonly Json[] {
 }
 
 /**
- * Applies the manifests on the server, as its owner; `next` is waited for after each. Errors: Error with the object and the server's
- * own message.
+ * Applies the manifests with server-side apply, taking ownership of their fields, and awaits `next` after each. Errors:
+ * Error that names the object and includes the server's message.
  */
 export async function applyManifests(
   api: ApiClient,
@@ -95,7 +95,7 @@ async function applyOne(api: ApiClient, manifest: Manifest): Promise<void> {
 
 const describe = ({ kind, metadata }: Manifest): string => `${kind} ${metadata.name}`;
 
-/** Where objects of the manifest's kind lie. A kind whose definition was only just applied is waited for. */
+/** Returns the collection path of the manifest's kind, waiting for it if its definition was only just applied. */
 async function collectionOf(api: ApiClient, manifest: Manifest): Promise<string> {
   const { apiVersion, kind, metadata } = manifest;
   const root = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;

@@ -12,23 +12,23 @@ export interface MemberPlace {
   readonly name: string;
   readonly dataDir: string;
   readonly clientUrl: string;
-  /** Undefined: the machine's disk. */
+  /** Undefined if the member uses the real disk. */
   readonly memory: { readonly disk: Disk; readonly backends: BackendStore } | undefined;
 }
 
-/** A place whose data is gone with the process. */
+/** Creates in-memory storage, which is lost when the process exits. */
 export const memoryOfMember = (): NonNullable<MemberPlace['memory']> => ({
   disk: createMemoryDisk(),
   backends: new MemoryBackends({ isVolatile: true }),
 });
 
-/** Peers meet by name on a network inside the process, so they need no ports. */
+/** Peers connect by name over an in-process network, so they need no ports. */
 export const peerUrl = (name: string): string => `http://${name}.peer:2380`;
 
 export interface MemberWorld {
   readonly network: Network;
   readonly logger: Logger;
-  /** In place of the machine's time and chance. */
+  /** Replacements for the system clock and random source. */
   readonly io: Partial<Pick<MemberIo, 'clock' | 'random'>>;
 }
 
@@ -45,7 +45,7 @@ export async function startEmbeddedMember(
     'initial-cluster-token': 'embedded',
     // The thread belongs to the program that embeds the cluster.
     'busy-poll': '0',
-    // Half of etcd's times: there is no network between the members. One that is alone has nobody to hear from.
+    // Half of etcd's defaults, because the members have no network latency. A single member needs no heartbeats.
     ...(names.length > 1 && { 'heartbeat-interval': '50', 'election-timeout': '500' }),
   };
   const { config, ...options } = guardedMemberOptions(new Map(Object.entries(flags)));
@@ -56,10 +56,10 @@ export async function startEmbeddedMember(
     advertisePeerUrls: [peerUrl(place.name)],
     initialCluster,
   };
-  // No founder can have been here before: the processes of the others are this one.
+  // All members run in this process, so there is no earlier cluster to listen for.
   const limits = { ...config.limits, foundingListenMs: 0, ...(place.memory === undefined ? {} : SMALL_LOG) };
   return runMember({ ...options, config: { ...config, ...addresses, limits } }, logger, io);
 }
 
-/** A log in memory is shortened early. */
+/** Limits that truncate an in-memory log early. */
 const SMALL_LOG = { walSegmentBytes: 4 * 1024 * 1024, walAllocateStepBytes: 1024 * 1024 };

@@ -3,25 +3,25 @@ import type { Clock } from '../io/interfaces.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { Timers } from './timers.ts';
 
-/** Node fires timers above this bound at once. */
+/** Node fires timers with a longer delay immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 export interface SteeredClockOptions {
   /**
-   * Resolves when the work that a timer began has ended: it is waited for before the next moment comes, so that things
-   * follow each other as they would.
+   * Resolves when the work that a timer triggered has finished. The clock waits for it before it moves on, to preserve
+   * the order of events.
    */
   readonly settled: () => Promise<void>;
-  /** Called when work is interrupted to let other work go on first. */
+  /** Called when long-running work yields. */
   readonly onTurn: () => void;
   /**
-   * The clock stands at this moment and goes forward only when it is told to, or has a short timer: milliseconds since
-   * 1970. Undefined: it is the machine's clock, which can be put forward.
+   * If set, the clock is frozen at this Unix time in milliseconds, and moves only when it is advanced or has a short
+   * timer. Otherwise it follows the system clock, and can still be advanced.
    */
   readonly standsAtMs?: number | undefined;
 }
 
-/** A clock that can be put forward: whatever was to happen meanwhile happens then, in its order. */
+/** A clock that can be advanced. Timers that fall due in the skipped period fire in order. */
 export class SteeredClock implements Clock {
   readonly #options: SteeredClockOptions;
   readonly #timers = new Timers();
@@ -38,7 +38,7 @@ export class SteeredClock implements Clock {
     return this.#options.standsAtMs === undefined ? performance.now() + this.#aheadMs : this.#aheadMs;
   }
 
-  /** From the same source as `nowMs`, so that both go forward alike. */
+  /** Uses the same source as `nowMs`, so that both advance together. */
   wallMs(): number {
     return Math.floor((this.#options.standsAtMs ?? performance.timeOrigin) + this.nowMs());
   }
@@ -55,7 +55,7 @@ export class SteeredClock implements Clock {
     return cancel;
   }
 
-  /** Puts the clock forward by `ms`. One call at a time; more wait for each other. */
+  /** Advances the clock by `ms`. Concurrent calls are serialized. */
   advance(ms: number): Promise<void> {
     return this.#next(async () => {
       const endMs = this.nowMs() + ms;
@@ -67,7 +67,7 @@ export class SteeredClock implements Clock {
     });
   }
 
-  /** Waits for `work`, and with a clock that stands for what follows from it. */
+  /** Waits for `work` and, if the clock is frozen, for the work that it triggers. */
   async during<T>(work: Promise<T>): Promise<T> {
     const result = await work;
     if (this.#options.standsAtMs !== undefined) await this.#next(() => this.#passShort());
@@ -80,7 +80,7 @@ export class SteeredClock implements Clock {
     return next;
   }
 
-  /** Goes from timer to timer, as long as the next one is due at `endMs` or before. */
+  /** Fires the timers that are due at or before `endMs`, in order. */
   async #passUntil(endMs: () => number): Promise<void> {
     for (;;) {
       const { firstMs } = this.#timers;
@@ -91,7 +91,7 @@ export class SteeredClock implements Clock {
     }
   }
 
-  /** One timer of the machine's waits for the first of ours. */
+  /** Sets one system timer for this clock's earliest timer. */
   #arm(): void {
     if (this.#options.standsAtMs !== undefined) {
       this.#settleSoon();
@@ -119,7 +119,7 @@ export class SteeredClock implements Clock {
     });
   }
 
-  /** Short timers belong to work that has begun: pauses before a retry, changes that are gathered. */
+  /** Fires short timers, which belong to work in progress, such as retry delays and batching. */
   async #passShort(): Promise<void> {
     await this.#options.settled();
     await this.#passUntil(() => this.#shortMs());

@@ -3,8 +3,8 @@ import { EMBED_LIMITS } from './limits.ts';
 import { Timers } from './timers.ts';
 
 /**
- * The time of a store that is to repeat what it did: it passes while calls wait for their answers, by the same step with
- * each turn of the event loop, and stands otherwise.
+ * A deterministic clock for the store. While calls are waiting for responses, it advances by a fixed step on each turn
+ * of the event loop; otherwise it is frozen.
  */
 export class StoreClock implements Clock {
   readonly #isNeeded: () => boolean;
@@ -13,7 +13,7 @@ export class StoreClock implements Clock {
   #nowMs = 0;
   #isPassing = false;
 
-  /** `isNeeded`: whether a call waits. `startMs`: what the calendar says at first. */
+  /** `isNeeded` reports whether a call is waiting. `startMs` is the initial wall-clock time. */
   constructor(isNeeded: () => boolean, startMs: number) {
     this.#isNeeded = isNeeded;
     this.#startMs = startMs;
@@ -37,7 +37,7 @@ export class StoreClock implements Clock {
     return cancel;
   }
 
-  /** Lets time pass for as long as calls wait, or a short timer does: one that the work under way has set. */
+  /** Advances time for as long as a call is waiting or a short timer of the work in progress is pending. */
   go(): void {
     if (this.#isPassing || !this.#mayPass()) return;
     this.#isPassing = true;

@@ -4,17 +4,17 @@ interface Timer {
   readonly fire: () => void;
 }
 
-/** Timers of a clock that somebody else moves: in the order of their moments, and in that in which they were set. */
+/** The timers of an externally driven clock, ordered by due time and then by creation. */
 export class Timers {
   readonly #timers: Timer[] = [];
   #serial = 0;
 
-  /** When the first one is due; undefined: there is none. */
+  /** The due time of the earliest timer; undefined if there is none. */
   get firstMs(): number | undefined {
     return this.#timers[0]?.dueMs;
   }
 
-  /** What it returns takes the timer away. */
+  /** Adds a timer and returns a function that cancels it. */
   add(dueMs: number, fire: () => void): () => void {
     const timer = { dueMs, serial: this.#serial++, fire };
     const at = this.#timers.findLastIndex((other) => other.dueMs <= dueMs) + 1;
@@ -25,7 +25,7 @@ export class Timers {
     };
   }
 
-  /** Fires those that are due. Those that they set anew wait for the next time, however short. */
+  /** Fires the timers that are due. Timers that they set wait for the next call, however short they are. */
   fireUntil(nowMs: number): void {
     const firstNew = this.#serial;
     for (let next = this.#timers[0]; next !== undefined; next = this.#timers[0]) {

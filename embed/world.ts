@@ -7,7 +7,7 @@ import type { MemberWorld } from './member.ts';
 import { SteeredClock } from './steered-clock.ts';
 import { StoreClock } from './store-clock.ts';
 
-/** What the machines of a cluster see of the world. */
+/** The clocks and random sources of a cluster's machines. */
 export interface World {
   readonly clock: SteeredClock;
   readonly activity: Activity;
@@ -15,19 +15,19 @@ export interface World {
   readonly serverIo: Omit<RunOptions, 'storeServers'>;
 }
 
-/** What tells whether programs outside still work. */
+/** Signals that show whether external programs are still active. */
 export interface Outside {
-  /** How many are connected. */
+  /** Returns the number of open connections. */
   readonly connections: () => Promise<number>;
   readonly revision: () => Promise<number>;
 }
 
-/** Where the calendar of a cluster with a seed begins. */
+/** The initial wall-clock time of a seeded cluster. */
 const SEEDED_START_MS = Date.UTC(2026, 0, 1);
 
 /**
- * The machine's time, which can be put forward, and its chance. With a `seed` both are the same in every run, and time
- * stands until it is told to pass.
+ * Returns the system clock, made advanceable, and the system's random source. With a `seed`, both are deterministic,
+ * and time is frozen until it is advanced.
  */
 export function worldOf(seed: number | undefined, outside: Outside): World {
   const standsAtMs = seed === undefined ? undefined : SEEDED_START_MS;
@@ -48,8 +48,8 @@ export function worldOf(seed: number | undefined, outside: Outside): World {
 }
 
 /**
- * Resolves when `revision` has stayed the same for a few milliseconds: no program outside writes any more. One that
- * writes all the time is not waited for beyond a bound.
+ * Resolves when `revision` has been stable for a few milliseconds, which means that external programs have stopped
+ * writing. The wait is bounded.
  */
 async function untilQuiet(revision: () => Promise<number>): Promise<void> {
   const endMs = performance.now() + EMBED_LIMITS.quietMs;

@@ -28,8 +28,8 @@ export interface Ensured {
 }
 
 /**
- * Issues each certificate that is missing, unusable, or in the last tenth of its life; with `isForced`, all of them.
- * Errors: those of the file system.
+ * Issues each certificate that is missing, unusable, or in the last tenth of its lifetime; with `isForced`, all of
+ * them. Errors: file system errors.
  */
 export async function ensureLeaves(
   leaves: readonly Leaf[],

@@ -11,7 +11,7 @@ export interface RenewalOptions {
   readonly wallMs?: () => number;
 }
 
-/** Renews certificates before they expire. The returned function stops it and waits for a renewal under way. */
+/** Renews certificates before they expire. The returned function stops it and waits for a renewal in progress. */
 export function keepRenewed(
   leaves: readonly Leaf[],
   { onRenewed, onError, wallMs = Date.now }: RenewalOptions,

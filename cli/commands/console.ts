@@ -6,7 +6,7 @@ import { type Flag, FlagReader, type Given } from '../flags/flag.ts';
 import { logLevelOf } from '../flags/log-level.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** The port of the console where nothing else is said. */
+/** The default port of the console. */
 export const CONSOLE_PORT = '6480';
 
 const CONSOLE_FLAGS: readonly Flag[] = [
@@ -23,7 +23,7 @@ const CONSOLE_FLAGS: readonly Flag[] = [
   })),
 ];
 
-/** `keelson console`: the web page of a cluster that `keelson up` does not run. */
+/** `keelson console`: the web console for a cluster that was not started by `keelson up`. */
 export function consoleCommand(exit: (code: number) => void): Command {
   const command = new Command('console')
     .summary('serve the web console for a cluster (included in `keelson up`)')
@@ -50,7 +50,7 @@ Examples:
       import('../log.ts'),
       import('../run/shutdown.ts'),
     ]);
-    // Whoever has the link is the user of the kubeconfig: it does not belong into a log.
+    // The link grants the rights of the kubeconfig's user, so it must not reach a log.
     const say = (link: string): void =>
       void process.stdout.write(
         process.stdout.isTTY

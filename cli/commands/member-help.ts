@@ -1,7 +1,7 @@
 import type { Flag } from '../flags/flag.ts';
 import { MEMBER_SECTIONS } from '../flags/member-flags.ts';
 
-/** The text of `--help`; `name`: the name that the program was called by. */
+/** Returns the `--help` text. `name` is the name under which the program was invoked. */
 export function memberHelp(name: string): string {
   const sections = MEMBER_SECTIONS.map(({ title, flags }) => `${title}:\n${flags.map(helpOf).join('')}\n`).join('');
   return `Usage: ${name} [flags]

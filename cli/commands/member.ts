@@ -11,8 +11,8 @@ import { VERSION } from '../version.ts';
 import { memberHelp } from './member-help.ts';
 
 /**
- * One store member that speaks etcd v3, until it is asked to stop; answers the exit code. `name`: what it was called
- * as, `etcd` by a link of that name; `I/O interfaces` replaces some of those to the real world, for test builds. Errors:
+ * Runs one store member until it is asked to stop, and returns the exit code. `name` is the name under which the
+ * program was invoked (`etcd` through a link of that name). Test builds can replace some of the I/O interfaces. Errors:
  * UsageError, before anything is written.
  */
 export async function runMemberCommand(
@@ -44,13 +44,13 @@ export async function runMemberCommand(
   return runUntilStopped(() => member.close(), { logger, ended: member.ended, ready: member.ready });
 }
 
-/** No member of an older cluster with this token can be there that a founder would have to listen for. */
+/** No older cluster can have this token, so a founding member need not listen for one. */
 const inNewCluster = ({ config, ...rest }: MemberOptions): MemberOptions => ({
   ...rest,
   config: { ...config, limits: { ...config.limits, foundingListenMs: 0 } },
 });
 
-/** As etcd's, whose first line scripts read. */
+/** Returns the version text in etcd's format, because scripts parse its first line. */
 function versionText(): string {
   return `etcd Version: ${ETCD_SERVER_VERSION}\nKeelson Version: ${VERSION}\nNode Version: ${process.version}\n`;
 }

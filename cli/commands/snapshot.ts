@@ -6,7 +6,7 @@ import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from '../flags/snapshot-flags
 import { importSettings, restoreSettings, saveSettings } from '../flags/snapshot-options.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** `keelson snapshot`: backups in etcd's file format, of and for Keelson and etcd alike. */
+/** `keelson snapshot`: backups of Keelson or etcd, in etcd's file format. */
 export function snapshotCommand(): Command {
   const command = new Command('snapshot')
     .summary("save, inspect and restore snapshots in etcd's file format")
@@ -94,7 +94,7 @@ function importCommand(): Command {
   });
 }
 
-/** A switch before the file takes it for its value (`--skip-hash-check backup.db`): the file it is all the same. */
+/** Recovers the file argument when a preceding switch has consumed it as its value (`--skip-hash-check backup.db`). */
 function withFile(
   flags: readonly Flag[],
   given: Given,

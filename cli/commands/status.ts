@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import { addFlags } from '../flags/add-flags.ts';
 import { STATUS_FLAGS, statusSettings } from '../flags/status-options.ts';
 
-/** `keelson status`: a cluster on one screen. */
+/** `keelson status`: a one-screen summary of a cluster. */
 export function statusCommand(): Command {
   const command = new Command('status')
     .summary('show members, leader, sizes, alarms and API servers')

@@ -4,7 +4,7 @@ import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
 import { DIRECTORY_FORMAT } from '../../member/start/metadata.ts';
 import { VERSION } from '../version.ts';
 
-/** `keelson version`: of this program, and of the APIs that it speaks. */
+/** `keelson version`: the versions of this program and of the APIs that it serves. */
 export function versionCommand(): Command {
   return new Command('version')
     .summary('print the versions of Keelson and of the APIs it serves')

@@ -3,7 +3,7 @@ import type { CommandWords, FlagWords } from './words.ts';
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof SHELLS)[number];
 
-/** The script that a shell reads. */
+/** Returns the completion script for a shell. */
 export function completionScript(shell: Shell, words: readonly CommandWords[]): string {
   switch (shell) {
     case 'bash':
@@ -128,6 +128,6 @@ ${lines.join('\n')}
 `;
 }
 
-/** In fish's single quotes a backslash stands before a quote or a backslash. */
+/** Quotes text for fish: inside single quotes, a quote or a backslash is escaped with a backslash. */
 const forFish = (text: string): string =>
   `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'").replaceAll('\n', ' ')}'`;

@@ -4,23 +4,23 @@ import { MEMBER_SECTIONS } from '../flags/member-flags.ts';
 
 /** The words that may follow a command: its own commands and flags. */
 export interface CommandWords {
-  /** `keelson snapshot save`: `snapshot save`; of the program itself: nothing. */
+  /** The command's path, such as `snapshot save`; empty for the program itself. */
   readonly path: string;
   readonly commands: readonly { readonly name: string; readonly help: string }[];
   readonly flags: readonly FlagWords[];
-  /** Values of an argument, when it is one of a few. */
+  /** The allowed values of an argument, if it has a fixed set. */
   readonly choices: readonly string[];
 }
 
 export interface FlagWords {
-  /** With its dashes. */
+  /** Includes the leading dashes. */
   readonly name: string;
   readonly help: string;
   /** The kind of its value; a switch has none. */
   readonly value: 'none' | 'file' | 'directory' | 'text';
 }
 
-/** Every command of the program, with what --help lists. */
+/** Returns every command of the program with the words that its --help lists. */
 export function wordsOf(program: Command): readonly CommandWords[] {
   return visit(program, '');
 }

@@ -43,7 +43,7 @@ function compatibilityText(flags: readonly Flag[]): string {
     .join('\n');
 }
 
-/** Names in lines of at most 100 characters, indented by two. */
+/** Wraps the names at 100 columns, indented by two spaces. */
 function folded(names: string): string {
   return names.replace(/(.{1,98})(?: |$)/g, '  $1\n').trimEnd();
 }

@@ -7,11 +7,11 @@ import { UsageError } from '../usage-error.ts';
 import { readConfig, readWebhook } from './config-file.ts';
 import type { FlagReader } from './flag.ts';
 
-/** How a sink is fed. */
+/** How events are delivered to a sink. */
 export interface SinkOptions {
   readonly mode: 'batch' | 'blocking' | 'blocking-strict';
   readonly batch: BatchSettings;
-  /** Undefined: nothing is cut. */
+  /** Undefined if events are not truncated. */
   readonly truncation: TruncationSettings | undefined;
 }
 
@@ -24,8 +24,8 @@ export interface AuditOptions {
 }
 
 /**
- * Undefined: nothing is recorded. Files have been read and checked. Errors: UsageError. Source: apiserver
- * server/options/audit.go.
+ * Reads and validates the audit flags and their files. `audit` is absent if auditing is disabled. Errors: UsageError.
+ * Source: apiserver server/options/audit.go.
  */
 export function auditOptions(flags: FlagReader): { readonly audit?: AuditOptions } {
   const log = flags.text('audit-log-path') === '' ? {} : { log: logOptions(flags) };

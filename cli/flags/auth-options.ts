@@ -21,12 +21,12 @@ const DEFAULT_JWT_TTL_MS = 300_000;
 const BCRYPT_COST = { least: 4, most: 31, usual: 10 } as const;
 
 /**
- * How clients prove their names: --auth-token, --auth-token-ttl and --bcrypt-cost. Key files are read. Errors:
+ * Reads the authentication settings (--auth-token, --auth-token-ttl, --bcrypt-cost) and their key files. Errors:
  * UsageError.
  */
 export function authOptions(flags: FlagReader): MemberAuthConfig {
   const [type = '', ...pairs] = flags.text('auth-token').split(',');
-  // As in etcd, a cost that bcrypt does not have is the usual one.
+  // As in etcd, a cost outside bcrypt's range falls back to the default.
   const asked = flags.integer('bcrypt-cost', Number.MIN_SAFE_INTEGER);
   const bcryptCost = asked < BCRYPT_COST.least || asked > BCRYPT_COST.most ? BCRYPT_COST.usual : asked;
   if (type === 'simple' && pairs.length === 0) {
@@ -94,7 +94,7 @@ function keysOf(
   return { verifyKey, signKey };
 }
 
-/** `parse` gets the bytes: a shared secret is all of them. */
+/** Reads a key file. `parse` receives the raw bytes, because a shared secret is the file's entire content. */
 function readKey(path: string, parse: (bytes: Buffer) => KeyObject): KeyObject {
   let bytes: Buffer;
   try {
@@ -110,7 +110,7 @@ function readKey(path: string, parse: (bytes: Buffer) => KeyObject): KeyObject {
   throw invalid(path, 'is not a PEM-encoded key');
 }
 
-/** However an editor saved the file. */
+/** Decodes PEM text in whatever encoding an editor saved it. */
 const pemOf = (bytes: Buffer): string =>
   pemBlocks(pemText(bytes))
     .map(({ pem }) => pem)

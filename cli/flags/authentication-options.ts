@@ -14,7 +14,7 @@ import type { FlagReader } from './flag.ts';
 import { IDENTITY_FLAGS } from './identity-flags.ts';
 
 export interface AuthenticationSettings {
-  /** Requests without credentials are system:anonymous: everywhere, or on these paths. */
+  /** Whether requests without credentials are system:anonymous, or the paths on which they are. */
   readonly anonymous: boolean | readonly string[];
   /** New nodes may authenticate with bootstrap tokens. */
   readonly bootstrapTokens: boolean;
@@ -24,7 +24,8 @@ export interface AuthenticationSettings {
 }
 
 /**
- * Files have been read and checked. Errors: UsageError. Source: Kubernetes pkg/kubeapiserver/options/authentication.go.
+ * Reads and validates the authentication flags and their files. Errors: UsageError. Source: Kubernetes
+ * pkg/kubeapiserver/options/authentication.go.
  */
 export function authenticationSettings(flags: FlagReader, ownIssuers: readonly string[]): AuthenticationSettings {
   const webhook = tokenWebhook(flags);
@@ -128,7 +129,7 @@ function tokenWebhook(flags: FlagReader): Pick<RemoteIdentitySettings, 'tokenWeb
   };
 }
 
-/** Errors: UsageError. */
+/** Returns the review API version that a flag selects. Errors: UsageError. */
 export function reviewVersion(flags: FlagReader, flag: string): 'v1' | 'v1beta1' {
   const version = flags.text(flag);
   if (version === 'v1' || version === 'v1beta1') return version;

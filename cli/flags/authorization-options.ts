@@ -16,7 +16,7 @@ const WEBHOOK = 'authorization-webhook-config-file';
 const MODES: readonly AuthorizationMode[] = ['RBAC', 'AlwaysAllow', 'AlwaysDeny', 'Node'];
 
 /**
- * The authorizers, in order; files have been read and checked. Errors: UsageError. Source: Kubernetes
+ * Returns the authorizers in order, after reading and validating their files. Errors: UsageError. Source: Kubernetes
  * pkg/kubeapiserver/options/authorization.go.
  */
 export function authorizationModes(flags: FlagReader): readonly (AuthorizationMode | AuthorizationWebhook)[] {

@@ -38,13 +38,13 @@ export interface RebuildSettings extends Omit<ReplaceSettings, 'dead'> {
   readonly walDir?: string;
 }
 
-/** Errors: UsageError. */
+/** Reads and checks the flags of `keelson cluster rebuild`. Errors: UsageError. */
 export function rebuildSettings(given: Given): RebuildSettings {
   const flags = new FlagReader(REBUILD_FLAGS, given);
   return { ...successorOf(flags, ['name', 'peer-url', 'data-dir']), ...dirsOf(flags) };
 }
 
-/** Errors: UsageError. */
+/** Reads and checks the flags of `keelson cluster rebuild`. Errors: UsageError. */
 export function replaceSettings(given: Given): ReplaceSettings {
   const flags = new FlagReader(REPLACE_FLAGS, given);
   return { ...successorOf(flags, ['dead', 'name', 'peer-url']), dead: flags.text('dead') };
@@ -55,7 +55,7 @@ function dirsOf(flags: FlagReader): Pick<RebuildSettings, 'dataDir' | 'walDir'> 
   return flags.has('wal-dir') ? { dataDir, walDir: flags.directory('wal-dir') } : { dataDir };
 }
 
-/** The settings of the new member, which both commands have. */
+/** Reads the new member's settings, which both commands share. */
 function successorOf(flags: FlagReader, needed: readonly string[]): Omit<ReplaceSettings, 'dead'> {
   for (const name of needed) {
     if (flags.text(name) === '') throw new UsageError(`--${name} is needed`);

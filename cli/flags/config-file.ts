@@ -10,7 +10,7 @@ export function readConfig<T>(flag: string, path: string, read: (text: string) =
   try {
     return read(text);
   } catch (error) {
-    // Expressions are shown with a mark below the fault, which has no place in one line.
+    // Expression errors point at the fault on a second line, which a one-line message must drop.
     if (error instanceof ConfigFileError)
       throw new UsageError(
         `--${flag}: ${path}: ${error.message.replace(/\n \|[^\n]*/g, '').replace(/\s*\n\s*/g, ' ')}`,
@@ -19,7 +19,7 @@ export function readConfig<T>(flag: string, path: string, read: (text: string) =
   }
 }
 
-/** The webhook in the kubeconfig that a flag names. Errors: UsageError. */
+/** Reads a webhook from the kubeconfig that a flag names. Errors: UsageError. */
 export function readWebhook(flags: FlagReader, flag: string): WebhookTarget {
   const path = flags.text(flag);
   return readConfig(flag, path, (text) => readKubeconfig(text, path));

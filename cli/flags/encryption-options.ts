@@ -4,7 +4,7 @@ import { UsageError } from '../usage-error.ts';
 import { readConfig } from './config-file.ts';
 import type { FlagReader } from './flag.ts';
 
-/** How values are encrypted in the store, and what tells that the file has changed. */
+/** How values are encrypted in the store, with the means to detect a change of the file. */
 export interface Encryption {
   readonly digest: string;
   readonly transformerOf: TransformerOf;
@@ -19,7 +19,7 @@ export interface EncryptionSettings {
 
 const FLAG = 'encryption-provider-config';
 
-/** Undefined: nothing is encrypted. The file has been read and checked. Errors: UsageError. */
+/** Reads and validates the encryption configuration. `encryption` is absent if there is none. Errors: UsageError. */
 export function encryptionSettings(flags: FlagReader): { readonly encryption?: EncryptionSettings } {
   const path = flags.text(FLAG);
   const isReloaded = flags.bool(`${FLAG}-automatic-reload`);

@@ -1,12 +1,12 @@
 import { UsageError } from '../usage-error.ts';
 import { boolOf, type FlagReader } from './flag.ts';
 
-/** Those that are served: they are older flags by another name. */
+/** The implemented gates. Each is an alias of an older flag. */
 export const SERVED_GATES: readonly string[] = ['CompactHashCheck', 'InitialCorruptCheck'];
 
 /**
- * Those of etcd 3.6 and 3.7, and the groups of Kubernetes' library. The rest has no effect: docs/operating/flags.md
- * says why.
+ * The gates of etcd 3.6 and 3.7, and the groups of Kubernetes' library. Only `SERVED_GATES` have an effect;
+ * docs/operating/flags.md explains why.
  */
 export const FEATURE_GATES: readonly string[] = [
   'AllAlpha',
@@ -22,7 +22,7 @@ export const FEATURE_GATES: readonly string[] = [
   'TxnModeWriteWithSharedBuffer',
 ];
 
-/** The gates that --feature-gates turns on. Errors: UsageError for what is no gate, and no truth value. */
+/** Returns the gates that --feature-gates enables. Errors: UsageError for an unknown gate or a non-boolean value. */
 export function enabledFeatureGates(flags: FlagReader): readonly string[] {
   return flags.list('feature-gates').flatMap((pair) => {
     const [name = '', value] = pair.split('=').map((part) => part.trim());

@@ -6,8 +6,8 @@ import { UsageError } from '../usage-error.ts';
 import type { FlagReader } from './flag.ts';
 
 /**
- * The text of a file that a person wrote, in UTF-8 or UTF-16. Errors: UsageError that names the flag, the file, the
- * line and the cause.
+ * Reads a user-edited text file in UTF-8 or UTF-16. Errors: UsageError that names the flag, the file, the line and the
+ * cause.
  */
 export function readText(path: string, flag: string): string {
   const read = userText(readBytes(path, flag));
@@ -15,23 +15,23 @@ export function readText(path: string, flag: string): string {
   return read.text;
 }
 
-/** The text of a file with PEM blocks; other text between them is allowed. Errors: UsageError that names the flag. */
+/** Reads a file with PEM blocks; other text between them is allowed. Errors: UsageError that names the flag. */
 export function readPem(path: string, flag: string): string {
   return pemText(readBytes(path, flag));
 }
 
-/** The bytes of a file. Errors: UsageError that names the flag. */
+/** Reads a binary file. Errors: UsageError that names the flag. */
 export function readBytes(path: string, flag: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {
-    // `ENOENT: no such file or directory, open '/path'`: the path stands there already.
+    // Drop the path from `ENOENT: no such file or directory, open '/path'`: the message already has it.
     const [reason] = (error as Error).message.split(', ');
     throw new UsageError(`${flag}: cannot read ${path}: ${reason}`);
   }
 }
 
-/** The CA, the certificate and the key that three flags name; each may be absent. Errors: UsageError. */
+/** Reads the CA, the certificate and the key that three flags name; each may be absent. Errors: UsageError. */
 export function readClientTls(
   flags: FlagReader,
   names: { readonly ca: string; readonly cert: string; readonly key: string },

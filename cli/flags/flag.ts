@@ -5,7 +5,7 @@ import { UsageError } from '../usage-error.ts';
 /** One flag of a command. */
 export interface Flag {
   readonly name: string;
-  /** Placeholder of its value (`URLS`); absent: a switch, which takes `=true` and `=false` too. */
+  /** Placeholder for the value (`URLS`). Absent for a switch, which also accepts `=true` and `=false`. */
   readonly value?: string;
   readonly help: string;
   readonly default?: string;
@@ -13,31 +13,29 @@ export interface Flag {
   readonly repeatable?: boolean;
   /** The separator of the values when it is not a comma, because a value may contain one. */
   readonly separator?: string;
-  /**
-   * Only these values are supported; with any other it is refused. For flags of the original that change nothing here.
-   */
+  /** The only accepted values. Used for upstream flags whose other values Keelson does not implement. */
   readonly only?: readonly string[];
-  /** Taken and without effect, because what it is about is not served; not listed in --help. */
+  /** Accepted and ignored, because the feature is not implemented. Not listed in --help. */
   readonly idle?: boolean;
-  /** Why it is idle, or why no other value is supported: for users that give it, and for the documentation. */
+  /** Why the flag is ignored or its values are restricted. Shown in messages and in the documentation. */
   readonly why?: string;
   /** The heading under which --help lists it. */
   readonly group?: string;
-  /** An old name: the flag that it stands for now. */
+  /** For a deprecated name, the name of the flag that replaces it. */
   readonly renamed?: string;
 }
 
-/** The values that were given, by flag name; texts as they came. */
+/** The unparsed values that were given, by flag name. */
 export type Given = ReadonlyMap<string, string>;
 
 /**
- * Whether the flag is taken only so that command lines of the original work; --help names such flags in one paragraph.
+ * Reports whether the flag exists only so that upstream command lines work. --help lists such flags in one paragraph.
  */
 export function isForCompatibility(flag: Flag): boolean {
   return flag.help === '';
 }
 
-/** Reads typed values out of what was given; every failure is a UsageError that names the flag. */
+/** Parses the given values into typed ones. Every failure is a UsageError that names the flag. */
 export class FlagReader {
   readonly #flags: ReadonlyMap<string, Flag>;
   readonly #given: Given;
@@ -60,17 +58,17 @@ export class FlagReader {
     return this.#given.has(name);
   }
 
-  /** Flags that were given and have no effect. */
+  /** Returns the flags that were given but have no effect. */
   idle(): readonly string[] {
     return [...this.#given.keys()].filter((name) => this.#flags.get(name)?.idle === true);
   }
 
-  /** The value or the default; '' when there is neither. */
+  /** Returns the value, the default, or '' if there is neither. */
   text(name: string): string {
     return this.#given.get(name) ?? this.#flags.get(name)?.default ?? '';
   }
 
-  /** An absolute path. Errors: UsageError for an empty one, which a variable that is not set gives: it is no directory. */
+  /** Returns an absolute path. Errors: UsageError for an empty value, which typically comes from an unset variable. */
   directory(name: string): string {
     const text = this.text(name);
     if (text === '') throw new UsageError(`--${name} must not be empty`);
@@ -106,7 +104,7 @@ export class FlagReader {
     return this.integer(name, 0, 65535);
   }
 
-  /** A Go duration (`1m30s`, `500ms`, `0`), in milliseconds. */
+  /** Parses a Go duration (`1m30s`, `500ms`, `0`) into milliseconds. */
   durationMs(name: string): number {
     const text = this.text(name);
     const ms = goDurationMs(text);
@@ -114,7 +112,7 @@ export class FlagReader {
     throw new UsageError(`invalid value "${text}" for --${name}: must be a duration such as 10s or 1m30s`);
   }
 
-  /** http and https URLs with a host and a port, and `unix://PATH` where `isLocal`. At least one. */
+  /** Returns one or more http or https URLs with a host and a port. With `isLocal`, `unix://PATH` is allowed too. */
   urls(name: string, { isLocal = false } = {}): readonly string[] {
     const urls = this.list(name);
     if (urls.length === 0) throw new UsageError(`--${name} needs at least one URL`);
@@ -131,18 +129,18 @@ export class FlagReader {
   }
 }
 
-/** Go's spellings of a truth value; undefined for other texts. Source: strconv.ParseBool. */
+/** Parses a boolean as Go does; returns undefined for other text. Source: strconv.ParseBool. */
 export function boolOf(text: string): boolean | undefined {
   if (/^(?:1|t|T|true|TRUE|True)$/.test(text)) return true;
   return /^(?:0|f|F|false|FALSE|False)$/.test(text) ? false : undefined;
 }
 
-/** One form for a URL: members are found, and get their ids, by the text of their URLs. */
+/** Removes a trailing slash. Members are matched, and their IDs derived, by the exact text of their URLs. */
 export function withoutSlash(url: string): string {
   return url.replace(/\/$/, '');
 }
 
-/** The error in a listen or advertise URL; undefined when there is none. */
+/** Returns the problem with a listen or advertise URL, or undefined if it is valid. */
 export function urlFault(url: string): string | undefined {
   if (!/^https?:\/\//.test(url)) return 'URL must begin with http:// or https://';
   if (!URL.canParse(url)) return 'not a URL';

@@ -10,9 +10,9 @@ import type { Flag, FlagReader } from './flag.ts';
 export interface FrontProxySettings {
   /** Clients' own copies of these are never passed on, even if no proxy is trusted. */
   readonly identityHeaders: IdentityHeaders;
-  /** Undefined: no proxy is believed. */
+  /** Undefined if no proxy is trusted. */
   readonly requestHeaders?: RequestHeaders;
-  /** Undefined: a certificate is made. */
+  /** Undefined if the certificate is to be generated. */
   readonly proxyClient?: KeyPair;
 }
 
@@ -54,7 +54,7 @@ export const FRONT_PROXY_FLAGS: readonly Flag[] = [
   { name: 'proxy-client-key-file', value: 'FILE', help: 'private key for --proxy-client-cert-file' },
 ];
 
-/** Errors: UsageError. */
+/** Reads and checks the front proxy flags. Errors: UsageError. */
 export function frontProxySettings(flags: FlagReader): FrontProxySettings {
   const ca = flags.text('requestheader-client-ca-file');
   const [cert, key] = [flags.text('proxy-client-cert-file'), flags.text('proxy-client-key-file')];

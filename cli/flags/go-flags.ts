@@ -10,9 +10,9 @@ export interface GoCommandLine {
 }
 
 /**
- * Reads a command line as Go's flag package does, which etcd's users write for: one dash or two, `--flag=value` or
- * `--flag value`; a switch alone is true and takes another value only behind `=`; the last of several counts. Errors:
- * UsageError in the words of Go or etcd.
+ * Parses a command line like Go's flag package, which etcd uses: one or two dashes, and `--flag=value` or `--flag
+ * value`. A bare switch is true and takes a value only after `=`. The last occurrence wins. Errors: UsageError with
+ * Go's or etcd's message.
  */
 export function parseGoFlags(flags: readonly Flag[], args: readonly string[]): GoCommandLine {
   const known = new Map(flags.map((flag) => [flag.name, flag]));

@@ -1,7 +1,7 @@
 import type { Flag } from './flag.ts';
 
 /**
- * The flags about tokens of other issuers, and about webhooks that authenticate and authorize: kube-apiserver's names
+ * The flags for external token issuers and for authentication and authorization webhooks, with kube-apiserver's names
  * and defaults.
  */
 export const IDENTITY_FLAGS: readonly Flag[] = [

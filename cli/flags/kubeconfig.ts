@@ -15,14 +15,14 @@ export interface KubeContext {
 
 type Section = Readonly<Record<string, unknown>>;
 
-/** The file that kubectl would read: the flag's, that of KUBECONFIG, or ~/.kube/config. */
+/** Returns the file that kubectl would read: the flag's value, KUBECONFIG, or ~/.kube/config. */
 export function kubeconfigPath(given: string, environment: Readonly<Record<string, string | undefined>>): string {
   if (given !== '') return resolve(given);
   const [first = ''] = (environment['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');
   return first === '' ? resolve(homedir(), '.kube', 'config') : resolve(first);
 }
 
-/** Errors: UsageError that names the file and what is missing in it or not supported. */
+/** Reads the current context. Errors: UsageError that names the file and the missing or unsupported setting. */
 export function readKubeconfig(path: string): KubeContext {
   const refuse = (why: string): never => {
     throw new UsageError(`--kubeconfig: ${path}: ${why}`);
@@ -54,10 +54,7 @@ export function readKubeconfig(path: string): KubeContext {
 
 type PemReader = (section: Section, name: string, part: typeof certificatesOf) => string | undefined;
 
-/**
- * Reads `name` (a file, beside the kubeconfig where the path is relative) or `name-data` (the text in base64), which
- * counts more.
- */
+/** Returns a reader for `name-data` (base64) or, failing that, `name` (a path relative to the kubeconfig). */
 function pemReader(path: string): PemReader {
   return (section, name, part) => {
     const [data, file] = [section[`${name}-data`], section[name]];
@@ -97,7 +94,7 @@ function parsed(text: string): Section | undefined {
   }
 }
 
-/** The item of that name in a list such as `clusters`, without its envelope. */
+/** Returns the named item of a list such as `clusters`, without its wrapper. */
 function named(config: Section, list: string, field: string, name: unknown): Section | undefined {
   const items = config[list];
   if (!Array.isArray(items)) return undefined;

@@ -2,7 +2,7 @@ import { UsageError } from '../usage-error.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'fatal';
 
-/** etcd's names of levels as pino's. Errors: UsageError. */
+/** Converts etcd's name of a log level to pino's. Errors: UsageError. */
 export function logLevelOf(text: string): LogLevel {
   switch (text) {
     case 'debug':

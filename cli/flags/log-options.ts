@@ -6,13 +6,13 @@ import { type LogLevel, logLevelOf } from './log-level.ts';
 /** The level, format and outputs of the log. */
 export interface LogOptions {
   readonly level: LogLevel;
-  /** `console`: fields in columns, for people. */
+  /** `console` prints human-readable columns. */
   readonly format: 'json' | 'console';
   /** Standard streams and absolute paths of files; at least one. */
   readonly outputs: readonly ('stderr' | 'stdout' | { readonly path: string })[];
 }
 
-/** --log-level, --log-format and --log-outputs. Errors: UsageError. */
+/** Reads --log-level, --log-format and --log-outputs. Errors: UsageError. */
 export function logOptions(flags: FlagReader): LogOptions {
   const format = flags.text('log-format');
   if (format !== 'json' && format !== 'console')

@@ -4,7 +4,7 @@ import type { Flag, Given } from './flag.ts';
 import { YAML_SECTIONS } from './member-flags.ts';
 import { YamlFault, type YamlSetting, type YamlValue, yamlSettings } from './yaml-settings.ts';
 
-/** Something to know about the settings, for the log. */
+/** A log message about the settings. */
 export interface Notice {
   readonly level: 'info' | 'warn';
   readonly message: string;
@@ -14,19 +14,19 @@ export interface Notice {
 /** The settings of a configuration file, by the names of flags. */
 export interface FileSettings {
   readonly settings: Given;
-  /** Where each was said: `FILE line 7`. */
+  /** The location of each setting, as `FILE line 7`. */
   readonly places: ReadonlyMap<string, string>;
   readonly notices: readonly Notice[];
 }
 
-/** Settings about etcd's v2 store: without it a member does all that clients of today ask for. */
+/** Settings of etcd's v2 store, which current clients do not need. */
 const RETIRED: readonly string[] = ['enable-v2', 'enable-v2v3', 'experimental-enable-v2v3'];
 const NANOSECONDS_PER_MS = 1e6;
 
 /**
- * Reads etcd's configuration file, with etcd's rules: the last of repeated keys counts, durations are nanoseconds, and
- * unknown keys are left out, with a notice. Texts such as "10s", "true" and "a,b" are also accepted where etcd wants a
- * number, a switch or a list. Errors: UsageError with the file and the line. Source: etcd server/embed/config.go,
+ * Reads etcd's configuration file, with etcd's rules: the last of repeated keys wins, durations are nanoseconds, and
+ * unknown keys are ignored with a notice. Strings such as "10s", "true" and "a,b" are also accepted where etcd expects
+ * a number, a switch or a list. Errors: UsageError with the file and the line. Source: etcd server/embed/config.go,
  * configFromFile.
  */
 export function readMemberFile(flags: readonly Flag[], path: string): FileSettings {
@@ -66,7 +66,7 @@ function parse(path: string): ReturnType<typeof yamlSettings> {
   }
 }
 
-/** Finds characters that are copied from web pages and chats by accident, which no parser names. */
+/** Finds characters that are accidentally copied from web pages and chats, and that parser errors do not explain. */
 function fromWebPage(text: string): { readonly line: number; readonly message: string } | undefined {
   const found = /[\u00a0\u2007\u200b\u202f]|^```/m.exec(text);
   if (found === null) return undefined;
@@ -83,7 +83,7 @@ function flagOf([name = '', part]: YamlSetting['path']): string {
 const isOff = (value: YamlValue | undefined): boolean =>
   value === undefined || (value.type === 'scalar' && (value.value === false || value.value === ''));
 
-/** The value as the command line has it; '' for none, undefined for a mapping. */
+/** Returns the value in command-line form: '' for no value, undefined for a mapping. */
 function textOf(flag: Flag, value: YamlValue | undefined): string | undefined {
   if (value === undefined) return '';
   if (value.type === 'map') return undefined;
@@ -103,7 +103,7 @@ function switchOf(text: string): string | undefined {
   return /^(?:n|no|off)$/i.test(text) ? 'false' : undefined;
 }
 
-/** A number without a unit that was hardly meant as nanoseconds. */
+/** Reports whether a duration has no unit and is too small to have been meant as nanoseconds. */
 function isShort(flag: Flag, text: string): boolean {
   const nanoseconds = flag.value === 'DURATION' ? Number(/^(\d+)ns$/.exec(text)?.[1] ?? 0) : 0;
   return nanoseconds > 0 && nanoseconds < NANOSECONDS_PER_MS;

@@ -8,7 +8,7 @@ const PROFILE = 'Node has its own profiler: start it with --cpu-prof, or with --
 const SPACE = 'space is freed in the background, and Defragment returns at once';
 const ROTATION = 'another program, such as logrotate or systemd, rotates log files';
 
-/** Flags of etcd 3.5 and 3.6 that are taken with any value and change nothing; given ones are named in the log. */
+/** Flags of etcd 3.5 and 3.6 that accept any value and have no effect. The log names those that were given. */
 const IDLE: readonly (readonly [name: string, isSwitch: boolean, why: string])[] = [
   [
     'initial-election-tick-advance',
@@ -61,7 +61,7 @@ const IDLE: readonly (readonly [name: string, isSwitch: boolean, why: string])[]
   ['distributed-tracing-sampling-rate', false, NO_TRACING],
 ];
 
-/** Flags that would change what is promised: only values that ask for nothing are taken. */
+/** Flags that would change the guarantees. Only values that leave the feature off are accepted. */
 const REFUSED: readonly (readonly [name: string, only: readonly string[], why: string])[] = [
   ['socket-reuse-port', ['false'], 'Node 20 cannot set this socket option'],
   ['enable-v2', ['false'], NO_V2],
@@ -130,7 +130,7 @@ const EXPERIMENTAL: readonly string[] = [
   'distributed-tracing-sampling-rate',
 ];
 
-/** Old names, which mean the same. */
+/** Deprecated names and the flags that they are aliases of. */
 export const RENAMED: ReadonlyMap<string, string> = new Map([
   ...EXPERIMENTAL.map((name) => [`experimental-${name}`, name] as const),
   ['experimental-snapshot-catch-up-entries', 'snapshot-catchup-entries'], // in etcd's YAML

@@ -19,37 +19,37 @@ import { MEMBER_FLAGS } from './member-flags.ts';
 import type { Notice } from './member-sources.ts';
 import { clientTls, peerTls, type TlsChoice } from './tls-options.ts';
 
-/** A member as the command line wants it; every file was read and every value checked. */
+/** The validated settings of a member. All files have been read. */
 export interface MemberOptions {
   readonly config: MemberConfig;
   readonly listenClientUrls: readonly string[];
   readonly listenHttpUrls: readonly string[];
   readonly listenMetricsUrls: readonly string[];
   readonly cors: readonly string[];
-  /** Host names that HTTP without TLS may be asked by; any when undefined. */
+  /** Allowed Host values of HTTP requests without TLS. Undefined allows any. */
   readonly hostWhitelist: readonly string[] | undefined;
   readonly servesGateway: boolean;
   readonly connections: ConnectionOptions;
   readonly transport: TransportName;
   readonly clientTls: TlsChoice | undefined;
-  /** Common names in client certificates stand for users. */
+  /** Whether the common name in a client certificate identifies a user. */
   readonly trustsCertificates: boolean;
   readonly peerTls: TlsChoice | undefined;
   readonly log: LogOptions;
   readonly backup: ArchiveSettings | undefined;
-  /** How long the member's thread polls for a message that is about to come; 0: never. */
+  /** How long the member's thread polls for an expected message; 0 disables polling. */
   readonly busyPollMs: number;
-  /** Unsafe: nothing waits for the disk. */
+  /** Unsafe: disables fsync. */
   readonly withoutFsync: boolean;
-  /** To be logged when there is a log. */
+  /** Messages to log once the logger exists. */
   readonly notices: readonly Notice[];
 }
 
 const HOUR_MS = 3_600_000;
-/** A greater request would not fit between members, with room to spare. */
+/** A larger request would not fit in a peer message with a safety margin. */
 const MAX_REQUEST_BYTES = MEMBER_LIMITS.greatestRequestBytes;
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
-/** etcd refuses elections that are not clearly longer than heartbeats, and those beyond this. */
+/** etcd rejects an election timeout above this, or one that is not clearly longer than the heartbeat interval. */
 const MAX_ELECTION_MS = 50_000;
 
 /** Reads and checks the settings of a member. Errors: UsageError, one line that names the flag. */
@@ -114,7 +114,10 @@ function urlsOf(flags: FlagReader): MemberUrls {
   };
 }
 
-/** A name may have any address, tomorrow another one. Source: etcd embed/config.go, checkBindURLs. */
+/**
+ * Returns the URLs to listen on. Host names are rejected, because their addresses can change. Source: etcd
+ * embed/config.go, checkBindURLs.
+ */
 function bindUrls(flags: FlagReader, name: string): readonly string[] {
   const urls = flags.urls(name, { isLocal: name === 'listen-client-urls' });
   for (const url of urls) {
@@ -131,7 +134,7 @@ function configOf(flags: FlagReader, urls: MemberUrls): MemberConfig {
     ? clusterOf(flags.text('initial-cluster'))
     : [{ name, peerUrls: urls.advertisePeer }];
   const dataDir = resolve(flags.text('data-dir') || `${name}.etcd`);
-  // A member that has data knows its cluster: what founds or finds one counts at its first start only, as in etcd.
+  // A member with data already knows its cluster. As in etcd, the bootstrap flags apply only to its first start.
   if (!existsSync(join(dataDir, 'FORMAT'))) checkSelf(name, urls.advertisePeer, initialCluster);
   return {
     name,
@@ -163,7 +166,10 @@ function configOf(flags: FlagReader, urls: MemberUrls): MemberConfig {
   };
 }
 
-/** Off, as in etcd, unless a flag or a feature gate turns it on. Source: etcd embed/config.go. */
+/**
+ * Reads the corruption checks. As in etcd, they are off unless a flag or feature gate enables them. Source: etcd
+ * embed/config.go.
+ */
 function corruptChecks(flags: FlagReader): Pick<MemberConfig, 'corruptChecks'> {
   const gates = enabledFeatureGates(flags);
   const initial = flags.bool('initial-corrupt-check') || gates.includes('InitialCorruptCheck');
@@ -191,7 +197,7 @@ function progressInterval(flags: FlagReader): number {
   throw new UsageError('--watch-progress-notify-interval must be at least 100ms');
 }
 
-/** Notices about given flags that have less effect than their names suggest. */
+/** Returns notices about given flags that have less effect than their names suggest. */
 function noticesOf(flags: FlagReader, clientUrls: readonly string[]): readonly Notice[] {
   const notices: Notice[] = flags.idle().map((name) => ({
     level: 'warn',
@@ -202,7 +208,7 @@ function noticesOf(flags: FlagReader, clientUrls: readonly string[]): readonly N
   if (asked > MAX_REQUEST_BYTES)
     notices.push({
       level: 'warn',
-      message: 'a limit is lower than asked for: requests beyond it are refused',
+      message: 'a limit is lower than configured: requests that exceed it are rejected',
       fields: { flag: 'max-request-bytes', asked, limit: MAX_REQUEST_BYTES },
     });
   const gates = enabledFeatureGates(flags).filter((gate) => !SERVED_GATES.includes(gate));
@@ -224,7 +230,7 @@ function noticesOf(flags: FlagReader, clientUrls: readonly string[]): readonly N
   return notices;
 }
 
-/** etcd reads a plain number as hours, or as revisions. 0: off. */
+/** Reads the compaction settings. As in etcd, a plain number means hours or revisions, and 0 disables compaction. */
 function autoCompaction(flags: FlagReader): { readonly autoCompaction?: AutoCompaction } {
   const mode = flags.text('auto-compaction-mode');
   if (mode !== 'periodic' && mode !== 'revision')
@@ -276,7 +282,7 @@ function quota(flags: FlagReader): number {
   return bytes === 0 ? DEFAULT_QUOTA_BYTES : bytes;
 }
 
-/** `m1=http://a:2380,m2=http://b:2380`; a name may come twice, with another URL. */
+/** Parses `m1=http://a:2380,m2=http://b:2380`. A name may be repeated with another URL. */
 export function clusterOf(text: string): readonly InitialMember[] {
   const members = new Map<string, string[]>();
   for (const part of text.split(',')) {
@@ -292,7 +298,7 @@ export function clusterOf(text: string): readonly InitialMember[] {
   return [...members].map(([name, peerUrls]) => ({ name, peerUrls }));
 }
 
-/** Errors: UsageError when a cluster does not have this member, or has it with other URLs. */
+/** Checks that the cluster lists this member with its advertised URLs. Errors: UsageError. */
 export function checkSelf(name: string, advertised: readonly string[], cluster: readonly InitialMember[]): void {
   const self = cluster.find((member) => member.name === name);
   if (self === undefined)

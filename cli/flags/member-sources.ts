@@ -15,9 +15,9 @@ export interface MemberSettings {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Where a member's settings come from: the command line and ETCD_* variables, of which only one may say something; or,
- * when a configuration file is named, that file alone (as etcd has it). Errors: UsageError for a file that cannot be
- * read, for a variable beside its flag, and for an old and a new name together.
+ * Collects a member's settings from the command line and ETCD_* variables or, as in etcd, only from the configuration
+ * file if one is named. Errors: UsageError for an unreadable file, for a setting given both as a variable and as a
+ * flag, and for one given under both its old and its new name.
  */
 export function memberSettings(flags: readonly Flag[], given: Given, environment: Environment): MemberSettings {
   const file = given.get('config-file') ?? environment['ETCD_CONFIG_FILE'];
@@ -38,7 +38,7 @@ export function memberSettings(flags: readonly Flag[], given: Given, environment
   };
 }
 
-/** `ETCD_LISTEN_PEER_URLS` of `listen-peer-urls`. */
+/** Maps `listen-peer-urls` to `ETCD_LISTEN_PEER_URLS`. */
 export const variableOf = (flag: string): string => `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`;
 
 /** Source: etcd pkg/flags/flag.go, SetFlagsFromEnv and verifyEnv. */

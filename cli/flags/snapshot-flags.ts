@@ -1,6 +1,6 @@
 import type { Flag } from './flag.ts';
 
-/** The flags of `keelson snapshot save`: names of etcdctl. */
+/** The flags of `keelson snapshot save`, with etcdctl's names. */
 export const SAVE_FLAGS: readonly Flag[] = [
   {
     name: 'endpoints',
@@ -15,13 +15,10 @@ export const SAVE_FLAGS: readonly Flag[] = [
   { name: 'user', value: 'NAME:PASSWORD', help: 'credentials, if authentication is enabled' },
 ];
 
-/**
- * The default number that a restore adds to the newest revision: more than the revisions that a store gets between two
- * backups.
- */
+/** The default amount that a restore adds to the revision. It exceeds the number of revisions between two backups. */
 export const DEFAULT_BUMP = '1000000000';
 
-/** The flags of `keelson snapshot restore`: names of etcdutl. */
+/** The flags of `keelson snapshot restore`, with etcdutl's names. */
 export const RESTORE_FLAGS: readonly Flag[] = [
   { name: 'name', value: 'NAME', help: 'name of the new member', default: 'default' },
   {
@@ -62,7 +59,7 @@ export const RESTORE_FLAGS: readonly Flag[] = [
   { name: 'initial-memory-map-size', value: 'BYTES', help: '', idle: true },
 ];
 
-/** The flags of `keelson snapshot import`: those of a restore that make sense where nothing is lost. */
+/** The flags of `keelson snapshot import`: the restore flags that apply when no data is lost. */
 export const IMPORT_FLAGS: readonly Flag[] = [
   { name: 'from', value: 'DIR', help: 'data directory of a stopped etcd; it is not modified' },
   { name: 'from-wal-dir', value: 'DIR', help: "etcd's log directory, if it was started with --wal-dir" },

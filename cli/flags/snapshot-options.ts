@@ -8,7 +8,7 @@ import { FlagReader, type Given } from './flag.ts';
 import { checkSelf, clusterOf } from './member-options.ts';
 import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from './snapshot-flags.ts';
 
-/** The connection of `snapshot save`. Errors: UsageError. */
+/** Reads the connection settings of `snapshot save`. Errors: UsageError. */
 export function saveSettings(given: Given): KvClientOptions {
   const flags = new FlagReader(SAVE_FLAGS, given);
   const endpoints = flags.list('endpoints');
@@ -19,7 +19,7 @@ export function saveSettings(given: Given): KvClientOptions {
   return { endpoints, ...(tls === undefined ? {} : { tls }), ...(user === undefined ? {} : { user }) };
 }
 
-/** TLS of a client, from the flags of etcdctl. Errors: UsageError. */
+/** Reads a client's TLS settings from etcdctl's flags. Errors: UsageError. */
 export function tlsOf(flags: FlagReader): ClientTls | undefined {
   const tls: ClientTls = {
     ...readClientTls(flags, { ca: 'cacert', cert: 'cert', key: 'key' }),
@@ -28,7 +28,7 @@ export function tlsOf(flags: FlagReader): ClientTls | undefined {
   return Object.keys(tls).length === 0 ? undefined : tls;
 }
 
-/** NAME:PASSWORD of --user. Errors: UsageError. */
+/** Parses the NAME:PASSWORD of --user. Errors: UsageError. */
 export function userOf(flags: FlagReader): { readonly username: string; readonly password: string } | undefined {
   if (!flags.has('user')) return undefined;
   const text = flags.text('user');
@@ -37,7 +37,7 @@ export function userOf(flags: FlagReader): { readonly username: string; readonly
   return { username: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
-/** A restore as the command line wants it. */
+/** The validated settings of a restore. */
 export interface RestoreSettings {
   readonly name: string;
   readonly dataDir: string;
@@ -49,7 +49,7 @@ export interface RestoreSettings {
   readonly dropAuth: boolean;
 }
 
-/** An import of a data directory of etcd's; the paths are absolute. */
+/** The settings for importing an etcd data directory. The paths are absolute. */
 export interface ImportSettings extends RestoreSettings {
   readonly from: string;
   readonly fromWalDir?: string;
@@ -92,7 +92,7 @@ function memberOf(flags: FlagReader): Omit<RestoreSettings, 'skipHashCheck' | 'b
   };
 }
 
-/** The two flags go together, as etcdutl has it; here both are on unless the bump is 0. */
+/** Returns the revision bump. As in etcdutl, the two flags must agree; here both are on unless the bump is 0. */
 function bumpOf(flags: FlagReader): number {
   const bump = flags.integer('bump-revision', 0);
   if (!flags.has('mark-compacted')) return bump;

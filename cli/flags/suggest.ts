@@ -1,4 +1,4 @@
-/** ` (Did you mean …?)` when one of the names is nearly the word, in any case; otherwise nothing. */
+/** Returns ` (Did you mean …?)` if one of the names is close to the word, ignoring case; otherwise ''. */
 export function suggestion(word: string, names: readonly string[], prefix = ''): string {
   const longest = Math.max(2, Math.floor(word.length / 3));
   const lower = word.toLowerCase();
@@ -11,7 +11,7 @@ export function suggestion(word: string, names: readonly string[], prefix = ''):
   return best === undefined ? '' : ` (Did you mean ${prefix}${best.name}?)`;
 }
 
-/** How many letters must be put in, left out, changed or swapped with their neighbour to make one word of the other. */
+/** Returns the edit distance, counting insertions, deletions, substitutions and swaps of adjacent letters. */
 function edits(from: string, to: string): number {
   let before: readonly number[] = [];
   let row: readonly number[] = Array.from({ length: to.length + 1 }, (_, i) => i);

@@ -4,7 +4,10 @@ import { TlsFileError, type TlsFileRole, type TlsSettings, type TlsVersion } fro
 import { UsageError } from '../usage-error.ts';
 import type { FlagReader } from './flag.ts';
 
-/** How one side of a member speaks TLS. `auto`: its certificate is made when the member starts, for these hosts. */
+/**
+ * The TLS settings of a member's client or peer side. With `auto`, a certificate for these hosts is generated at
+ * startup.
+ */
 export type TlsChoice =
   | { readonly type: 'files'; readonly settings: TlsSettings }
   | {
@@ -18,8 +21,8 @@ export type TlsChoice =
 export type TlsVersions = Pick<TlsSettings, 'minVersion' | 'maxVersion' | 'ciphers'>;
 
 /**
- * TLS for clients: undefined when no URL is https. Every file is read and checked. Errors: UsageError that names the
- * flag.
+ * Reads and validates the client TLS flags and their files. Returns undefined if no URL is https. Errors: UsageError
+ * that names the flag.
  */
 export function clientTls(flags: FlagReader, urls: readonly string[]): TlsChoice | undefined {
   const versions = versionsOf(flags);
@@ -46,7 +49,7 @@ export function clientTls(flags: FlagReader, urls: readonly string[]): TlsChoice
   return checked(settings, CLIENT);
 }
 
-/** TLS between members: undefined when the URLs are http. Errors: UsageError that names the flag. */
+/** Reads the peer TLS flags. Returns undefined if the URLs are http. Errors: UsageError that names the flag. */
 export function peerTls(flags: FlagReader, urls: readonly string[]): TlsChoice | undefined {
   const versions = versionsOf(flags);
   if (!urls.some((url) => url.startsWith('https:'))) {
@@ -114,8 +117,8 @@ function filesOf(
 }
 
 /**
- * A certificate without a signature of an authority does not prove who the client is: flags that demand more are
- * refused, where etcd would drop it.
+ * Returns the settings for a self-signed certificate. Without a CA, clients cannot be authenticated, so flags that
+ * require that are rejected; etcd would ignore them.
  */
 function auto(flags: FlagReader, urls: readonly string[], flag: string, names: FlagOf): TlsChoice {
   const others = [names.trustedCaFile, names.crlFile].filter((name) => flags.has(name));

@@ -3,20 +3,20 @@ import { yaml } from '../../apiserver/scheme/yaml-library.ts';
 
 /** One setting of a YAML file, by the path of its keys. */
 export interface YamlSetting {
-  /** One key, or a section and a key; in small letters, because Go compares them so. */
+  /** A key, or a section and a key. Lowercase, because Go matches keys case-insensitively. */
   readonly path: readonly string[];
-  /** Undefined: the key stands alone, or holds null. */
+  /** Undefined if the key has no value or is null. */
   readonly value: YamlValue | undefined;
   readonly line: number;
 }
 
-/** A scalar as it was written and as YAML 1.1 reads it, several of them, or a mapping where none is expected. */
+/** A scalar (its source text and its YAML 1.1 value), a list of scalars, or an unexpected mapping. */
 export type YamlValue =
   | { readonly type: 'scalar'; readonly source: string; readonly value: unknown }
   | { readonly type: 'list'; readonly items: readonly string[] }
   | { readonly type: 'map' };
 
-/** A text that is no mapping of settings. `message` is a phrase about the line. */
+/** Thrown for text that is not a mapping of settings. `message` is a phrase that follows the line number. */
 export class YamlFault extends Error {
   override readonly name = 'YamlFault';
   readonly line: number;
@@ -27,8 +27,8 @@ export class YamlFault extends Error {
 }
 
 /**
- * The settings of a YAML 1.1 text in the order of the file, as sigs.k8s.io/yaml reads it: the first document alone,
- * merge keys resolved. Repeated keys are all there. `sections`: the keys that hold settings of their own. Errors:
+ * Returns the settings of a YAML 1.1 text in file order, as sigs.k8s.io/yaml reads them: first document only, merge
+ * keys resolved. Repeated keys are all returned. `sections` names the keys that contain nested settings. Errors:
  * YamlFault.
  */
 export function yamlSettings(
@@ -92,7 +92,7 @@ function readValue(node: Node | null, document: Document | undefined): YamlValue
   return isScalar(value) ? { type: 'scalar', source: sourceOf(value), value: value.value } : undefined;
 }
 
-/** The node that an alias refers to; null for null. */
+/** Resolves an alias to its node. Returns null for a YAML null. */
 function resolved(node: Node | null | undefined, document: Document | undefined): Node | null {
   const { isAlias, isScalar } = yaml();
   const target = isAlias(node) && document !== undefined ? node.resolve(document) : node;

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { Logger } from '../log.ts';
 
-/** Logs that the first certificate of a PEM text is outside its dates: every other program refuses it. */
+/** Logs a warning if the first certificate of a PEM text is expired or not yet valid, because clients reject it. */
 export function warnOfDates(pem: string, logger: Logger, fields: Readonly<Record<string, string>>): void {
   const { validFrom, validTo, subject } = new X509Certificate(pem);
   const nowMs = Date.now();

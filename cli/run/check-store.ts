@@ -21,7 +21,7 @@ export interface CheckReport extends StoreCheck {
 /** Small pages keep the load on a production store low, even with objects of a megabyte. */
 const PAGE_OBJECTS = 100;
 
-/** Errors: UsageError for a file that cannot be read; ExitError for a store that does not answer. */
+/** Runs the check. Errors: UsageError for an unreadable file; ExitError for an unreachable store. */
 export async function runCheck(settings: CheckStoreSettings): Promise<CheckReport> {
   const { source, prefix } = settings;
   const check = 'snapshot' in source ? checkFile(source.snapshot, settings) : checkRunning(source.connection, settings);

@@ -24,10 +24,9 @@ export interface RebuildOptions extends StepOptions {
 }
 
 /**
- * Rebuilds a member whose log is damaged. It has forgotten what it voted and acknowledged, so it must not come back
- * under its old id: its old id is taken out of the cluster, the directory is moved aside, and it joins under a new id,
- * learning before it votes. Everything that was done is found again when the command was stopped half way. Errors:
- * ExitError.
+ * Rebuilds a member whose log is damaged. The member has lost its votes and acknowledgements, so it must not rejoin
+ * under its old ID. The old ID is removed, the directory is moved aside, and the member joins as a learner under a new
+ * ID. An interrupted run is resumed. Errors: ExitError.
  */
 export async function rebuildMember(options: RebuildOptions): Promise<void> {
   const { cluster, name, say } = options;
@@ -63,7 +62,7 @@ async function makeRoom({ disk, dataDir, walDir, say }: RebuildOptions, id: bigi
   if (aside !== undefined) say(`the old data is in ${aside}: delete it when you no longer need it`);
 }
 
-/** The member with this peer URL: the damaged one, or what an earlier run of this command has put in its place. */
+/** Returns the member with this peer URL: the damaged one, or the replacement that an earlier run added. */
 async function present({ cluster, peerUrl, name }: RebuildOptions): Promise<Member | undefined> {
   const { members } = await inWords(
     cluster.memberList({ linearizable: true }, CALL),
@@ -76,8 +75,8 @@ async function present({ cluster, peerUrl, name }: RebuildOptions): Promise<Memb
 }
 
 /**
- * Whether the member was added by this command and waits for its start, or runs from the directory that this command
- * made. One that has run under its new id and does not any more is damaged anew.
+ * Reports whether this command added the member and it either has not started yet or runs on the directory that this
+ * command created. A member that ran under its new ID and has stopped counts as damaged again.
  */
 function isNewLife({ name }: Member, isRunning: boolean): boolean {
   return name === '' || isRunning;
@@ -89,9 +88,9 @@ async function others({ cluster }: RebuildOptions, found: Member | undefined): P
 }
 
 /**
- * Takes the directories, so that the member cannot start before its data is out of the way; this also shows that they
- * can be written. Undefined when they are ready for the new member, which may run already. Errors: ExitError, with
- * nothing done.
+ * Locks the directories, so that the member cannot start before its data is moved aside; this also proves that they are
+ * writable. Returns undefined if they are ready for the new member, which may already be running. Errors: ExitError,
+ * before any change.
  */
 async function stopped({ disk, dataDir, walDir }: RebuildOptions): Promise<{ release(): Promise<void> } | undefined> {
   try {

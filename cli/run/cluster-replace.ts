@@ -17,22 +17,22 @@ import {
 } from './cluster-steps.ts';
 
 export interface ReplaceOptions extends StepOptions {
-  /** Id (hexadecimal) or name of the member that goes. */
+  /** Hexadecimal ID or name of the member to remove. */
   readonly dead: string;
 }
 
 interface Plan {
-  /** Undefined when it is gone already: an earlier run was stopped half way. */
+  /** Undefined if an interrupted earlier run has already removed it. */
   readonly old: Member | undefined;
   readonly isOldAlive: boolean;
-  /** Undefined when it is still to be added. */
+  /** Undefined if it has not been added yet. */
   readonly successor: Member | undefined;
 }
 
 /**
- * Replaces a member so that at no step fewer failures are survived than before: a dead member goes first (it counts
- * against the quorum and does nothing for it), the successor learns before it votes, and a live member goes when the
- * successor votes. Errors: ExitError with a text that says what is wrong and that nothing, or what, was done.
+ * Replaces a member without reducing fault tolerance at any step. A dead member is removed first, because it raises the
+ * quorum without voting. The successor joins as a learner, and a live member is removed only once the successor votes.
+ * Errors: ExitError that states the problem and which changes, if any, were made.
  */
 export async function replaceMember(options: ReplaceOptions): Promise<void> {
   const { cluster, say } = options;
@@ -83,7 +83,7 @@ function oldOf(members: readonly Member[], dead: string): Member | undefined {
   return found[0];
 }
 
-/** Values that are only known on the other machine are written in capital letters. */
+/** Returns the command that starts the new member. Values known only on its machine are uppercase placeholders. */
 function howToStart({ name, peerUrl }: ReplaceOptions, members: readonly Member[], { ID }: Member): string {
   const others = members.filter((member) => member.ID !== ID);
   const isSecure = (urls: readonly string[]): boolean => urls.some((url) => url.startsWith('https:'));
@@ -102,7 +102,7 @@ function howToStart({ name, peerUrl }: ReplaceOptions, members: readonly Member[
   return `start it now, on an empty data directory, replacing the placeholders in capital letters:\n  keelson member ${flags.join(' ')}`;
 }
 
-/** A leader that goes hands over first, so that clients do not wait for an election. */
+/** Transfers leadership away from the old member, so that clients do not wait for an election. */
 async function leaveLeadership(options: ReplaceOptions, old: Member, to: bigint): Promise<void> {
   if ((await leaderAsSeenBy(options, old)) !== old.ID) return;
   const [url = ''] = old.clientURLs;

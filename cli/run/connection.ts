@@ -16,8 +16,8 @@ export async function reasonOf(error: unknown, connection: KvClientOptions, endp
 }
 
 /**
- * Connects once and tells why that fails; undefined when it works, or when the time runs out. A call that is repeated
- * until its timeout does not tell.
+ * Connects once and returns the reason for a failure, or undefined on success or timeout. A call that is retried until
+ * its timeout does not reveal the reason.
  */
 export async function tryConnection(
   endpoint: string,

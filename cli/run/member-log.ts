@@ -21,7 +21,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'alarm',
 ]);
 
-/** Lines for what happens to a member. */
+/** Returns a function that logs a member's events. */
 export function factLog(logger: Logger, nowMs = Date.now): (fact: MemberFact) => void {
   const refusals = new Refusals(logger, nowMs);
   return (fact) => {
@@ -30,10 +30,10 @@ export function factLog(logger: Logger, nowMs = Date.now): (fact: MemberFact) =>
   };
 }
 
-/** Ids are 64 bits: hexadecimal, as etcdctl prints them. */
+/** Logs one event. The 64-bit IDs are printed in hexadecimal, as in etcdctl. */
 function logFact(logger: Logger, fact: MemberFact): void {
   const { type, ...facts } = fact;
-  if (type === 'published' || type === 'stopped') return; // logReady and the end of the process say more
+  if (type === 'published' || type === 'stopped') return; // logReady and the exit log these in more detail
   const fields = Object.fromEntries(
     Object.entries(facts).map(([key, value]) => [key, typeof value === 'bigint' ? value.toString(16) : value]),
   );
@@ -42,7 +42,7 @@ function logFact(logger: Logger, fact: MemberFact): void {
   else logger.info(fields, type);
 }
 
-/** The lines that etcd logs before it starts. */
+/** Logs the lines that etcd logs before it starts. */
 export function logStart(logger: Logger, { config }: MemberOptions): void {
   const { name, dataDir, serverVersion, initialCluster, initialClusterState, initialClusterToken } = config;
   logger.info(
@@ -59,8 +59,8 @@ export function logStart(logger: Logger, { config }: MemberOptions): void {
 }
 
 /**
- * The lines that etcd logs when a member takes part in its cluster and serves clients: scripts, tests and unit files
- * wait for these words.
+ * Logs the lines that etcd logs once a member has joined its cluster and serves clients. Scripts, tests and unit files
+ * wait for these exact messages.
  */
 export function logReady(logger: Logger, options: MemberOptions, server: EtcdServer): void {
   const { config } = options;

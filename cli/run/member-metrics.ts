@@ -2,7 +2,7 @@ import { Counter, type Registry } from 'prom-client';
 import type { Polling } from '../../io/node/polling.ts';
 import type { MetricSample } from '../../member/observer.ts';
 
-/** Puts a member's own samples, taken when they are asked for, after what the registry counts itself. */
+/** Appends the member's samples, collected on each scrape, to the registry's own metrics. */
 export function exportMemberMetrics(registry: Registry, member: { metrics(): Promise<readonly MetricSample[]> }): void {
   const own = registry.metrics.bind(registry);
   registry.metrics = async () => {
@@ -11,7 +11,7 @@ export function exportMemberMetrics(registry: Registry, member: { metrics(): Pro
   };
 }
 
-/** Tells an operator how much of a busy core is due to `--busy-poll`. */
+/** Exports the time spent in `--busy-poll`, so that operators can account for its CPU usage. */
 export function exportPollingMetric(registry: Registry, polling: Polling): void {
   new Counter({
     name: 'keelson_busy_poll_seconds_total',
@@ -24,7 +24,7 @@ export function exportPollingMetric(registry: Registry, polling: Polling): void 
   });
 }
 
-/** Samples in the text format of Prometheus; those of one name share its head. */
+/** Formats samples in the Prometheus text format. Samples of the same name share one header. */
 export function metricsText(samples: readonly MetricSample[]): string {
   return samples
     .map((sample, i) => `${samples[i - 1]?.name === sample.name ? '' : headOf(sample)}${bodyOf(sample)}`)

@@ -9,8 +9,8 @@ import type { Logger } from '../log.ts';
 import { warnOfDates } from './certificate-dates.ts';
 
 /**
- * TLS of one side of a member, ready for handshakes; a self-signed certificate is made in the data directory when it is
- * not there.
+ * Prepares TLS for a member's client or peer side. A missing self-signed certificate is generated in the data
+ * directory.
  */
 export async function openTls(
   choice: TlsChoice | undefined,
@@ -28,11 +28,14 @@ export async function openTls(
     return new TlsSource(choice.settings, onFact);
   }
   const files = await ensureSelfSigned(join(dataDir, 'fixtures', side), choice, logger);
-  // No authority has signed it, so clients cannot verify it: as etcd's --auto-tls it only keeps eavesdroppers out.
+  // No CA has signed it, so clients cannot verify it. Like etcd's --auto-tls, it only prevents eavesdropping.
   return new TlsSource({ ...files, ...choice.versions, requireClientCertificate: false, trustAnyServer: true }, onFact);
 }
 
-/** Where etcd has it, and kept as etcd keeps it: also when it has run out. Source: etcd transport.SelfCert. */
+/**
+ * Generates the certificate if it is missing. As in etcd, it has a fixed path and is reused even after it expires.
+ * Source: etcd transport.SelfCert.
+ */
 async function ensureSelfSigned(
   folder: string,
   { hosts, validityYears }: Extract<TlsChoice, { type: 'auto' }>,

@@ -32,18 +32,18 @@ import { openTls } from './member-tls.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
 import type { Ending } from './shutdown.ts';
 
-/** A member that runs and is served. */
+/** A running member with its servers. */
 export interface RunningMember {
   readonly kv: KvClient;
   readonly clientUrls: readonly string[];
-  /** Resolves when it takes part in its cluster and serves clients. */
+  /** Resolves when the member has joined its cluster and serves clients. */
   readonly ready: Promise<void>;
   /** Settles when the member stopped by itself. */
   readonly ended: Promise<Ending>;
   close(): Promise<void>;
 }
 
-/** Starts a member on its data directory and serves the etcd API. `I/O interfaces` replaces some of those to the real world. */
+/** Starts a member on its data directory and serves the etcd API. The caller can replace some of its I/O interfaces. */
 export async function runMember(
   options: MemberOptions,
   logger: Logger,
@@ -112,7 +112,7 @@ export async function runMember(
   }
 }
 
-/** The settings of the servers for clients. */
+/** Returns the settings of the client-facing servers. */
 function edgeOf(
   options: MemberOptions,
   parts: {
@@ -173,15 +173,15 @@ async function startIt(options: MemberOptions, io: MemberIo): Promise<Member> {
 }
 
 /**
- * The message about a damaged log, and the command that repairs the member, with the settings that the other members
- * report.
+ * Returns the message about a damaged log, and the command that repairs the member, with the settings that the other
+ * members report.
  */
 async function rebuildText(error: WalError, { config, clientTls }: MemberOptions, io: MemberIo): Promise<string> {
   const clientUrls = await otherClientUrls(config, io);
   return `${error.message} On this machine: ${rebuildCommand(config, clientUrls, tlsFlags(clientTls))}`;
 }
 
-/** The files of this member that also do for a client of the others. */
+/** Returns client flags with those TLS files of this member that also work for connecting to the others. */
 function tlsFlags(choice: TlsChoice | undefined): string {
   if (choice?.type !== 'files') return '--insecure-skip-tls-verify';
   const { certFile, keyFile, trustedCaFile } = choice.settings;

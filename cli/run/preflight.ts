@@ -28,14 +28,14 @@ export async function checkMember(options: MemberOptions): Promise<void> {
   if (config.walDir !== undefined) checkDirectory('wal-dir', config.walDir);
 }
 
-/** The same for an API server. */
+/** Like `checkMember`, for an API server. */
 export async function checkApiServer({ bindAddress, port, certDir }: ApiServerSettings): Promise<void> {
   const flag = (await bindOnce(bindAddress, 0)) === undefined ? 'secure-port' : 'bind-address';
   await assertCanListen([{ flag, host: bindAddress, port }]);
   checkDirectory('cert-dir', certDir);
 }
 
-/** The addresses of the URLs that a flag names. */
+/** Returns the addresses of the URLs that a flag names. */
 export function addressesOf(flag: string, urls: readonly string[]): readonly ListenAddress[] {
   const ofNetwork = urls.filter((url) => !url.startsWith('unix:'));
   return ofNetwork.map((url) => {
@@ -49,9 +49,9 @@ export function addressesOf(flag: string, urls: readonly string[]): readonly Lis
 }
 
 /**
- * Binds every address once and lets it go, so that a port in use or a wrong address is told before anything is written.
- * One address may serve several kinds of calls of one flag; two flags with the same address are checked when the server
- * listens. Errors: UsageError that names the flag.
+ * Binds and releases every address, so that a port in use or a wrong address is reported before anything is written.
+ * One flag may use an address for several protocols; a conflict between two flags is detected when the server listens.
+ * Errors: UsageError that names the flag.
  */
 export async function assertCanListen(addresses: readonly ListenAddress[]): Promise<void> {
   const seen = new Set<string>();
@@ -64,7 +64,7 @@ export async function assertCanListen(addresses: readonly ListenAddress[]): Prom
   }
 }
 
-/** Undefined when the address is free; otherwise the system's error code. */
+/** Returns undefined if the address is free, and the system's error code otherwise. */
 export function bindOnce(host: string, port: number): Promise<string | undefined> {
   return new Promise((done) => {
     const server = createServer();
@@ -105,12 +105,10 @@ export function checkDirectory(flag: string, path: string): void {
   }
 }
 
-/** Members that start at the same moment may remove a parent that they share; then it is made again. */
+/** Members that start concurrently may remove a shared parent directory, which must then be created again. */
 const MAX_TRIES = 20;
 
-/**
- * Each directory by itself: with `recursive`, Node 20 never returns where a file system such as /proc answers ENOENT.
- */
+/** Creates each directory separately: with `recursive`, Node 20 hangs if a file system such as /proc returns ENOENT. */
 function makeWithParents(path: string, made: string[]): void {
   for (let tries = 1; ; tries++) {
     try {
@@ -131,7 +129,7 @@ function makeMissing(path: string, made: string[]): void {
       mkdirSync(each, { mode: 0o700 });
       made.unshift(each);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error; // another process made it meanwhile
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error; // another process created it first
     }
   }
 }

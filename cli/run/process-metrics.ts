@@ -1,8 +1,8 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 
 /**
- * How often the event loop is looked at. Each look wakes the process, which has little else to wake up for while it is
- * idle; prom-client does so every 10 ms.
+ * The interval at which the event loop is sampled. Each sample wakes an otherwise idle process, so this is longer than
+ * prom-client's 10 ms.
  */
 const LOOK_MS = 100;
 const USUAL_LOOK_MS = 10;
@@ -11,8 +11,8 @@ const DELAYS = ['min', 'max', 'mean', 'p50', 'p90', 'p99'];
 let ofThisProcess: Registry | undefined;
 
 /**
- * Adds prom-client's metrics of the process. All registries of a process share them: what observes the process cannot
- * be ended, and a program may start and stop any number of servers.
+ * Adds prom-client's process metrics. All registries share one set, because the collectors cannot be stopped and a
+ * program may start and stop any number of servers.
  */
 export function collectProcessMetrics(registry: Registry): void {
   ofThisProcess ??= observeProcess();
@@ -23,8 +23,8 @@ export function collectProcessMetrics(registry: Registry): void {
 }
 
 /**
- * The delays of the event loop include the time between two looks: they are told as if it were the usual one, so that
- * dashboards and alerts need not know.
+ * Starts the collectors. Event loop delays include the sampling interval, so they are adjusted to the default interval
+ * to keep dashboards and alerts valid.
  */
 function observeProcess(): Registry {
   const registry = new Registry();
@@ -33,7 +33,7 @@ function observeProcess(): Registry {
     const gauge = registry.getSingleMetric(`nodejs_eventloop_lag_${which}_seconds`);
     if (!(gauge instanceof Gauge)) continue;
     const set = gauge.set.bind(gauge);
-    // Always called with labels, of which there are none.
+    // The first argument is always an empty set of labels.
     gauge.set = (_: unknown, seconds?: number) => set(Math.max(0, (seconds ?? 0) - (LOOK_MS - USUAL_LOOK_MS) / 1000));
   }
   return registry;

@@ -1,11 +1,11 @@
 import type { Logger } from '../log.ts';
 
-/** One that is refused connects again several times a second: the same refusal is logged once in this time. */
+/** A refused peer reconnects several times a second, so the same refusal is logged only once in this interval. */
 const REPEAT_MS = 60_000;
-/** More kinds of refusals than this are forgotten, and logged again. */
+/** Maximum number of distinct refusals to remember. Forgotten ones are logged again. */
 const MAX_KINDS = 100;
 
-/** Parts of the reasons that a mistake of an operator has, and what to do. */
+/** Substrings of refusal reasons that indicate an operator's mistake, each with its remedy. */
 const ADVICE: readonly (readonly [part: string, advice: string])[] = [
   [
     'cluster id ',
@@ -29,7 +29,7 @@ const ADVICE: readonly (readonly [part: string, advice: string])[] = [
 export class Refusals {
   readonly #logger: Logger;
   readonly #nowMs: () => number;
-  /** When each was logged last, and how often it came since. */
+  /** When each refusal was last logged, and how often it has occurred since. */
   readonly #seen = new Map<string, { readonly sinceMs: number; count: number }>();
 
   constructor(logger: Logger, nowMs: () => number) {
@@ -37,7 +37,7 @@ export class Refusals {
     this.#nowMs = nowMs;
   }
 
-  /** `remote`: `host:port`; the port is another one at each attempt. */
+  /** Logs a refusal. `remote` is `host:port`; the port differs on each attempt. */
   log(remote: string, reason: string): void {
     const kind = `${remote.replace(/:\d+$/, '')} ${reason}`;
     const last = this.#seen.get(kind);

@@ -1,6 +1,6 @@
 import type { Logger } from '../log.ts';
 
-/** How often files are looked at. */
+/** The interval at which files are polled. */
 const EVERY_MS = 5_000;
 
 /**
@@ -29,7 +29,7 @@ export function reread<T>(
   return () => clearInterval(timer);
 }
 
-/** The text of the contents, or of the error, for comparison. */
+/** Returns the text of the contents, or of the error, for comparison. */
 function textOf(read: () => unknown): string {
   try {
     return JSON.stringify(read());

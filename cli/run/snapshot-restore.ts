@@ -17,13 +17,14 @@ import type { Imported } from '../../storage/etcd-file/import.ts';
 import type { ImportSettings, RestoreSettings } from '../flags/snapshot-options.ts';
 
 /**
- * Makes a member's data directory from a snapshot file. Errors: EtcdFileError, naming the file; StoreError; DiskError.
+ * Creates a member's data directory from a snapshot file. Errors: EtcdFileError, naming the file; StoreError;
+ * DiskError.
  */
 export function restoreSnapshot(path: string, settings: RestoreSettings): Promise<Imported> {
   return inFile(path, restoreEtcdFile(restoreConfig(settings), restoreIo(), { path, ...settings }));
 }
 
-/** Makes a member's data directory from that of an etcd that has stopped. Errors: as restoreSnapshot. */
+/** Creates a member's data directory from that of a stopped etcd. Errors: as for restoreSnapshot. */
 export async function importSnapshot(settings: ImportSettings): Promise<Imported> {
   const { from, fromWalDir, bumpRevision, dropAuth } = settings;
   const owner = await fileLockOwner(join(from, 'member', 'snap', 'db'));
@@ -72,7 +73,7 @@ async function inFile<T>(path: string, work: Promise<T>): Promise<T> {
   });
 }
 
-/** The summary of a restore, and the next command. */
+/** Returns the summary of a restore, and the next command. */
 export function restoredText(settings: RestoreSettings, restored: Imported): string {
   const { name, dataDir, initialCluster } = settings;
   const { revision, compactRevision, revisions, leases } = restored;

@@ -6,9 +6,9 @@ import { nodeDisk } from '../../io/node/disk.ts';
 import { assertDigest, digestOf } from '../../storage/etcd-file/digest.ts';
 
 /**
- * Saves the store of a member, Keelson's or etcd's, into a new file. The file has its name when it is whole, on the
- * disk and its SHA-256 right; nothing is left of one that failed. Errors: StoreError; EtcdFileError DIGEST; DiskError,
- * EXISTS when the file is there.
+ * Saves a snapshot of a Keelson or etcd member to a new file. The file gets its name only once it is complete, durable
+ * and its SHA-256 is verified; a failed save leaves nothing behind. Errors: StoreError; EtcdFileError DIGEST;
+ * DiskError, with EXISTS if the file exists.
  */
 export async function saveSnapshot(file: string, options: KvClientOptions, disk: Disk = nodeDisk): Promise<void> {
   const path = resolve(file);

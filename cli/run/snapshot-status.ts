@@ -2,7 +2,7 @@ import { nodeDisk } from '../../io/node/disk.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import { type EtcdFileStatus, etcdFileStatus } from '../../storage/etcd-file/status.ts';
 
-/** Checks a snapshot file and tells what is in it. Errors: EtcdFileError, naming the file; DiskError. */
+/** Verifies a snapshot file and returns its summary. Errors: EtcdFileError, naming the file; DiskError. */
 export async function snapshotStatus(path: string): Promise<EtcdFileStatus> {
   const file = await nodeDisk.open(path, 'read');
   try {
@@ -14,7 +14,7 @@ export async function snapshotStatus(path: string): Promise<EtcdFileStatus> {
   }
 }
 
-/** The status as `etcdutl snapshot status` prints it. */
+/** Formats the status as `etcdutl snapshot status` prints it. */
 export function statusText(status: EtcdFileStatus, format: 'simple' | 'json' | 'table' | 'fields'): string {
   const { hash, revision, totalKey, totalSize, version } = status;
   const row = [hash.toString(16), String(revision), String(totalKey), humanBytes(totalSize), version];
@@ -45,14 +45,14 @@ function centred(text: string, width: number): string {
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'] as const;
 
-/** 1236992 is "1.2 MB". */
+/** Formats 1236992 as "1.2 MB". */
 function humanBytes(bytes: number): string {
   const power = bytes < 10 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log10(bytes) / 3));
   const value = Math.floor((bytes / 1000 ** power) * 10 + 0.5) / 10;
   return `${value < 10 && power > 0 ? value.toFixed(1) : halfToEven(value)} ${UNITS[power]}`;
 }
 
-/** As Go prints whole numbers: 20.5 is 20. */
+/** Rounds half to even, as Go's formatting does: 20.5 becomes 20. */
 function halfToEven(value: number): number {
   const floor = Math.floor(value);
   return value - floor === 0.5 ? floor + (floor % 2) : Math.round(value);

@@ -4,7 +4,7 @@ import type { Logger } from '../log.ts';
 /** The notifications of this process to the service manager. */
 export interface ServiceManager {
   ready(): void;
-  /** SIGHUP: certificates are read again by themselves, so there is nothing to wait for. */
+  /** Called on SIGHUP. Certificates reload automatically, so there is nothing to wait for. */
   reloaded(): void;
   stopping(): void;
 }
@@ -13,9 +13,9 @@ const READY = ['READY=1', 'STATUS=serving'];
 const NONE: ServiceManager = { ready: () => undefined, reloaded: () => undefined, stopping: () => undefined };
 
 /**
- * The service manager behind NOTIFY_SOCKET, for units with `Type=notify`; without one nothing happens. Node has no
- * datagram Unix sockets, so the program `systemd-notify` speaks: in the name of this process when that is root's,
- * otherwise in its own, which the unit must allow with `NotifyAccess=all`. Source: sd_notify(3), systemd-notify(1).
+ * Returns the service manager at NOTIFY_SOCKET, for units with `Type=notify`; without one, notifications are no-ops.
+ * Node has no Unix datagram sockets, so `systemd-notify` sends them: with this process's PID if it runs as root, and
+ * otherwise with its own, which the unit must allow with `NotifyAccess=all`. Source: sd_notify(3), systemd-notify(1).
  */
 export function serviceManager(environment: NodeJS.ProcessEnv, logger: Logger): ServiceManager {
   if ((environment['NOTIFY_SOCKET'] ?? '') === '') return NONE;

@@ -5,17 +5,18 @@ import { readKubeconfig } from '../flags/kubeconfig.ts';
 import type { LocalCluster } from './cluster.ts';
 
 export interface UpConsoleOptions {
-  /** 0: a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly cluster: LocalCluster;
   readonly dataDir: string;
-  /** A line for the person at the terminal. */
+  /** Prints a line to the terminal. */
   readonly say: (line: string) => void;
 }
 
 /**
- * The console of a local cluster that is ready. One that cannot start is told, and the cluster goes on without it. Whoever has the sign-in link is the
- * administrator: it stands in a private file, and on a terminal, but not in a log to which the output goes.
+ * Starts the console of a ready local cluster. A failure is reported, and the cluster continues without it. The sign-in
+ * link grants administrator rights, so it is written to a private file and to a terminal, but never to redirected
+ * output.
  */
 export async function openConsole(options: UpConsoleOptions): Promise<{ close(): Promise<void> } | undefined> {
   const { port, cluster, dataDir, say } = options;

@@ -1,4 +1,4 @@
-/** Flags of members that `keelson up` gives itself. */
+/** Member flags that `keelson up` sets itself. */
 const OWN = [
   ...['name', 'data-dir', 'wal-dir', 'config-file'],
   ...['listen-client-urls', 'advertise-client-urls', 'listen-peer-urls', 'initial-advertise-peer-urls'],
@@ -8,8 +8,8 @@ const OWN = [
 ].map((flag) => `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`);
 
 /**
- * The environment of the cluster's processes: ETCD_* variables reach the members, but for those about what `keelson up`
- * decides. A member would refuse to start with the variable beside the flag.
+ * Returns the environment of the cluster's processes. ETCD_* variables are passed on, except for flags that `keelson
+ * up` sets, because a member rejects a setting that is given both ways.
  */
 export function environmentOfChildren(own: NodeJS.ProcessEnv): {
   readonly environment: NodeJS.ProcessEnv;

@@ -5,12 +5,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { trustOptions } from '../../client/trust.ts';
 import { UP_LIMITS } from './limits.ts';
 
-/** What says nothing for so long is asked again. */
+/** A request without a response for this long is retried. */
 const ANSWER_MS = 2_000;
 
 /**
- * Asks `url` until it answers 200, over one connection. For most of a start nothing listens there, which costs little
- * to learn. Errors: what it last said, when `signal` aborts.
+ * Polls `url` over one connection until it returns 200. During most of a startup nothing is listening, which is cheap
+ * to detect. Errors: the last failure, when `signal` aborts.
  */
 export async function untilReady(url: string, signal: AbortSignal, tls: AskTls = {}): Promise<void> {
   const agent = new (url.startsWith('https:') ? HttpsAgent : HttpAgent)({ keepAlive: true, maxSockets: 1 });
@@ -30,7 +30,7 @@ export async function untilReady(url: string, signal: AbortSignal, tls: AskTls =
   throw new NotReady(`${url} is not ready: ${last}`);
 }
 
-/** '' when something listens there; otherwise the system's error. */
+/** Returns '' if the address accepts connections, and the system's error otherwise. */
 function knock(url: string): Promise<string> {
   const { hostname, port } = new URL(url);
   return new Promise((resolve) => {
@@ -50,9 +50,9 @@ export class NotReady extends Error {
 
 /** PEM texts. */
 export interface AskTls {
-  /** Undefined: the machine's authorities. */
+  /** Defaults to the system's CAs. */
   readonly ca?: string | undefined;
-  /** The client's certificate and its key: an API server may tell strangers nothing. */
+  /** The client certificate and key, because an API server may reject anonymous requests. */
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
 }
@@ -60,11 +60,11 @@ export interface AskTls {
 export interface AskOptions {
   readonly tls?: AskTls | undefined;
   readonly timeoutMs?: number;
-  /** Keeps the connection; without it there is one for each call. */
+  /** Reuses the connection. Without an agent, each call opens a new one. */
   readonly agent?: HttpAgent;
 }
 
-/** '' when the answer is 200; otherwise what is wrong. */
+/** Returns '' if the response is 200, and the problem otherwise. */
 export function ask(url: string, { tls = {}, timeoutMs = ANSWER_MS, agent }: AskOptions = {}): Promise<string> {
   return new Promise((resolve) => {
     const isTls = url.startsWith('https:');
