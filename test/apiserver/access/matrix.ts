@@ -21,7 +21,8 @@ export interface Cell {
 /** Reports whether Keelson serves a request that the real server rejects, or authorizes one that it denies. */
 export function isHole({ ours, real }: Cell): boolean {
   const isDenied = (code: number): boolean => code === 401 || code === 403;
-  return (ours < 400 && real >= 400) || (isDenied(real) && !isDenied(ours));
+  // With 405 Keelson has no route, while the real server may have one whose admission denies the request.
+  return (ours < 400 && real >= 400) || (isDenied(real) && !isDenied(ours) && ours !== 405);
 }
 
 /** Returns one line for a report. */
