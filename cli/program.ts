@@ -2,14 +2,17 @@ import { Command } from 'commander';
 import { runCommandLine } from './command-line.ts';
 import { apiServerCommand } from './commands/apiserver.ts';
 import { backupCommand } from './commands/backup.ts';
+import { certsCommand } from './commands/certs.ts';
 import { checkStoreCommand } from './commands/check-store.ts';
 import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
 import { consoleCommand } from './commands/console.ts';
+import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { memberHelp } from './commands/member-help.ts';
 import { serverCommand } from './commands/server.ts';
 import { snapshotCommand } from './commands/snapshot.ts';
 import { statusCommand } from './commands/status.ts';
+import { tokenCommand } from './commands/token.ts';
 import { upCommand } from './commands/up.ts';
 import { versionCommand } from './commands/version.ts';
 
@@ -25,6 +28,7 @@ function addCommands(program: Command, exit: (code: number) => void): void {
 Examples:
   keelson up                        a local cluster of three, ready for kubectl
   keelson up --members 1 --port 0   a small one on free ports
+  keelson server --init             the first master of a cluster on several machines
   keelson member --help             one store member, with etcd's flags
   keelson apiserver --help          one API server, with kube-apiserver's flags
   keelson status                    who is up, who leads, how large the data is`,
@@ -39,6 +43,9 @@ Examples:
     snapshotCommand(),
     backupCommand(exit),
     clusterCommand(),
+    tokenCommand(),
+    kubeconfigCommand(),
+    certsCommand(),
     checkStoreCommand(exit),
     completionCommand(() => program),
     versionCommand(),

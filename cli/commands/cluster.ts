@@ -1,11 +1,16 @@
 import { Command } from 'commander';
 import { addFlags } from '../flags/add-flags.ts';
 import { REBUILD_FLAGS, REPLACE_FLAGS, rebuildSettings, replaceSettings } from '../flags/cluster-flags.ts';
+import { recoverCommand, removeCommand } from './cluster-masters.ts';
 
 /** `keelson cluster`: what is done to a cluster as a whole. */
 export function clusterCommand(): Command {
-  const command = new Command('cluster').summary('replace or rebuild a member of a running cluster');
-  return command.addCommand(replaceCommand()).addCommand(rebuildCommand());
+  const command = new Command('cluster').summary('remove, replace or rebuild a member; recover from a lost majority');
+  return command
+    .addCommand(removeCommand())
+    .addCommand(replaceCommand())
+    .addCommand(rebuildCommand())
+    .addCommand(recoverCommand());
 }
 
 function replaceCommand(): Command {

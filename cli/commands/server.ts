@@ -6,11 +6,13 @@ import { grouped } from '../flags/apiserver-groups.ts';
 import type { ApiServerSettings } from '../flags/apiserver-options.ts';
 import { withCertificates } from '../flags/backup-options.ts';
 import { type Flag, type Given, isForCompatibility } from '../flags/flag.ts';
+import { MASTER_FLAGS } from '../flags/master-flags.ts';
 import { MEMBER_FLAGS, MEMBER_SECTIONS } from '../flags/member-flags.ts';
 import { guardedMemberOptions } from '../flags/member-options.ts';
 import { memberSettings, withPlaces } from '../flags/member-sources.ts';
 import type { Logger } from '../log.ts';
 import { checkApiServer, checkMember } from '../run/preflight.ts';
+import { isMaster, serveAsMaster } from './server-master.ts';
 
 const OF_API_SERVER: readonly Flag[] = grouped([...APISERVER_FLAGS, PREFIX_FLAG]);
 const OF_MEMBER: readonly Flag[] = [
@@ -23,21 +25,27 @@ export function serverCommand(exit: (code: number) => void): Command {
   const command = new Command('server')
     .summary('a member and an API server in one process')
     .description(
-      'Runs one store member and one API server on it in the same process. Takes the flags of `keelson member` and of `keelson apiserver`.',
+      'Runs one store member and one API server on it in the same process. Takes the flags of `keelson member` and of `keelson apiserver`.\nWith --init or --join it is a master of a highly available cluster: it manages its own certificates and membership in --data-dir (default: ./keelson-server), and runs the workload controllers and the scheduler.',
     );
-  const given = addFlags(command, [...OF_MEMBER, ...OF_API_SERVER]);
+  const given = addFlags(command, [...MASTER_FLAGS, ...OF_MEMBER, ...OF_API_SERVER]);
   command.addHelpText(
     'after',
     `
 Examples:
+  keelson server --init
+  keelson server --join https://10.0.0.1:6443 --token TOKEN
   keelson server --data-dir ./keelson
   keelson server --data-dir ./keelson --secure-port 6443 --listen-client-urls http://127.0.0.1:2379`,
   );
   return command.allowExcessArguments(false).action(async () => {
     const sources = memberSettings(MEMBER_FLAGS, given, process.env);
+    if (isMaster(given, sources))
+      return exit(await serveAsMaster(given, { sources, apiServer: apiServerGiven(given) }));
     const options = withPlaces(sources, () => guardedMemberOptions(sources.settings));
     const { apiServerSettings } = await import('../flags/apiserver-options.ts');
-    const settings = apiServerSettings(apiServerGiven(given, options.config.dataDir));
+    const settings = apiServerSettings(
+      new Map([['cert-dir', `${options.config.dataDir}-pki`], ...apiServerGiven(given)]),
+    );
     const [{ createLogger, logNotices }, { runMember }] = await Promise.all([
       import('../log.ts'),
       import('../run/member.ts'),
@@ -76,10 +84,9 @@ async function startApiServerOn(
   return runApiServer(settings, kv, logger);
 }
 
-/** Without --cert-dir the certificates lie beside the data. A flag that both have is said in etcd's words. */
-function apiServerGiven(given: Given, dataDir: string): Given {
+/** Returns the API server's flags. A flag that both halves have may be given in etcd's spelling. */
+function apiServerGiven(given: Given): Given {
   const own = new Map([...given].filter(([name]) => OF_API_SERVER.some((flag) => flag.name === name)));
-  if (!own.has('cert-dir')) own.set('cert-dir', `${dataDir}-pki`);
   const version = own.get('tls-min-version');
   if (version !== undefined) own.set('tls-min-version', String(version).replace(/^TLS1\.(\d)$/, 'VersionTLS1$1'));
   return own;

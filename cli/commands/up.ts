@@ -114,6 +114,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
   const { plan, isNew } = await planCluster(request);
   if (isNew) await assertPortsFree(plan, isNew);
   checkDirectory('data-dir', dataDir);
+  const { lockedDirectory } = await import('../run/locked-directory.ts');
   const lock = await lockedDirectory(dataDir);
   try {
     if (!isNew) await assertPortsFree(plan, isNew);
@@ -167,21 +168,6 @@ async function checkPassed(given: Given): Promise<void> {
 
 function say(line: string): void {
   process.stderr.write(`keelson: ${line}\n`);
-}
-
-/** Errors: UsageError when another process runs a cluster there. */
-async function lockedDirectory(dataDir: string): Promise<{ release(): Promise<void> }> {
-  const [{ mkdir }, { lockDirectory }, { DiskError }] = await Promise.all([
-    import('node:fs/promises'),
-    import('../../io/node/lock.ts'),
-    import('../../io/interfaces.ts'),
-  ]);
-  await mkdir(dataDir, { recursive: true, mode: 0o700 });
-  return lockDirectory(dataDir).catch((error: unknown) => {
-    throw error instanceof DiskError && error.code === 'LOCKED'
-      ? new UsageError(`--data-dir: ${error.message}`)
-      : error;
-  });
 }
 
 /** Undefined: no console is wanted. */

@@ -1,10 +1,12 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
+import { pathsOf, readRecord, storeAccess } from '../master/directory.ts';
 import type { AskTls } from '../up/ready.ts';
 import { UsageError } from '../usage-error.ts';
 import { readText } from './files.ts';
 import { type Flag, FlagReader, type Given } from './flag.ts';
+import { MASTER_DIRECTORY } from './master-flags.ts';
 import { SAVE_FLAGS } from './snapshot-flags.ts';
 import { tlsOf, userOf } from './snapshot-options.ts';
 
@@ -20,7 +22,7 @@ export const STATUS_FLAGS: readonly Flag[] = [
   {
     name: 'data-dir',
     value: 'DIR',
-    help: 'data directory of `keelson up`, whose endpoints.json lists the members and API servers (default: ./keelson-data if it exists)',
+    help: 'the data directory of `keelson up` or of a master (default: ./keelson-data, then ./keelson-server, if it exists)',
   },
   ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
   { name: 'timeout', value: 'DURATION', help: "timeout for each server's response", default: '3s' },
@@ -50,8 +52,8 @@ export function statusSettings(given: Given, environment: Environment): StatusSe
   }
   const flags = new FlagReader(STATUS_FLAGS, all);
   if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
-  const [tls, user] = [tlsOf(flags), userOf(flags)];
   const local = localCluster(flags);
+  const [tls, user] = [tlsOf(flags) ?? local?.storeTls, userOf(flags)];
   const endpoints = flags.has('endpoints') ? flags.list('endpoints') : (local?.members ?? [DEFAULT_ENDPOINT]);
   if (endpoints.length === 0) throw new UsageError('--endpoints needs at least one URL');
   for (const endpoint of endpoints) checkEndpoint(endpoint);
@@ -76,14 +78,23 @@ interface LocalEndpoints {
   readonly members: readonly string[];
   readonly apiServers: readonly string[];
   readonly tls: AskTls | undefined;
+  readonly storeTls?: KvClientOptions['tls'];
 }
 
 /**
- * Reads endpoints.json of a local cluster. The default directory is only used when no flag or variable names a cluster.
+ * Reads endpoints.json of a local cluster, or the record of a master. The default directories are used only when no
+ * flag or variable names a cluster.
  */
 function localCluster(flags: FlagReader): LocalEndpoints | undefined {
   if (!flags.has('data-dir') && flags.has('endpoints')) return undefined;
-  const path = join(resolve(flags.has('data-dir') ? flags.text('data-dir') : 'keelson-data'), 'endpoints.json');
+  const usual = existsSync(join('keelson-data', 'endpoints.json')) ? 'keelson-data' : MASTER_DIRECTORY;
+  const paths = pathsOf(resolve(flags.has('data-dir') ? flags.text('data-dir') : usual));
+  const record = readRecord(paths);
+  if (record !== undefined) {
+    const { endpoints: members, tls: storeTls } = storeAccess(paths, record);
+    return { members, apiServers: [record.apiUrl], tls: tlsBeside(join(paths.pki, 'ca.crt')), storeTls };
+  }
+  const path = join(paths.root, 'endpoints.json');
   let text: string;
   try {
     text = readText(path, '--data-dir');

@@ -41,7 +41,10 @@ export async function assertWell(options: StepOptions, others: readonly Member[]
 }
 
 /** The leader that a member knows (0: none); undefined when it does not answer. */
-export async function leaderAsSeenBy({ connect }: StepOptions, member: Member): Promise<bigint | undefined> {
+export async function leaderAsSeenBy(
+  { connect }: Pick<StepOptions, 'connect'>,
+  member: Member,
+): Promise<bigint | undefined> {
   for (const url of member.clientURLs) {
     const client = connect(url);
     try {

@@ -6,6 +6,7 @@ import { type BackupStatus, backupStatusAt, backupStatusText } from '../backup/s
 import type { StatusSettings } from '../flags/status-options.ts';
 import { ask } from '../up/ready.ts';
 import { EXIT, ExitError } from '../usage-error.ts';
+import { columns } from './columns.ts';
 import { reasonOf } from './connection.ts';
 import { sizeText } from './size-text.ts';
 
@@ -229,11 +230,4 @@ function memberRow(member: MemberStatus): readonly string[] {
   if (role === 'down') return [...who, `down: ${error ?? ''}`];
   const numbers = [member.revision, member.raftIndex].map((value) => String(value ?? ''));
   return [...who, role, member.version ?? '', ...numbers, sizeText(sizeBytes), sizeText(inUseBytes)];
-}
-
-function columns(rows: readonly (readonly string[])[]): string {
-  // The last cell of a row may be a sentence: it makes no column wider.
-  const width = (at: number): number =>
-    Math.max(...rows.map((row) => (at < row.length - 1 ? (row[at] ?? '').length : 0)));
-  return rows.map((row) => row.map((cell, i) => cell.padEnd(i < row.length - 1 ? width(i) : 0)).join('  ')).join('\n');
 }

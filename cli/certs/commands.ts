@@ -1,0 +1,58 @@
+import { join, relative } from 'node:path';
+import { issueClient } from '../../apiserver/pki/certificate.ts';
+import { kubeconfig } from '../../apiserver/pki/kubeconfig.ts';
+import { ADMIN } from '../../apiserver/pki/store.ts';
+import { writeAdminKubeconfig } from '../master/credentials.ts';
+import { certificateAt, openInstallation } from './installation.ts';
+import { ensureLeaves, readPair } from './leaves.ts';
+
+/** A certificate as `keelson certs list` shows it. */
+export interface ListedCertificate {
+  /** Relative to the data directory. */
+  readonly file: string;
+  readonly subject: string;
+  readonly issuer: string;
+  readonly isCa: boolean;
+  readonly expires: string;
+  readonly daysLeft: number;
+}
+
+/** Lists the certificates in a data directory. Errors: UsageError. */
+export function listCertificates(directory: string | undefined): readonly ListedCertificate[] {
+  const { root, cas, leaves } = openInstallation(directory);
+  return [...cas, ...leaves.map(({ path }) => path)].map((path) => {
+    const { subject, issuer, ca, validTo } = certificateAt(path);
+    return {
+      file: `${relative(root, path)}.crt`,
+      subject: subject.replaceAll('\n', ','),
+      issuer: issuer.replaceAll('\n', ','),
+      isCa: ca,
+      expires: new Date(validTo).toISOString(),
+      daysLeft: Math.floor((Date.parse(validTo) - Date.now()) / 86_400_000),
+    };
+  });
+}
+
+/** Issues all certificates but the CAs again, with new keys, and returns the files. Errors: UsageError. */
+export async function rotateCertificates(directory: string | undefined): Promise<readonly string[]> {
+  const installation = openInstallation(directory);
+  const { issued } = await ensureLeaves(installation.leaves, { isForced: true });
+  await writeAdminKubeconfig(installation, installation.apiUrl);
+  return [...issued.map(({ path }) => `${path}.crt`), installation.kubeconfig];
+}
+
+/** Returns a kubeconfig with a new certificate, by default the administrator's. Errors: UsageError. */
+export async function issueKubeconfig(
+  directory: string | undefined,
+  wanted: {
+    readonly user: string | undefined;
+    readonly groups: readonly string[];
+    readonly server: string | undefined;
+  },
+): Promise<string> {
+  const { pki, apiUrl } = openInstallation(directory);
+  const ca = await readPair(join(pki, 'ca'));
+  const subject = wanted.user === undefined ? ADMIN : { commonName: wanted.user, organizations: wanted.groups };
+  const client = issueClient(ca, subject, Date.now());
+  return kubeconfig(wanted.server ?? apiUrl, ca.certificatePem, client, subject.commonName);
+}

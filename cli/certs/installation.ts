@@ -1,0 +1,63 @@
+import { X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { readPem, readText } from '../flags/files.ts';
+import { MASTER_DIRECTORY } from '../flags/master-flags.ts';
+import { masterLeaves } from '../master/credentials.ts';
+import { pathsOf, requireRecord } from '../master/directory.ts';
+import type { Endpoints } from '../up/endpoints.ts';
+import { localLeaves } from '../up/store-pki.ts';
+import { UsageError } from '../usage-error.ts';
+import type { Leaf } from './leaves.ts';
+
+/** The credentials in the data directory of a master or of `keelson up`. */
+export interface Installation {
+  readonly root: string;
+  /** The directory with `ca.crt`, `ca.key`, `admin.crt` and `admin.key`. */
+  readonly pki: string;
+  readonly kubeconfig: string;
+  readonly apiUrl: string;
+  /** Server certificates have the hosts that their files have now. */
+  readonly leaves: readonly Leaf[];
+  /** The paths of all CAs, without the endings. */
+  readonly cas: readonly string[];
+}
+
+const LOCAL_DIRECTORY = './keelson-data';
+
+/** Opens the given directory, or else the default one that exists. Errors: UsageError. */
+export function openInstallation(given: string | undefined): Installation {
+  const usual = existsSync(MASTER_DIRECTORY) || !existsSync(LOCAL_DIRECTORY) ? MASTER_DIRECTORY : LOCAL_DIRECTORY;
+  const paths = pathsOf(given ?? resolve(usual));
+  const { root, pki, kubeconfig } = paths;
+  const isLocal = existsSync(join(root, 'cluster.json'));
+  const apiUrl = isLocal ? localUrl(kubeconfig, root) : requireRecord(paths).apiUrl;
+  const planned = isLocal ? localLeaves(root, 'localhost') : masterLeaves(paths, { apiHosts: [], storeHosts: [] });
+  const leaves = planned.map((leaf) => (leaf.hosts === undefined ? leaf : { ...leaf, hosts: hostsOf(leaf.path) }));
+  const frontProxy = isLocal ? join(root, 'front-proxy', 'ca') : join(pki, 'front-proxy-ca');
+  const cas = [...new Set([...leaves.map(({ caPath }) => caPath), frontProxy])].filter((ca) => existsSync(`${ca}.crt`));
+  return { root, pki, kubeconfig, apiUrl, leaves, cas };
+}
+
+/** Returns the certificate in `path.crt`. Errors: UsageError. */
+export function certificateAt(path: string): X509Certificate {
+  const pem = readPem(`${path}.crt`, '--data-dir');
+  try {
+    return new X509Certificate(pem);
+  } catch {
+    throw new UsageError(`--data-dir: ${path}.crt is not a certificate`);
+  }
+}
+
+function hostsOf(path: string): readonly string[] {
+  const names = certificateAt(path).subjectAltName?.split(', ') ?? [];
+  return names.map((name) => name.replace(/^(?:DNS|IP Address):/, ''));
+}
+
+/** Returns the address that `keelson up` wrote into its kubeconfig. */
+function localUrl(kubeconfig: string, root: string): string {
+  const [, url] = /- name: keelson\n\s+cluster:\n\s+server: (\S+)/.exec(readText(kubeconfig, '--data-dir')) ?? [];
+  if (url !== undefined) return url;
+  const { apiservers } = JSON.parse(readText(join(root, 'endpoints.json'), '--data-dir')) as Endpoints;
+  return apiservers[0]?.url ?? '';
+}

@@ -1,0 +1,67 @@
+import { Command } from 'commander';
+import { addFlags } from '../flags/add-flags.ts';
+import { type Flag, FlagReader } from '../flags/flag.ts';
+import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../flags/master-flags.ts';
+import { SAVE_FLAGS } from '../flags/snapshot-flags.ts';
+import { tlsOf, userOf } from '../flags/snapshot-options.ts';
+import { UsageError } from '../usage-error.ts';
+import { say } from './output.ts';
+
+const DRY_RUN: Flag = { name: 'dry-run', help: 'check and report, but change nothing' };
+const REMOVE_FLAGS: readonly Flag[] = [
+  MASTER_DIRECTORY_FLAG,
+  DRY_RUN,
+  { name: 'endpoints', value: 'URLS', help: 'members of the cluster, instead of --data-dir' },
+  ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
+];
+
+/** `keelson cluster remove`. */
+export function removeCommand(): Command {
+  const command = new Command('remove')
+    .summary('remove a master or a member, dead or alive')
+    .description(
+      'Removes a master from its cluster, unless the others would have no quorum. Run it on any master. A removed master that is running exits with code 3.',
+    )
+    .argument('<name>', 'its name, id or address, as keelson status shows them');
+  const given = addFlags(command, REMOVE_FLAGS);
+  return command.allowExcessArguments(false).action(async (which: string) => {
+    const flags = new FlagReader(REMOVE_FLAGS, given);
+    if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key go together');
+    const [tls, user] = [tlsOf(flags), userOf(flags)];
+    const [{ connectKvClient }, { removeMember }, { pathsOf, requireRecord, storeAccess }] = await Promise.all([
+      import('../../client/grpc-client.ts'),
+      import('../master/remove.ts'),
+      import('../master/directory.ts'),
+    ]);
+    const paths = pathsOf(masterDirectory(given));
+    const found = flags.has('endpoints')
+      ? { endpoints: flags.urls('endpoints') }
+      : storeAccess(paths, requireRecord(paths));
+    const access = { ...found, ...(tls && { tls }), ...(user && { user }) };
+    await removeMember({
+      endpoints: access.endpoints,
+      connect: (...endpoints) => connectKvClient({ ...access, endpoints }),
+      which,
+      isDryRun: flags.bool('dry-run'),
+      say,
+    });
+  });
+}
+
+/** `keelson cluster recover`. */
+export function recoverCommand(): Command {
+  const command = new Command('recover')
+    .summary('make a stopped master the only one, after a majority is lost')
+    .description(
+      'Makes the stopped master on this machine the only member of its cluster, with its data and credentials. Use it only when a majority of the masters is lost for good: writes that had not reached this master are lost.',
+    );
+  const given = addFlags(command, [MASTER_DIRECTORY_FLAG, DRY_RUN]);
+  return command.allowExcessArguments(false).action(async () => {
+    const isDryRun = new FlagReader([DRY_RUN], given).bool('dry-run');
+    const [{ recoverMaster }, { pathsOf }] = await Promise.all([
+      import('../master/recover.ts'),
+      import('../master/directory.ts'),
+    ]);
+    await recoverMaster(pathsOf(masterDirectory(given)), { isDryRun, say });
+  });
+}

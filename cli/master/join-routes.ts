@@ -1,0 +1,102 @@
+import type { ApiRequest } from '../../apiserver/handlers/api-request.ts';
+import { bytesReply, type Reply, textReply } from '../../apiserver/handlers/reply.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { isLoopback } from '../flags/exposure.ts';
+import { urlFault } from '../flags/flag.ts';
+import type { Logger } from '../log.ts';
+import type { Authorities } from './credentials.ts';
+import {
+  conflictOf,
+  GREETING_PATH,
+  type Greeting,
+  JOIN_PATH,
+  type JoinGrant,
+  type JoinRequest,
+} from './join-protocol.ts';
+import { MASTER_LIMITS } from './limits.ts';
+import { findToken, parseToken } from './token.ts';
+
+/** The master that serves joins. */
+export interface JoinHost {
+  readonly kv: KvClient;
+  readonly authorities: () => Authorities;
+  readonly peerUrl: string;
+  readonly shared: JoinRequest['shared'];
+  readonly encrypts: boolean;
+  readonly wallMs: () => number;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+}
+
+/** Returns the handler of the two paths through which masters join. It returns undefined for all other requests. */
+export function joinRoutes(host: JoinHost): (request: ApiRequest) => Promise<Reply> | undefined {
+  let underWay = 0;
+  const bounded = async (request: ApiRequest): Promise<Reply> => {
+    if (underWay >= MASTER_LIMITS.joinRequests) return textReply(429, 'too many masters are joining at once');
+    underWay++;
+    try {
+      return await join(host, request);
+    } catch (error) {
+      host.logger.warn({ err: error }, 'cannot serve a joining master');
+      return textReply(503, 'this master cannot read the store; the cluster may have no quorum');
+    } finally {
+      underWay--;
+    }
+  };
+  return (request) => {
+    if (request.url === JOIN_PATH && request.method === 'POST') return bounded(request);
+    if (request.url !== GREETING_PATH || request.method !== 'GET') return undefined;
+    return Promise.resolve(json({ caPem: host.authorities()['ca.crt'], nowMs: host.wallMs() }));
+  };
+}
+
+async function join(host: JoinHost, request: ApiRequest): Promise<Reply> {
+  const { kv, logger } = host;
+  const reject = (status: number, reason: string): Reply => {
+    logger.warn({ from: request.clientAddress, reason }, 'rejected a joining master');
+    return textReply(status, reason);
+  };
+  const token = parseToken(/^Bearer (.*)$/.exec(request.headers.authorization ?? '')?.[1] ?? '');
+  if (token === undefined) return textReply(401, 'a join token is required');
+  const stored = await findToken(kv, token);
+  if (stored === undefined) return reject(401, `the token is wrong or was deleted; ${NEW_TOKEN}`);
+  if (stored.expiresMs <= host.wallMs())
+    return reject(401, `the token expired at ${new Date(stored.expiresMs).toISOString()}; ${NEW_TOKEN}`);
+  const joiner = await readJoinRequest(request);
+  if (joiner === undefined) return reject(400, 'the request is malformed');
+  const { members } = await kv.memberList({ linearizable: true }, { timeoutMs: MASTER_LIMITS.callMs });
+  const conflict = mismatchOf(host, joiner) ?? conflictOf(members, joiner);
+  if (conflict !== undefined) return reject(409, conflict);
+  logger.info({ from: request.clientAddress, peerUrl: joiner.peerUrl, tokenId: token.id }, 'admitted a joining master');
+  const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientURLs }) => clientURLs);
+  return json({ authorities: host.authorities(), endpoints, shared: host.shared });
+}
+
+const NEW_TOKEN = 'run keelson token create on a master to get a new one';
+
+const json = (body: Greeting | JoinGrant): Reply =>
+  bytesReply(200, 'application/json', JSON.stringify(body), { 'cache-control': 'no-store' });
+
+async function readJoinRequest(request: ApiRequest): Promise<JoinRequest | undefined> {
+  try {
+    const body = JSON.parse((await request.body()).toString()) as JoinRequest;
+    const texts = [body.peerUrl, ...body.names, ...Object.values(body.shared)];
+    const isTyped = Array.isArray(body.names) && texts.every((text) => typeof text === 'string');
+    return isTyped && urlFault(body.peerUrl) === undefined ? body : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the first setting in which the joining master contradicts the cluster. */
+function mismatchOf(host: JoinHost, joiner: JoinRequest): string | undefined {
+  for (const [name, value] of Object.entries(host.shared)) {
+    const given = joiner.shared[name];
+    if (given !== undefined && given !== value)
+      return `--${name} is ${given}, but ${value} in the cluster; omit the flag to use the cluster's value`;
+  }
+  if (joiner.encrypts !== host.encrypts)
+    return `the cluster runs ${host.encrypts ? 'with' : 'without'} --encryption-provider-config, and all masters must agree`;
+  const isLocal = (url: string): boolean => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, ''));
+  if (isLocal(joiner.peerUrl) === isLocal(host.peerUrl)) return undefined;
+  return `${joiner.peerUrl} and the cluster's ${host.peerUrl} cannot reach each other, because only one is a loopback address; set --advertise-address`;
+}

@@ -1,0 +1,25 @@
+/** The limits of creating and joining a cluster. */
+export const MASTER_LIMITS = {
+  /** How long a token is valid unless --ttl is given. */
+  tokenTtlMs: 24 * 3_600_000,
+  /** How long an expired token is kept, so that its use is reported as expired rather than unknown. */
+  expiredTokenMs: 7 * 24 * 3_600_000,
+  /** Each master issues its own certificates, valid from five minutes before; clocks must agree well within that. */
+  maxSkewMs: 2 * 60_000,
+  /** Join requests that a master serves at once; further ones get 429. */
+  joinRequests: 16,
+  /** The size of a response to a joining master. */
+  responseBytes: 64 * 1024,
+  /** One call to a master or to the store. */
+  callMs: 10_000,
+  /** The pause between attempts. */
+  retryMs: 250,
+  /** How long a joining master retries a cluster that is unreachable or rejects a change of members for now. */
+  reachMs: 30_000,
+  /** How long a joining master waits for other joins, and how long it may take to catch up. */
+  joinMs: 10 * 60_000,
+  /** How long the join lock outlives a master that died while it joined. */
+  lockSeconds: 15,
+  /** How often a master looks for an abandoned join and for changed members. */
+  upkeepMs: 1_000,
+} as const;

@@ -1,0 +1,174 @@
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { checkKeyPair } from '../../apiserver/pki/pem.ts';
+import { writePrivate } from '../../apiserver/pki/store.ts';
+import type { ApiServer } from '../../apiserver/server.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { formatAddress } from '../../io/node/address.ts';
+import { ensureLeaves, type Leaf } from '../certs/leaves.ts';
+import { keepRenewed } from '../certs/renewal.ts';
+import { type ApiServerSettings, apiServerSettings } from '../flags/apiserver-options.ts';
+import { readPem } from '../flags/files.ts';
+import { memberOptions } from '../flags/member-options.ts';
+import type { Notice } from '../flags/member-sources.ts';
+import { createLogger, logNotices } from '../log.ts';
+import { runApiServer, servingHosts } from '../run/apiserver.ts';
+import { lockedDirectory } from '../run/locked-directory.ts';
+import { checkDirectory } from '../run/preflight.ts';
+import { reread } from '../run/reread.ts';
+import { runUntilStopped } from '../run/shutdown.ts';
+import { UsageError } from '../usage-error.ts';
+import { clusterKeys, masterLeaves, placeAuthorities, readAuthorities, writeAdminKubeconfig } from './credentials.ts';
+import { assertNotForeign, readRecord, writeRecord } from './directory.ts';
+import { joinRoutes } from './join-routes.ts';
+import { MASTER_LIMITS } from './limits.ts';
+import { type Master, startVoter, updateRecord } from './member.ts';
+import { type MasterCommand, namesOf, planMaster } from './plan.ts';
+import { apiServerGiven, checkManaged, hostOf } from './settings.ts';
+import { createToken, joinCommand, tokenText } from './token.ts';
+import { startUpkeep } from './upkeep.ts';
+
+/** Stops one part of a master. */
+type Stop = () => unknown;
+
+/**
+ * Runs a master until it is stopped, and returns the exit code. At the first start it creates or joins a cluster.
+ * Errors: UsageError before anything is written; ExitError.
+ */
+export async function runMaster(command: MasterCommand, notices: readonly Notice[]): Promise<number> {
+  const { paths } = command;
+  checkManaged(command);
+  // The flags for URLs need certificates, which do not exist yet; `checkManaged` has checked them.
+  const { log } = memberOptions(
+    new Map([...command.member].filter(([name]) => !/(?:client|peer)(?:-http)?-urls$/.test(name))),
+  );
+  assertNotForeign(paths);
+  checkDirectory('data-dir', paths.root);
+  const known = readRecord(paths);
+  const plan = await planMaster(command, (line) => createLogger(log, {}).info({}, line));
+  const logger = createLogger(log, { server: plan.record.address });
+  logNotices(logger, notices);
+  const lock = await lockedDirectory(paths.root);
+  const stops: Stop[] = [() => lock.release()];
+  const stop = async (): Promise<void> => {
+    for (const each of stops.splice(0).reverse()) await each();
+  };
+  try {
+    if (readRecord(paths)?.state !== known?.state)
+      throw new UsageError(`--data-dir: another process has just used ${paths.root}`);
+    if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
+    readAuthorities(paths);
+    const master: Master = { paths, record: await writeRecord(paths, plan.record), given: command.member, logger };
+    const settings = apiServerSettings(apiServerGiven(command.apiServer, master));
+    const leaves = leavesOf(master, settings);
+    await ensureLeaves(leaves);
+    const member = await startVoter(master, namesOf(command, master.record));
+    stops.push(() => member.close());
+    const server = await startApiServer(master, { settings, kv: member.kv, stops });
+    stops.push(startRenewal(master, leaves));
+    const ready = server.ready.then(async () => {
+      await announce(master, member.kv);
+      stops.push(startUpkeep(master, member.kv));
+    });
+    const failed = ready.then(
+      () => member.ended,
+      (error: unknown) => ({ code: 1, reason: `cannot complete the start: ${String(error)}` }),
+    );
+    const ended = Promise.race([member.ended, failed]);
+    return await runUntilStopped(stop, { logger, ended, ready: ready.catch(() => new Promise<void>(() => {})) });
+  } finally {
+    await stop();
+  }
+}
+
+function leavesOf({ paths, record, given }: Master, settings: ApiServerSettings): readonly Leaf[] {
+  const urls = [record.clientUrl, record.peerUrl, ...(given.get('advertise-client-urls')?.split(',') ?? [])];
+  const ownName = /^[a-z0-9-]+(?:\.[a-z0-9-]+)*$/i.test(hostname()) ? [hostname()] : [];
+  return masterLeaves(paths, {
+    apiHosts: [...servingHosts(settings), ...ownName],
+    storeHosts: [record.address, ...urls.map(hostOf)],
+  });
+}
+
+async function startApiServer(
+  master: Master,
+  { settings, kv, stops }: { readonly settings: ApiServerSettings; readonly kv: KvClient; readonly stops: Stop[] },
+): Promise<ApiServer> {
+  const { paths, record, logger } = master;
+  const kubelets = { ...settings.kubelets };
+  if (kubelets.cert === undefined) {
+    const read = (): { readonly cert: string; readonly key: string } => {
+      const [cert = '', key = ''] = ['crt', 'key'].map((end) =>
+        readPem(join(paths.pki, `kubelet-client.${end}`), '--data-dir'),
+      );
+      checkKeyPair({ certificatePem: cert, keyPem: key }, 'kubelet-client.crt and kubelet-client.key');
+      return { cert, key };
+    };
+    // The API server reads this object for each connection to a kubelet.
+    Object.assign(kubelets, read());
+    stops.push(
+      reread(read, (changed) => Object.assign(kubelets, changed), { logger, what: 'certificates for kubelets' }),
+    );
+  }
+  const authorities = readAuthorities(paths);
+  const ownRoutes = joinRoutes({
+    kv,
+    authorities: () => authorities,
+    peerUrl: record.peerUrl,
+    shared: record.shared,
+    encrypts: settings.encryption !== undefined,
+    wallMs: Date.now,
+    logger,
+  });
+  const server = await runApiServer({ ...settings, kubelets }, kv, logger, {
+    keys: await clusterKeys(paths),
+    ownRoutes,
+  });
+  stops.push(() => server.close());
+  const port = Number(new URL(server.url).port || 443);
+  await updateRecord(master, { apiUrl: `https://${formatAddress(record.address, port)}` });
+  await writeAdminKubeconfig(paths, master.record.apiUrl);
+  return server;
+}
+
+function startRenewal(master: Master, leaves: readonly Leaf[]): Stop {
+  const { paths, logger } = master;
+  return keepRenewed(leaves, {
+    onRenewed: async (renewed) => {
+      await writeAdminKubeconfig(paths, master.record.apiUrl);
+      logger.info({ files: renewed.map(({ path }) => `${path}.crt`) }, 'renewed certificates');
+    },
+    onError: (error) => logger.error({ err: error }, 'cannot renew certificates'),
+  });
+}
+
+/** Prints that the master is ready. Only the start that creates the cluster prints a token. */
+async function announce(master: Master, kv: KvClient): Promise<void> {
+  const { paths, record } = master;
+  const lines = [
+    `The master ${record.name} is ready at ${record.apiUrl}.`,
+    '',
+    `  export KUBECONFIG=${paths.kubeconfig}`,
+  ];
+  if (record.state === 'founding') {
+    await adoptAddress(kv, record.peerUrl);
+    const caPem = readAuthorities(paths)['ca.crt'];
+    const token = await createToken(kv, { caPem, nowMs: Date.now(), ttlMs: MASTER_LIMITS.tokenTtlMs });
+    await writePrivate(paths.token, `${tokenText(token)}\n`);
+    await updateRecord(master, { state: 'member' });
+    lines.push(
+      '',
+      'To add a master within 24 hours, run on its machine:',
+      '',
+      `  ${joinCommand(record.apiUrl, token)}`,
+    );
+  }
+  process.stdout.write(`${lines.join('\n')}\n`);
+}
+
+/** A store that was restored has the peer URL of the restore command, by which joining masters would not find it. */
+async function adoptAddress(kv: KvClient, peerUrl: string): Promise<void> {
+  const { header, members } = await kv.memberList({ linearizable: true });
+  const own = members.find(({ ID }) => ID === header?.memberId);
+  if (own !== undefined && own.peerURLs.join() !== peerUrl) await kv.memberUpdate({ ID: own.ID, peerURLs: [peerUrl] });
+}

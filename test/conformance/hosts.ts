@@ -1,0 +1,60 @@
+import { eventually, type Running, type RunOptions, type RunResult, run, start } from '../kit/process.ts';
+
+/** A network namespace with one address, which exists as long as its holder process does. */
+export interface Host {
+  readonly address: string;
+  run(command: string, args: readonly string[], options?: RunOptions): Promise<RunResult>;
+  start(command: string, args: readonly string[], options?: RunOptions): Running;
+}
+
+/** Hosts on one bridge. Nothing connects them to this machine's network. Needs root. */
+export interface Network {
+  /** The host with the bridge, for clients. */
+  readonly outside: Host;
+  readonly hosts: readonly Host[];
+  /** Kills all processes that were started on the hosts. */
+  close(): Promise<void>;
+}
+
+/** Creates hosts with the addresses 192.0.2.1, 192.0.2.2 and so on. */
+export async function createNetwork(count: number): Promise<Network> {
+  const processes: Running[] = [];
+  const create = async (last: number): Promise<Host & { readonly pid: number }> => {
+    // The holder exits with its standard input, even if the test is killed.
+    const holder = start('unshare', ['--net', 'sh', '-c', 'echo ready; exec cat']);
+    processes.push(holder);
+    await holder.waitFor(/ready/, 60_000);
+    const enter = [`--net=/proc/${holder.pid}/ns/net`];
+    return {
+      pid: holder.pid,
+      address: `192.0.2.${last}`,
+      run: (command, args, options) => run('nsenter', [...enter, command, ...args], options),
+      start: (command, args, options) => {
+        const started = start('nsenter', [...enter, command, ...args], options);
+        processes.push(started);
+        return started;
+      },
+    };
+  };
+  const outside = await create(254);
+  await ip(outside, ['link add hub type bridge', `addr add ${outside.address}/24 dev hub`, 'link set hub up']);
+  const hosts = await Promise.all(Array.from({ length: count }, (_, i) => create(i + 1)));
+  for (const [i, host] of hosts.entries()) {
+    await ip(outside, [
+      `link add port${i} type veth peer name eth0 netns ${host.pid}`,
+      `link set port${i} master hub up`,
+    ]);
+    await ip(host, [`addr add ${host.address}/24 dev eth0`, 'link set eth0 up']);
+    const isUp = async (): Promise<true | undefined> =>
+      (await host.run('ip', ['link', 'show', 'eth0'])).stdout.includes('state UP') || undefined;
+    await eventually(`the link of ${host.address}`, isUp, { timeoutMs: 60_000 });
+  }
+  return { outside, hosts, close: async () => void (await Promise.all(processes.map((each) => each.stop('SIGKILL')))) };
+}
+
+async function ip(host: Host, commands: readonly string[]): Promise<void> {
+  const { code, stderr } = await host.run('ip', ['-batch', '-'], {
+    input: `${['link set lo up', ...commands].join('\n')}\n`,
+  });
+  if (code !== 0) throw new Error(`ip failed on ${host.address}: ${stderr}`);
+}
