@@ -18,11 +18,11 @@ import {
 const rangeAllocation = kind(
   'io.k8s.api.core.v1.RangeAllocation',
   { group: '', version: 'v1', kind: 'RangeAllocation' },
-  'Ports or addresses of a range that are taken.',
+  'Records the allocated ports or addresses of a range.',
   {
-    metadata: message(1, objectMeta, 'Metadata of the object.'),
-    range: text(2, 'The range.'),
-    data: bytes(3, 'A bit for each member of the range.'),
+    metadata: message(1, objectMeta, 'Standard object metadata.'),
+    range: text(2, 'Range that is allocated from.'),
+    data: bytes(3, 'Bitmap with one bit for each member of the range.'),
   },
 );
 type RangeAllocation = Infer<typeof rangeAllocation>;

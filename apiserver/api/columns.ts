@@ -24,7 +24,7 @@ interface AnyObject {
 
 export const nameColumn: ColumnOf<AnyObject> = column(
   'Name',
-  'Name of the object, unique in its namespace.',
+  'Name of the object, unique within its namespace, or within the cluster if it has none.',
   ({ metadata }) => metadata?.name ?? '',
   { format: 'name' },
 );
@@ -33,17 +33,15 @@ export const nameColumn: ColumnOf<AnyObject> = column(
 export const createdAtColumn: ColumnOf<AnyObject> = {
   ...column(
     'Created At',
-    'When the object was made.',
+    'Time at which the object was created.',
     ({ metadata }: AnyObject) => metadata?.creationTimestamp ?? null,
-    {
-      type: 'date',
-    },
+    { type: 'date' },
   ),
   isMoment: true,
 };
 
 export const ageColumn: ColumnOf<AnyObject> = column(
   'Age',
-  'How long ago the object was made.',
+  'Time elapsed since the object was created.',
   ({ metadata }, nowMs) => ageOf(metadata?.creationTimestamp, nowMs),
 );

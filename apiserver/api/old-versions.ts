@@ -51,25 +51,41 @@ function convertBudget(object: KubeObject, version: string): KubeObject {
   return object;
 }
 
-const endpoint = shape('io.k8s.api.discovery.v1beta1.Endpoint', 'One endpoint of a service.', {
-  addresses: list(1, 'string', 'Its addresses.', { required: true, listType: 'set' }),
-  conditions: message(2, endpointConditions, 'Whether it can be used.'),
-  hostname: text(3, 'Its host name.', { optional: true }),
-  targetRef: message(4, objectReference, 'The object behind it.', { optional: true }),
-  topology: map(5, 'string', 'Where it is, as labels of its node.'),
-  nodeName: text(6, 'The node that it is on.', { optional: true }),
-  hints: message(7, endpointHints, 'Which clients should use it.', { optional: true }),
+const endpoint = shape('io.k8s.api.discovery.v1beta1.Endpoint', 'A single backend of a Service, usually a Pod.', {
+  addresses: list(
+    1,
+    'string',
+    "Addresses of the endpoint, from 1 to 100, of the slice's `addressType`. Consumers usually use only the first.",
+    { required: true, listType: 'set' },
+  ),
+  conditions: message(2, endpointConditions, 'Whether the endpoint is ready, serving or terminating.'),
+  hostname: text(3, 'Hostname of the endpoint, used in DNS records. Must be a DNS label.', { optional: true }),
+  targetRef: message(4, objectReference, 'Object that provides the endpoint, usually a Pod.', { optional: true }),
+  topology: map(5, 'string', 'Topology of the endpoint, as labels such as `topology.kubernetes.io/zone`.'),
+  nodeName: text(6, 'Name of the node that hosts the endpoint.', { optional: true }),
+  hints: message(
+    7,
+    endpointHints,
+    'Hints for topology-aware routing that indicate which clients should use the endpoint.',
+    { optional: true },
+  ),
 });
 
 const endpointSlice = kind(
   'io.k8s.api.discovery.v1beta1.EndpointSlice',
   { group: 'discovery.k8s.io', version: 'v1beta1', kind: 'EndpointSlice' },
-  'A part of the endpoints of a service.',
+  'EndpointSlice lists a subset of the backends of a Service. A Service can have several slices.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    addressType: text(4, 'The kind of all addresses.', { required: true, enum: ['FQDN', 'IPv4', 'IPv6'] }),
-    endpoints: list(2, endpoint, 'The endpoints.', { written: true, listType: 'atomic' }),
-    ports: list(3, endpointPort, 'The ports of all of them.', { written: true, listType: 'atomic' }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    addressType: text(4, 'Type of all addresses in the slice: IPv4, IPv6 or the deprecated FQDN. Immutable.', {
+      required: true,
+      enum: ['FQDN', 'IPv4', 'IPv6'],
+    }),
+    endpoints: list(2, endpoint, 'Endpoints in the slice. At most 1000.', { written: true, listType: 'atomic' }),
+    ports: list(3, endpointPort, 'Ports that each endpoint in the slice exposes.', {
+      written: true,
+      listType: 'atomic',
+    }),
   },
 );
 

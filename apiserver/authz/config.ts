@@ -3,29 +3,29 @@ import { bool, type Infer, list, message, shape, text } from '../scheme/shapes.t
 
 /** The file of --authorization-config, AuthorizationConfiguration. Source: apiserver apis/apiserver/v1/types.go. */
 
-const connection = shape('apiserver.v1.WebhookConnectionInfo', 'Where the webhook is.', {
+const connection = shape('apiserver.v1.WebhookConnectionInfo', 'Connection settings for the webhook.', {
   type: text(1, 'KubeConfigFile', { required: true }),
-  kubeConfigFile: text(2, 'Its absolute path.', { optional: true }),
+  kubeConfigFile: text(2, 'Absolute path of the kubeconfig file.', { optional: true }),
 });
 const condition = shape('apiserver.v1.WebhookMatchCondition', 'Condition for calling the webhook.', {
-  expression: text(1, 'CEL on request, the spec of a SubjectAccessReview.', { required: true }),
+  expression: text(1, 'CEL expression over `request`, the spec of a SubjectAccessReview.', { required: true }),
 });
 const webhook = shape('apiserver.v1.WebhookConfiguration', 'Connection settings of a webhook.', {
-  authorizedTTL: text(1, 'How long a yes is good.', { default: '5m' }),
-  cacheAuthorizedRequests: bool(2, 'Keep them.', { optional: true, default: true }),
-  unauthorizedTTL: text(3, 'How long a no is good.', { default: '30s' }),
-  cacheUnauthorizedRequests: bool(4, 'Keep them.', { optional: true, default: true }),
-  timeout: text(5, 'Of one question; at most 30s.', { required: true }),
-  subjectAccessReviewVersion: text(6, 'v1 or v1beta1.', { required: true }),
+  authorizedTTL: text(1, 'Duration for which to cache an approval. Defaults to 5m.', { default: '5m' }),
+  cacheAuthorizedRequests: bool(2, 'Whether to cache approvals. Defaults to true.', { optional: true, default: true }),
+  unauthorizedTTL: text(3, 'Duration for which to cache a denial. Defaults to 30s.', { default: '30s' }),
+  cacheUnauthorizedRequests: bool(4, 'Whether to cache denials. Defaults to true.', { optional: true, default: true }),
+  timeout: text(5, 'Timeout of one call. At most 30s.', { required: true }),
+  subjectAccessReviewVersion: text(6, 'Version of SubjectAccessReview to send: v1 or v1beta1.', { required: true }),
   matchConditionSubjectAccessReviewVersion: text(7, 'v1', { required: true }),
-  failurePolicy: text(8, 'NoOpinion or Deny.', { required: true }),
-  connectionInfo: message(9, connection, 'Where it is.'),
+  failurePolicy: text(8, 'Decision when the call fails: NoOpinion or Deny.', { required: true }),
+  connectionInfo: message(9, connection, 'Connection settings for the webhook.'),
   matchConditions: list(10, condition, 'The webhook is called if all conditions match.'),
 });
 const authorizer = shape('apiserver.v1.AuthorizerConfiguration', 'One authorizer.', {
-  type: text(1, 'Webhook, RBAC, Node, AlwaysAllow or AlwaysDeny.', { required: true }),
-  name: text(2, 'For messages.', { required: true }),
-  webhook: message(3, webhook, 'Of the type Webhook.', { optional: true }),
+  type: text(1, 'Type of the authorizer: Webhook, RBAC, Node, AlwaysAllow or AlwaysDeny.', { required: true }),
+  name: text(2, 'Name of the authorizer, used in messages.', { required: true }),
+  webhook: message(3, webhook, 'Webhook settings. Required when `type` is Webhook.', { optional: true }),
 });
 const configuration = shape('apiserver.v1.AuthorizationConfiguration', 'The authorizers of an API server, in order.', {
   apiVersion: text(0, 'apiserver.config.k8s.io/v1'),

@@ -31,7 +31,7 @@ export function columnsOf(declared: readonly CustomResourceColumnDefinition[]): 
 const AGE: CustomResourceColumnDefinition = {
   name: 'Age',
   type: 'date',
-  description: 'Time since the object was created.',
+  description: 'Time elapsed since the object was created.',
   jsonPath: '.metadata.creationTimestamp',
 };
 

@@ -74,9 +74,12 @@ function withResourceFields(schema: JSONSchemaProps, dialect: 'v2' | 'v3'): JSON
       : { allOf: [{ $ref: `#/components/schemas/${OBJECT_META}` }] };
   const properties = {
     ...schema.properties,
-    apiVersion: { type: 'string', description: 'Group and version of the schema of this object.' },
-    kind: { type: 'string', description: 'Kind of this object, in CamelCase.' },
-    metadata: { ...metadata, description: 'Standard object metadata.' },
+    apiVersion: {
+      type: 'string',
+      description: "API group and version of the object's schema, such as `apps/v1`, or `v1` for the core group.",
+    },
+    kind: { type: 'string', description: 'Kind of the object, in CamelCase, such as Deployment. Immutable.' },
+    metadata: { ...metadata, description: 'Standard object metadata, such as the name, labels and annotations.' },
   };
   return { ...schema, properties };
 }

@@ -23,7 +23,7 @@ export const partialObjectMetadata: Schema = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.PartialObjectMetadata',
   { ...META, kind: 'PartialObjectMetadata' },
   'An object reduced to its metadata.',
-  { metadata: message(1, objectMeta, 'The metadata.') },
+  { metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.') },
 );
 
 /** The fields that all lists have in common; items are written as their own kind. */

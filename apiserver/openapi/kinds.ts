@@ -31,8 +31,11 @@ function customKind(definition: ResourceDefinition): Schema {
     name: schema.name ?? customName(definition),
     type: 'object',
     properties: {
-      apiVersion: { type: 'string', description: 'Versioned schema of this object.' },
-      kind: { type: 'string', description: 'Kind of the object, in CamelCase.' },
+      apiVersion: {
+        type: 'string',
+        description: "API group and version of the object's schema, such as `apps/v1`, or `v1` for the core group.",
+      },
+      kind: { type: 'string', description: 'Kind of the object, in CamelCase, such as Deployment. Immutable.' },
       metadata: placeOf(
         message(1, objectMeta, 'Standard object metadata, such as the name and labels.', { optional: true }),
       ),
@@ -53,7 +56,7 @@ function publishedList(definition: ResourceDefinition, kind: Schema): Schema {
     selectableFields: kind.selectableFields ?? [],
     properties: {
       ...generic.properties,
-      items: placeOf(list(2, kind, 'The objects.', { required: true })),
+      items: placeOf(list(2, kind, 'Objects in the list.', { required: true })),
     },
   };
 }

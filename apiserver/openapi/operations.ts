@@ -3,7 +3,7 @@ import type { Connect, Subresource } from '../registry/subresource.ts';
 import { deleteOptions, status } from '../scheme/meta-v1.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { publishedKinds } from './kinds.ts';
-import { PARAMETERS, type QueryParameter } from './parameters.ts';
+import { CONNECT_DESCRIPTIONS, PARAMETERS, type QueryParameter } from './parameters.ts';
 
 export type Method = 'get' | 'put' | 'post' | 'delete' | 'patch' | 'options' | 'head';
 export type Action =
@@ -111,7 +111,7 @@ function listOperation(site: Site, path: string): Operation {
     method: 'get',
     action: 'list',
     id: `list${gv}${scope}${definition.kind}`,
-    description: `list or watch objects of kind ${definition.kind}`,
+    description: `Lists or watches ${definition.kind} objects.`,
     parameters: PARAMETERS.list,
     answer: publishedKinds(definition).list,
     codes: [200],
@@ -131,7 +131,7 @@ function collectionOperations(site: Site, path: string): Operation[] {
       method: 'delete',
       action: 'deletecollection',
       id: `delete${gv}Collection${scope}${kind}`,
-      description: `delete collection of ${kind}`,
+      description: `Deletes all ${kind} objects that match the selectors.`,
       parameters: PARAMETERS.deletecollection,
       body: { schema: deleteOptions, required: false },
       answer: status,
@@ -148,7 +148,7 @@ function createOperation(site: Site, path: string, kind: string): Operation {
     method: 'post',
     action: 'post',
     id: `create${site.gv}${site.scope}${kind}`,
-    description: `create ${article(kind)} ${kind}`,
+    description: `Creates ${article(kind)} ${kind}.`,
     parameters: PARAMETERS.write,
     body: { schema, required: true },
     answer: schema,
@@ -161,7 +161,7 @@ const article = (kind: string): string => (/^[AEIOU]/.test(kind) ? 'an' : 'a');
 function itemOperations(site: Site, path: string): Operation[] {
   const { definition } = site;
   const operations: Operation[] = [];
-  const common = { schema: publishedKinds(definition).kind, suffix: '', what: `the specified ${definition.kind}` };
+  const common = { schema: publishedKinds(definition).kind, suffix: '', what: `the named ${definition.kind}` };
   if (definition.verbs.includes('get')) operations.push(getOperation(site, path, common));
   if (definition.verbs.includes('update')) operations.push(putOperation(site, path, common));
   if (definition.verbs.includes('delete')) {
@@ -170,7 +170,7 @@ function itemOperations(site: Site, path: string): Operation[] {
       method: 'delete',
       action: 'delete',
       id: `delete${site.gv}${site.scope}${definition.kind}`,
-      description: `delete ${article(definition.kind)} ${definition.kind}`,
+      description: `Deletes the named ${definition.kind}.`,
       parameters: PARAMETERS.delete,
       body: { schema: deleteOptions, required: false },
       answer: definition.strategy.returnsDeleted ? common.schema : status,
@@ -195,7 +195,7 @@ const getOperation = (site: Site, path: string, subject: Subject): Operation => 
   method: 'get',
   action: 'get',
   id: idOf('read', site, subject),
-  description: `read ${subject.what}`,
+  description: `Returns ${subject.what}.`,
   parameters: PARAMETERS.get,
   answer: subject.schema,
   codes: [200],
@@ -206,7 +206,7 @@ const putOperation = (site: Site, path: string, subject: Subject): Operation => 
   method: 'put',
   action: 'put',
   id: idOf('replace', site, subject),
-  description: `replace ${subject.what}`,
+  description: `Replaces ${subject.what}.`,
   parameters: PARAMETERS.write,
   body: { schema: subject.schema, required: true },
   answer: subject.schema,
@@ -218,7 +218,7 @@ const patchOperation = (site: Site, path: string, subject: Subject): Operation =
   method: 'patch',
   action: 'patch',
   id: idOf('patch', site, subject),
-  description: `partially update ${subject.what}`,
+  description: `Applies a patch to ${subject.what}.`,
   parameters: PARAMETERS.patch,
   body: { schema: PATCH, required: true },
   patchTypes: [
@@ -233,7 +233,7 @@ const patchOperation = (site: Site, path: string, subject: Subject): Operation =
 
 const PATCH: Schema = {
   name: 'io.k8s.apimachinery.pkg.apis.meta.v1.Patch',
-  description: 'A patch, in the form that Content-Type names.',
+  description: 'A patch, in the format that the Content-Type header specifies.',
   type: 'object',
 };
 
@@ -242,7 +242,7 @@ function subresourceOperations(site: Site, path: string, subresource: Subresourc
   const subject: Subject = {
     schema: subresource.kind?.schema ?? publishedKinds(definition).kind,
     suffix: capital(subresource.name),
-    what: `${subresource.name} of the specified ${definition.kind}`,
+    what: `the ${subresource.name} subresource of the named ${definition.kind}`,
   };
   // kube-apiserver labels all operations of a custom resource with its own kind.
   const { group, version, kind } = (definition.builtIn ? subresource.kind : undefined) ?? definition;
@@ -265,7 +265,11 @@ function connectOperations(
   about: { readonly connect: Connect; readonly subject: Subject; readonly kind: Operation['kind'] },
 ): readonly Operation[] {
   const { connect, subject, kind } = about;
-  const parameters = Object.entries(connect.parameters).map(([name, type]) => ({ name, type, description: '' }));
+  const parameters = Object.entries(connect.parameters).map(([name, type]) => ({
+    name,
+    type,
+    description: CONNECT_DESCRIPTIONS[name] ?? '',
+  }));
   const common = { answer: TEXT, kind, parameters };
   if (connect.type === 'read') {
     const produces = ['text/plain', 'application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf'];
@@ -277,7 +281,7 @@ function connectOperations(
     method,
     action: 'connect',
     id: `connect${site.gv}${capital(method)}${site.scope}${site.definition.kind}${subject.suffix}${suffix}`,
-    description: `connect ${method.toUpperCase()} requests to the ${subject.what}`,
+    description: `Connects ${method.toUpperCase()} requests to ${subject.what}.`,
     codes: [200],
     produces: ['*/*'],
   });
@@ -308,7 +312,7 @@ function subresourceOperation(
         method: 'post',
         action: 'post',
         id: idOf('create', site, subject),
-        description: `create ${subject.what}`,
+        description: `Submits an object to ${subject.what}.`,
         parameters: PARAMETERS.write,
         body: { schema: subject.schema, required: true },
         answer: subject.schema,

@@ -9,31 +9,78 @@ const text = (name: string, description: string): QueryParameter => ({ name, typ
 const flag = (name: string, description: string): QueryParameter => ({ name, type: 'boolean', description });
 const count = (name: string, description: string): QueryParameter => ({ name, type: 'integer', description });
 
-const dryRun = text('dryRun', 'All: everything but storing is done.');
+const dryRun = text('dryRun', 'If set to All, the request is fully processed but nothing is persisted.');
 const fieldManager = text(
   'fieldManager',
-  'Name of the manager that makes the change, at most 128 printable characters.',
+  'Name of the actor that makes the change, recorded in `managedFields`. At most 128 printable characters.',
 );
-const fieldValidation = text('fieldValidation', 'How to handle unknown and duplicate fields: Ignore, Warn or Strict.');
-const labelSelector = text('labelSelector', 'Only objects with these labels.');
-const fieldSelector = text('fieldSelector', 'Only objects with these fields.');
-const resourceVersion = text('resourceVersion', 'Which version will do; where a watch begins.');
-const resourceVersionMatch = text('resourceVersionMatch', 'How resourceVersion is meant: Exact or NotOlderThan.');
-const limit = count('limit', 'Maximum number of objects in one response.');
-const continueToken = text('continue', 'Token of the previous page.');
+const fieldValidation = text(
+  'fieldValidation',
+  'Handling of unknown and duplicate fields: Ignore drops them, Warn also returns warnings, and Strict ' +
+    'rejects the request. Defaults to Warn.',
+);
+const labelSelector = text(
+  'labelSelector',
+  'Restricts the result to objects whose labels match this selector. By default, all objects match.',
+);
+const fieldSelector = text(
+  'fieldSelector',
+  'Restricts the result to objects whose fields match this selector. By default, all objects match.',
+);
+const resourceVersion = text(
+  'resourceVersion',
+  'Resource version to read at, or after which a watch starts. ' +
+    'If unset, the most recent state is used; 0 accepts any version.',
+);
+const resourceVersionMatch = text(
+  'resourceVersionMatch',
+  'How `resourceVersion` applies to a list: Exact or NotOlderThan.',
+);
+const limit = count(
+  'limit',
+  'Maximum number of objects to return. If more exist, `metadata.continue` holds a token for the next page.',
+);
+const continueToken = text(
+  'continue',
+  'Token from `metadata.continue` of the previous page. An expired token results in 410 Gone.',
+);
 const timeoutSeconds = count('timeoutSeconds', 'Timeout for the call, in seconds.');
-const sendInitialEvents = flag('sendInitialEvents', 'Begin a watch with the present state and a bookmark.');
-const shardSelector = text('shardSelector', 'Needs an alpha feature, and is ignored.');
+const sendInitialEvents = flag(
+  'sendInitialEvents',
+  'Whether a watch begins with events for the existing objects, followed by a bookmark. ' +
+    'Requires `resourceVersionMatch` NotOlderThan.',
+);
+const shardSelector = text('shardSelector', 'Restricts the result to one shard. Alpha; ignored by this server.');
 const ignoreReadError = flag(
   'ignoreStoreReadErrorWithClusterBreakingPotential',
-  'Needs an alpha feature, and is ignored.',
+  'Allows deleting an object that cannot be read from storage. Alpha; ignored by this server.',
 );
 
 export const PRETTY: QueryParameter = text('pretty', 'If true, the response is indented.');
 
+/** Descriptions of the query parameters of the log, exec, attach, portforward and proxy subresources, by name. */
+export const CONNECT_DESCRIPTIONS: Readonly<Record<string, string>> = {
+  command: 'Command to run, with one parameter for each argument. It is not run in a shell.',
+  container: 'Name of the container. Optional if the Pod has only one.',
+  follow: 'Whether to keep streaming new log lines. Defaults to false.',
+  insecureSkipTLSVerifyBackend: "Whether to skip verification of the kubelet's certificate. Defaults to false.",
+  limitBytes: 'Maximum number of bytes of the log to return. The last line may be cut off.',
+  path: 'URL path to request from the proxy target.',
+  ports: 'Comma-separated list of the ports to forward. Required for WebSocket connections.',
+  previous: 'Whether to return the log of the previous instance of the container. Defaults to false.',
+  sinceSeconds: 'Maximum age of the log lines to return, in seconds.',
+  stderr: 'Whether to stream standard error.',
+  stdin: 'Whether to stream standard input. Defaults to false.',
+  stdout: 'Whether to stream standard output.',
+  stream: 'Output stream whose log to return: All, Stdout or Stderr. Requires an alpha feature.',
+  tailLines: 'Number of lines to return from the end of the log. If unset, the whole log is returned.',
+  timestamps: 'Whether to prefix each line with an RFC 3339 timestamp. Defaults to false.',
+  tty: 'Whether to use a terminal. Defaults to false.',
+};
+
 export const PARAMETERS = {
   list: [
-    flag('allowWatchBookmarks', 'Send bookmark events.'),
+    flag('allowWatchBookmarks', 'Whether a watch may send BOOKMARK events, which report the current resource version.'),
     continueToken,
     fieldSelector,
     labelSelector,
@@ -43,7 +90,7 @@ export const PARAMETERS = {
     sendInitialEvents,
     shardSelector,
     timeoutSeconds,
-    flag('watch', 'Stream changes instead of listing.'),
+    flag('watch', 'Whether to stream changes as watch events instead of returning a list.'),
   ],
   get: [],
   write: [dryRun, fieldManager, fieldValidation],
@@ -57,19 +104,30 @@ export const PARAMETERS = {
     dryRun,
     count('gracePeriodSeconds', 'Seconds before the object is deleted; 0 deletes it immediately.'),
     ignoreReadError,
-    flag('orphanDependents', 'Deprecated: use propagationPolicy.'),
-    text('propagationPolicy', 'How dependents are garbage collected: Orphan, Background or Foreground.'),
+    flag('orphanDependents', 'Whether to leave dependents in place. Deprecated: use `propagationPolicy`.'),
+    text(
+      'propagationPolicy',
+      'Handling of dependents: Orphan keeps them, Background deletes them after the owner, and Foreground ' +
+        'before it. The default depends on the resource.',
+    ),
   ],
   deletecollection: [
     continueToken,
     dryRun,
     fieldSelector,
-    count('gracePeriodSeconds', 'Seconds until the objects go; 0 is at once.'),
+    count(
+      'gracePeriodSeconds',
+      'Number of seconds allowed for graceful termination; 0 deletes immediately. The default depends on the object.',
+    ),
     ignoreReadError,
     labelSelector,
     limit,
-    flag('orphanDependents', 'Deprecated: use propagationPolicy.'),
-    text('propagationPolicy', 'How dependents are garbage collected: Orphan, Background or Foreground.'),
+    flag('orphanDependents', 'Whether to leave dependents in place. Deprecated: use `propagationPolicy`.'),
+    text(
+      'propagationPolicy',
+      'Handling of dependents: Orphan keeps them, Background deletes them after the owner, and Foreground ' +
+        'before it. The default depends on the resource.',
+    ),
     resourceVersion,
     resourceVersionMatch,
     sendInitialEvents,

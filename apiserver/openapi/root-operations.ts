@@ -15,20 +15,20 @@ export interface RootOperation {
 
 const produces = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf'];
 
-const versionInfo = shape('io.k8s.apimachinery.pkg.version.Info', 'The version of a server.', {
-  major: text(1, 'Major version of the Kubernetes API.', { required: true }),
-  minor: text(2, 'Minor version of the Kubernetes API.', { required: true }),
-  gitVersion: text(3, 'Full semantic version.', { required: true }),
-  gitCommit: text(4, 'Commit of the build.', { required: true }),
-  gitTreeState: text(5, 'Whether the sources were modified.', { required: true }),
-  buildDate: text(6, 'Time of the build.', { required: true }),
-  goVersion: text(7, 'Version of Go.', { required: true }),
-  compiler: text(8, 'Compiler or runtime.', { required: true }),
-  platform: text(9, 'Operating system and architecture.', { required: true }),
-  emulationMajor: text(10, 'Major version that is emulated.'),
-  emulationMinor: text(11, 'Minor version that is emulated.'),
-  minCompatibilityMajor: text(12, 'Major version of the oldest compatible release.'),
-  minCompatibilityMinor: text(13, 'Minor version of the oldest compatible release.'),
+const versionInfo = shape('io.k8s.apimachinery.pkg.version.Info', 'Version and build information of the API server.', {
+  major: text(1, 'Major version of the Kubernetes API that the server implements.', { required: true }),
+  minor: text(2, 'Minor version of the Kubernetes API that the server implements.', { required: true }),
+  gitVersion: text(3, 'Full semantic version of the server.', { required: true }),
+  gitCommit: text(4, 'Git commit that the server was built from.', { required: true }),
+  gitTreeState: text(5, 'State of the source tree at build time: clean or dirty.', { required: true }),
+  buildDate: text(6, 'Time at which the server was built.', { required: true }),
+  goVersion: text(7, 'Go version, reported for compatibility with Kubernetes clients.', { required: true }),
+  compiler: text(8, 'Compiler or runtime that the server uses.', { required: true }),
+  platform: text(9, 'Operating system and CPU architecture, such as `linux/amd64`.', { required: true }),
+  emulationMajor: text(10, 'Major version of the Kubernetes release that the server emulates.'),
+  emulationMinor: text(11, 'Minor version of the Kubernetes release that the server emulates.'),
+  minCompatibilityMajor: text(12, 'Major version of the oldest release that the server is compatible with.'),
+  minCompatibilityMinor: text(13, 'Minor version of the oldest release that the server is compatible with.'),
 });
 
 const FIXED: readonly RootOperation[] = [
@@ -36,7 +36,7 @@ const FIXED: readonly RootOperation[] = [
     path: '/api/',
     id: 'getCoreAPIVersions',
     tag: 'core',
-    description: 'get available API versions',
+    description: 'Lists the versions of the core API group.',
     answer: apiVersionsShape,
     produces,
   },
@@ -44,7 +44,7 @@ const FIXED: readonly RootOperation[] = [
     path: '/apis/',
     id: 'getAPIVersions',
     tag: 'apis',
-    description: 'get available API versions',
+    description: 'Lists the API groups and their versions.',
     answer: apiGroupListShape,
     produces,
   },
@@ -52,7 +52,7 @@ const FIXED: readonly RootOperation[] = [
     path: '/version/',
     id: 'getCodeVersion',
     tag: 'version',
-    description: 'get the version',
+    description: 'Returns the version of the API server.',
     answer: versionInfo,
     produces: ['application/json'],
   },
@@ -60,7 +60,7 @@ const FIXED: readonly RootOperation[] = [
     path: '/.well-known/openid-configuration/',
     id: 'getServiceAccountIssuerOpenIDConfiguration',
     tag: 'WellKnown',
-    description: 'get the OpenID configuration of the token issuer',
+    description: 'Returns the OpenID configuration of the ServiceAccount token issuer.',
     answer: { type: 'string' },
     produces: ['application/json'],
   },
@@ -68,7 +68,7 @@ const FIXED: readonly RootOperation[] = [
     path: '/openid/v1/jwks/',
     id: 'getServiceAccountIssuerOpenIDKeyset',
     tag: 'openid',
-    description: 'get the public keys of the token issuer',
+    description: 'Returns the public keys that verify ServiceAccount tokens.',
     answer: { type: 'string' },
     produces: ['application/jwk-set+json'],
   },
@@ -86,7 +86,7 @@ export function rootOperations(served: readonly GroupVersion[]): readonly RootOp
     groups.map((group) => {
       const name = goGroupVersion({ group, version: '' });
       const tag = name.slice(0, 1).toLowerCase() + name.slice(1);
-      const description = 'get information of a group';
+      const description = 'Returns the versions of the API group.';
       return { path: `/apis/${group}/`, id: `get${name}APIGroup`, tag, description, answer: apiGroupShape, produces };
     }),
   );
@@ -97,7 +97,7 @@ export const resourcesOperation = (served: GroupVersion): RootOperation => ({
   path: `${prefixOf(served)}/`,
   id: `get${goGroupVersion(served)}APIResources`,
   tag: tagOf(served),
-  description: 'get available resources',
+  description: 'Lists the resources of the group version.',
   answer: apiResourceListShape,
   produces,
 });

@@ -3,9 +3,9 @@ import { rawExtension, shape, text } from '../scheme/shapes.ts';
 import { type Operation, prefixOf } from './operations.ts';
 import { PARAMETERS } from './parameters.ts';
 
-const watchEvent = shape('io.k8s.apimachinery.pkg.apis.meta.v1.WatchEvent', 'One event of a watch.', {
-  type: text(1, 'ADDED, MODIFIED, DELETED, BOOKMARK or ERROR.', { required: true }),
-  object: rawExtension(2, 'The object after the event, its last state for DELETED, a Status for ERROR.', {
+const watchEvent = shape('io.k8s.apimachinery.pkg.apis.meta.v1.WatchEvent', 'A single event in a watch stream.', {
+  type: text(1, 'Type of the event: ADDED, MODIFIED, DELETED, BOOKMARK or ERROR.', { required: true }),
+  object: rawExtension(2, 'New state of the object, its last state for DELETED, or a Status for ERROR.', {
     required: true,
   }),
 });
@@ -30,7 +30,7 @@ export function watchOperations(definition: ResourceDefinition, others: readonly
         read.action === 'list'
           ? read.id.replace(/^list(.*?)(ForAllNamespaces)?$/, 'watch$1List$2')
           : read.id.replace(/^read/, 'watch'),
-      description: `watch objects of kind ${kind}; deprecated in favor of the watch parameter of a list`,
+      description: `Watches ${kind} objects. Deprecated: use the watch parameter of a list request.`,
       parameters: PARAMETERS.list,
       answer: WATCH_EVENT,
       stream: true,

@@ -4,37 +4,54 @@ import { bool, type Infer, int32, int64, kind, list, map, message, rawJson, shap
 /** Shapes that every group uses. Source: Kubernetes meta/v1. */
 export const fieldsV1: Schema = {
   name: 'io.k8s.apimachinery.pkg.apis.meta.v1.FieldsV1',
-  description: 'A set of fields as a tree: f:<name>, k:<keys of a list item>, v:<value>, i:<index>.',
+  description:
+    'A set of fields, encoded as a tree. Keys are `f:<field name>`, `k:<list item keys>`, `v:<list item ' +
+    'value>`, `i:<list index>`, or `.` for the node itself.',
   type: 'object',
 };
 
 export const fieldSelectorRequirement = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.FieldSelectorRequirement',
-  'One condition on a field.',
+  'A requirement on the value of a field.',
   {
-    key: text(1, 'The field.', { required: true }),
-    operator: text(2, 'How key and values relate: In, NotIn, Exists or DoesNotExist.', { required: true }),
-    values: list(3, 'string', 'What to compare with; empty with Exists and DoesNotExist.', { listType: 'atomic' }),
+    key: text(1, 'Path of the field that the requirement applies to.', { required: true }),
+    operator: text(2, 'Relation of the key to `values`: In, NotIn, Exists or DoesNotExist.', { required: true }),
+    values: list(
+      3,
+      'string',
+      'Values to compare with. Must be non-empty for In and NotIn, and empty for Exists and DoesNotExist.',
+      { listType: 'atomic' },
+    ),
   },
 );
 
 export const labelSelectorRequirement = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelectorRequirement',
-  'One condition on a label.',
+  'A requirement on the value of a label.',
   {
-    key: text(1, 'The label.', { required: true }),
-    operator: text(2, 'How key and values relate: In, NotIn, Exists or DoesNotExist.', { required: true }),
-    values: list(3, 'string', 'What to compare with; empty with Exists and DoesNotExist.', { listType: 'atomic' }),
+    key: text(1, 'Label key that the requirement applies to.', { required: true }),
+    operator: text(2, 'Relation of the key to `values`: In, NotIn, Exists or DoesNotExist.', { required: true }),
+    values: list(
+      3,
+      'string',
+      'Values to compare with. Must be non-empty for In and NotIn, and empty for Exists and DoesNotExist.',
+      { listType: 'atomic' },
+    ),
   },
 );
 export type LabelSelectorRequirement = Infer<typeof labelSelectorRequirement>;
 
 export const labelSelector = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelector',
-  'Chooses objects by their labels. All conditions must hold; an empty selector chooses everything.',
+  'Selects the objects whose labels meet all of its requirements. An empty selector matches all objects.',
   {
-    matchLabels: map(1, 'string', 'Labels that must have exactly these values.'),
-    matchExpressions: list(2, labelSelectorRequirement, 'Further conditions.', { listType: 'atomic' }),
+    matchLabels: map(1, 'string', 'Labels that an object must have, with exactly these values.'),
+    matchExpressions: list(
+      2,
+      labelSelectorRequirement,
+      'Label requirements that an object must all meet, in addition to `matchLabels`.',
+      { listType: 'atomic' },
+    ),
   },
   { mapType: 'atomic' },
 );
@@ -42,16 +59,20 @@ export type LabelSelector = Infer<typeof labelSelector>;
 
 export const ownerReference = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.OwnerReference',
-  'Says which object this one belongs to; it goes when all its owners are gone.',
+  'Reference to an owner of an object. The owner must be cluster-scoped or in the same namespace.',
   {
     apiVersion: text(5, 'API version of the owner.', { required: true }),
     kind: text(1, 'Kind of the owner.', { required: true }),
     name: text(3, 'Name of the owner.', { required: true }),
     uid: text(4, 'UID of the owner.', { required: true }),
-    controller: bool(6, 'True for the one owner that manages this object.', { optional: true }),
-    blockOwnerDeletion: bool(7, 'The owner, deleted in the foreground, waits for this object to go.', {
+    controller: bool(6, "Whether the owner is the object's managing controller. True for at most one owner.", {
       optional: true,
     }),
+    blockOwnerDeletion: bool(
+      7,
+      'Whether foreground deletion of the owner waits until this object is deleted. Defaults to false.',
+      { optional: true },
+    ),
   },
   { mapType: 'atomic' },
 );
@@ -59,131 +80,223 @@ export type OwnerReference = Infer<typeof ownerReference>;
 
 export const managedFieldsEntry = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry',
-  'Which fields one manager last set, and how.',
+  'Records the fields of an object that one manager owns.',
   {
-    manager: text(1, 'Name of the manager that set the fields.'),
-    operation: text(2, 'Apply or Update.'),
-    apiVersion: text(3, 'Version in which the fields were set.'),
-    time: time(4, 'When the set of fields last changed.', { optional: true }),
-    fieldsType: text(6, 'Format of fieldsV1; only FieldsV1.'),
-    fieldsV1: rawJson(7, fieldsV1, 'The fields.'),
-    subresource: text(8, 'Through which subresource; empty is the main one.'),
+    manager: text(1, 'Name of the manager that owns the fields.'),
+    operation: text(2, 'Type of operation that set the fields: Apply or Update.'),
+    apiVersion: text(3, 'API version that the field set refers to.'),
+    time: time(4, 'Time at which the manager last changed its fields.', { optional: true }),
+    fieldsType: text(6, 'Format of the field set. Always FieldsV1.'),
+    fieldsV1: rawJson(7, fieldsV1, 'Set of the fields that the manager owns.'),
+    subresource: text(8, 'Subresource through which the fields were set. Empty for the main resource.'),
   },
 );
 
 export const objectMeta = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta',
-  'What every stored object has: name, identity, version, labels, owners.',
+  'Metadata that all stored objects have, such as their name, labels and owners.',
   {
-    name: text(1, 'Name, unique in the namespace (or cluster) for a resource; cannot change.'),
-    generateName: text(2, 'Prefix for a name the server completes when name is empty.'),
-    namespace: text(3, 'Namespace the object lives in; cannot change.'),
-    selfLink: text(4, 'Unused.'),
-    uid: text(5, 'Identity in time and space, set by the server.'),
-    resourceVersion: text(6, 'Version of the stored object: to detect changes and to watch from. Set by the server.'),
-    generation: int64(7, 'Counts changes of the desired state. Set by the server.'),
-    creationTimestamp: time(8, 'When the object was made. Set by the server.', { omitZero: true }),
-    deletionTimestamp: time(9, 'When the object is to go; set by a graceful deletion.', { optional: true }),
-    deletionGracePeriodSeconds: int64(10, 'Seconds the object has to end; only with deletionTimestamp.', {
-      optional: true,
+    name: text(
+      1,
+      'Name of the object, unique for its resource within the namespace, or within the cluster if it has none. ' +
+        'Required unless `generateName` is set. Immutable.',
+    ),
+    generateName: text(
+      2,
+      'Prefix from which the server generates a unique name by adding a random suffix. Used only if `name` is empty.',
+    ),
+    namespace: text(3, 'Namespace of the object. Empty for cluster-scoped objects. Immutable.'),
+    selfLink: text(4, 'Deprecated and no longer set.'),
+    uid: text(
+      5,
+      'Unique identifier that distinguishes the object from earlier and later objects of the same name. ' +
+        'Read-only; set by the system.',
+    ),
+    resourceVersion: text(
+      6,
+      'Opaque version that changes at every write. Send it back unchanged to detect conflicting updates or to ' +
+        'start a watch. Read-only; set by the system.',
+    ),
+    generation: int64(
+      7,
+      'Sequence number that increases when the desired state changes. Read-only; set by the system.',
+    ),
+    creationTimestamp: time(8, 'Time at which the object was created. Read-only; set by the system.', {
+      omitZero: true,
     }),
-    labels: map(11, 'string', 'Keys and values to organise and select objects by.'),
-    annotations: map(12, 'string', 'Keys and values for tools; not selectable.'),
-    ownerReferences: list(13, ownerReference, 'Objects this one depends on.', {
-      listType: 'map',
-      listMapKeys: ['uid'],
-      merge: 'uid',
-    }),
-    finalizers: list(14, 'string', 'Names of the controllers that have work to do before the object is removed.', {
-      listType: 'set',
-      merge: true,
-    }),
-    managedFields: list(17, managedFieldsEntry, 'The managers of the fields.', { listType: 'atomic' }),
+    deletionTimestamp: time(
+      9,
+      'Time after which the object is removed, once it has no finalizers. ' +
+        'Read-only; set by the system when deletion is requested.',
+      { optional: true },
+    ),
+    deletionGracePeriodSeconds: int64(
+      10,
+      'Number of seconds allowed for graceful termination. Read-only; set together with `deletionTimestamp`.',
+      { optional: true },
+    ),
+    labels: map(11, 'string', 'Key-value pairs for organizing objects. Label selectors match on them.'),
+    annotations: map(
+      12,
+      'string',
+      'Key-value pairs in which tools store arbitrary metadata, up to 256 KiB in total. ' +
+        'Selectors cannot match on them.',
+    ),
+    ownerReferences: list(
+      13,
+      ownerReference,
+      'Owners of the object. The garbage collector deletes the object after all of its owners are deleted.',
+      { listType: 'map', listMapKeys: ['uid'], merge: 'uid' },
+    ),
+    finalizers: list(
+      14,
+      'string',
+      'Identifiers of cleanup tasks that must all be removed before the object is deleted. ' +
+        'None can be added after deletion is requested.',
+      { listType: 'set', merge: true },
+    ),
+    managedFields: list(
+      17,
+      managedFieldsEntry,
+      'Records which manager owns which fields, for server-side apply. Maintained by the system.',
+      { listType: 'atomic' },
+    ),
   },
 );
 export type ObjectMeta = Infer<typeof objectMeta>;
 
 export const condition = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.Condition',
-  'One observation about the state of an object.',
+  'Describes one aspect of the current state of an object.',
   {
-    type: text(1, 'What is observed.', { required: true }),
-    status: text(2, 'True, False or Unknown.', { required: true }),
-    observedGeneration: int64(3, 'The generation of the object that was looked at.'),
-    lastTransitionTime: time(4, 'When status last changed.', { required: true }),
-    reason: text(5, 'Machine-readable reason of the last change.', { required: true }),
-    message: text(6, 'The same for people.', { required: true }),
+    type: text(1, 'Type of the condition, in CamelCase and optionally with a domain prefix, such as Ready.', {
+      required: true,
+    }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    observedGeneration: int64(3, 'Value of `metadata.generation` for which the condition was computed.'),
+    lastTransitionTime: time(4, "Time at which the condition's status last changed.", { required: true }),
+    reason: text(5, 'Machine-readable reason for the last transition, in CamelCase. Must not be empty.', {
+      required: true,
+    }),
+    message: text(6, 'Human-readable details about the last transition.', { required: true }),
   },
 );
 export type Condition = Infer<typeof condition>;
 
 export const shardInfo = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.ShardInfo',
-  'Which part of a sharded list this is.',
+  'Identifies the shard that a list was restricted to.',
   {
-    selector: text(1, 'The selector of the shard.', { required: true }),
+    selector: text(1, 'Shard selector that was applied to the list.', { required: true }),
   },
 );
 
-export const listMeta = shape('io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta', 'What every list has.', {
-  selfLink: text(1, 'Unused.'),
-  resourceVersion: text(2, 'Version of the store the list was read at: watch from here.'),
-  continue: text(3, 'Token to get the next page with; empty on the last.'),
-  remainingItemCount: int64(4, 'How many objects follow this page, when known.', { optional: true }),
-  shardInfo: message(5, shardInfo, 'Set when the list is a shard.', { optional: true }),
-});
+export const listMeta = shape(
+  'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta',
+  'Metadata of a list or status response.',
+  {
+    selfLink: text(1, 'Deprecated and no longer set.'),
+    resourceVersion: text(
+      2,
+      'Opaque version at which the list was read. A watch from this version receives all later changes. ' +
+        'Read-only; set by the system.',
+    ),
+    continue: text(3, 'Token to pass as the `continue` parameter to get the next page. Empty on the last page.'),
+    remainingItemCount: int64(
+      4,
+      'Estimated number of objects after this page. Unset on the last page and when a selector is used.',
+      { optional: true },
+    ),
+    shardInfo: message(5, shardInfo, 'Shard that the list was restricted to. Unset for an unsharded list.', {
+      optional: true,
+    }),
+  },
+);
 
-export const statusCause = shape('io.k8s.apimachinery.pkg.apis.meta.v1.StatusCause', 'One more detail of a failure.', {
-  reason: text(1, 'Machine-readable cause.'),
-  message: text(2, 'The same for people.'),
-  field: text(3, 'The field the cause lies in, like spec.ports[0].name.'),
-});
+export const statusCause = shape(
+  'io.k8s.apimachinery.pkg.apis.meta.v1.StatusCause',
+  'One cause of a failed request, such as an invalid field.',
+  {
+    reason: text(1, 'Machine-readable type of the cause, such as FieldValueInvalid.'),
+    message: text(2, 'Human-readable description of the cause.'),
+    field: text(3, 'Path of the field that caused the error, such as `spec.ports[0].name`.'),
+  },
+);
 
-export const statusDetails = shape('io.k8s.apimachinery.pkg.apis.meta.v1.StatusDetails', 'What a Status is about.', {
-  name: text(1, 'Name of the resource.'),
-  group: text(2, 'Its API group.'),
-  kind: text(3, 'Its resource or kind.'),
-  uid: text(6, 'Its UID.'),
-  causes: list(4, statusCause, 'Details of the failure.', { listType: 'atomic' }),
-  retryAfterSeconds: int32(5, 'Seconds to wait before trying again.'),
-});
+export const statusDetails = shape(
+  'io.k8s.apimachinery.pkg.apis.meta.v1.StatusDetails',
+  'Additional details about the outcome of a request. The fields that are set depend on the reason.',
+  {
+    name: text(1, 'Name of the affected object.'),
+    group: text(2, 'API group of the affected object.'),
+    kind: text(3, 'Kind or resource name of the affected object.'),
+    uid: text(6, 'UID of the affected object.'),
+    causes: list(4, statusCause, 'Individual causes of the failure, such as validation errors.', {
+      listType: 'atomic',
+    }),
+    retryAfterSeconds: int32(5, 'Number of seconds that the client should wait before it retries.'),
+  },
+);
 
 export const status = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.Status',
   { group: '', version: 'v1', kind: 'Status' },
-  'Answer to a call that returns no other object.',
+  'Status is the response to a failed request, or to a successful one that returns no other object.',
   {
-    metadata: message(1, listMeta, 'List metadata.'),
-    status: text(2, 'Success or Failure.'),
-    message: text(3, 'What happened, for people.'),
-    reason: text(4, 'Why, machine-readable.'),
-    details: message(5, statusDetails, 'What it is about.', { optional: true }),
-    code: int32(6, 'HTTP status code.'),
+    metadata: message(1, listMeta, 'Standard list metadata.'),
+    status: text(2, 'Outcome of the request: Success or Failure.'),
+    message: text(3, 'Human-readable description of the outcome.'),
+    reason: text(4, 'Machine-readable reason for a failure, such as NotFound or Conflict.'),
+    details: message(
+      5,
+      statusDetails,
+      'Additional details about the outcome of a request. The fields that are set depend on the reason.',
+      { optional: true },
+    ),
+    code: int32(6, 'HTTP status code that corresponds to the outcome.'),
   },
 );
 
 export const preconditions = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.Preconditions',
-  'What must hold for an operation to be done.',
+  'Conditions that an object must meet for an operation to proceed.',
   {
-    uid: text(1, 'UID the object must have.', { optional: true }),
-    resourceVersion: text(2, 'Version the object must have.', { optional: true }),
+    uid: text(1, 'UID that the object must have.', { optional: true }),
+    resourceVersion: text(2, 'Resource version that the object must have.', { optional: true }),
   },
 );
 
 export const deleteOptions = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions',
   { group: '', version: 'v1', kind: 'DeleteOptions' },
-  'How an object is to be deleted.',
+  'DeleteOptions holds the options of a delete request.',
   {
-    gracePeriodSeconds: int64(1, 'Seconds until it goes; 0 is at once.', { optional: true }),
-    preconditions: message(2, preconditions, 'Refused with a conflict when these do not hold.', { optional: true }),
-    orphanDependents: bool(3, 'Deprecated: use propagationPolicy.', { optional: true }),
-    propagationPolicy: text(4, 'What becomes of dependents: Orphan, Background or Foreground.', { optional: true }),
-    dryRun: list(5, 'string', 'All: everything but storing.', { listType: 'atomic' }),
+    gracePeriodSeconds: int64(
+      1,
+      'Number of seconds allowed for graceful termination; 0 deletes immediately. The default depends on the object.',
+      { optional: true },
+    ),
+    preconditions: message(
+      2,
+      preconditions,
+      'Conditions that the object must meet to be deleted. If it does not, the request fails with 409 Conflict.',
+      { optional: true },
+    ),
+    orphanDependents: bool(3, 'Whether to leave dependents in place. Deprecated: use `propagationPolicy`.', {
+      optional: true,
+    }),
+    propagationPolicy: text(
+      4,
+      'Handling of dependents: Orphan keeps them, Background deletes them after the owner, and Foreground ' +
+        'before it. The default depends on the resource.',
+      { optional: true },
+    ),
+    dryRun: list(5, 'string', 'If set to All, the request is fully processed but nothing is persisted.', {
+      listType: 'atomic',
+    }),
     ignoreStoreReadErrorWithClusterBreakingPotential: bool(
       6,
-      'Delete even an object that cannot be read from the store.',
+      'Allows deleting an object that cannot be read from storage. Alpha; ignored by this server.',
       { optional: true },
     ),
   },
@@ -192,61 +305,111 @@ export const deleteOptions = kind(
 export const createOptions = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.CreateOptions',
   { group: '', version: 'v1', kind: 'CreateOptions' },
-  'How an object is to be created.',
+  'CreateOptions holds the options of a create request.',
   {
-    dryRun: list(1, 'string', 'All: everything but storing.'),
-    fieldManager: text(3, 'Name of the manager that makes the change.'),
-    fieldValidation: text(4, 'What becomes of unknown fields: Ignore, Warn or Strict.'),
+    dryRun: list(1, 'string', 'If set to All, the request is fully processed but nothing is persisted.'),
+    fieldManager: text(
+      3,
+      'Name of the actor that makes the change, recorded in `managedFields`. At most 128 printable characters.',
+    ),
+    fieldValidation: text(
+      4,
+      'Handling of unknown and duplicate fields: Ignore drops them, Warn also returns warnings, and Strict ' +
+        'rejects the request. Defaults to Warn.',
+    ),
   },
 );
 
 export const updateOptions = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.UpdateOptions',
   { group: '', version: 'v1', kind: 'UpdateOptions' },
-  'How an object is to be updated.',
+  'UpdateOptions holds the options of an update request.',
   {
-    dryRun: list(1, 'string', 'All: everything but storing.'),
-    fieldManager: text(2, 'Name of the manager that makes the change.'),
-    fieldValidation: text(3, 'What becomes of unknown fields: Ignore, Warn or Strict.'),
+    dryRun: list(1, 'string', 'If set to All, the request is fully processed but nothing is persisted.'),
+    fieldManager: text(
+      2,
+      'Name of the actor that makes the change, recorded in `managedFields`. At most 128 printable characters.',
+    ),
+    fieldValidation: text(
+      3,
+      'Handling of unknown and duplicate fields: Ignore drops them, Warn also returns warnings, and Strict ' +
+        'rejects the request. Defaults to Warn.',
+    ),
   },
 );
 
 export const patchOptions = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.PatchOptions',
   { group: '', version: 'v1', kind: 'PatchOptions' },
-  'How an object is to be patched.',
+  'PatchOptions holds the options of a patch request.',
   {
-    dryRun: list(1, 'string', 'All: everything but storing.'),
-    force: bool(2, 'Take fields over from other managers (apply only).', { optional: true }),
-    fieldManager: text(3, 'Name of the manager that makes the change; apply requires it.'),
-    fieldValidation: text(4, 'What becomes of unknown fields: Ignore, Warn or Strict.'),
+    dryRun: list(1, 'string', 'If set to All, the request is fully processed but nothing is persisted.'),
+    force: bool(
+      2,
+      'Whether to take ownership of fields that conflict with other managers. Allowed only for server-side apply.',
+      { optional: true },
+    ),
+    fieldManager: text(
+      3,
+      'Name of the actor that makes the change, recorded in `managedFields`. ' +
+        'Required for server-side apply; at most 128 printable characters.',
+    ),
+    fieldValidation: text(
+      4,
+      'Handling of unknown and duplicate fields: Ignore drops them, Warn also returns warnings, and Strict ' +
+        'rejects the request. Defaults to Warn.',
+    ),
   },
 );
 
 export const getOptions = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.GetOptions',
   { group: '', version: 'v1', kind: 'GetOptions' },
-  'How an object is to be read.',
+  'GetOptions holds the options of a get request.',
   {
-    resourceVersion: text(1, 'Which version will do.'),
+    resourceVersion: text(
+      1,
+      'Oldest acceptable resource version. If unset, the most recent state is returned; 0 accepts any version.',
+    ),
   },
 );
 
 export const listOptions = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.ListOptions',
   { group: '', version: 'v1', kind: 'ListOptions' },
-  'How objects are to be listed or watched.',
+  'ListOptions holds the options of a list or watch request.',
   {
-    labelSelector: text(1, 'Only objects with these labels.'),
-    fieldSelector: text(2, 'Only objects with these fields.'),
-    watch: bool(3, 'Stream changes instead of listing.'),
-    allowWatchBookmarks: bool(9, 'Send bookmark events.'),
-    resourceVersion: text(4, 'Which version will do; where a watch begins.'),
-    resourceVersionMatch: text(10, 'How resourceVersion is meant: Exact or NotOlderThan.'),
-    timeoutSeconds: int64(5, 'Ends the call after this many seconds.', { optional: true }),
-    limit: int64(7, 'Most objects in one answer.'),
-    continue: text(8, 'Token of the previous page.'),
-    sendInitialEvents: bool(11, 'Begin a watch with the present state and a bookmark.', { optional: true }),
-    shardSelector: text(15, 'Only objects of one shard.'),
+    labelSelector: text(
+      1,
+      'Restricts the result to objects whose labels match this selector. By default, all objects match.',
+    ),
+    fieldSelector: text(
+      2,
+      'Restricts the result to objects whose fields match this selector. By default, all objects match.',
+    ),
+    watch: bool(3, 'Whether to stream changes as watch events instead of returning a list.'),
+    allowWatchBookmarks: bool(
+      9,
+      'Whether a watch may send BOOKMARK events, which report the current resource version.',
+    ),
+    resourceVersion: text(
+      4,
+      'Resource version to read at, or after which a watch starts. ' +
+        'If unset, the most recent state is used; 0 accepts any version.',
+    ),
+    resourceVersionMatch: text(10, 'How `resourceVersion` applies to a list: Exact or NotOlderThan.'),
+    timeoutSeconds: int64(5, 'Maximum duration of the list or watch call, in seconds.', { optional: true }),
+    limit: int64(
+      7,
+      'Maximum number of objects to return. If more exist, `metadata.continue` holds a token for the next page.',
+    ),
+    continue: text(8, 'Token from `metadata.continue` of the previous page. An expired token results in 410 Gone.'),
+    sendInitialEvents: bool(
+      11,
+      'Whether a watch begins with events for the existing objects, followed by a bookmark. ' +
+        'Requires `resourceVersionMatch` NotOlderThan.',
+      { optional: true },
+    ),
+    shardSelector: text(15, 'Restricts the result to one shard. Alpha; ignored by this server.'),
   },
 );

@@ -158,8 +158,17 @@ export function kind<const F extends Fields>(
 
 /** apiVersion and kind lie outside of the protobuf message, in its envelope: they have no number. */
 const TYPE_META: Fields = {
-  apiVersion: { required: false, schema: { type: 'string', description: 'Versioned schema of this object.' } },
-  kind: { required: false, schema: { type: 'string', description: 'What this object is, in CamelCase.' } },
+  apiVersion: {
+    required: false,
+    schema: {
+      type: 'string',
+      description: "API group and version of the object's schema, such as `apps/v1`, or `v1` for the core group.",
+    },
+  },
+  kind: {
+    required: false,
+    schema: { type: 'string', description: 'Kind of the object, in CamelCase, such as Deployment. Immutable.' },
+  },
 };
 
 function objectSchema(name: string, description: string, fields: Fields, options: ShapeOptions): Schema {
@@ -205,30 +214,32 @@ const struct =
 /** The shape of a moment. */
 export const TIME: Schema = {
   name: 'io.k8s.apimachinery.pkg.apis.meta.v1.Time',
-  description: 'A moment as RFC 3339, in whole seconds.',
+  description: 'A timestamp in RFC 3339 format, with a precision of seconds.',
   type: 'string',
   format: 'date-time',
 };
 export const MICRO_TIME: Schema = {
   name: 'io.k8s.apimachinery.pkg.apis.meta.v1.MicroTime',
-  description: 'A moment as RFC 3339, in microseconds.',
+  description: 'A timestamp in RFC 3339 format, with a precision of microseconds.',
   type: 'string',
   format: 'date-time',
 };
 const INT_OR_STRING: Schema = {
   name: 'io.k8s.apimachinery.pkg.util.intstr.IntOrString',
-  description: 'A whole number or a text: a port by its number or name, a count or a percentage.',
+  description: 'Either a 32-bit integer or a string, such as a port number or name, or a count or percentage.',
   format: 'int-or-string',
   oneOf: [{ type: 'integer' }, { type: 'string' }],
 };
 export const QUANTITY: Schema = {
   name: 'io.k8s.apimachinery.pkg.api.resource.Quantity',
-  description: 'A decimal number with an optional suffix (m, k, M, G, Ki, Mi, Gi, e3 …): 500m, 2Gi.',
+  description:
+    'A number with an optional decimal suffix (m, k, M, G), binary suffix (Ki, Mi, Gi) or exponent (e3), such ' +
+    'as `500m` or `2Gi`.',
   oneOf: [{ type: 'string' }, { type: 'number' }],
 };
 const RAW_EXTENSION: Schema = {
   name: 'io.k8s.apimachinery.pkg.runtime.RawExtension',
-  description: 'An object of any kind, kept as it is.',
+  description: 'An embedded object of any kind, which is stored without being interpreted.',
   type: 'object',
 };
 
@@ -318,10 +329,14 @@ export function listKind(of: Schema, listMeta: Schema): Schema {
   return kind(
     name,
     { group: gvk?.group ?? '', version: gvk?.version ?? '', kind: `${gvk?.kind ?? ''}List` },
-    `A list of ${gvk?.kind}.`,
+    `A list of ${gvk?.kind} objects.`,
     {
-      metadata: message(1, listMeta, 'Where in the history this list was read, and how to go on.'),
-      items: list(2, of, 'The objects.', { required: true }),
+      metadata: message(
+        1,
+        listMeta,
+        'Standard list metadata, such as the resource version and the token for the next page.',
+      ),
+      items: list(2, of, 'Objects in the list.', { required: true }),
     },
   );
 }

@@ -21,12 +21,12 @@ const WINDOW = '10s';
 
 const common = {
   metadata: message(1, objectMeta, 'Name and labels of the measured object.'),
-  timestamp: time(2, 'When the measurement ended.'),
-  window: text(3, 'How long it took.'),
+  timestamp: time(2, 'Time at which the measurement window ended.'),
+  window: text(3, 'Length of the window over which usage was measured.'),
 };
 const containerMetrics = shape(`${PACKAGE}.ContainerMetrics`, 'Resource usage of a container.', {
-  name: text(1, 'Name of the container.', { required: true }),
-  usage: map(2, 'quantity', 'Amounts by the name of the resource.'),
+  name: text(1, "Name of the container, as in the Pod's spec.", { required: true }),
+  usage: map(2, 'quantity', 'Usage of each resource, such as cpu and memory.'),
 });
 const podMetrics = kind(`${PACKAGE}.PodMetrics`, { ...GROUP, kind: 'PodMetrics' }, 'Resource usage of a Pod.', {
   ...common,
@@ -34,7 +34,7 @@ const podMetrics = kind(`${PACKAGE}.PodMetrics`, { ...GROUP, kind: 'PodMetrics' 
 });
 const nodeMetrics = kind(`${PACKAGE}.NodeMetrics`, { ...GROUP, kind: 'NodeMetrics' }, 'Resource usage of a node.', {
   ...common,
-  usage: map(4, 'quantity', 'Amounts by the name of the resource.'),
+  usage: map(4, 'quantity', 'Usage of each resource, such as cpu and memory.'),
 });
 
 /** A measurement and its time. */
@@ -52,14 +52,22 @@ export function simulatedMetrics(measured: Measured): readonly ComputedKind[] {
       plural: 'nodes',
       singular: '',
       scope: 'Cluster',
-      columns: [nameColumn, ageColumn, column('Window', 'How long was measured.', ({ window }) => window ?? '')],
+      columns: [
+        nameColumn,
+        ageColumn,
+        column('Window', 'Length of the window over which usage was measured.', ({ window }) => window ?? ''),
+      ],
       definition: { ...facts, compute: () => metricsOfNodes(measured) },
     }),
     defineKind(podMetrics, {
       plural: 'pods',
       singular: '',
       scope: 'Namespaced',
-      columns: [nameColumn, ageColumn, column('Window', 'How long was measured.', ({ window }) => window ?? '')],
+      columns: [
+        nameColumn,
+        ageColumn,
+        column('Window', 'Length of the window over which usage was measured.', ({ window }) => window ?? ''),
+      ],
       definition: { ...facts, compute: () => metricsOfPods(measured) },
     }),
   ];

@@ -7,33 +7,33 @@ import { bool, type Infer, int32, int64, list, map, message, rawExtension, shape
  * plugin/pkg/admission/<plugin>/config.go.
  */
 
-const pluginConfiguration = shape('AdmissionPluginConfiguration', 'The configuration of one plugin.', {
-  name: text(1, 'The plugin.'),
+const pluginConfiguration = shape('AdmissionPluginConfiguration', 'Configuration of one admission plugin.', {
+  name: text(1, 'Name of the plugin.'),
   path: text(2, 'Path of the configuration file, relative to this file.'),
-  configuration: rawExtension(3, 'The same in place.', { optional: true }),
+  configuration: rawExtension(3, 'Inline configuration, as an alternative to `path`.', { optional: true }),
 });
 export const admissionConfiguration = shape('AdmissionConfiguration', 'Configuration of the admission plugins.', {
-  plugins: list(1, pluginConfiguration, 'One each.'),
+  plugins: list(1, pluginConfiguration, 'Configuration of each plugin.'),
 });
 
 const eventLimit = shape('Limit', 'Rate limits for events.', {
   type: text(1, 'Scope of a bucket: Server, Namespace, User or SourceAndObject.'),
-  qps: int32(2, 'Events a second.'),
-  burst: int32(3, 'Events at once.'),
-  cacheSize: int32(4, 'Buckets that are remembered.'),
+  qps: int32(2, 'Sustained number of events per second.'),
+  burst: int32(3, 'Maximum number of events in a burst.'),
+  cacheSize: int32(4, 'Maximum number of token buckets to keep.'),
 });
 export type EventLimit = Infer<typeof eventLimit>;
-export const eventRateLimits = shape('Configuration', 'Limits on events.', {
+export const eventRateLimits = shape('Configuration', 'Configuration of the EventRateLimit plugin.', {
   limits: list(1, eventLimit, 'All limits apply.'),
 });
 
 export const podTolerations = shape('Configuration', 'Tolerations of Pods in namespaces that set no default.', {
-  default: list(1, toleration, 'Every Pod gets them.'),
-  whitelist: list(2, toleration, 'No Pod may have others.'),
+  default: list(1, toleration, 'Tolerations to add to every Pod.'),
+  whitelist: list(2, toleration, 'Tolerations that Pods are allowed to have.'),
 });
 export type PodTolerations = Infer<typeof podTolerations>;
 
-export const podNodeSelectors = shape('PodNodeSelector', 'Node selectors by namespace.', {
+export const podNodeSelectors = shape('PodNodeSelector', 'Configuration of the PodNodeSelector plugin.', {
   podNodeSelectorPluginConfig: map(
     1,
     'string',
@@ -42,10 +42,10 @@ export const podNodeSelectors = shape('PodNodeSelector', 'Node selectors by name
 });
 
 const limitedResource = shape('LimitedResource', 'A resource that can be consumed only under a quota.', {
-  apiGroup: text(1, 'Its API group; empty: core.'),
-  resource: text(2, 'The resource whose objects use it, such as pods.'),
+  apiGroup: text(1, 'API group of the resource. Empty for the core group.'),
+  resource: text(2, 'Name of the API resource, such as pods.'),
   matchContains: list(3, 'string', 'Substrings of the names of consumed resources.'),
-  matchScopes: list(4, scopedResourceSelectorRequirement, 'Objects that need a quota with such a scope.'),
+  matchScopes: list(4, scopedResourceSelectorRequirement, 'Scopes whose objects require a quota.'),
 });
 export type LimitedResource = Infer<typeof limitedResource>;
 export const resourceQuotaConfiguration = shape('ResourceQuotaConfiguration', '', {
@@ -53,37 +53,37 @@ export const resourceQuotaConfiguration = shape('ResourceQuotaConfiguration', ''
 });
 
 export const webhookAdmissionConfiguration = shape('WebhookAdmissionConfiguration', '', {
-  kubeConfigFile: text(1, 'Kubeconfig whose users are the credentials for webhooks.'),
+  kubeConfigFile: text(1, 'Path of the kubeconfig file that holds the credentials for webhooks.'),
 });
 
-const imagePolicy = shape('ImagePolicy', 'The webhook that decides about images.', {
-  kubeConfigFile: text(1, 'Kubeconfig of the webhook.'),
-  allowTTL: int64(2, 'Seconds that a yes is remembered.'),
-  denyTTL: int64(3, 'Seconds that a no is remembered.'),
-  retryBackoff: int64(4, 'Milliseconds before the first retry.'),
-  defaultAllow: bool(5, 'The decision when the webhook does not answer.'),
+const imagePolicy = shape('ImagePolicy', 'Settings of the image policy webhook.', {
+  kubeConfigFile: text(1, 'Path of the kubeconfig file of the webhook.'),
+  allowTTL: int64(2, 'Number of seconds to cache an approval.'),
+  denyTTL: int64(3, 'Number of seconds to cache a denial.'),
+  retryBackoff: int64(4, 'Delay before the first retry, in milliseconds.'),
+  defaultAllow: bool(5, 'Whether to admit Pods when the webhook fails.'),
 });
 export type ImagePolicyFile = Infer<typeof imagePolicy>;
 export const imagePolicyFile = shape('ImagePolicyWebhook', '', {
-  imagePolicy: message(1, imagePolicy, 'Its settings.'),
+  imagePolicy: message(1, imagePolicy, 'Settings of the image policy webhook.'),
 });
 
 const podSecurityDefaults = shape('PodSecurityDefaults', 'Defaults for namespaces without labels.', {
-  enforce: text(1, 'Level that Pods must keep.'),
-  'enforce-version': text(2, 'Its version.'),
-  audit: text(3, 'Level that the audit log notes.'),
-  'audit-version': text(4, 'Its version.'),
-  warn: text(5, 'Level that clients are warned about.'),
-  'warn-version': text(6, 'Its version.'),
+  enforce: text(1, 'Level whose violations cause a Pod to be rejected.'),
+  'enforce-version': text(2, 'Policy version of the `enforce` level.'),
+  audit: text(3, 'Level whose violations are recorded in the audit log.'),
+  'audit-version': text(4, 'Policy version of the `audit` level.'),
+  warn: text(5, 'Level whose violations return a warning.'),
+  'warn-version': text(6, 'Policy version of the `warn` level.'),
 });
 export type PodSecurityDefaults = Infer<typeof podSecurityDefaults>;
-const podSecurityExemptions = shape('PodSecurityExemptions', 'Whose Pods are not judged.', {
+const podSecurityExemptions = shape('PodSecurityExemptions', 'Requests that are exempt from Pod Security checks.', {
   usernames: list(1, 'string', 'Exempt users.'),
-  namespaces: list(2, 'string', 'Where they are.'),
+  namespaces: list(2, 'string', 'Names of the exempt namespaces.'),
   runtimeClasses: list(3, 'string', 'Exempt runtime classes.'),
 });
 export const podSecurityConfiguration = shape('PodSecurityConfiguration', '', {
   defaults: message(1, podSecurityDefaults, 'Defaults for namespaces without labels.'),
-  exemptions: message(2, podSecurityExemptions, 'Whose Pods are not judged.'),
+  exemptions: message(2, podSecurityExemptions, 'Requests that are exempt from Pod Security checks.'),
 });
 export type PodSecurityConfiguration = Infer<typeof podSecurityConfiguration>;

@@ -20,7 +20,7 @@ const AUDIT_PREFIX = `imagepolicywebhook${MARK}`;
 
 const imageReviewStatus = shape('io.k8s.api.imagepolicy.v1alpha1.ImageReviewStatus', 'The decision about images.', {
   allowed: bool(1, 'Whether all images may run.'),
-  reason: text(2, 'Why they may not.'),
+  reason: text(2, 'Reason for a denial.'),
   auditAnnotations: map(3, 'string', 'Annotations for the audit log.'),
 });
 type Verdict = Infer<typeof imageReviewStatus>;

@@ -8,11 +8,25 @@ import { defaultMatchResources } from './rules.ts';
 
 export const mutatingAdmissionPolicyBindingSpec = shape(
   'io.k8s.api.admissionregistration.v1.MutatingAdmissionPolicyBindingSpec',
-  'Where a policy holds, and with what parameters.',
+  'Specifies the policy to bind, its parameters and the requests that it applies to.',
   {
-    policyName: text(1, 'Name of the policy.'),
-    paramRef: message(2, paramRef, 'Which object holds the parameters.', { optional: true }),
-    matchResources: message(3, matchResources, 'Narrows down which requests are looked at.', { optional: true }),
+    policyName: text(
+      1,
+      'Name of the MutatingAdmissionPolicy to bind. The binding has no effect while the policy does not exist.',
+    ),
+    paramRef: message(
+      2,
+      paramRef,
+      'Objects to pass to the policy as `params`. Ignored if the policy has no `paramKind`.',
+      { optional: true },
+    ),
+    matchResources: message(
+      3,
+      matchResources,
+      "Further restricts the requests that the policy's `matchConstraints` select. " +
+        'If unset, the binding applies to all of them.',
+      { optional: true },
+    ),
   },
 );
 export type MutatingAdmissionPolicyBindingSpec = Infer<typeof mutatingAdmissionPolicyBindingSpec>;
@@ -20,10 +34,11 @@ export type MutatingAdmissionPolicyBindingSpec = Infer<typeof mutatingAdmissionP
 export const mutatingAdmissionPolicyBinding = kind(
   'io.k8s.api.admissionregistration.v1.MutatingAdmissionPolicyBinding',
   { group: 'admissionregistration.k8s.io', version: 'v1', kind: 'MutatingAdmissionPolicyBinding' },
-  'Puts a MutatingAdmissionPolicy into force.',
+  'MutatingAdmissionPolicyBinding activates a MutatingAdmissionPolicy for a set of requests and ' +
+    'supplies its parameters.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, mutatingAdmissionPolicyBindingSpec, 'What is wanted.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, mutatingAdmissionPolicyBindingSpec, 'Desired state of the MutatingAdmissionPolicyBinding.'),
   },
 );
 export type MutatingAdmissionPolicyBinding = Infer<typeof mutatingAdmissionPolicyBinding>;
@@ -45,8 +60,8 @@ export const mutatingAdmissionPolicyBindings = defineKind(mutatingAdmissionPolic
   strategy: { allowUnconditionalUpdate: false },
   columns: [
     nameColumn,
-    column('PolicyName', 'The policy that is bound.', ({ spec }) => spec.policyName ?? ''),
-    column('ParamRef', 'The objects that hold the parameters.', ({ spec }) => paramRefText(spec.paramRef)),
+    column('PolicyName', 'Name of the bound policy.', ({ spec }) => spec.policyName ?? ''),
+    column('ParamRef', 'Reference to the parameter objects.', ({ spec }) => paramRefText(spec.paramRef)),
     ageColumn,
   ],
 });

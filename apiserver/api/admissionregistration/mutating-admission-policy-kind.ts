@@ -21,8 +21,12 @@ export const mutatingAdmissionPolicies = defineKind(mutatingAdmissionPolicy, {
   strategy: { allowUnconditionalUpdate: false },
   columns: [
     nameColumn,
-    column('Mutations', 'Number of mutations.', ({ spec }) => spec.mutations?.length ?? 0, { type: 'integer' }),
-    column('ParamKind', 'Kind of the parameters.', ({ spec }) => paramKindText(spec.paramKind)),
+    column('Mutations', 'Number of mutations in the policy.', ({ spec }) => spec.mutations?.length ?? 0, {
+      type: 'integer',
+    }),
+    column('ParamKind', "API version and kind of the policy's parameters.", ({ spec }) =>
+      paramKindText(spec.paramKind),
+    ),
     ageColumn,
   ],
 });

@@ -18,7 +18,9 @@ export const mutatingWebhookConfigurations = defineKind(mutatingWebhookConfigura
   strategy: { allowUnconditionalUpdate: false },
   columns: [
     nameColumn,
-    column('Webhooks', 'Number of webhooks.', ({ webhooks }) => webhooks?.length ?? 0, { type: 'integer' }),
+    column('Webhooks', 'Number of webhooks in the configuration.', ({ webhooks }) => webhooks?.length ?? 0, {
+      type: 'integer',
+    }),
     ageColumn,
   ],
 });

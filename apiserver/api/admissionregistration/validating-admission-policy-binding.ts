@@ -10,17 +10,33 @@ import { defaultMatchResources, oneOf } from './rules.ts';
 
 export const validatingAdmissionPolicyBindingSpec = shape(
   'io.k8s.api.admissionregistration.v1.ValidatingAdmissionPolicyBindingSpec',
-  'Where a policy holds, and with what parameters.',
+  'Specifies the policy to bind, its parameters and the requests that it applies to.',
   {
-    policyName: text(1, 'Name of the policy.', { required: true, omitted: true }),
-    paramRef: message(2, paramRef, 'Which object holds the parameters.', { optional: true }),
-    matchResources: message(3, matchResources, 'Narrows down which requests are looked at.', { optional: true }),
-    validationActions: list(4, 'string', 'What happens to requests that fail: Deny, Warn, Audit.', {
-      required: true,
-      omitted: true,
-      enum: ['Audit', 'Deny', 'Warn'],
-      listType: 'set',
-    }),
+    policyName: text(
+      1,
+      'Name of the ValidatingAdmissionPolicy to bind. The binding has no effect while the policy does not exist.',
+      { required: true, omitted: true },
+    ),
+    paramRef: message(
+      2,
+      paramRef,
+      'Objects to pass to the policy as `params`. Ignored if the policy has no `paramKind`.',
+      { optional: true },
+    ),
+    matchResources: message(
+      3,
+      matchResources,
+      "Further restricts the requests that the policy's `matchConstraints` select. " +
+        'If unset, the binding applies to all of them.',
+      { optional: true },
+    ),
+    validationActions: list(
+      4,
+      'string',
+      'Actions for a failed validation: Deny rejects the request, Warn returns a warning, Audit annotates the ' +
+        'audit event. Deny and Warn cannot be combined.',
+      { required: true, omitted: true, enum: ['Audit', 'Deny', 'Warn'], listType: 'set' },
+    ),
   },
 );
 export type ValidatingAdmissionPolicyBindingSpec = Infer<typeof validatingAdmissionPolicyBindingSpec>;
@@ -28,10 +44,13 @@ export type ValidatingAdmissionPolicyBindingSpec = Infer<typeof validatingAdmiss
 export const validatingAdmissionPolicyBinding = kind(
   'io.k8s.api.admissionregistration.v1.ValidatingAdmissionPolicyBinding',
   { group: 'admissionregistration.k8s.io', version: 'v1', kind: 'ValidatingAdmissionPolicyBinding' },
-  'Puts a ValidatingAdmissionPolicy into force.',
+  'ValidatingAdmissionPolicyBinding activates a ValidatingAdmissionPolicy for a set of requests and ' +
+    'supplies its parameters.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, validatingAdmissionPolicyBindingSpec, 'What is wanted.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, validatingAdmissionPolicyBindingSpec, 'Desired state of the ValidatingAdmissionPolicyBinding.', {
+      required: true,
+    }),
   },
 );
 export type ValidatingAdmissionPolicyBinding = Infer<typeof validatingAdmissionPolicyBinding>;
@@ -50,8 +69,8 @@ export const validatingAdmissionPolicyBindings = defineKind(validatingAdmissionP
   strategy: { allowUnconditionalUpdate: false },
   columns: [
     nameColumn,
-    column('PolicyName', 'The policy that is bound.', ({ spec }) => spec.policyName ?? ''),
-    column('ParamRef', 'The objects that hold the parameters.', ({ spec }) => paramRefText(spec.paramRef)),
+    column('PolicyName', 'Name of the bound policy.', ({ spec }) => spec.policyName ?? ''),
+    column('ParamRef', 'Reference to the parameter objects.', ({ spec }) => paramRefText(spec.paramRef)),
     ageColumn,
   ],
 });

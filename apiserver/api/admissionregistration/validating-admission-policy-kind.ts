@@ -34,8 +34,12 @@ export const validatingAdmissionPolicies = defineKind(validatingAdmissionPolicy,
   strategy: { allowUnconditionalUpdate: false },
   columns: [
     nameColumn,
-    column('Validations', 'Number of validations.', ({ spec }) => spec.validations?.length ?? 0, { type: 'integer' }),
-    column('ParamKind', 'Kind of the parameters.', ({ spec }) => paramKindText(spec.paramKind)),
+    column('Validations', 'Number of validations in the policy.', ({ spec }) => spec.validations?.length ?? 0, {
+      type: 'integer',
+    }),
+    column('ParamKind', "API version and kind of the policy's parameters.", ({ spec }) =>
+      paramKindText(spec.paramKind),
+    ),
     ageColumn,
   ],
 });

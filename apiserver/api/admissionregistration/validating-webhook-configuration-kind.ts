@@ -15,7 +15,9 @@ export const validatingWebhookConfigurations = defineKind(validatingWebhookConfi
   strategy: { allowUnconditionalUpdate: false },
   columns: [
     nameColumn,
-    column('Webhooks', 'Number of webhooks.', ({ webhooks }) => webhooks?.length ?? 0, { type: 'integer' }),
+    column('Webhooks', 'Number of webhooks in the configuration.', ({ webhooks }) => webhooks?.length ?? 0, {
+      type: 'integer',
+    }),
     ageColumn,
   ],
 });

@@ -5,33 +5,67 @@ import { webhookClientConfig } from './webhook-client-config.ts';
 
 export const validatingWebhook = shape(
   'io.k8s.api.admissionregistration.v1.ValidatingWebhook',
-  'A webhook that may refuse objects.',
+  'An admission webhook that can reject, but not modify, the requests that it matches.',
   {
-    name: text(1, 'Its name.', { required: true }),
-    clientConfig: message(2, webhookClientConfig, 'How to reach the webhook.', { required: true }),
-    rules: list(3, ruleWithOperations, 'The rules.', { listType: 'atomic' }),
-    failurePolicy: text(4, 'What happens when it fails: Fail or Ignore.', { optional: true, enum: ['Fail', 'Ignore'] }),
-    matchPolicy: text(9, 'Exact or Equivalent: whether requests in other versions match.', {
-      optional: true,
-      enum: ['Equivalent', 'Exact'],
-    }),
-    namespaceSelector: message(5, labelSelector, 'Chooses namespaces by their labels.', { optional: true }),
-    objectSelector: message(10, labelSelector, 'Chooses objects by their labels.', { optional: true }),
-    sideEffects: text(6, 'Whether a call changes anything else: None or NoneOnDryRun.', {
-      required: true,
-      optional: true,
-      enum: ['None', 'NoneOnDryRun', 'Some', 'Unknown'],
-    }),
-    timeoutSeconds: int32(7, 'Seconds after which it counts as failed.', { optional: true }),
-    admissionReviewVersions: list(8, 'string', 'Versions of AdmissionReview that are understood.', {
-      required: true,
-      listType: 'atomic',
-    }),
-    matchConditions: list(11, matchCondition, 'CEL conditions that must hold for the call to be made.', {
-      listType: 'map',
-      listMapKeys: ['name'],
-      merge: 'name',
-    }),
+    name: text(
+      1,
+      'Fully qualified name of the webhook, such as `policy.example.com`. Must be unique in the configuration.',
+      { required: true },
+    ),
+    clientConfig: message(2, webhookClientConfig, 'Connection settings for the webhook.', { required: true }),
+    rules: list(
+      3,
+      ruleWithOperations,
+      'Operations and resources for which the webhook is called. A request must match at least one rule.',
+      { listType: 'atomic' },
+    ),
+    failurePolicy: text(
+      4,
+      'Action when the call fails or times out: Fail rejects the request, Ignore lets it continue. Defaults to Fail.',
+      { optional: true, enum: ['Fail', 'Ignore'] },
+    ),
+    matchPolicy: text(
+      9,
+      'How rules match API versions: Exact matches only the listed ones, Equivalent also matches the same ' +
+        'resource in another group or version. Defaults to Equivalent.',
+      { optional: true, enum: ['Equivalent', 'Exact'] },
+    ),
+    namespaceSelector: message(
+      5,
+      labelSelector,
+      'Restricts matching to objects in namespaces that have these labels. ' +
+        'Defaults to the empty selector, which matches all namespaces.',
+      { optional: true },
+    ),
+    objectSelector: message(
+      10,
+      labelSelector,
+      'Restricts matching to requests whose old or new object has these labels. ' +
+        'Defaults to the empty selector, which matches all objects.',
+      { optional: true },
+    ),
+    sideEffects: text(
+      6,
+      'Whether a call has side effects: None, or NoneOnDryRun if the webhook suppresses them for dry-run requests.',
+      { required: true, optional: true, enum: ['None', 'NoneOnDryRun', 'Some', 'Unknown'] },
+    ),
+    timeoutSeconds: int32(
+      7,
+      'Timeout of a call in seconds, from 1 to 30, after which `failurePolicy` applies. Defaults to 10.',
+      { optional: true },
+    ),
+    admissionReviewVersions: list(
+      8,
+      'string',
+      'AdmissionReview versions that the webhook accepts, in order of preference. Must include v1 or v1beta1.',
+      { required: true, listType: 'atomic' },
+    ),
+    matchConditions: list(
+      11,
+      matchCondition,
+      'CEL conditions that further filter the matched requests; all must be true. At most 64.',
+      { listType: 'map', listMapKeys: ['name'], merge: 'name' },
+    ),
   },
 );
 export type ValidatingWebhook = Infer<typeof validatingWebhook>;
@@ -39,10 +73,10 @@ export type ValidatingWebhook = Infer<typeof validatingWebhook>;
 export const validatingWebhookConfiguration = kind(
   'io.k8s.api.admissionregistration.v1.ValidatingWebhookConfiguration',
   { group: 'admissionregistration.k8s.io', version: 'v1', kind: 'ValidatingWebhookConfiguration' },
-  'Webhooks that judge requests.',
+  'ValidatingWebhookConfiguration registers admission webhooks that can reject API requests but not modify them.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    webhooks: list(2, validatingWebhook, 'The webhooks, asked at the same time.', {
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    webhooks: list(2, validatingWebhook, 'Webhooks to call. Those that match a request are called in parallel.', {
       listType: 'map',
       listMapKeys: ['name'],
       merge: 'name',

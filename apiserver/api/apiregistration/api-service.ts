@@ -7,48 +7,69 @@ import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
 
 export const serviceReference = shape(
   'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.ServiceReference',
-  'The Service behind which the API server is.',
+  'Reference to the Service that fronts an extension API server.',
   {
-    namespace: text(1, 'Its namespace.'),
-    name: text(2, 'Its name.'),
-    port: int32(3, 'The port.', { optional: true }),
+    namespace: text(1, 'Namespace of the Service.'),
+    name: text(2, 'Name of the Service.'),
+    port: int32(3, 'Port of the Service, from 1 to 65535. Defaults to 443.', { optional: true }),
   },
 );
 export type ServiceReference = Infer<typeof serviceReference>;
 
 export const apiServiceSpec = shape(
   'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec',
-  'The version of an API group, and the server that serves it.',
+  'Specifies an API group version and the server that handles it.',
   {
-    service: message(1, serviceReference, 'The Service.', { optional: true }),
-    group: text(2, 'API group that is served.'),
-    version: text(3, 'Version of the group.'),
-    insecureSkipTLSVerify: bool(4, 'The certificate of the server is not looked at.'),
-    caBundle: bytes(5, 'CA certificates that verify the server, PEM.', { listType: 'atomic' }),
-    groupPriorityMinimum: int32(7, 'Place of the group among others; higher ones come first.', { required: true }),
-    versionPriority: int32(8, 'Place of the version in its group; higher ones come first.', { required: true }),
+    service: message(
+      1,
+      serviceReference,
+      'Service to which requests are proxied. If unset, this API server handles the group version itself.',
+      { optional: true },
+    ),
+    group: text(2, 'Name of the API group.'),
+    version: text(3, 'Name of the API version, such as v1.'),
+    insecureSkipTLSVerify: bool(
+      4,
+      "Whether to skip verification of the server's TLS certificate. Insecure; use `caBundle` instead.",
+    ),
+    caBundle: bytes(
+      5,
+      "PEM-encoded CA certificates that verify the server's certificate. " +
+        "If unset, the system's trusted roots are used.",
+      { listType: 'atomic' },
+    ),
+    groupPriorityMinimum: int32(
+      7,
+      'Minimum priority of the group in discovery, from 1 to 20000. Groups with a higher priority are listed first.',
+      { required: true },
+    ),
+    versionPriority: int32(
+      8,
+      'Priority of the version within its group, from 1 to 1000. Versions with a higher priority are listed first.',
+      { required: true },
+    ),
   },
 );
 export type APIServiceSpec = Infer<typeof apiServiceSpec>;
 
 export const apiServiceCondition = shape(
   'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceCondition',
-  'One observation about the service.',
+  'Describes one aspect of the current state of an APIService.',
   {
-    type: text(1, 'What is observed.', { required: true }),
-    status: text(2, 'True, False or Unknown.', { required: true }),
-    lastTransitionTime: time(3, 'When status last changed.'),
-    reason: text(4, 'Machine-readable reason.'),
-    message: text(5, 'The same for people.'),
+    type: text(1, 'Type of the condition, such as Available.', { required: true }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    lastTransitionTime: time(3, "Time at which the condition's status last changed."),
+    reason: text(4, 'Machine-readable reason for the last transition, in CamelCase.'),
+    message: text(5, 'Human-readable details about the last transition.'),
   },
 );
 export type APIServiceCondition = Infer<typeof apiServiceCondition>;
 
 export const apiServiceStatus = shape(
   'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceStatus',
-  'Whether the version is served.',
+  'Observed state of an APIService.',
   {
-    conditions: list(1, apiServiceCondition, 'Observations about the state, one of each type.', {
+    conditions: list(1, apiServiceCondition, 'Current conditions of the APIService, at most one of each type.', {
       listType: 'map',
       listMapKeys: ['type'],
       merge: 'type',
@@ -60,11 +81,11 @@ export type APIServiceStatus = Infer<typeof apiServiceStatus>;
 export const apiService = kind(
   'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIService',
   { group: 'apiregistration.k8s.io', version: 'v1', kind: 'APIService' },
-  'Which server answers an API group version.',
+  'APIService registers the server that handles an API group version. Its name must be `<version>.<group>`.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, apiServiceSpec, 'What is wanted.'),
-    status: message(3, apiServiceStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, apiServiceSpec, 'Desired state of the APIService.'),
+    status: message(3, apiServiceStatus, 'Last observed state of the APIService. Read-only; set by the system.'),
   },
 );
 export type APIService = Infer<typeof apiService>;
@@ -92,10 +113,12 @@ export const apiServices = defineKind(apiService, {
   definition: { storagePath: 'apiregistration.k8s.io/apiservices' },
   columns: [
     nameColumn,
-    column('Service', 'The Service that answers; Local is this server.', ({ spec: { service } }) =>
-      service === undefined ? 'Local' : `${service.namespace ?? ''}/${service.name ?? ''}`,
+    column(
+      'Service',
+      'Service that handles the group version, or Local for this API server.',
+      ({ spec: { service } }) => (service === undefined ? 'Local' : `${service.namespace ?? ''}/${service.name ?? ''}`),
     ),
-    column('Available', 'Whether requests are answered.', availability),
+    column('Available', 'Whether the group version is available.', availability),
     ageColumn,
   ],
 });

@@ -9,11 +9,14 @@ import { immutable, nonNegative } from '../meta/rules.ts';
 export const controllerRevision = kind(
   'io.k8s.api.apps.v1.ControllerRevision',
   { group: 'apps', version: 'v1', kind: 'ControllerRevision' },
-  'A former state of a DaemonSet or StatefulSet.',
+  "ControllerRevision is an immutable snapshot of a controller's state. " +
+    'DaemonSets and StatefulSets use it for updates and rollbacks.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    data: rawExtension(2, 'The state at that revision.'),
-    revision: int64(3, 'Its number; later ones are higher.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    data: rawExtension(2, 'Serialized state at this revision. Immutable.'),
+    revision: int64(3, 'Revision number; later revisions have higher numbers. Must not be negative.', {
+      required: true,
+    }),
   },
 );
 export type ControllerRevision = Infer<typeof controllerRevision>;
@@ -30,8 +33,8 @@ export const controllerRevisions = defineKind(controllerRevision, {
   validateUpdate: (next, old) => [...nonNegative(next.revision, 'revision'), ...immutable(next.data, old.data, 'data')],
   columns: [
     nameColumn,
-    column('Controller', 'Controller of the object.', ({ metadata }) => controllerName(metadata)),
-    column('Revision', 'Counts the states.', ({ revision }) => revision),
+    column('Controller', 'Object that controls the revision.', ({ metadata }) => controllerName(metadata)),
+    column('Revision', 'Revision number.', ({ revision }) => revision),
     ageColumn,
   ],
 });

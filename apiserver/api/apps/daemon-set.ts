@@ -16,56 +16,96 @@ import { notDecremented, validateStatusCounts } from './status-counts.ts';
 
 export const rollingUpdateDaemonSet = shape(
   'io.k8s.api.apps.v1.RollingUpdateDaemonSet',
-  'How many Pods are replaced at a time.',
+  'Limits on how fast a rolling update replaces the Pods of a DaemonSet.',
   {
-    maxUnavailable: intOrString(1, 'Nodes that may be without their Pod meanwhile.', { optional: true }),
-    maxSurge: intOrString(2, 'Nodes that may have two Pods meanwhile.', { optional: true }),
+    maxUnavailable: intOrString(
+      1,
+      'Maximum number of nodes without an available Pod during an update. A number or a percentage; default 1. ' +
+        'Must be 0 if `maxSurge` is not.',
+      { optional: true },
+    ),
+    maxSurge: intOrString(
+      2,
+      'Maximum number of nodes that run both an old and a new Pod during an update. ' +
+        'A number or a percentage; default 0.',
+      { optional: true },
+    ),
   },
 );
 export type RollingUpdateDaemonSet = Infer<typeof rollingUpdateDaemonSet>;
 
-export const daemonSetUpdateStrategy = shape('io.k8s.api.apps.v1.DaemonSetUpdateStrategy', 'How Pods are replaced.', {
-  type: text(1, 'Which of the known types it is.', { enum: ['OnDelete', 'RollingUpdate'] }),
-  rollingUpdate: message(2, rollingUpdateDaemonSet, 'How many at a time, with RollingUpdate.', { optional: true }),
-});
+export const daemonSetUpdateStrategy = shape(
+  'io.k8s.api.apps.v1.DaemonSetUpdateStrategy',
+  'Strategy for replacing Pods when the Pod template changes.',
+  {
+    type: text(
+      1,
+      'Update strategy: RollingUpdate replaces Pods automatically, OnDelete only after they are deleted. ' +
+        'Defaults to RollingUpdate.',
+      { enum: ['OnDelete', 'RollingUpdate'] },
+    ),
+    rollingUpdate: message(
+      2,
+      rollingUpdateDaemonSet,
+      'Parameters of the rolling update. Applies only when `type` is RollingUpdate.',
+      { optional: true },
+    ),
+  },
+);
 export type DaemonSetUpdateStrategy = Infer<typeof daemonSetUpdateStrategy>;
 
-export const daemonSetSpec = shape('io.k8s.api.apps.v1.DaemonSetSpec', 'What runs, and on which nodes.', {
-  selector: message(1, labelSelector, 'Chooses the objects that are meant, by their labels.', {
-    required: true,
-    optional: true,
-  }),
-  template: message(2, podTemplateSpec, 'What is created from it.', { required: true }),
-  updateStrategy: message(3, daemonSetUpdateStrategy, 'How Pods are replaced when the template changes.'),
-  minReadySeconds: int32(4, 'Seconds that a new Pod must be ready before it counts as available.'),
-  revisionHistoryLimit: int32(6, 'Former revisions that are kept to go back to.', { optional: true }),
+export const daemonSetSpec = shape('io.k8s.api.apps.v1.DaemonSetSpec', 'Desired state of a DaemonSet.', {
+  selector: message(
+    1,
+    labelSelector,
+    'Label selector for the Pods that the DaemonSet manages. Must match the labels of the Pod template. Immutable.',
+    { required: true, optional: true },
+  ),
+  template: message(
+    2,
+    podTemplateSpec,
+    'Template of the Pod to run on each eligible node. Its `restartPolicy` must be Always.',
+    { required: true },
+  ),
+  updateStrategy: message(3, daemonSetUpdateStrategy, 'Strategy for replacing Pods when the Pod template changes.'),
+  minReadySeconds: int32(
+    4,
+    'Number of seconds a new Pod must stay ready before it counts as available. Defaults to 0.',
+  ),
+  revisionHistoryLimit: int32(6, 'Number of old revisions to keep for rollbacks. Defaults to 10.', { optional: true }),
 });
 export type DaemonSetSpec = Infer<typeof daemonSetSpec>;
 
 export const daemonSetCondition = shape(
   'io.k8s.api.apps.v1.DaemonSetCondition',
-  'One observation about the DaemonSet.',
+  'Describes one aspect of the current state of a DaemonSet.',
   {
-    type: text(1, 'What is observed.', { required: true }),
-    status: text(2, 'True, False or Unknown.', { required: true }),
-    lastTransitionTime: time(3, 'When status last changed.'),
-    reason: text(4, 'Machine-readable reason.'),
-    message: text(5, 'The same for people.'),
+    type: text(1, 'Type of the condition.', { required: true }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    lastTransitionTime: time(3, "Time at which the condition's status last changed."),
+    reason: text(4, 'Machine-readable reason for the last transition, in CamelCase.'),
+    message: text(5, 'Human-readable details about the last transition.'),
   },
 );
 export type DaemonSetCondition = Infer<typeof daemonSetCondition>;
 
-export const daemonSetStatus = shape('io.k8s.api.apps.v1.DaemonSetStatus', 'How many nodes have their Pod.', {
-  currentNumberScheduled: int32(1, 'Nodes that have a Pod and should.', { required: true }),
-  numberMisscheduled: int32(2, 'Nodes that have a Pod and should not.', { required: true }),
-  desiredNumberScheduled: int32(3, 'Nodes that should have a Pod.', { required: true }),
-  numberReady: int32(4, 'Nodes whose Pod is ready.', { required: true }),
-  observedGeneration: int64(5, 'The generation of the object that was last looked at.'),
-  updatedNumberScheduled: int32(6, 'Nodes whose Pod has the newest template.'),
-  numberAvailable: int32(7, 'Nodes whose Pod is ready for minReadySeconds.'),
-  numberUnavailable: int32(8, 'Nodes that should have a Pod and have none that is available.'),
-  collisionCount: int32(9, 'Counts collisions of hashes, so that new names are found.', { optional: true }),
-  conditions: list(10, daemonSetCondition, 'Observations about the state, one of each type.', {
+export const daemonSetStatus = shape('io.k8s.api.apps.v1.DaemonSetStatus', 'Observed state of a DaemonSet.', {
+  currentNumberScheduled: int32(1, 'Number of eligible nodes that run a daemon Pod.', { required: true }),
+  numberMisscheduled: int32(2, 'Number of nodes that run a daemon Pod although they are not eligible.', {
+    required: true,
+  }),
+  desiredNumberScheduled: int32(3, 'Number of nodes that should run a daemon Pod.', { required: true }),
+  numberReady: int32(4, 'Number of eligible nodes whose daemon Pod is ready.', { required: true }),
+  observedGeneration: int64(5, 'Most recent `metadata.generation` that the controller has processed.'),
+  updatedNumberScheduled: int32(6, 'Number of nodes whose daemon Pod runs the current Pod template.'),
+  numberAvailable: int32(7, 'Number of eligible nodes whose daemon Pod has been ready for at least `minReadySeconds`.'),
+  numberUnavailable: int32(8, 'Number of eligible nodes that have no available daemon Pod.'),
+  collisionCount: int32(
+    9,
+    'Number of template hash collisions so far. The controller mixes it into the hash to get a unique name.',
+    { optional: true },
+  ),
+  conditions: list(10, daemonSetCondition, 'Current conditions of the DaemonSet, at most one of each type.', {
     listType: 'map',
     listMapKeys: ['type'],
     merge: 'type',
@@ -76,11 +116,11 @@ export type DaemonSetStatus = Infer<typeof daemonSetStatus>;
 export const daemonSet = kind(
   'io.k8s.api.apps.v1.DaemonSet',
   { group: 'apps', version: 'v1', kind: 'DaemonSet' },
-  'A Pod on every node, or on those that are chosen.',
+  'DaemonSet runs one Pod on every eligible node.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, daemonSetSpec, 'What is wanted.'),
-    status: message(3, daemonSetStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, daemonSetSpec, 'Desired state of the DaemonSet.'),
+    status: message(3, daemonSetStatus, 'Last observed state of the DaemonSet. Read-only; set by the system.'),
   },
 );
 export type DaemonSet = Infer<typeof daemonSet>;
@@ -141,35 +181,41 @@ export const daemonSets = defineKind(daemonSet, {
   warnings: (next, old) => changedTemplateWarnings(next.spec, old?.spec),
   columns: [
     nameColumn,
-    column('Desired', 'Nodes that should run a Pod.', ({ status }) => status.desiredNumberScheduled, {
+    column('Desired', 'Number of nodes that should run a daemon Pod.', ({ status }) => status.desiredNumberScheduled, {
       type: 'integer',
     }),
-    column('Current', 'Nodes that run one.', ({ status }) => status.currentNumberScheduled, { type: 'integer' }),
-    column('Ready', 'Nodes whose Pod is ready.', ({ status }) => status.numberReady, { type: 'integer' }),
+    column(
+      'Current',
+      'Number of eligible nodes that run a daemon Pod.',
+      ({ status }) => status.currentNumberScheduled,
+      { type: 'integer' },
+    ),
+    column('Ready', 'Number of eligible nodes whose daemon Pod is ready.', ({ status }) => status.numberReady, {
+      type: 'integer',
+    }),
     column(
       'Up-to-date',
-      'Nodes with a Pod of the newest template.',
+      'Number of nodes whose daemon Pod runs the current Pod template.',
       ({ status }) => status.updatedNumberScheduled ?? 0,
-      {
-        type: 'integer',
-      },
+      { type: 'integer' },
     ),
     column(
       'Available',
-      'Nodes whose Pod has been ready for long enough.',
+      'Number of eligible nodes whose daemon Pod has been ready for at least `minReadySeconds`.',
       ({ status }) => status.numberAvailable ?? 0,
-      {
-        type: 'integer',
-      },
+      { type: 'integer' },
     ),
-    column('Node Selector', 'Labels of the nodes that are meant.', ({ spec }) =>
+    column('Node Selector', 'Labels that a node must have to be eligible.', ({ spec }) =>
       labelsText(spec.template.spec.nodeSelector),
     ),
     ageColumn,
     ...containerColumns(({ spec }: DaemonSet) => spec.template.spec),
-    column('Selector', 'The Pods that belong to it.', ({ spec }) => selectorText(spec.selector) || '<none>', {
-      priority: 1,
-    }),
+    column(
+      'Selector',
+      'Label selector that identifies the managed Pods.',
+      ({ spec }) => selectorText(spec.selector) || '<none>',
+      { priority: 1 },
+    ),
   ],
 });
 

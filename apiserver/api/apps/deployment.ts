@@ -33,86 +33,124 @@ import { notDecremented, validateStatusCounts } from './status-counts.ts';
 
 export const rollingUpdateDeployment = shape(
   'io.k8s.api.apps.v1.RollingUpdateDeployment',
-  'How far the number of Pods may differ from what is wanted meanwhile.',
+  'Limits on how far the number of Pods may deviate from `replicas` during a rolling update.',
   {
-    maxUnavailable: intOrString(1, 'Pods that may be missing meanwhile, as a number or percentage.', {
-      optional: true,
-    }),
-    maxSurge: intOrString(2, 'Pods that there may be too many meanwhile.', { optional: true }),
+    maxUnavailable: intOrString(
+      1,
+      'Maximum number of unavailable Pods during an update. ' +
+        'A number or a percentage of `replicas`, rounded down; default 25%. Cannot be 0 if `maxSurge` is 0.',
+      { optional: true },
+    ),
+    maxSurge: intOrString(
+      2,
+      'Maximum number of Pods above `replicas` during an update. A number or a percentage, rounded up; default 25%.',
+      { optional: true },
+    ),
   },
 );
 export type RollingUpdateDeployment = Infer<typeof rollingUpdateDeployment>;
 
 export const deploymentStrategy = shape(
   'io.k8s.api.apps.v1.DeploymentStrategy',
-  'How old Pods are replaced by new ones.',
+  'Strategy for replacing Pods when the Pod template changes.',
   {
-    type: text(1, 'RollingUpdate or Recreate.', { enum: ['Recreate', 'RollingUpdate'] }),
-    rollingUpdate: message(2, rollingUpdateDeployment, 'Settings of RollingUpdate.', { optional: true }),
+    type: text(
+      1,
+      'Update strategy: RollingUpdate replaces Pods gradually, Recreate deletes all old Pods first. ' +
+        'Defaults to RollingUpdate.',
+      { enum: ['Recreate', 'RollingUpdate'] },
+    ),
+    rollingUpdate: message(
+      2,
+      rollingUpdateDeployment,
+      'Parameters of the rolling update. Applies only when `type` is RollingUpdate.',
+      { optional: true },
+    ),
   },
 );
 export type DeploymentStrategy = Infer<typeof deploymentStrategy>;
 
-export const deploymentSpec = shape(
-  'io.k8s.api.apps.v1.DeploymentSpec',
-  'The Pods that are wanted, and how they are replaced.',
-  {
-    replicas: int32(1, 'Number of wanted Pods; 1 by default.', { optional: true }),
-    selector: message(2, labelSelector, 'Pods that belong to it; cannot be changed.', {
-      required: true,
-      optional: true,
-    }),
-    template: message(3, podTemplateSpec, 'The Pods that it makes.', { required: true }),
-    strategy: message(4, deploymentStrategy, 'How Pods are replaced by new ones.', { retainKeys: true }),
-    minReadySeconds: int32(5, 'Seconds that a new Pod must be ready before it counts as available.'),
-    revisionHistoryLimit: int32(6, 'Former revisions that are kept to go back to.', { optional: true }),
-    paused: bool(7, 'Changes of the template wait.'),
-    progressDeadlineSeconds: int32(9, 'Seconds without progress after which a roll-out counts as failed.', {
-      optional: true,
-    }),
-  },
-);
+export const deploymentSpec = shape('io.k8s.api.apps.v1.DeploymentSpec', 'Desired state of a Deployment.', {
+  replicas: int32(1, 'Desired number of Pods. Defaults to 1.', { optional: true }),
+  selector: message(
+    2,
+    labelSelector,
+    'Label selector for the Pods that the Deployment manages. Must match the labels of the Pod template. Immutable.',
+    { required: true, optional: true },
+  ),
+  template: message(3, podTemplateSpec, 'Template of the Pods to create. Its `restartPolicy` must be Always.', {
+    required: true,
+  }),
+  strategy: message(4, deploymentStrategy, 'Strategy for replacing Pods when the Pod template changes.', {
+    retainKeys: true,
+  }),
+  minReadySeconds: int32(
+    5,
+    'Number of seconds a new Pod must stay ready before it counts as available. Defaults to 0.',
+  ),
+  revisionHistoryLimit: int32(6, 'Number of old ReplicaSets to keep for rollbacks. Defaults to 10.', {
+    optional: true,
+  }),
+  paused: bool(7, 'Whether rollouts are paused. While true, changes to the Pod template are not rolled out.'),
+  progressDeadlineSeconds: int32(
+    9,
+    'Number of seconds a rollout may go without progress before it is reported as failed. ' +
+      'Must exceed `minReadySeconds`; defaults to 600.',
+    { optional: true },
+  ),
+});
 export type DeploymentSpec = Infer<typeof deploymentSpec>;
 
 export const deploymentCondition = shape(
   'io.k8s.api.apps.v1.DeploymentCondition',
-  'One observation about the Deployment.',
+  'Describes one aspect of the current state of a Deployment.',
   {
-    type: text(1, 'What is observed.', { required: true }),
-    status: text(2, 'True, False or Unknown.', { required: true }),
-    lastUpdateTime: time(6, 'When the condition was last updated.'),
-    lastTransitionTime: time(7, 'When status last changed.'),
-    reason: text(4, 'Machine-readable reason.'),
-    message: text(5, 'The same for people.'),
+    type: text(1, 'Type of the condition: Available, Progressing or ReplicaFailure.', { required: true }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    lastUpdateTime: time(6, 'Time at which the condition was last updated.'),
+    lastTransitionTime: time(7, "Time at which the condition's status last changed."),
+    reason: text(4, 'Machine-readable reason for the last transition, in CamelCase.'),
+    message: text(5, 'Human-readable details about the last transition.'),
   },
 );
 export type DeploymentCondition = Infer<typeof deploymentCondition>;
 
-export const deploymentStatus = shape('io.k8s.api.apps.v1.DeploymentStatus', 'How far the Deployment is.', {
-  observedGeneration: int64(1, 'The generation of the object that was last looked at.'),
-  replicas: int32(2, 'Number of Pods.'),
-  updatedReplicas: int32(3, 'Pods of the newest template.'),
-  readyReplicas: int32(7, 'Pods that are ready.'),
-  availableReplicas: int32(4, 'Pods that have been ready for minReadySeconds.'),
-  unavailableReplicas: int32(5, 'Pods that are still missing for all to be available.'),
-  terminatingReplicas: int32(9, 'Pods that are being deleted and have not ended.', { optional: true }),
-  conditions: list(6, deploymentCondition, 'Observations about the state, one of each type.', {
+export const deploymentStatus = shape('io.k8s.api.apps.v1.DeploymentStatus', 'Observed state of a Deployment.', {
+  observedGeneration: int64(1, 'Most recent `metadata.generation` that the controller has processed.'),
+  replicas: int32(2, 'Number of Pods that the Deployment manages, excluding terminating Pods.'),
+  updatedReplicas: int32(3, 'Number of Pods that run the current Pod template.'),
+  readyReplicas: int32(7, 'Number of Pods whose Ready condition is true.'),
+  availableReplicas: int32(4, 'Number of Pods that have been ready for at least `minReadySeconds`.'),
+  unavailableReplicas: int32(
+    5,
+    'Number of additional Pods that must become available for the Deployment to reach full capacity.',
+  ),
+  terminatingReplicas: int32(
+    9,
+    'Number of Pods that are being deleted but have not yet reached the Succeeded or Failed phase.',
+    { optional: true },
+  ),
+  conditions: list(6, deploymentCondition, 'Current conditions of the Deployment, at most one of each type.', {
     listType: 'map',
     listMapKeys: ['type'],
     merge: 'type',
   }),
-  collisionCount: int32(8, 'Counts collisions of hashes, so that new names are found.', { optional: true }),
+  collisionCount: int32(
+    8,
+    'Number of template hash collisions so far. The controller mixes it into the hash to get a unique name.',
+    { optional: true },
+  ),
 });
 export type DeploymentStatus = Infer<typeof deploymentStatus>;
 
 export const deployment = kind(
   'io.k8s.api.apps.v1.Deployment',
   { group: 'apps', version: 'v1', kind: 'Deployment' },
-  'Keeps a number of Pods running, and replaces them step by step when their template changes.',
+  'Deployment keeps a set of identical Pods running and rolls out changes to their template through ReplicaSets.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, deploymentSpec, 'What is wanted.'),
-    status: message(3, deploymentStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, deploymentSpec, 'Desired state of the Deployment.'),
+    status: message(3, deploymentStatus, 'Last observed state of the Deployment. Read-only; set by the system.'),
   },
 );
 export type Deployment = Infer<typeof deployment>;
@@ -150,16 +188,27 @@ export const deployments = defineKind(deployment, {
   ],
   columns: [
     nameColumn,
-    column('Ready', 'Pods that are ready, of those that are wanted.', ({ spec, status }) => {
+    column('Ready', 'Number of ready Pods out of the desired number.', ({ spec, status }) => {
       return `${status.readyReplicas ?? 0}/${spec.replicas ?? 0}`;
     }),
-    column('Up-to-date', 'Pods of the newest template.', ({ status }) => status.updatedReplicas ?? 0),
-    column('Available', 'Pods that have been ready for long enough.', ({ status }) => status.availableReplicas ?? 0),
+    column(
+      'Up-to-date',
+      'Number of Pods that run the current Pod template.',
+      ({ status }) => status.updatedReplicas ?? 0,
+    ),
+    column(
+      'Available',
+      'Number of Pods that have been ready for at least `minReadySeconds`.',
+      ({ status }) => status.availableReplicas ?? 0,
+    ),
     ageColumn,
     ...containerColumns(({ spec }: Deployment) => spec.template.spec),
-    column('Selector', 'The Pods that belong to it.', ({ spec }) => selectorText(spec.selector) || '<none>', {
-      priority: 1,
-    }),
+    column(
+      'Selector',
+      'Label selector that identifies the managed Pods.',
+      ({ spec }) => selectorText(spec.selector) || '<none>',
+      { priority: 1 },
+    ),
   ],
 });
 

@@ -18,38 +18,47 @@ import {
 } from './replicated-template.ts';
 import { validateStatusCounts } from './status-counts.ts';
 
-export const replicaSetSpec = shape('io.k8s.api.apps.v1.ReplicaSetSpec', 'How many Pods of what template.', {
-  replicas: int32(1, 'Number of Pods.', { optional: true }),
-  minReadySeconds: int32(4, 'Seconds that a new Pod must be ready before it counts as available.'),
-  selector: message(2, labelSelector, 'Chooses the objects that are meant, by their labels.', {
-    required: true,
-    optional: true,
-  }),
-  template: message(3, podTemplateSpec, 'What is created from it.'),
+export const replicaSetSpec = shape('io.k8s.api.apps.v1.ReplicaSetSpec', 'Desired state of a ReplicaSet.', {
+  replicas: int32(1, 'Desired number of Pods. Defaults to 1.', { optional: true }),
+  minReadySeconds: int32(
+    4,
+    'Number of seconds a new Pod must stay ready before it counts as available. Defaults to 0.',
+  ),
+  selector: message(
+    2,
+    labelSelector,
+    'Label selector for the Pods that the ReplicaSet manages. Must match the labels of the Pod template. Immutable.',
+    { required: true, optional: true },
+  ),
+  template: message(3, podTemplateSpec, 'Template of the Pods to create. Its `restartPolicy` must be Always.'),
 });
 export type ReplicaSetSpec = Infer<typeof replicaSetSpec>;
 
 export const replicaSetCondition = shape(
   'io.k8s.api.apps.v1.ReplicaSetCondition',
-  'One observation about the ReplicaSet.',
+  'Describes one aspect of the current state of a ReplicaSet.',
   {
-    type: text(1, 'What is observed.', { required: true }),
-    status: text(2, 'True, False or Unknown.', { required: true }),
-    lastTransitionTime: time(3, 'When status last changed.'),
-    reason: text(4, 'Machine-readable reason.'),
-    message: text(5, 'The same for people.'),
+    type: text(1, 'Type of the condition, such as ReplicaFailure.', { required: true }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    lastTransitionTime: time(3, "Time at which the condition's status last changed."),
+    reason: text(4, 'Machine-readable reason for the last transition, in CamelCase.'),
+    message: text(5, 'Human-readable details about the last transition.'),
   },
 );
 export type ReplicaSetCondition = Infer<typeof replicaSetCondition>;
 
-export const replicaSetStatus = shape('io.k8s.api.apps.v1.ReplicaSetStatus', 'How many Pods there are.', {
-  replicas: int32(1, 'Number of Pods.', { required: true }),
-  fullyLabeledReplicas: int32(2, 'Pods that have all labels of the template.'),
-  readyReplicas: int32(4, 'Pods that are ready.'),
-  availableReplicas: int32(5, 'Pods that have been ready for minReadySeconds.'),
-  terminatingReplicas: int32(7, 'Pods that are being deleted and have not ended.', { optional: true }),
-  observedGeneration: int64(3, 'The generation of the object that was last looked at.'),
-  conditions: list(6, replicaSetCondition, 'Observations about the state, one of each type.', {
+export const replicaSetStatus = shape('io.k8s.api.apps.v1.ReplicaSetStatus', 'Observed state of a ReplicaSet.', {
+  replicas: int32(1, 'Number of Pods that the ReplicaSet manages, excluding terminating Pods.', { required: true }),
+  fullyLabeledReplicas: int32(2, 'Number of Pods that have all the labels of the Pod template.'),
+  readyReplicas: int32(4, 'Number of Pods whose Ready condition is true.'),
+  availableReplicas: int32(5, 'Number of Pods that have been ready for at least `minReadySeconds`.'),
+  terminatingReplicas: int32(
+    7,
+    'Number of Pods that are being deleted but have not yet reached the Succeeded or Failed phase.',
+    { optional: true },
+  ),
+  observedGeneration: int64(3, 'Most recent `metadata.generation` that the controller has processed.'),
+  conditions: list(6, replicaSetCondition, 'Current conditions of the ReplicaSet, at most one of each type.', {
     listType: 'map',
     listMapKeys: ['type'],
     merge: 'type',
@@ -60,11 +69,11 @@ export type ReplicaSetStatus = Infer<typeof replicaSetStatus>;
 export const replicaSet = kind(
   'io.k8s.api.apps.v1.ReplicaSet',
   { group: 'apps', version: 'v1', kind: 'ReplicaSet' },
-  'Keeps a number of equal Pods running.',
+  'ReplicaSet keeps a given number of identical Pods running. It is usually managed by a Deployment.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, replicaSetSpec, 'What is wanted.'),
-    status: message(3, replicaSetStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, replicaSetSpec, 'Desired state of the ReplicaSet.'),
+    status: message(3, replicaSetStatus, 'Last observed state of the ReplicaSet. Read-only; set by the system.'),
   },
 );
 export type ReplicaSet = Infer<typeof replicaSet>;
@@ -118,14 +127,19 @@ export const replicaSets = defineKind(replicaSet, {
   ],
   columns: [
     nameColumn,
-    column('Desired', 'Pods that are wanted.', ({ spec }) => spec.replicas ?? 0, { type: 'integer' }),
-    column('Current', 'Pods that there are.', ({ status }) => status.replicas, { type: 'integer' }),
-    column('Ready', 'Pods that are ready.', ({ status }) => status.readyReplicas ?? 0, { type: 'integer' }),
+    column('Desired', 'Desired number of Pods.', ({ spec }) => spec.replicas ?? 0, { type: 'integer' }),
+    column('Current', 'Current number of Pods.', ({ status }) => status.replicas, { type: 'integer' }),
+    column('Ready', 'Number of Pods whose Ready condition is true.', ({ status }) => status.readyReplicas ?? 0, {
+      type: 'integer',
+    }),
     ageColumn,
     ...containerColumns(({ spec }: ReplicaSet) => spec.template.spec),
-    column('Selector', 'The Pods that belong to it.', ({ spec }) => selectorText(spec.selector) || '<none>', {
-      priority: 1,
-    }),
+    column(
+      'Selector',
+      'Label selector that identifies the managed Pods.',
+      ({ spec }) => selectorText(spec.selector) || '<none>',
+      { priority: 1 },
+    ),
   ],
 });
 

@@ -22,113 +22,154 @@ import { notDecremented, validateStatusCounts } from './status-counts.ts';
 
 export const rollingUpdateStatefulSetStrategy = shape(
   'io.k8s.api.apps.v1.RollingUpdateStatefulSetStrategy',
-  'Which Pods are replaced, and how many at a time.',
+  "Parameters of a StatefulSet's rolling update.",
   {
-    partition: int32(1, 'Only Pods from this ordinal on are updated.', { optional: true }),
-    maxUnavailable: intOrString(2, 'Pods that may be missing meanwhile.', { optional: true }),
+    partition: int32(1, 'Lowest ordinal to update; Pods with a lower ordinal keep their revision. Defaults to 0.', {
+      optional: true,
+    }),
+    maxUnavailable: intOrString(
+      2,
+      'Maximum number or percentage of unavailable Pods during an update; 1 if unset. ' +
+        'Behind a feature gate; dropped unless already in use.',
+      { optional: true },
+    ),
   },
 );
 export type RollingUpdateStatefulSetStrategy = Infer<typeof rollingUpdateStatefulSetStrategy>;
 
 export const statefulSetUpdateStrategy = shape(
   'io.k8s.api.apps.v1.StatefulSetUpdateStrategy',
-  'How Pods are replaced.',
+  'Strategy for replacing Pods when the Pod template changes.',
   {
-    type: text(1, 'Which of the known types it is.', { enum: ['OnDelete', 'RollingUpdate'] }),
-    rollingUpdate: message(2, rollingUpdateStatefulSetStrategy, 'Which ones, with RollingUpdate.', { optional: true }),
+    type: text(
+      1,
+      'Update strategy: RollingUpdate replaces Pods automatically, OnDelete only after they are deleted. ' +
+        'Defaults to RollingUpdate.',
+      { enum: ['OnDelete', 'RollingUpdate'] },
+    ),
+    rollingUpdate: message(
+      2,
+      rollingUpdateStatefulSetStrategy,
+      'Parameters of the rolling update. Applies only when `type` is RollingUpdate.',
+      { optional: true },
+    ),
   },
 );
 export type StatefulSetUpdateStrategy = Infer<typeof statefulSetUpdateStrategy>;
 
 export const statefulSetPersistentVolumeClaimRetentionPolicy = shape(
   'io.k8s.api.apps.v1.StatefulSetPersistentVolumeClaimRetentionPolicy',
-  'What becomes of the claims of Pods that are not wanted any more.',
+  'Policy for deleting the PersistentVolumeClaims created from `volumeClaimTemplates`. ' +
+    'By default they are retained.',
   {
-    whenDeleted: text(1, 'When the StatefulSet is deleted: Retain or Delete.'),
-    whenScaled: text(2, 'When there are to be fewer Pods: Retain or Delete.'),
+    whenDeleted: text(1, 'Action on the claims when the StatefulSet is deleted: Retain or Delete. Defaults to Retain.'),
+    whenScaled: text(
+      2,
+      'Action on the claims of the Pods that a scale-down removes: Retain or Delete. Defaults to Retain.',
+    ),
   },
 );
 export type StatefulSetPersistentVolumeClaimRetentionPolicy = Infer<
   typeof statefulSetPersistentVolumeClaimRetentionPolicy
 >;
 
-export const statefulSetOrdinals = shape('io.k8s.api.apps.v1.StatefulSetOrdinals', 'How the Pods are numbered.', {
-  start: int32(1, 'Number of the first Pod; 0 by default.', { written: true }),
-});
-export type StatefulSetOrdinals = Infer<typeof statefulSetOrdinals>;
-
-export const statefulSetSpec = shape(
-  'io.k8s.api.apps.v1.StatefulSetSpec',
-  'The Pods that are wanted, with their names and claims.',
+export const statefulSetOrdinals = shape(
+  'io.k8s.api.apps.v1.StatefulSetOrdinals',
+  "Numbering of the StatefulSet's Pods.",
   {
-    replicas: int32(1, 'Number of Pods.', { optional: true }),
-    selector: message(2, labelSelector, 'Chooses the objects that are meant, by their labels.', {
-      required: true,
-      optional: true,
-    }),
-    template: message(3, podTemplateSpec, 'What is created from it.', { required: true }),
-    volumeClaimTemplates: list(4, persistentVolumeClaim, 'Claims that each Pod gets.', { listType: 'atomic' }),
-    serviceName: text(5, 'Headless Service that gives the Pods their names.', { written: true }),
-    podManagementPolicy: text(6, 'OrderedReady or Parallel.', { enum: ['OrderedReady', 'Parallel'] }),
-    updateStrategy: message(7, statefulSetUpdateStrategy, 'How Pods are replaced by new ones.'),
-    revisionHistoryLimit: int32(8, 'Former revisions that are kept to go back to.', { optional: true }),
-    minReadySeconds: int32(9, 'Seconds that a new Pod must be ready before it counts as available.'),
-    persistentVolumeClaimRetentionPolicy: message(
-      10,
-      statefulSetPersistentVolumeClaimRetentionPolicy,
-      'What becomes of the claims.',
-      {
-        optional: true,
-      },
-    ),
-    ordinals: message(11, statefulSetOrdinals, 'Which numbers the Pods have.', { optional: true }),
+    start: int32(1, 'Ordinal of the first Pod. Defaults to 0.', { written: true }),
   },
 );
+export type StatefulSetOrdinals = Infer<typeof statefulSetOrdinals>;
+
+export const statefulSetSpec = shape('io.k8s.api.apps.v1.StatefulSetSpec', 'Desired state of a StatefulSet.', {
+  replicas: int32(1, 'Desired number of Pods. Defaults to 1.', { optional: true }),
+  selector: message(
+    2,
+    labelSelector,
+    'Label selector for the Pods that the StatefulSet manages. Must match the labels of the Pod template. ' +
+      'Immutable.',
+    { required: true, optional: true },
+  ),
+  template: message(3, podTemplateSpec, 'Template of the Pods to create. Its `restartPolicy` must be Always.', {
+    required: true,
+  }),
+  volumeClaimTemplates: list(
+    4,
+    persistentVolumeClaim,
+    'Templates of the PersistentVolumeClaims to create for each Pod. Containers mount them by template name. ' +
+      'Immutable.',
+    { listType: 'atomic' },
+  ),
+  serviceName: text(5, "Name of the headless Service that provides the Pods' DNS names. Immutable.", { written: true }),
+  podManagementPolicy: text(
+    6,
+    'Order of scaling: OrderedReady creates and deletes Pods one at a time, Parallel all at once. ' +
+      'Defaults to OrderedReady. Immutable.',
+    { enum: ['OrderedReady', 'Parallel'] },
+  ),
+  updateStrategy: message(7, statefulSetUpdateStrategy, 'Strategy for replacing Pods when the Pod template changes.'),
+  revisionHistoryLimit: int32(8, 'Number of old revisions to keep for rollbacks. Defaults to 10.', { optional: true }),
+  minReadySeconds: int32(
+    9,
+    'Number of seconds a new Pod must stay ready before it counts as available. Defaults to 0.',
+  ),
+  persistentVolumeClaimRetentionPolicy: message(
+    10,
+    statefulSetPersistentVolumeClaimRetentionPolicy,
+    'Policy for deleting the PersistentVolumeClaims created from `volumeClaimTemplates`. ' +
+      'By default they are retained.',
+    { optional: true },
+  ),
+  ordinals: message(11, statefulSetOrdinals, "Numbering of the StatefulSet's Pods.", { optional: true }),
+});
 export type StatefulSetSpec = Infer<typeof statefulSetSpec>;
 
 export const statefulSetCondition = shape(
   'io.k8s.api.apps.v1.StatefulSetCondition',
-  'One observation about the StatefulSet.',
+  'Describes one aspect of the current state of a StatefulSet.',
   {
-    type: text(1, 'What is observed.', { required: true }),
-    status: text(2, 'True, False or Unknown.', { required: true }),
-    lastTransitionTime: time(3, 'When status last changed.'),
-    reason: text(4, 'Machine-readable reason.'),
-    message: text(5, 'The same for people.'),
+    type: text(1, 'Type of the condition.', { required: true }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    lastTransitionTime: time(3, "Time at which the condition's status last changed."),
+    reason: text(4, 'Machine-readable reason for the last transition, in CamelCase.'),
+    message: text(5, 'Human-readable details about the last transition.'),
   },
 );
 export type StatefulSetCondition = Infer<typeof statefulSetCondition>;
 
-export const statefulSetStatus = shape(
-  'io.k8s.api.apps.v1.StatefulSetStatus',
-  'How many Pods there are, and of which revision.',
-  {
-    observedGeneration: int64(1, 'The generation of the object that was last looked at.'),
-    replicas: int32(2, 'Number of Pods.', { required: true }),
-    readyReplicas: int32(3, 'Pods that are ready.'),
-    currentReplicas: int32(4, 'Pods of the current revision.'),
-    updatedReplicas: int32(5, 'Pods of the newest template.'),
-    currentRevision: text(6, 'Revision of the Pods that were not replaced yet.'),
-    updateRevision: text(7, 'Revision that Pods get now.'),
-    collisionCount: int32(9, 'Counts collisions of hashes, so that new names are found.', { optional: true }),
-    conditions: list(10, statefulSetCondition, 'Observations about the state, one of each type.', {
-      listType: 'map',
-      listMapKeys: ['type'],
-      merge: 'type',
-    }),
-    availableReplicas: int32(11, 'Pods that have been ready for minReadySeconds.', { written: true }),
-  },
-);
+export const statefulSetStatus = shape('io.k8s.api.apps.v1.StatefulSetStatus', 'Observed state of a StatefulSet.', {
+  observedGeneration: int64(1, 'Most recent `metadata.generation` that the controller has processed.'),
+  replicas: int32(2, 'Number of Pods that the StatefulSet has created.', { required: true }),
+  readyReplicas: int32(3, 'Number of Pods whose Ready condition is true.'),
+  currentReplicas: int32(4, 'Number of Pods at `currentRevision`.'),
+  updatedReplicas: int32(5, 'Number of Pods at `updateRevision`.'),
+  currentRevision: text(6, 'Name of the ControllerRevision of the Pods that have not been updated yet.'),
+  updateRevision: text(7, 'Name of the ControllerRevision that Pods are being updated to.'),
+  collisionCount: int32(
+    9,
+    'Number of template hash collisions so far. The controller mixes it into the hash to get a unique name.',
+    { optional: true },
+  ),
+  conditions: list(10, statefulSetCondition, 'Current conditions of the StatefulSet, at most one of each type.', {
+    listType: 'map',
+    listMapKeys: ['type'],
+    merge: 'type',
+  }),
+  availableReplicas: int32(11, 'Number of Pods that have been ready for at least `minReadySeconds`.', {
+    written: true,
+  }),
+});
 export type StatefulSetStatus = Infer<typeof statefulSetStatus>;
 
 export const statefulSet = kind(
   'io.k8s.api.apps.v1.StatefulSet',
   { group: 'apps', version: 'v1', kind: 'StatefulSet' },
-  'Runs Pods with a fixed name and storage of their own.',
+  'StatefulSet runs Pods that each keep a stable name, network identity and storage.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, statefulSetSpec, 'What is wanted.'),
-    status: message(3, statefulSetStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, statefulSetSpec, 'Desired state of the StatefulSet.'),
+    status: message(3, statefulSetStatus, 'Last observed state of the StatefulSet. Read-only; set by the system.'),
   },
 );
 export type StatefulSet = Infer<typeof statefulSet>;
@@ -191,7 +232,7 @@ export const statefulSets = defineKind(statefulSet, {
   ],
   columns: [
     nameColumn,
-    column('Ready', 'Pods that are ready, of those that are wanted.', ({ spec, status }) => {
+    column('Ready', 'Number of ready Pods out of the desired number.', ({ spec, status }) => {
       return `${status.readyReplicas ?? 0}/${spec.replicas ?? 0}`;
     }),
     ageColumn,

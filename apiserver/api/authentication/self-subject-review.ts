@@ -6,19 +6,19 @@ import { userInfo } from './user-info.ts';
 
 export const selfSubjectReviewStatus = shape(
   'io.k8s.api.authentication.v1.SelfSubjectReviewStatus',
-  'The user who sent the review.',
+  'Result of a SelfSubjectReview.',
   {
-    userInfo: message(1, userInfo, 'The user who sent the review.'),
+    userInfo: message(1, userInfo, 'Attributes of the user who sent the request.'),
   },
 );
 
 export const selfSubjectReview = kind(
   'io.k8s.api.authentication.v1.SelfSubjectReview',
   { group: 'authentication.k8s.io', version: 'v1', kind: 'SelfSubjectReview' },
-  'Asks which user the server takes the client for. Not stored.',
+  'SelfSubjectReview returns the identity that the API server authenticated the caller as. It is not stored.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    status: message(2, selfSubjectReviewStatus, 'The user, which the server fills in.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    status: message(2, selfSubjectReviewStatus, 'Result of the review. Read-only; set by the system.'),
   },
 );
 export type SelfSubjectReview = Infer<typeof selfSubjectReview>;

@@ -3,41 +3,56 @@ import { type Infer, int64, kind, list, message, shape, text, time } from '../..
 
 export const boundObjectReference = shape(
   'io.k8s.api.authentication.v1.BoundObjectReference',
-  'An object a token lives and dies with.',
+  'Reference to the object that a token is bound to.',
   {
-    kind: text(1, 'Pod, Secret or Node.'),
-    apiVersion: text(2, 'Its API version.'),
-    name: text(3, 'Its name.'),
-    uid: text(4, 'Its UID.'),
+    kind: text(1, 'Kind of the object: Pod, Secret or Node.'),
+    apiVersion: text(2, 'API version of the referenced object.'),
+    name: text(3, 'Name of the referenced object.'),
+    uid: text(4, 'UID of the referenced object.'),
   },
 );
 export type BoundObjectReference = Infer<typeof boundObjectReference>;
 
-export const tokenRequestSpec = shape('io.k8s.api.authentication.v1.TokenRequestSpec', 'Which token is wanted.', {
-  audiences: list(1, 'string', 'Audiences that may accept the token.', { listType: 'atomic' }),
-  expirationSeconds: int64(4, 'Seconds that the token should be valid; the server may answer with fewer.', {
-    optional: true,
-  }),
-  boundObjectRef: message(3, boundObjectReference, 'The token is good only while this object exists.', {
-    optional: true,
-    written: true,
-  }),
-});
+export const tokenRequestSpec = shape(
+  'io.k8s.api.authentication.v1.TokenRequestSpec',
+  'Parameters of the requested token.',
+  {
+    audiences: list(1, 'string', 'Intended audiences of the token. Defaults to the audiences of the API server.', {
+      listType: 'atomic',
+    }),
+    expirationSeconds: int64(
+      4,
+      'Requested lifetime of the token in seconds, at least 600; default 3600. ' +
+        'The server may issue a different lifetime, so check `status.expirationTimestamp`.',
+      { optional: true },
+    ),
+    boundObjectRef: message(
+      3,
+      boundObjectReference,
+      'Object to bind the token to. The token becomes invalid when that object is deleted.',
+      { optional: true, written: true },
+    ),
+  },
+);
 export type TokenRequestSpec = Infer<typeof tokenRequestSpec>;
 
-export const tokenRequestStatus = shape('io.k8s.api.authentication.v1.TokenRequestStatus', 'The token.', {
-  token: text(1, 'The token itself.', { default: '' }),
-  expirationTimestamp: time(2, 'When it runs out.'),
-});
+export const tokenRequestStatus = shape(
+  'io.k8s.api.authentication.v1.TokenRequestStatus',
+  'Result of a TokenRequest.',
+  {
+    token: text(1, 'Issued bearer token.', { default: '' }),
+    expirationTimestamp: time(2, 'Time at which the token expires.'),
+  },
+);
 
 export const tokenRequest = kind(
   'io.k8s.api.authentication.v1.TokenRequest',
   { group: 'authentication.k8s.io', version: 'v1', kind: 'TokenRequest' },
-  'Asks for a token of a service account. Not stored.',
+  'TokenRequest issues a token for a ServiceAccount. It is not stored.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, tokenRequestSpec, 'Which token is wanted.'),
-    status: message(3, tokenRequestStatus, 'The token, which the server fills in.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, tokenRequestSpec, 'Parameters of the requested token.'),
+    status: message(3, tokenRequestStatus, 'Issued token and its expiry. Read-only; set by the system.'),
   },
 );
 export type TokenRequest = Infer<typeof tokenRequest>;

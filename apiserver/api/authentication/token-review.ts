@@ -4,28 +4,38 @@ import { bool, type Infer, kind, list, message, shape, text } from '../../scheme
 import { defineReview, type ReviewHandler } from '../review.ts';
 import { userInfo } from './user-info.ts';
 
-export const tokenReviewSpec = shape('io.k8s.api.authentication.v1.TokenReviewSpec', 'The token to check.', {
-  token: text(1, 'The bearer token.', { required: true }),
-  audiences: list(2, 'string', 'Audiences of the client that sent the review; the token must be for one of them.', {
-    listType: 'atomic',
-  }),
-});
+export const tokenReviewSpec = shape(
+  'io.k8s.api.authentication.v1.TokenReviewSpec',
+  'Token to authenticate, and the audiences to check it against.',
+  {
+    token: text(1, 'Bearer token to authenticate.', { required: true }),
+    audiences: list(
+      2,
+      'string',
+      'Audiences that the caller accepts; the token must be valid for at least one. ' +
+        'Defaults to the audiences of the API server.',
+      { listType: 'atomic' },
+    ),
+  },
+);
 
-export const tokenReviewStatus = shape('io.k8s.api.authentication.v1.TokenReviewStatus', 'The result of a review.', {
-  authenticated: bool(1, 'The token is valid.'),
-  user: message(2, userInfo, 'The user of the token.'),
-  audiences: list(4, 'string', 'Which of the audiences asked for the token is for.', { listType: 'atomic' }),
-  error: text(3, 'Why it could not be checked.'),
+export const tokenReviewStatus = shape('io.k8s.api.authentication.v1.TokenReviewStatus', 'Result of a TokenReview.', {
+  authenticated: bool(1, 'Whether the token is valid and identifies a user.'),
+  user: message(2, userInfo, 'User that the token identifies.'),
+  audiences: list(4, 'string', 'Audiences from `spec.audiences` for which the token is valid.', { listType: 'atomic' }),
+  error: text(3, 'Error that prevented the token from being authenticated, if any.'),
 });
 
 export const tokenReview = kind(
   'io.k8s.api.authentication.v1.TokenReview',
   { group: 'authentication.k8s.io', version: 'v1', kind: 'TokenReview' },
-  'Asks whether a token is valid. Not stored.',
+  'TokenReview authenticates a bearer token and returns its user. It is not stored.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, tokenReviewSpec, 'The token to check.', { required: true }),
-    status: message(3, tokenReviewStatus, 'The result, which the server fills in.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, tokenReviewSpec, 'Token to authenticate, and the audiences to check it against.', {
+      required: true,
+    }),
+    status: message(3, tokenReviewStatus, 'Result of the review. Read-only; set by the system.'),
   },
 );
 export type TokenReview = Infer<typeof tokenReview>;

@@ -4,66 +4,78 @@ import { bool, type Infer, list, map, message, shape, text } from '../../scheme/
 
 export const labelSelectorAttributes = shape(
   'io.k8s.api.authorization.v1.LabelSelectorAttributes',
-  'A label selector that limits a request: raw or parsed.',
+  'Label selector of the request under review. Set either `rawSelector` or `requirements`.',
   {
-    rawSelector: text(1, 'As in a query.'),
-    requirements: list(2, labelSelectorRequirement, 'Parsed; all must hold.', { listType: 'atomic' }),
+    rawSelector: text(1, 'Selector in the string form used in a query parameter.'),
+    requirements: list(2, labelSelectorRequirement, 'Selector in parsed form. An object must meet all requirements.', {
+      listType: 'atomic',
+    }),
   },
 );
 
 export const fieldSelectorAttributes = shape(
   'io.k8s.api.authorization.v1.FieldSelectorAttributes',
-  'A field selector that limits a request: raw or parsed.',
+  'Field selector of the request under review. Set either `rawSelector` or `requirements`.',
   {
-    rawSelector: text(1, 'As in a query.'),
-    requirements: list(2, fieldSelectorRequirement, 'Parsed; all must hold.', { listType: 'atomic' }),
+    rawSelector: text(1, 'Selector in the string form used in a query parameter.'),
+    requirements: list(2, fieldSelectorRequirement, 'Selector in parsed form. An object must meet all requirements.', {
+      listType: 'atomic',
+    }),
   },
 );
 
-export const resourceAttributes = shape('io.k8s.api.authorization.v1.ResourceAttributes', 'A request on a resource.', {
-  namespace: text(1, 'Namespace; empty is all of them, or none for cluster-scoped resources.'),
-  verb: text(2, 'Verb; * is all.'),
-  group: text(3, 'API group; * is all.'),
-  version: text(4, 'API version; * is all.'),
-  resource: text(5, 'Resource; * is all.'),
-  subresource: text(6, 'Subresource; empty is none.'),
-  name: text(7, 'Name of the object; empty is all.'),
-  fieldSelector: message(8, fieldSelectorAttributes, 'Limits the objects by fields.', { optional: true }),
-  labelSelector: message(9, labelSelectorAttributes, 'Limits the objects by labels.', { optional: true }),
-});
+export const resourceAttributes = shape(
+  'io.k8s.api.authorization.v1.ResourceAttributes',
+  'Attributes of a request for an API resource.',
+  {
+    namespace: text(1, 'Namespace of the request. Empty means all namespaces, or a cluster-scoped resource.'),
+    verb: text(2, 'API verb, such as get, list, watch, create or delete. `*` means all verbs.'),
+    group: text(3, 'API group of the resource. Empty means the core group, and `*` all groups.'),
+    version: text(4, 'API version of the resource. `*` means all versions.'),
+    resource: text(5, 'Plural name of the resource, such as pods. `*` means all resources.'),
+    subresource: text(6, 'Subresource, such as status. Empty means the main resource.'),
+    name: text(7, 'Name of the object. Empty means all objects.'),
+    fieldSelector: message(8, fieldSelectorAttributes, 'Field selector that narrows the request.', { optional: true }),
+    labelSelector: message(9, labelSelectorAttributes, 'Label selector that narrows the request.', { optional: true }),
+  },
+);
 export type ResourceAttributes = Infer<typeof resourceAttributes>;
 
 export const nonResourceAttributes = shape(
   'io.k8s.api.authorization.v1.NonResourceAttributes',
-  'A request on a path that is no resource.',
+  'Attributes of a request for a path that is not an API resource, such as `/healthz`.',
   {
-    path: text(1, 'Path of the URL.'),
-    verb: text(2, 'HTTP method in lower case.'),
+    path: text(1, 'URL path of the request.'),
+    verb: text(2, 'HTTP method of the request, in lowercase.'),
   },
 );
 
 export const subjectAccessReviewSpec = shape(
   'io.k8s.api.authorization.v1.SubjectAccessReviewSpec',
-  'The request that is asked about: exactly one of the two attributes is set.',
+  'User and request to authorize. Exactly one of `resourceAttributes` and `nonResourceAttributes` must be set.',
   {
-    resourceAttributes: message(1, resourceAttributes, 'A request on a resource.', { optional: true }),
-    nonResourceAttributes: message(2, nonResourceAttributes, 'A request on another path.', { optional: true }),
-    user: text(3, 'Name of the user.'),
-    groups: list(4, 'string', 'Groups of the user.', { listType: 'atomic' }),
-    extra: map(5, 'string-list', 'More about the user.'),
-    uid: text(6, 'UID of the user.'),
+    resourceAttributes: message(1, resourceAttributes, 'Resource request to authorize.', { optional: true }),
+    nonResourceAttributes: message(2, nonResourceAttributes, 'Non-resource request to authorize.', { optional: true }),
+    user: text(3, 'Name of the user to check. At least one of `user` and `groups` must be set.'),
+    groups: list(4, 'string', 'Groups to check. They are not derived from `user`.', { listType: 'atomic' }),
+    extra: map(5, 'string-list', 'Additional attributes of the user, as an authenticator would provide them.'),
+    uid: text(6, 'UID of the user to check.'),
   },
 );
 export type SubjectAccessReviewSpec = Infer<typeof subjectAccessReviewSpec>;
 
 export const subjectAccessReviewStatus = shape(
   'io.k8s.api.authorization.v1.SubjectAccessReviewStatus',
-  'The decision.',
+  'Result of an access review.',
   {
-    allowed: bool(1, 'It is allowed.', { required: true }),
-    denied: bool(4, 'It is denied, whatever others say.'),
-    reason: text(2, 'Why.'),
-    evaluationError: text(3, 'What went wrong while deciding; the answer may hold all the same.'),
+    allowed: bool(1, 'Whether the request would be allowed.', { required: true }),
+    denied: bool(
+      4,
+      'Whether an authorizer explicitly denied the request. ' +
+        'If neither this nor `allowed` is true, no authorizer had an opinion.',
+    ),
+    reason: text(2, 'Human-readable explanation of the decision, if any.'),
+    evaluationError: text(3, 'Error that occurred during authorization. A decision may have been reached despite it.'),
   },
 );
 export type SubjectAccessReviewStatus = Infer<typeof subjectAccessReviewStatus>;

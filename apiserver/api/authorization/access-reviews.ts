@@ -12,11 +12,11 @@ import {
 export const subjectAccessReview = kind(
   'io.k8s.api.authorization.v1.SubjectAccessReview',
   { group: 'authorization.k8s.io', version: 'v1', kind: 'SubjectAccessReview' },
-  'Asks whether a user may do something. Not stored.',
+  'SubjectAccessReview checks whether a user or group may perform an action. It is not stored.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, subjectAccessReviewSpec, 'The request that is asked about.', { required: true }),
-    status: message(3, subjectAccessReviewStatus, 'The decision, which the server fills in.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, subjectAccessReviewSpec, 'User and request to authorize.', { required: true }),
+    status: message(3, subjectAccessReviewStatus, 'Result of the review. Read-only; set by the system.'),
   },
 );
 export type SubjectAccessReview = Infer<typeof subjectAccessReview>;
@@ -24,32 +24,39 @@ export type SubjectAccessReview = Infer<typeof subjectAccessReview>;
 export const localSubjectAccessReview = kind(
   'io.k8s.api.authorization.v1.LocalSubjectAccessReview',
   { group: 'authorization.k8s.io', version: 'v1', kind: 'LocalSubjectAccessReview' },
-  'Asks whether a user may do something in one namespace. Not stored.',
+  'LocalSubjectAccessReview checks whether a user or group may perform an action in one namespace. ' +
+    'It is not stored.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, subjectAccessReviewSpec, 'The request that is asked about.', { required: true }),
-    status: message(3, subjectAccessReviewStatus, 'The decision, which the server fills in.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(
+      2,
+      subjectAccessReviewSpec,
+      'User and request to authorize. The namespace of the request must equal `metadata.namespace`.',
+      { required: true },
+    ),
+    status: message(3, subjectAccessReviewStatus, 'Result of the review. Read-only; set by the system.'),
   },
 );
 export type LocalSubjectAccessReview = Infer<typeof localSubjectAccessReview>;
 
 export const selfSubjectAccessReviewSpec = shape(
   'io.k8s.api.authorization.v1.SelfSubjectAccessReviewSpec',
-  'What is asked: exactly one of the two attributes.',
+  'Request to authorize for the caller. Exactly one of `resourceAttributes` and ' +
+    '`nonResourceAttributes` must be set.',
   {
-    resourceAttributes: message(1, resourceAttributes, 'A request on a resource.', { optional: true }),
-    nonResourceAttributes: message(2, nonResourceAttributes, 'A request on another path.', { optional: true }),
+    resourceAttributes: message(1, resourceAttributes, 'Resource request to authorize.', { optional: true }),
+    nonResourceAttributes: message(2, nonResourceAttributes, 'Non-resource request to authorize.', { optional: true }),
   },
 );
 
 export const selfSubjectAccessReview = kind(
   'io.k8s.api.authorization.v1.SelfSubjectAccessReview',
   { group: 'authorization.k8s.io', version: 'v1', kind: 'SelfSubjectAccessReview' },
-  'Asks whether the user who sends it may do something. Not stored.',
+  'SelfSubjectAccessReview checks whether the caller may perform an action. It is not stored.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, selfSubjectAccessReviewSpec, 'The request that is asked about.', { required: true }),
-    status: message(3, subjectAccessReviewStatus, 'The decision, which the server fills in.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, selfSubjectAccessReviewSpec, 'Request to authorize for the caller.', { required: true }),
+    status: message(3, subjectAccessReviewStatus, 'Result of the review. Read-only; set by the system.'),
   },
 );
 export type SelfSubjectAccessReview = Infer<typeof selfSubjectAccessReview>;

@@ -3,11 +3,11 @@ import { type Infer, int32, int64, kind, message, shape, text, time } from '../.
 
 export const crossVersionObjectReference = shape(
   'io.k8s.api.autoscaling.v1.CrossVersionObjectReference',
-  'An object that can be scaled.',
+  "Reference to an object in the autoscaler's namespace.",
   {
-    kind: text(1, 'Its kind.', { required: true }),
-    name: text(2, 'Its name.', { required: true }),
-    apiVersion: text(3, 'API version.'),
+    kind: text(1, 'Kind of the referenced object.', { required: true }),
+    name: text(2, 'Name of the referenced object.', { required: true }),
+    apiVersion: text(3, 'API version of the referenced object.'),
   },
   { mapType: 'atomic' },
 );
@@ -15,27 +15,37 @@ export type CrossVersionObjectReference = Infer<typeof crossVersionObjectReferen
 
 export const horizontalPodAutoscalerSpec = shape(
   'io.k8s.api.autoscaling.v1.HorizontalPodAutoscalerSpec',
-  'What is scaled, and by how much CPU.',
+  'Desired state of a HorizontalPodAutoscaler.',
   {
-    scaleTargetRef: message(1, crossVersionObjectReference, 'What is scaled.', { required: true }),
-    minReplicas: int32(2, 'Least number of Pods.', { optional: true }),
-    maxReplicas: int32(3, 'Greatest number of Pods.', { required: true }),
-    targetCPUUtilizationPercentage: int32(4, 'CPU use to keep to, in percent of the requests.', { optional: true }),
+    scaleTargetRef: message(1, crossVersionObjectReference, 'Object to scale. It must have a `scale` subresource.', {
+      required: true,
+    }),
+    minReplicas: int32(2, 'Minimum number of replicas. Defaults to 1.', { optional: true }),
+    maxReplicas: int32(3, 'Maximum number of replicas. Must be at least `minReplicas`.', { required: true }),
+    targetCPUUtilizationPercentage: int32(
+      4,
+      'Target average CPU usage of the Pods, as a percentage of their CPU requests. If unset, 80% is used.',
+      { optional: true },
+    ),
   },
 );
 export type HorizontalPodAutoscalerSpec = Infer<typeof horizontalPodAutoscalerSpec>;
 
 export const horizontalPodAutoscalerStatus = shape(
   'io.k8s.api.autoscaling.v1.HorizontalPodAutoscalerStatus',
-  'What the autoscaler has seen and done.',
+  'Observed state of a HorizontalPodAutoscaler.',
   {
-    observedGeneration: int64(1, 'The generation of the object that was last looked at.', { optional: true }),
-    lastScaleTime: time(2, 'When it last changed the number of Pods.', { optional: true }),
-    currentReplicas: int32(3, 'Pods of the current revision.', { required: true }),
-    desiredReplicas: int32(4, 'Pods that it wants now.', { required: true }),
-    currentCPUUtilizationPercentage: int32(5, 'CPU that the Pods use, as part of what they requested.', {
+    observedGeneration: int64(1, 'Most recent `metadata.generation` that the controller has processed.', {
       optional: true,
     }),
+    lastScaleTime: time(2, 'Time at which the autoscaler last changed the number of replicas.', { optional: true }),
+    currentReplicas: int32(3, 'Number of replicas that the autoscaler last observed.', { required: true }),
+    desiredReplicas: int32(4, 'Number of replicas that the autoscaler last computed as necessary.', { required: true }),
+    currentCPUUtilizationPercentage: int32(
+      5,
+      'Current average CPU usage of the Pods, as a percentage of their CPU requests.',
+      { optional: true },
+    ),
   },
 );
 export type HorizontalPodAutoscalerStatus = Infer<typeof horizontalPodAutoscalerStatus>;
@@ -43,11 +53,15 @@ export type HorizontalPodAutoscalerStatus = Infer<typeof horizontalPodAutoscaler
 export const horizontalPodAutoscaler = kind(
   'io.k8s.api.autoscaling.v1.HorizontalPodAutoscaler',
   { group: 'autoscaling', version: 'v1', kind: 'HorizontalPodAutoscaler' },
-  'Changes the number of replicas with the load.',
+  'HorizontalPodAutoscaler adjusts the replica count of a workload based on its CPU usage.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, horizontalPodAutoscalerSpec, 'What is wanted.', { required: true }),
-    status: message(3, horizontalPodAutoscalerStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, horizontalPodAutoscalerSpec, 'Desired state of the HorizontalPodAutoscaler.', { required: true }),
+    status: message(
+      3,
+      horizontalPodAutoscalerStatus,
+      'Last observed state of the HorizontalPodAutoscaler. Read-only; set by the system.',
+    ),
   },
 );
 export type HorizontalPodAutoscaler = Infer<typeof horizontalPodAutoscaler>;

@@ -18,11 +18,15 @@ import { type ApiVersionRule, apiVersionProblem, validateMetric, validateReferen
 
 export const autoscalerColumns: readonly ColumnOf<HorizontalPodAutoscaler>[] = [
   nameColumn,
-  column('Reference', 'What is scaled.', ({ spec }) => `${spec.scaleTargetRef.kind}/${spec.scaleTargetRef.name}`),
-  column('Targets', 'The metrics that are followed: as they are, and as they should be.', metricsText),
-  column('MinPods', 'The least number of Pods.', ({ spec }) => String(spec.minReplicas ?? '<unset>')),
-  column('MaxPods', 'The greatest number of Pods.', ({ spec }) => spec.maxReplicas),
-  column('Replicas', 'Pods that there are.', ({ status }) => status.currentReplicas ?? 0),
+  column(
+    'Reference',
+    'Kind and name of the scaled object.',
+    ({ spec }) => `${spec.scaleTargetRef.kind}/${spec.scaleTargetRef.name}`,
+  ),
+  column('Targets', 'Current and target value of each metric.', metricsText),
+  column('MinPods', 'Minimum number of replicas.', ({ spec }) => String(spec.minReplicas ?? '<unset>')),
+  column('MaxPods', 'Maximum number of replicas.', ({ spec }) => spec.maxReplicas),
+  column('Replicas', 'Current number of Pods.', ({ status }) => status.currentReplicas ?? 0),
   ageColumn,
 ];
 

@@ -9,33 +9,33 @@ import { type Infer, int32, kind, message, type Shape, shape, text } from '../..
 import { ageColumn, type ColumnOf, column } from '../columns.ts';
 import { nonNegative } from '../meta/rules.ts';
 
-export const scaleSpec = shape('io.k8s.api.autoscaling.v1.ScaleSpec', 'How many are wanted.', {
-  replicas: int32(1, 'Number of Pods.', { default: 0 }),
+export const scaleSpec = shape('io.k8s.api.autoscaling.v1.ScaleSpec', 'Desired scale of the object.', {
+  replicas: int32(1, 'Desired number of replicas.', { default: 0 }),
 });
 export type ScaleSpec = Infer<typeof scaleSpec>;
 
-export const scaleStatus = shape('io.k8s.api.autoscaling.v1.ScaleStatus', 'How many there are.', {
-  replicas: int32(1, 'Number of Pods.', { required: true }),
-  selector: text(2, 'Chooses the objects that are meant, by their labels.'),
+export const scaleStatus = shape('io.k8s.api.autoscaling.v1.ScaleStatus', 'Observed scale of the object.', {
+  replicas: int32(1, 'Observed number of replicas.', { required: true }),
+  selector: text(2, "Label selector for the object's Pods, in the string form used in a query parameter."),
 });
 export type ScaleStatus = Infer<typeof scaleStatus>;
 
 export const scale = kind(
   'io.k8s.api.autoscaling.v1.Scale',
   { group: 'autoscaling', version: 'v1', kind: 'Scale' },
-  'The number of replicas of an object, whatever its kind.',
+  'Scale reads or changes the replica count of a workload, independently of its kind.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, scaleSpec, 'What is wanted.'),
-    status: message(3, scaleStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, scaleSpec, 'Desired scale of the object.'),
+    status: message(3, scaleStatus, 'Observed scale of the object. Read-only; set by the system.'),
   },
 );
 export type Scale = Infer<typeof scale>;
 
 const COLUMNS: readonly ColumnOf<Scale>[] = [
-  column('Name', 'Name of the object that is scaled.', ({ metadata }) => metadata.name ?? ''),
-  column('Desired', 'Replicas that are wanted.', ({ spec }) => spec.replicas ?? 0, { type: 'integer' }),
-  column('Available', 'Replicas that there are.', ({ status }) => status.replicas ?? 0, { type: 'integer' }),
+  column('Name', 'Name of the scaled object.', ({ metadata }) => metadata.name ?? ''),
+  column('Desired', 'Desired number of replicas.', ({ spec }) => spec.replicas ?? 0, { type: 'integer' }),
+  column('Available', 'Observed number of replicas.', ({ status }) => status.replicas ?? 0, { type: 'integer' }),
   ageColumn,
 ];
 

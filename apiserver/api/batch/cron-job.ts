@@ -17,41 +17,58 @@ import { validateJobSpec } from './job-rules.ts';
 import { jobSpecWarnings, setJobSpecDefaults } from './jobs.ts';
 import { validateTimeZone } from './time-zone.ts';
 
-export const jobTemplateSpec = shape('io.k8s.api.batch.v1.JobTemplateSpec', 'The Jobs that are made.', {
-  metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-  spec: message(2, jobSpec, 'What is wanted.'),
-});
+export const jobTemplateSpec = shape(
+  'io.k8s.api.batch.v1.JobTemplateSpec',
+  'Template of the Jobs that the CronJob creates.',
+  {
+    metadata: message(1, objectMeta, 'Metadata of the created Jobs, such as labels and annotations.'),
+    spec: message(2, jobSpec, 'Specification of the created Jobs.'),
+  },
+);
 export type JobTemplateSpec = Infer<typeof jobTemplateSpec>;
 
-export const cronJobSpec = shape('io.k8s.api.batch.v1.CronJobSpec', 'When Jobs are made, and what they are.', {
-  schedule: text(1, "When Jobs are made, in cron's format.", { required: true }),
-  timeZone: text(8, 'Time zone of the schedule, like Europe/Berlin.', { optional: true }),
-  startingDeadlineSeconds: int64(2, 'How late a Job may start.', { optional: true }),
-  concurrencyPolicy: text(3, 'Allow, Forbid or Replace: what happens when the former Job still runs.', {
-    enum: ['Allow', 'Forbid', 'Replace'],
+export const cronJobSpec = shape('io.k8s.api.batch.v1.CronJobSpec', 'Desired state of a CronJob.', {
+  schedule: text(1, 'Schedule in cron format, such as `*/5 * * * *` or `@hourly`.', { required: true }),
+  timeZone: text(
+    8,
+    "IANA time zone of the schedule, such as Europe/Berlin. If unset, the controller's time zone is used.",
+    { optional: true },
+  ),
+  startingDeadlineSeconds: int64(
+    2,
+    'Number of seconds after its scheduled time within which a Job may still start. If unset, there is no deadline.',
+    { optional: true },
+  ),
+  concurrencyPolicy: text(
+    3,
+    'Action when the previous Job is still running: Allow runs both, Forbid skips the new Job, Replace ' +
+      'deletes the old one. Defaults to Allow.',
+    { enum: ['Allow', 'Forbid', 'Replace'] },
+  ),
+  suspend: bool(4, 'Whether to stop creating Jobs. Running Jobs are not affected. Defaults to false.', {
+    optional: true,
   }),
-  suspend: bool(4, 'Stops it for as long as it is true.', { optional: true }),
-  jobTemplate: message(5, jobTemplateSpec, 'The Jobs that it makes.', { required: true }),
-  successfulJobsHistoryLimit: int32(6, 'Successful Jobs that are kept.', { optional: true }),
-  failedJobsHistoryLimit: int32(7, 'Failed Jobs that are kept.', { optional: true }),
+  jobTemplate: message(5, jobTemplateSpec, 'Template of the Jobs that the CronJob creates.', { required: true }),
+  successfulJobsHistoryLimit: int32(6, 'Number of successful Jobs to keep. Defaults to 3.', { optional: true }),
+  failedJobsHistoryLimit: int32(7, 'Number of failed Jobs to keep. Defaults to 1.', { optional: true }),
 });
 export type CronJobSpec = Infer<typeof cronJobSpec>;
 
-export const cronJobStatus = shape('io.k8s.api.batch.v1.CronJobStatus', 'What has run.', {
-  active: list(1, objectReference, 'Jobs that run now.', { listType: 'atomic' }),
-  lastScheduleTime: time(4, 'When a Job was last made.', { optional: true }),
-  lastSuccessfulTime: time(5, 'When a Job last ended well.', { optional: true }),
+export const cronJobStatus = shape('io.k8s.api.batch.v1.CronJobStatus', 'Observed state of a CronJob.', {
+  active: list(1, objectReference, 'References to the Jobs that are currently running.', { listType: 'atomic' }),
+  lastScheduleTime: time(4, 'Scheduled time of the most recently created Job.', { optional: true }),
+  lastSuccessfulTime: time(5, 'Time at which a Job last completed successfully.', { optional: true }),
 });
 export type CronJobStatus = Infer<typeof cronJobStatus>;
 
 export const cronJob = kind(
   'io.k8s.api.batch.v1.CronJob',
   { group: 'batch', version: 'v1', kind: 'CronJob' },
-  'Makes Jobs at the times of a schedule.',
+  'CronJob creates Jobs on a repeating schedule.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, cronJobSpec, 'What is wanted.', { required: true }),
-    status: message(3, cronJobStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, cronJobSpec, 'Desired state of the CronJob.', { required: true }),
+    status: message(3, cronJobStatus, 'Last observed state of the CronJob. Read-only; set by the system.'),
   },
 );
 export type CronJob = Infer<typeof cronJob>;
@@ -82,20 +99,23 @@ export const cronJobs = defineKind(cronJob, {
   ],
   columns: [
     nameColumn,
-    column('Schedule', 'When Jobs are made, in the form of cron.', ({ spec }) => spec.schedule),
-    column('Timezone', 'The time zone of the schedule.', ({ spec }) => spec.timeZone ?? '<none>'),
-    column('Suspend', 'Whether no Jobs are made.', ({ spec }) => (spec.suspend === true ? 'True' : 'False'), {
-      type: 'boolean',
-    }),
-    column('Active', 'Jobs that run.', ({ status }) => status.active?.length ?? 0, { type: 'integer' }),
-    column('Last Schedule', 'How long ago the last Job was made.', ({ status: { lastScheduleTime } }, nowMs) =>
+    column('Schedule', 'Schedule in cron format.', ({ spec }) => spec.schedule),
+    column('Timezone', 'Time zone of the schedule.', ({ spec }) => spec.timeZone ?? '<none>'),
+    column(
+      'Suspend',
+      'Whether the creation of Jobs is suspended.',
+      ({ spec }) => (spec.suspend === true ? 'True' : 'False'),
+      { type: 'boolean' },
+    ),
+    column('Active', 'Number of running Jobs.', ({ status }) => status.active?.length ?? 0, { type: 'integer' }),
+    column('Last Schedule', 'Time since a Job was last scheduled.', ({ status: { lastScheduleTime } }, nowMs) =>
       lastScheduleTime === undefined ? '<none>' : ageOf(lastScheduleTime, nowMs),
     ),
     ageColumn,
     ...containerColumns(({ spec }: CronJob) => spec.jobTemplate.spec.template.spec),
     column(
       'Selector',
-      'The Pods that belong to its Jobs.',
+      'Label selector in the Job template.',
       ({ spec }) => selectorText(spec.jobTemplate.spec.selector) || '<none>',
       { priority: 1 },
     ),

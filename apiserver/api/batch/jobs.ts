@@ -54,14 +54,17 @@ export const jobs = defineKind(job, {
   ],
   columns: [
     nameColumn,
-    column('Status', 'How the Job stands.', stateOf),
-    column('Completions', 'Pods that succeeded, of those that have to.', completionsOf),
-    column('Duration', 'Time from the start to the end, or until now.', durationOf),
+    column('Status', 'Current state of the Job, such as Running, Complete or Failed.', stateOf),
+    column('Completions', 'Number of successful Pods out of the required number.', completionsOf),
+    column('Duration', 'Time that the Job took, or has been running so far.', durationOf),
     ageColumn,
     ...containerColumns(({ spec }: Job) => spec.template.spec),
-    column('Selector', 'The Pods that belong to it.', ({ spec }) => selectorText(spec.selector) || '<none>', {
-      priority: 1,
-    }),
+    column(
+      'Selector',
+      'Label selector that identifies the managed Pods.',
+      ({ spec }) => selectorText(spec.selector) || '<none>',
+      { priority: 1 },
+    ),
   ],
 });
 

@@ -72,12 +72,12 @@ export const certificateSigningRequests = defineKind(certificateSigningRequest, 
   columns: [
     nameColumn,
     ageColumn,
-    column('SignerName', 'Signs the certificate.', ({ spec }) => spec.signerName || '<none>'),
-    column('Requestor', 'The user that asked for it.', ({ spec }) => spec.username ?? ''),
-    column('RequestedDuration', 'How long it is to be valid.', ({ spec: { expirationSeconds: seconds } }) =>
+    column('SignerName', 'Signer that should issue the certificate.', ({ spec }) => spec.signerName || '<none>'),
+    column('Requestor', 'User who created the request.', ({ spec }) => spec.username ?? ''),
+    column('RequestedDuration', 'Requested lifetime of the certificate.', ({ spec: { expirationSeconds: seconds } }) =>
       seconds === undefined ? '<none>' : humanDuration(seconds * 1000),
     ),
-    column('Condition', 'Whether it is approved and issued.', stateOf),
+    column('Condition', 'Whether the request is pending, approved, denied, failed or issued.', stateOf),
   ],
 });
 

@@ -5,27 +5,32 @@ import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
 import { nonNegative } from '../meta/rules.ts';
 
-export const leaseSpec = shape(
-  'io.k8s.api.coordination.v1.LeaseSpec',
-  'The holder of a lease, and how long it holds it.',
-  {
-    holderIdentity: text(1, 'Name of the holder.', { optional: true }),
-    leaseDurationSeconds: int32(2, 'How long candidates wait after renewTime before they take it.', { optional: true }),
-    acquireTime: microTime(3, 'When the holder got it.', { optional: true }),
-    renewTime: microTime(4, 'When the holder last renewed it.', { optional: true }),
-    leaseTransitions: int32(5, 'How often it changed hands.', { optional: true }),
-    strategy: text(6, 'How the holder of a coordinated lease is picked.', { optional: true }),
-    preferredHolder: text(7, 'Name of the candidate that should take a coordinated lease over.', { optional: true }),
-  },
-);
+export const leaseSpec = shape('io.k8s.api.coordination.v1.LeaseSpec', 'Holder and duration of the Lease.', {
+  holderIdentity: text(1, 'Identity of the current holder.', { optional: true }),
+  leaseDurationSeconds: int32(
+    2,
+    'Number of seconds after the last observed renewal before another candidate may take the Lease. ' +
+      'Must be greater than 0.',
+    { optional: true },
+  ),
+  acquireTime: microTime(3, 'Time at which the current holder acquired the Lease.', { optional: true }),
+  renewTime: microTime(4, 'Time at which the holder last renewed the Lease.', { optional: true }),
+  leaseTransitions: int32(5, 'Number of times the Lease has changed holders.', { optional: true }),
+  strategy: text(6, 'Strategy by which coordinated leader election picks the holder, such as OldestEmulationVersion.', {
+    optional: true,
+  }),
+  preferredHolder: text(7, 'Candidate that the current holder is asked to yield to. Requires `strategy`.', {
+    optional: true,
+  }),
+});
 
 export const lease = kind(
   'io.k8s.api.coordination.v1.Lease',
   { group: 'coordination.k8s.io', version: 'v1', kind: 'Lease' },
-  'A lock that runs out unless renewed; for leader election and heartbeats.',
+  'Lease is a lock that expires unless it is renewed. It is used for leader election and node heartbeats.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, leaseSpec, 'The holder, and how long it holds the lease.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, leaseSpec, 'Holder and duration of the Lease.'),
   },
 );
 
@@ -45,7 +50,7 @@ export const leases = defineKind(lease, {
   columns: [
     nameColumn,
     // Former versions stored leases without a spec.
-    column('Holder', 'The candidate that holds the lease.', ({ spec }) => spec?.holderIdentity ?? ''),
+    column('Holder', 'Identity of the current holder.', ({ spec }) => spec?.holderIdentity ?? ''),
     ageColumn,
   ],
 });

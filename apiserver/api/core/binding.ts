@@ -6,10 +6,10 @@ import { objectReference } from './references.ts';
 export const binding = kind(
   'io.k8s.api.core.v1.Binding',
   { group: '', version: 'v1', kind: 'Binding' },
-  'Gives a Pod to a node.',
+  'Binding assigns a Pod to a node. Schedulers create it; it is not stored.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and other facts about the object.'),
-    target: message(2, objectReference, 'The node.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    target: message(2, objectReference, 'Node to assign the Pod to.', { required: true }),
   },
 );
 export type Binding = Infer<typeof binding>;

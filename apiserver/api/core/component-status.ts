@@ -5,21 +5,25 @@ import { type Infer, kind, list, message, shape, text } from '../../scheme/shape
 import { column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
 
-export const componentCondition = shape('io.k8s.api.core.v1.ComponentCondition', 'Whether a component is healthy.', {
-  type: text(1, 'Always Healthy.', { required: true }),
-  status: text(2, 'True, False or Unknown.', { required: true }),
-  message: text(3, 'Explanation for people.'),
-  error: text(4, 'Why the component could not be asked.'),
-});
+export const componentCondition = shape(
+  'io.k8s.api.core.v1.ComponentCondition',
+  'Health of a control plane component.',
+  {
+    type: text(1, 'Type of the condition. Always Healthy.', { required: true }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    message: text(3, "Message from the component's health check."),
+    error: text(4, "Error from the component's health check, if any."),
+  },
+);
 export type ComponentCondition = Infer<typeof componentCondition>;
 
 export const componentStatus = kind(
   'io.k8s.api.core.v1.ComponentStatus',
   { group: '', version: 'v1', kind: 'ComponentStatus' },
-  'The health of a part of the control plane. Deprecated since Kubernetes 1.19.',
+  'ComponentStatus reports the health of a control plane component. Deprecated since Kubernetes 1.19.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and other facts about the object.'),
-    conditions: list(2, componentCondition, 'Conditions that hold or do not.', {
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    conditions: list(2, componentCondition, 'Health conditions of the component.', {
       listType: 'map',
       listMapKeys: ['type'],
       merge: 'type',
@@ -45,12 +49,16 @@ export const componentStatuses = defineKind(componentStatus, {
   },
   columns: [
     nameColumn,
-    column('Status', 'Whether the component is healthy.', (component) => {
+    column('Status', 'Health of the component: Healthy or Unhealthy.', (component) => {
       const status = healthOf(component)?.status;
       return status === 'True' ? 'Healthy' : status === 'False' ? 'Unhealthy' : 'Unknown';
     }),
-    column('Message', 'What the component says of itself.', (component) => healthOf(component)?.message ?? ''),
-    column('Error', 'Why it could not be asked.', (component) => healthOf(component)?.error ?? ''),
+    column('Message', "Message from the component's health check.", (component) => healthOf(component)?.message ?? ''),
+    column(
+      'Error',
+      "Error from the component's health check, if any.",
+      (component) => healthOf(component)?.error ?? '',
+    ),
   ],
 });
 

@@ -10,12 +10,23 @@ import { base64Bytes, FROZEN, MAX_DATA_BYTES, sizeOf, textBytes } from './data-s
 export const configMap = kind(
   'io.k8s.api.core.v1.ConfigMap',
   { group: '', version: 'v1', kind: 'ConfigMap' },
-  'Configuration data for others to read.',
+  'ConfigMap holds non-confidential configuration data for Pods and other clients, up to 1 MiB in total.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    immutable: bool(4, 'When true, nothing but metadata can be changed any more.', { optional: true }),
-    data: map(2, 'string', 'Texts by key. Keys are alphanumeric with - _ and .; none may be in binaryData too.'),
-    binaryData: map(3, 'bytes', 'Bytes by key, for what is not UTF-8.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    immutable: bool(4, 'Whether the data is protected from updates. Once true, only the metadata can change.', {
+      optional: true,
+    }),
+    data: map(
+      2,
+      'string',
+      'UTF-8 values by key. Keys consist of letters, digits, `-`, `_` and `.`, and must not also ' +
+        'appear in `binaryData`.',
+    ),
+    binaryData: map(
+      3,
+      'bytes',
+      'Base64-encoded binary values by key. Keys follow the rules of `data` and must not also appear there.',
+    ),
   },
 );
 export type ConfigMap = Infer<typeof configMap>;
@@ -29,7 +40,7 @@ export const configMaps = defineKind(configMap, {
   validateUpdate: (next, old) => [...validateFrozen(next, old), ...validate(next)],
   columns: [
     nameColumn,
-    column('Data', 'How many keys there are.', ({ data, binaryData }) => sizeOf(data) + sizeOf(binaryData)),
+    column('Data', 'Number of data keys.', ({ data, binaryData }) => sizeOf(data) + sizeOf(binaryData)),
     ageColumn,
   ],
 });

@@ -24,7 +24,11 @@ export const endpointsKind = defineKind(endpoints, {
     storagePath: 'services/endpoints',
     deprecationWarning: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
   },
-  columns: [nameColumn, column('Endpoints', 'The first addresses with their ports.', endpointsText), ageColumn],
+  columns: [
+    nameColumn,
+    column('Endpoints', 'Ready addresses with their ports; long lists are truncated.', endpointsText),
+    ageColumn,
+  ],
 });
 
 function validateEndpoints({ subsets = [] }: Endpoints): readonly FieldError[] {

@@ -4,25 +4,26 @@ import type { Event } from './event.ts';
 
 /** The columns of events, in the core/v1 form. Source: Kubernetes printers printEvent. */
 export const eventColumns: readonly ColumnOf<Event>[] = [
-  column('Last Seen', 'How long ago it was last seen.', lastSeen),
-  column('Type', 'Normal or Warning.', ({ type = '' }) => type),
-  column('Reason', 'Why, in one word.', ({ reason = '' }) => reason),
-  column('Object', 'What the event is about.', ({ involvedObject: { kind = '', name = '' } }) =>
+  column('Last Seen', 'Time since the event last occurred.', lastSeen),
+  column('Type', 'Type of the event: Normal or Warning.', ({ type = '' }) => type),
+  column('Reason', 'Short machine-readable reason for the event, in CamelCase.', ({ reason = '' }) => reason),
+  column('Object', 'Object that the event is about.', ({ involvedObject: { kind = '', name = '' } }) =>
     name === '' ? kind.toLowerCase() : `${kind.toLowerCase()}/${name}`,
   ),
-  column('Subobject', 'The part of the object that is meant.', ({ involvedObject }) => involvedObject.fieldPath ?? '', {
-    priority: 1,
-  }),
-  column('Source', 'The component that reports, and its host.', source, { priority: 1 }),
-  column('Message', 'What happened.', ({ message = '' }) => message.trim()),
-  column('First Seen', 'How long ago it was first seen.', firstSeen, { priority: 1 }),
+  column(
+    'Subobject',
+    'Part of the object that the event is about, such as a container.',
+    ({ involvedObject }) => involvedObject.fieldPath ?? '',
+    { priority: 1 },
+  ),
+  column('Source', 'Component that reported the event, and its host.', source, { priority: 1 }),
+  column('Message', 'Human-readable description of the event.', ({ message = '' }) => message.trim()),
+  column('First Seen', 'Time since the event first occurred.', firstSeen, { priority: 1 }),
   column(
     'Count',
-    'How often it was seen.',
+    'Number of times the event has occurred.',
     ({ series, count }) => (series === undefined ? count || 1 : (series.count ?? 0)),
-    {
-      priority: 1,
-    },
+    { priority: 1 },
   ),
   { ...nameColumn, priority: 1 },
 ];

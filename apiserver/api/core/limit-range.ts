@@ -1,28 +1,40 @@
 import { objectMeta } from '../../scheme/meta-v1.ts';
 import { type Infer, kind, list, map, message, shape, text } from '../../scheme/shapes.ts';
 
-export const limitRangeItem = shape('io.k8s.api.core.v1.LimitRangeItem', 'Bounds for one type of object.', {
-  type: text(1, 'What is bounded: Pod, Container or PersistentVolumeClaim.', { required: true }),
-  max: map(2, 'quantity', 'The most that one may have, by resource.'),
-  min: map(3, 'quantity', 'The least that one must have, by resource.'),
-  default: map(4, 'quantity', 'The limit of containers that have none.'),
-  defaultRequest: map(5, 'quantity', 'The request of containers that have none.'),
-  maxLimitRequestRatio: map(6, 'quantity', 'How many times the request the limit may be.'),
-});
+export const limitRangeItem = shape(
+  'io.k8s.api.core.v1.LimitRangeItem',
+  'Resource constraints and defaults for one type of object.',
+  {
+    type: text(1, 'Type of object to constrain: Pod, Container or PersistentVolumeClaim.', { required: true }),
+    max: map(2, 'quantity', 'Maximum amount of each resource per object.'),
+    min: map(3, 'quantity', 'Minimum amount of each resource per object.'),
+    default: map(4, 'quantity', 'Limits for containers that specify none. Defaults to `max`.'),
+    defaultRequest: map(
+      5,
+      'quantity',
+      'Requests for containers that specify none. Defaults to `default`, or else to `min`.',
+    ),
+    maxLimitRequestRatio: map(6, 'quantity', 'Maximum ratio of limit to request for each resource.'),
+  },
+);
 export type LimitRangeItem = Infer<typeof limitRangeItem>;
 
-export const limitRangeSpec = shape('io.k8s.api.core.v1.LimitRangeSpec', 'The bounds of a LimitRange.', {
-  limits: list(1, limitRangeItem, 'One entry a type.', { required: true, listType: 'atomic' }),
+export const limitRangeSpec = shape('io.k8s.api.core.v1.LimitRangeSpec', 'Constraints that the LimitRange enforces.', {
+  limits: list(1, limitRangeItem, 'Constraints to enforce, at most one entry for each type.', {
+    required: true,
+    listType: 'atomic',
+  }),
 });
 export type LimitRangeSpec = Infer<typeof limitRangeSpec>;
 
 export const limitRange = kind(
   'io.k8s.api.core.v1.LimitRange',
   { group: '', version: 'v1', kind: 'LimitRange' },
-  'Bounds what each object of a namespace may use, and gives containers that say nothing their requests and limits.',
+  'LimitRange constrains the resources of individual objects in a namespace and sets default requests and ' +
+    'limits for containers.',
   {
-    metadata: message(1, objectMeta, 'Name, labels, annotations.'),
-    spec: message(2, limitRangeSpec, 'The bounds.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, limitRangeSpec, 'Constraints that the LimitRange enforces.'),
   },
 );
 export type LimitRange = Infer<typeof limitRange>;

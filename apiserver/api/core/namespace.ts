@@ -6,25 +6,37 @@ import { type Infer, kind, list, message, shape, text, time } from '../../scheme
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
 
-export const namespaceSpec = shape('io.k8s.api.core.v1.NamespaceSpec', 'What is wanted of a namespace.', {
-  finalizers: list(1, 'string', 'Names of the controllers that must clean up before the namespace is removed.', {
-    listType: 'atomic',
-  }),
+export const namespaceSpec = shape('io.k8s.api.core.v1.NamespaceSpec', 'Desired state of a Namespace.', {
+  finalizers: list(
+    1,
+    'string',
+    'Finalizers that must all be removed before the namespace is deleted. ' +
+      'Changed through the `finalize` subresource.',
+    { listType: 'atomic' },
+  ),
 });
 
-export const namespaceCondition = shape('io.k8s.api.core.v1.NamespaceCondition', 'One observation about a namespace.', {
-  type: text(1, 'What is observed.', { required: true }),
-  status: text(2, 'True, False or Unknown.', { required: true }),
-  lastTransitionTime: time(4, 'When status last changed.'),
-  reason: text(5, 'Machine-readable reason.'),
-  message: text(6, 'The same for people.'),
-});
+export const namespaceCondition = shape(
+  'io.k8s.api.core.v1.NamespaceCondition',
+  'Describes one aspect of the current state of a Namespace.',
+  {
+    type: text(1, 'Type of the condition, such as NamespaceContentRemaining or NamespaceDeletionContentFailure.', {
+      required: true,
+    }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    lastTransitionTime: time(4, "Time at which the condition's status last changed."),
+    reason: text(5, 'Machine-readable reason for the last transition, in CamelCase.'),
+    message: text(6, 'Human-readable details about the last transition.'),
+  },
+);
 
 export type NamespaceCondition = Infer<typeof namespaceCondition>;
 
-export const namespaceStatus = shape('io.k8s.api.core.v1.NamespaceStatus', 'What is observed of a namespace.', {
-  phase: text(1, 'Active, or Terminating while its content is removed.', { enum: ['Active', 'Terminating'] }),
-  conditions: list(2, namespaceCondition, 'Observations, for instance on a deletion that does not come to an end.', {
+export const namespaceStatus = shape('io.k8s.api.core.v1.NamespaceStatus', 'Observed state of a Namespace.', {
+  phase: text(1, 'Phase of the namespace: Active, or Terminating while its contents are being deleted.', {
+    enum: ['Active', 'Terminating'],
+  }),
+  conditions: list(2, namespaceCondition, 'Current conditions of the Namespace, at most one of each type.', {
     listType: 'map',
     listMapKeys: ['type'],
     merge: 'type',
@@ -34,11 +46,11 @@ export const namespaceStatus = shape('io.k8s.api.core.v1.NamespaceStatus', 'What
 export const namespace = kind(
   'io.k8s.api.core.v1.Namespace',
   { group: '', version: 'v1', kind: 'Namespace' },
-  'A scope for names.',
+  'Namespace provides a scope for object names. Deleting it deletes all objects in it.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, namespaceSpec, 'What is wanted.'),
-    status: message(3, namespaceStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, namespaceSpec, 'Desired state of the Namespace.'),
+    status: message(3, namespaceStatus, 'Last observed state of the Namespace. Read-only; set by the system.'),
   },
 );
 
@@ -98,7 +110,15 @@ export const namespaces = defineKind(namespace, {
     rejectsNamespaceSelector: true,
     verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
   },
-  columns: [nameColumn, column('Status', 'Active or Terminating.', ({ status }) => status.phase ?? ''), ageColumn],
+  columns: [
+    nameColumn,
+    column(
+      'Status',
+      'Phase of the namespace: Active, or Terminating while its contents are being deleted.',
+      ({ status }) => status.phase ?? '',
+    ),
+    ageColumn,
+  ],
 });
 
 function labelWithName({ metadata }: Namespace): void {

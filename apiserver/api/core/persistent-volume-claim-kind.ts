@@ -48,28 +48,30 @@ export const persistentVolumeClaims = defineKind(persistentVolumeClaim, {
   ],
   columns: [
     nameColumn,
-    column('Status', 'Whether it has a volume.', ({ metadata, status }) =>
-      metadata.deletionTimestamp ? 'Terminating' : (status.phase ?? ''),
+    column(
+      'Status',
+      'Phase of the claim: Pending, Bound, or Lost if its volume no longer exists.',
+      ({ metadata, status }) => (metadata.deletionTimestamp ? 'Terminating' : (status.phase ?? '')),
     ),
-    column('Volume', 'The volume that it has.', ({ spec }) => spec.volumeName ?? ''),
-    column('Capacity', 'The size of that volume.', ({ spec, status }) =>
+    column('Volume', 'Name of the bound PersistentVolume.', ({ spec }) => spec.volumeName ?? ''),
+    column('Capacity', 'Actual capacity of the bound volume.', ({ spec, status }) =>
       spec.volumeName ? (status.capacity?.['storage'] ?? '0') : '',
     ),
-    column('Access Modes', 'How nodes can mount that volume.', ({ spec, status }) =>
+    column('Access Modes', 'Access modes of the bound volume.', ({ spec, status }) =>
       spec.volumeName ? accessModesText(status.accessModes) : '',
     ),
     column(
       'StorageClass',
-      'The class that it asks for.',
+      'Name of the requested StorageClass.',
       ({ metadata, spec }) => metadata.annotations?.[CLASS_ANNOTATION] ?? spec.storageClassName ?? '',
     ),
     column(
       'VolumeAttributesClass',
-      'The class of properties that can change.',
+      'Name of the requested VolumeAttributesClass.',
       ({ spec }) => spec.volumeAttributesClassName ?? '<unset>',
     ),
     ageColumn,
-    column('VolumeMode', 'With a file system, or a raw device.', ({ spec }) => spec.volumeMode ?? '<unset>', {
+    column('VolumeMode', 'Volume mode: Filesystem or Block.', ({ spec }) => spec.volumeMode ?? '<unset>', {
       priority: 1,
     }),
   ],

@@ -4,45 +4,57 @@ import { persistentVolumeClaimSpec } from './volume-claims.ts';
 
 export const persistentVolumeClaimCondition = shape(
   'io.k8s.api.core.v1.PersistentVolumeClaimCondition',
-  'One observation about a claim.',
+  'Describes one aspect of the current state of a PersistentVolumeClaim.',
   {
-    type: text(1, 'What it is about.', { required: true }),
-    status: text(2, 'True, False or Unknown.', { required: true }),
-    lastProbeTime: time(3, 'When the condition was last checked.'),
-    lastTransitionTime: time(4, 'When the status changed last.'),
-    reason: text(5, 'Why, in one word.'),
-    message: text(6, 'Why, for people.'),
+    type: text(1, 'Type of the condition, such as Resizing, FileSystemResizePending or ModifyingVolume.', {
+      required: true,
+    }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    lastProbeTime: time(3, 'Time at which the condition was last checked.'),
+    lastTransitionTime: time(4, "Time at which the condition's status last changed."),
+    reason: text(5, 'Machine-readable reason for the last transition, in CamelCase.'),
+    message: text(6, 'Human-readable details about the last transition.'),
   },
 );
 export type PersistentVolumeClaimCondition = Infer<typeof persistentVolumeClaimCondition>;
 
 export const modifyVolumeStatus = shape(
   'io.k8s.api.core.v1.ModifyVolumeStatus',
-  'How a change of the VolumeAttributesClass goes.',
+  "Progress of a change to the volume's VolumeAttributesClass. Unset when no change is under way.",
   {
-    targetVolumeAttributesClassName: text(1, 'The VolumeAttributesClass that the volume is to get.'),
-    status: text(2, 'How far the change is.', { required: true, enum: ['InProgress', 'Infeasible', 'Pending'] }),
+    targetVolumeAttributesClassName: text(1, 'Name of the VolumeAttributesClass that is being applied.'),
+    status: text(2, 'State of the change: Pending, InProgress, or Infeasible if the driver rejected it.', {
+      required: true,
+      enum: ['InProgress', 'Infeasible', 'Pending'],
+    }),
   },
 );
 export type ModifyVolumeStatus = Infer<typeof modifyVolumeStatus>;
 
 export const persistentVolumeClaimStatus = shape(
   'io.k8s.api.core.v1.PersistentVolumeClaimStatus',
-  'What a claim has got.',
+  'Observed state of a PersistentVolumeClaim.',
   {
-    phase: text(1, 'Whether it has a volume.', { enum: ['Bound', 'Lost', 'Pending'] }),
-    accessModes: list(2, 'string', 'How nodes can mount the volume.', {
+    phase: text(1, 'Phase of the claim: Pending, Bound, or Lost if its volume no longer exists.', {
+      enum: ['Bound', 'Lost', 'Pending'],
+    }),
+    accessModes: list(2, 'string', 'Access modes of the bound volume.', {
       enum: ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'],
       listType: 'atomic',
     }),
-    capacity: map(3, 'quantity', 'Size of the volume.'),
-    conditions: list(4, persistentVolumeClaimCondition, 'What happens to the claim just now.', {
-      listType: 'map',
-      listMapKeys: ['type'],
-      merge: 'type',
-    }),
-    allocatedResources: map(5, 'quantity', 'The size that the volume grows to.'),
-    allocatedResourceStatuses: map(7, 'string', 'How far the growing is.', {
+    capacity: map(3, 'quantity', 'Actual capacity of the bound volume.'),
+    conditions: list(
+      4,
+      persistentVolumeClaimCondition,
+      'Current conditions of the claim, such as a resize in progress.',
+      { listType: 'map', listMapKeys: ['type'], merge: 'type' },
+    ),
+    allocatedResources: map(
+      5,
+      'quantity',
+      'Storage allocated to the claim. It can exceed `capacity` while the volume is being expanded.',
+    ),
+    allocatedResourceStatuses: map(7, 'string', 'State of the resize in progress, by resource name.', {
       enum: [
         'ControllerResizeInProgress',
         'ControllerResizeInfeasible',
@@ -52,10 +64,17 @@ export const persistentVolumeClaimStatus = shape(
       ],
       mapType: 'granular',
     }),
-    currentVolumeAttributesClassName: text(8, 'The VolumeAttributesClass that the volume has.', { optional: true }),
-    modifyVolumeStatus: message(9, modifyVolumeStatus, 'How a change of the VolumeAttributesClass goes.', {
-      optional: true,
-    }),
+    currentVolumeAttributesClassName: text(
+      8,
+      'Name of the VolumeAttributesClass that is currently applied to the volume.',
+      { optional: true },
+    ),
+    modifyVolumeStatus: message(
+      9,
+      modifyVolumeStatus,
+      "Progress of a change to the volume's VolumeAttributesClass. Unset when no change is under way.",
+      { optional: true },
+    ),
   },
 );
 export type PersistentVolumeClaimStatus = Infer<typeof persistentVolumeClaimStatus>;
@@ -63,11 +82,21 @@ export type PersistentVolumeClaimStatus = Infer<typeof persistentVolumeClaimStat
 export const persistentVolumeClaim = kind(
   'io.k8s.api.core.v1.PersistentVolumeClaim',
   { group: '', version: 'v1', kind: 'PersistentVolumeClaim' },
-  'Asks for storage, and stands for it in Pods.',
+  'PersistentVolumeClaim is a request for storage. ' +
+    'It is bound to a PersistentVolume, and Pods mount the volume through it.',
   {
-    metadata: message(1, objectMeta, 'Name, labels, annotations.'),
-    spec: message(2, persistentVolumeClaimSpec, 'What is wanted.'),
-    status: message(3, persistentVolumeClaimStatus, 'What it has got.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(
+      2,
+      persistentVolumeClaimSpec,
+      'Requested storage. Immutable, except that `volumeName` can be set once and a bound claim can change its ' +
+        'requests and `volumeAttributesClassName`.',
+    ),
+    status: message(
+      3,
+      persistentVolumeClaimStatus,
+      'Last observed state of the PersistentVolumeClaim. Read-only; set by the system.',
+    ),
   },
 );
 export type PersistentVolumeClaim = Infer<typeof persistentVolumeClaim>;

@@ -27,28 +27,28 @@ export const persistentVolumes = defineKind(persistentVolume, {
   warnings: volumeWarnings,
   columns: [
     nameColumn,
-    column('Capacity', 'Its size.', ({ spec }) => spec.capacity?.['storage'] ?? '0'),
-    column('Access Modes', 'How nodes can mount it.', ({ spec }) => accessModesText(spec.accessModes)),
+    column('Capacity', 'Storage capacity of the volume.', ({ spec }) => spec.capacity?.['storage'] ?? '0'),
+    column('Access Modes', 'Access modes that the volume supports.', ({ spec }) => accessModesText(spec.accessModes)),
     column(
       'Reclaim Policy',
-      'What becomes of it without its claim.',
+      'Action on the volume after its claim is deleted.',
       ({ spec }) => spec.persistentVolumeReclaimPolicy ?? '',
     ),
-    column('Status', 'Whether it is in use.', ({ metadata, status }) =>
+    column('Status', 'Phase of the volume: Pending, Available, Bound, Released or Failed.', ({ metadata, status }) =>
       metadata.deletionTimestamp ? 'Terminating' : (status.phase ?? ''),
     ),
-    column('Claim', 'The claim that has it.', ({ spec: { claimRef } }) =>
+    column('Claim', 'Namespace and name of the bound claim.', ({ spec: { claimRef } }) =>
       claimRef === undefined ? '' : `${claimRef.namespace ?? ''}/${claimRef.name ?? ''}`,
     ),
-    column('StorageClass', 'Its class.', classOf),
+    column('StorageClass', "Name of the volume's StorageClass.", classOf),
     column(
       'VolumeAttributesClass',
-      'Its class of properties that can change.',
+      'Name of the VolumeAttributesClass that applies to the volume.',
       ({ spec }) => spec.volumeAttributesClassName ?? '<unset>',
     ),
-    column('Reason', 'Why it failed, in one word.', ({ status }) => status.reason ?? ''),
+    column('Reason', 'Machine-readable reason for a failure, in CamelCase.', ({ status }) => status.reason ?? ''),
     ageColumn,
-    column('VolumeMode', 'With a file system, or a raw device.', ({ spec }) => spec.volumeMode ?? '<unset>', {
+    column('VolumeMode', 'Volume mode: Filesystem or Block.', ({ spec }) => spec.volumeMode ?? '<unset>', {
       priority: 1,
     }),
   ],

@@ -71,19 +71,20 @@ export const pods = defineKind(pod, {
   },
   columns: [
     nameColumn,
-    column('Ready', 'Containers that are ready, of those that stay.', readyText),
-    column('Status', 'What the containers are doing.', statusText),
-    column('Restarts', 'How often containers were started again, and when it happened last.', restartsText),
+    column('Ready', 'Number of ready containers out of the total, including sidecars.', readyText),
+    column('Status', 'Summary of the state of the Pod and its containers.', statusText),
+    column('Restarts', 'Number of container restarts, and the time since the last one.', restartsText),
     ageColumn,
-    column('IP', 'Address of the Pod.', ({ status }) => status.podIPs?.[0]?.ip || '<none>', { priority: 1 }),
-    column('Node', 'Where the Pod runs.', ({ spec }) => spec.nodeName || '<none>', { priority: 1 }),
+    column('IP', 'Primary IP address of the Pod.', ({ status }) => status.podIPs?.[0]?.ip || '<none>', { priority: 1 }),
+    column('Node', 'Node that the Pod is assigned to.', ({ spec }) => spec.nodeName || '<none>', { priority: 1 }),
     column(
       'Nominated Node',
-      'Where the Pod will run when others have made room.',
+      'Node on which the scheduler is preempting Pods to make space for this one. ' +
+        'The Pod may still be scheduled elsewhere.',
       ({ status }) => status.nominatedNodeName || '<none>',
       { priority: 1 },
     ),
-    column('Readiness Gates', 'Conditions of others that are true, of those that count.', readinessGatesText, {
+    column('Readiness Gates', 'Number of satisfied readiness gates out of the total.', readinessGatesText, {
       priority: 1,
     }),
   ],

@@ -14,10 +14,10 @@ import { podTemplateWarnings } from './pod-spec/warnings.ts';
 export const podTemplate = kind(
   'io.k8s.api.core.v1.PodTemplate',
   { group: '', version: 'v1', kind: 'PodTemplate' },
-  'A template for Pods that stands alone.',
+  'PodTemplate stores a template for Pods as an object of its own.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and other facts about the object.'),
-    template: message(2, podTemplateSpec, 'The Pods.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    template: message(2, podTemplateSpec, 'Template from which Pods are created.'),
   },
 );
 export type PodTemplate = Infer<typeof podTemplate>;
@@ -38,7 +38,7 @@ export const podTemplates = defineKind(podTemplate, {
     nameColumn,
     // Shown always, unlike those of workloads.
     ...containerColumns(({ template }: PodTemplate) => template.spec).map((one) => ({ ...one, priority: 0 })),
-    column('Pod Labels', 'Labels that the Pods get.', ({ template }) => {
+    column('Pod Labels', 'Labels of the Pods created from the template.', ({ template }) => {
       return selectorText({ matchLabels: template.metadata.labels }) || '<none>';
     }),
   ],

@@ -4,263 +4,334 @@ import { resourceRequirements } from './pod-spec/containers.ts';
 import { podSpec } from './pod-spec/pod-spec.ts';
 import { STOP_SIGNALS } from './pod-spec/stop-signals.ts';
 
-export const podCondition = shape('io.k8s.api.core.v1.PodCondition', 'One observation about a Pod.', {
-  type: text(1, 'What it is about: PodScheduled, Initialized, Ready …', { required: true }),
-  observedGeneration: int64(7, 'The `metadata.generation` that this is based on.'),
-  status: text(2, 'True, False or Unknown.', { required: true }),
-  lastProbeTime: time(3, 'When it was last checked.'),
-  lastTransitionTime: time(4, 'When its status last changed.'),
-  reason: text(5, 'Short reason in one word.'),
-  message: text(6, 'Explanation for people.'),
-});
+export const podCondition = shape(
+  'io.k8s.api.core.v1.PodCondition',
+  'Describes one aspect of the current state of a Pod.',
+  {
+    type: text(1, 'Type of the condition, such as PodScheduled, Initialized, ContainersReady or Ready.', {
+      required: true,
+    }),
+    observedGeneration: int64(7, 'Value of `metadata.generation` for which the condition was computed.'),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    lastProbeTime: time(3, 'Time at which the condition was last checked.'),
+    lastTransitionTime: time(4, "Time at which the condition's status last changed."),
+    reason: text(5, 'Machine-readable reason for the last transition, in CamelCase.'),
+    message: text(6, 'Human-readable details about the last transition.'),
+  },
+);
 export type PodCondition = Infer<typeof podCondition>;
 
-export const hostIP = shape('io.k8s.api.core.v1.HostIP', 'An address of the node.', {
-  ip: text(1, 'The address.', { required: true }),
+export const hostIP = shape('io.k8s.api.core.v1.HostIP', "An IP address of a Pod's node.", {
+  ip: text(1, 'IPv4 or IPv6 address of the node.', { required: true }),
 });
 export type HostIP = Infer<typeof hostIP>;
 
-export const podIP = shape('io.k8s.api.core.v1.PodIP', 'An address of the Pod.', {
-  ip: text(1, 'The address.', { required: true }),
+export const podIP = shape('io.k8s.api.core.v1.PodIP', 'An IP address of a Pod.', {
+  ip: text(1, 'IPv4 or IPv6 address of the Pod.', { required: true }),
 });
 export type PodIP = Infer<typeof podIP>;
 
 export const containerStateWaiting = shape(
   'io.k8s.api.core.v1.ContainerStateWaiting',
-  'A container that does not run yet.',
+  'State of a container that is waiting to start.',
   {
-    reason: text(1, 'Short reason in one word.'),
-    message: text(2, 'Explanation for people.'),
+    reason: text(
+      1,
+      'Machine-readable reason why the container is not running, such as ContainerCreating or CrashLoopBackOff.',
+    ),
+    message: text(2, 'Human-readable details about why the container is not running.'),
   },
 );
 export type ContainerStateWaiting = Infer<typeof containerStateWaiting>;
 
-export const containerStateRunning = shape('io.k8s.api.core.v1.ContainerStateRunning', 'A container that runs.', {
-  startedAt: time(1, 'When it started.'),
-});
+export const containerStateRunning = shape(
+  'io.k8s.api.core.v1.ContainerStateRunning',
+  'State of a running container.',
+  {
+    startedAt: time(1, 'Time at which the container started.'),
+  },
+);
 export type ContainerStateRunning = Infer<typeof containerStateRunning>;
 
 export const containerStateTerminated = shape(
   'io.k8s.api.core.v1.ContainerStateTerminated',
-  'A container that has ended.',
+  'State of a container that has terminated.',
   {
-    exitCode: int32(1, 'Exit code of the container.', { required: true }),
-    signal: int32(2, 'Signal that ended it.'),
-    reason: text(3, 'Short reason in one word.'),
-    message: text(4, 'Explanation for people.'),
-    startedAt: time(5, 'When it started.'),
-    finishedAt: time(6, 'When it ended.'),
-    containerID: text(7, 'ID of the container, as TYPE://ID.'),
+    exitCode: int32(1, "Exit code of the container's process.", { required: true }),
+    signal: int32(2, 'Number of the signal that terminated the container, if any.'),
+    reason: text(3, 'Machine-readable reason for the termination, such as Completed, Error or OOMKilled.'),
+    message: text(4, 'Termination message of the container.'),
+    startedAt: time(5, 'Time at which the container started.'),
+    finishedAt: time(6, 'Time at which the container terminated.'),
+    containerID: text(7, 'ID of the container, as `<runtime>://<id>`.'),
   },
 );
 export type ContainerStateTerminated = Infer<typeof containerStateTerminated>;
 
 export const containerState = shape(
   'io.k8s.api.core.v1.ContainerState',
-  'What a container is doing. At most one field is set; none means that it waits.',
+  'State of a container. At most one field is set; if none is, the container is waiting.',
   {
-    waiting: message(1, containerStateWaiting, 'It does not run yet.', { optional: true }),
-    running: message(2, containerStateRunning, 'It runs.', { optional: true }),
-    terminated: message(3, containerStateTerminated, 'It has ended.', { optional: true }),
+    waiting: message(1, containerStateWaiting, 'Set while the container is waiting to start.', { optional: true }),
+    running: message(2, containerStateRunning, 'Set while the container is running.', { optional: true }),
+    terminated: message(3, containerStateTerminated, 'Set after the container has terminated.', { optional: true }),
   },
 );
 export type ContainerState = Infer<typeof containerState>;
 
-export const imageVolumeStatus = shape('io.k8s.api.core.v1.ImageVolumeStatus', 'The image that is mounted.', {
-  imageRef: text(1, 'Digest of the image.', { required: true, omitted: true }),
-});
+export const imageVolumeStatus = shape(
+  'io.k8s.api.core.v1.ImageVolumeStatus',
+  'Status of a volume that is backed by an image.',
+  {
+    imageRef: text(1, 'Digest of the image that the volume uses.', { required: true, omitted: true }),
+  },
+);
 export type ImageVolumeStatus = Infer<typeof imageVolumeStatus>;
 
 export const volumeStatus = shape(
   'io.k8s.api.core.v1.VolumeStatus',
-  'Facts about a mounted volume that depend on its source.',
+  'Status details that are specific to the type of the volume.',
   {
-    image: message(1, imageVolumeStatus, 'For volumes of images.', { optional: true }),
+    image: message(1, imageVolumeStatus, 'Status of a volume that is backed by an image.', { optional: true }),
   },
 );
 export type VolumeStatus = Infer<typeof volumeStatus>;
 
-export const volumeMountStatus = shape('io.k8s.api.core.v1.VolumeMountStatus', 'How a volume is mounted.', {
-  name: text(1, 'Name of the volume.', { required: true }),
-  mountPath: text(2, 'Where it is mounted.', { required: true }),
-  readOnly: bool(3, 'Whether the volume can only be read.'),
-  recursiveReadOnly: text(4, 'Whether mounts below are read-only, too.', { optional: true }),
-  volumeStatus: message(5, volumeStatus, 'Facts that depend on the source.', { optional: true }),
-});
+export const volumeMountStatus = shape(
+  'io.k8s.api.core.v1.VolumeMountStatus',
+  'Status of a volume mount in a container.',
+  {
+    name: text(1, 'Name of the mounted volume.', { required: true }),
+    mountPath: text(2, 'Path in the container at which the volume is mounted.', { required: true }),
+    readOnly: bool(3, 'Whether the volume is mounted read-only.'),
+    recursiveReadOnly: text(
+      4,
+      'Whether submounts are also read-only: Enabled or Disabled. Unset for a writable mount.',
+      { optional: true },
+    ),
+    volumeStatus: message(5, volumeStatus, 'Status details that are specific to the type of the volume.', {
+      optional: true,
+    }),
+  },
+);
 export type VolumeMountStatus = Infer<typeof volumeMountStatus>;
 
 export const linuxContainerUser = shape(
   'io.k8s.api.core.v1.LinuxContainerUser',
-  'The user and groups of a process on Linux.',
+  "Linux user and groups that the container's first process started with.",
   {
-    uid: int64(1, 'User ID.', { required: true }),
-    gid: int64(2, 'Group ID.', { required: true }),
-    supplementalGroups: list(3, 'int64', 'Further group IDs.', { listType: 'atomic' }),
+    uid: int64(1, 'User ID of the process.', { required: true }),
+    gid: int64(2, 'Primary group ID of the process.', { required: true }),
+    supplementalGroups: list(3, 'int64', 'Additional group IDs of the process.', { listType: 'atomic' }),
   },
 );
 export type LinuxContainerUser = Infer<typeof linuxContainerUser>;
 
 export const containerUser = shape(
   'io.k8s.api.core.v1.ContainerUser',
-  'The user of the first process in a container.',
+  "Identity that the container's first process started with.",
   {
-    linux: message(1, linuxContainerUser, 'On Linux.', { optional: true }),
+    linux: message(1, linuxContainerUser, "Linux user and groups that the container's first process started with.", {
+      optional: true,
+    }),
   },
 );
 export type ContainerUser = Infer<typeof containerUser>;
 
-export const resourceHealth = shape('io.k8s.api.core.v1.ResourceHealth', 'Whether a device works.', {
-  resourceID: text(1, 'ID of the device.', { required: true }),
-  health: text(2, 'Healthy, Unhealthy or Unknown.'),
-  message: text(6, 'Explanation for people.', { optional: true }),
-});
+export const resourceHealth = shape(
+  'io.k8s.api.core.v1.ResourceHealth',
+  'Health of a device that is allocated to a container.',
+  {
+    resourceID: text(1, 'Unique identifier of the device.', { required: true }),
+    health: text(2, 'Health of the device: Healthy, Unhealthy or Unknown.'),
+    message: text(6, "Human-readable details about the device's health.", { optional: true }),
+  },
+);
 export type ResourceHealth = Infer<typeof resourceHealth>;
 
 export const resourceStatus = shape(
   'io.k8s.api.core.v1.ResourceStatus',
-  'The devices that a container has of a resource.',
+  'Health of the devices that a container was allocated for one resource.',
   {
-    name: text(1, 'Name of the resource, or claim:CLAIM/REQUEST.', { required: true }),
-    resources: list(2, resourceHealth, 'The devices.', { listType: 'map', listMapKeys: ['resourceID'] }),
+    name: text(1, 'Name of the resource, or `claim:<claim>/<request>` for devices from a ResourceClaim.', {
+      required: true,
+    }),
+    resources: list(2, resourceHealth, 'Health of each device.', { listType: 'map', listMapKeys: ['resourceID'] }),
   },
 );
 export type ResourceStatus = Infer<typeof resourceStatus>;
 
-export const containerStatus = shape('io.k8s.api.core.v1.ContainerStatus', 'How a container is.', {
-  name: text(1, 'Name of the container.', { required: true }),
-  state: message(2, containerState, 'What it is doing.'),
-  lastState: message(3, containerState, 'How it ended the last time.'),
-  ready: bool(4, 'Whether it has passed its readiness probe.', { required: true }),
-  restartCount: int32(5, 'How often it was started again.', { required: true }),
-  image: text(6, 'Image that runs.', { required: true }),
-  imageID: text(7, 'ID of the image.', { required: true }),
-  containerID: text(8, 'ID of the container, as TYPE://ID.'),
-  started: bool(9, 'Whether it has started and passed its startup probe.', { optional: true }),
-  allocatedResources: map(10, 'quantity', 'What the node has reserved for it.'),
-  resources: message(11, resourceRequirements, 'What it has in fact.', { optional: true }),
-  volumeMounts: list(12, volumeMountStatus, 'How its volumes are mounted.', {
+export const containerStatus = shape('io.k8s.api.core.v1.ContainerStatus', 'Observed state of a container in a Pod.', {
+  name: text(1, "Name of the container, as in the Pod's spec.", { required: true }),
+  state: message(2, containerState, 'Current state of the container.'),
+  lastState: message(
+    3,
+    containerState,
+    'State in which the previous instance of the container terminated, if it has restarted.',
+  ),
+  ready: bool(4, 'Whether the container is running and passing its readiness probe, if it has one.', {
+    required: true,
+  }),
+  restartCount: int32(5, 'Number of times the container has been restarted.', { required: true }),
+  image: text(6, 'Image that the container runs. It may differ from the spec because the runtime resolves the name.', {
+    required: true,
+  }),
+  imageID: text(7, 'Identifier of the image as resolved by the container runtime, usually a digest.', {
+    required: true,
+  }),
+  containerID: text(8, 'ID of the container, as `<runtime>://<id>`.'),
+  started: bool(9, 'Whether the container has finished its postStart hook and passed its startup probe.', {
+    optional: true,
+  }),
+  allocatedResources: map(10, 'quantity', 'Resource requests that the node has allocated to the container.'),
+  resources: message(
+    11,
+    resourceRequirements,
+    'Requests and limits in effect for the running container. They can differ from the spec during a resize.',
+    { optional: true },
+  ),
+  volumeMounts: list(12, volumeMountStatus, "Status of the container's volume mounts.", {
     listType: 'map',
     listMapKeys: ['mountPath'],
     merge: 'mountPath',
   }),
-  user: message(13, containerUser, 'User of its first process.', { optional: true }),
-  allocatedResourcesStatus: list(14, resourceStatus, 'Health of its devices.', {
+  user: message(13, containerUser, "Identity that the container's first process started with.", { optional: true }),
+  allocatedResourcesStatus: list(14, resourceStatus, 'Health of the devices that are allocated to the container.', {
     listType: 'map',
     listMapKeys: ['name'],
     merge: 'name',
   }),
-  stopSignal: text(15, 'Signal that stops it.', {
-    optional: true,
-    enum: STOP_SIGNALS,
-  }),
+  stopSignal: text(15, 'Signal that is used to stop the container.', { optional: true, enum: STOP_SIGNALS }),
 });
 export type ContainerStatus = Infer<typeof containerStatus>;
 
 export const podResourceClaimStatus = shape(
   'io.k8s.api.core.v1.PodResourceClaimStatus',
-  'The ResourceClaim that was made for an entry of `spec.resourceClaims`.',
+  "Records the ResourceClaim that was generated for an entry in the Pod's `spec.resourceClaims`.",
   {
-    name: text(1, 'Name of the entry in `spec.resourceClaims`.', { required: true }),
-    resourceClaimName: text(2, 'Name of the ResourceClaim.', { optional: true }),
+    name: text(1, "Name of an entry in the Pod's `spec.resourceClaims`.", { required: true }),
+    resourceClaimName: text(2, 'Name of the generated ResourceClaim. Unset if no claim was needed.', {
+      optional: true,
+    }),
   },
 );
 export type PodResourceClaimStatus = Infer<typeof podResourceClaimStatus>;
 
 export const containerExtendedResourceRequest = shape(
   'io.k8s.api.core.v1.ContainerExtendedResourceRequest',
-  'Which request of a claim serves an extended resource of a container.',
+  'Maps an extended resource of a container to a request in the generated ResourceClaim.',
   {
-    containerName: text(1, 'Name of the container.', { required: true }),
-    resourceName: text(2, 'Name of the extended resource.', { required: true }),
-    requestName: text(3, 'Name of the request in the claim.', { required: true }),
+    containerName: text(1, 'Name of the container that requests the resource.', { required: true }),
+    resourceName: text(2, 'Name of the extended resource, such as `example.com/gpu`.', { required: true }),
+    requestName: text(3, 'Name of the corresponding request in the ResourceClaim.', { required: true }),
   },
 );
 export type ContainerExtendedResourceRequest = Infer<typeof containerExtendedResourceRequest>;
 
 export const podExtendedResourceClaimStatus = shape(
   'io.k8s.api.core.v1.PodExtendedResourceClaimStatus',
-  'The ResourceClaim that serves the extended resources of a Pod.',
+  "ResourceClaim that the scheduler generated for the Pod's extended resource requests.",
   {
-    requestMappings: list(1, containerExtendedResourceRequest, 'Which request serves which resource.', {
-      required: true,
-      listType: 'atomic',
-    }),
-    resourceClaimName: text(2, 'Name of the ResourceClaim.', { required: true }),
+    requestMappings: list(
+      1,
+      containerExtendedResourceRequest,
+      "Mappings from the containers' extended resources to the requests in the claim.",
+      { required: true, listType: 'atomic' },
+    ),
+    resourceClaimName: text(2, 'Name of the generated ResourceClaim.', { required: true }),
   },
 );
 export type PodExtendedResourceClaimStatus = Infer<typeof podExtendedResourceClaimStatus>;
 
 export const nodeAllocatableResourceClaimStatus = shape(
   'io.k8s.api.core.v1.NodeAllocatableResourceClaimStatus',
-  'Resources of the node that a claim uses.',
+  'Node resources, such as CPU and memory, that a Pod receives through a ResourceClaim.',
   {
-    resourceClaimName: text(1, 'Name of the ResourceClaim.', { required: true }),
+    resourceClaimName: text(1, 'Name of the ResourceClaim that provides the resources.', { required: true }),
     containers: list(2, 'string', 'Names of the containers that use the claim.', { listType: 'set' }),
-    resources: map(3, 'quantity', 'What it uses of the node.', { required: true }),
+    resources: map(3, 'quantity', 'Amount of each node resource that the claim consumes.', { required: true }),
   },
 );
 export type NodeAllocatableResourceClaimStatus = Infer<typeof nodeAllocatableResourceClaimStatus>;
 
-export const podStatus = shape('io.k8s.api.core.v1.PodStatus', 'How a Pod is, as its kubelet last reported it.', {
-  observedGeneration: int64(17, 'The `metadata.generation` that this is based on.'),
-  phase: text(1, 'Pending, Running, Succeeded, Failed or Unknown.', {
-    enum: ['Failed', 'Pending', 'Running', 'Succeeded', 'Unknown'],
-  }),
-  conditions: list(2, podCondition, 'Conditions that hold or do not.', {
-    listType: 'map',
-    listMapKeys: ['type'],
-    merge: 'type',
-  }),
-  message: text(3, 'Explanation for people.'),
-  reason: text(4, 'Short reason in one word.'),
-  nominatedNodeName: text(11, 'Node on which room is being made for the Pod.'),
-  hostIP: text(5, 'Address of the node.'),
-  hostIPs: list(16, hostIP, 'All addresses of the node.', { listType: 'atomic', merge: 'ip' }),
-  podIP: text(6, 'Address of the Pod.'),
-  podIPs: list(12, podIP, 'Addresses of the Pod, at most one of each family.', {
-    listType: 'map',
-    listMapKeys: ['ip'],
-    merge: 'ip',
-  }),
-  startTime: time(7, 'When the kubelet took the Pod on.', { optional: true }),
-  initContainerStatuses: list(10, containerStatus, 'How the init containers are.', { listType: 'atomic' }),
-  containerStatuses: list(8, containerStatus, 'How the containers are.', { listType: 'atomic' }),
-  qosClass: text(9, 'How well the Pod is served when its node runs short: Guaranteed, Burstable or BestEffort.', {
-    enum: ['BestEffort', 'Burstable', 'Guaranteed'],
-  }),
-  ephemeralContainerStatuses: list(13, containerStatus, 'How the ephemeral containers are.', { listType: 'atomic' }),
-  resize: text(14, 'How a change of resources goes. Deprecated: see the conditions.'),
-  resourceClaimStatuses: list(15, podResourceClaimStatus, 'Claims that were made for the Pod.', {
-    listType: 'map',
-    listMapKeys: ['name'],
-    merge: 'name',
-    retainKeys: true,
-  }),
-  extendedResourceClaimStatus: message(
-    18,
-    podExtendedResourceClaimStatus,
-    "Claim that serves the Pod's extended resources.",
-    { optional: true },
-  ),
-  allocatedResources: map(19, 'quantity', 'What the node has reserved for the Pod as a whole.'),
-  resources: message(20, resourceRequirements, 'What the Pod as a whole has in fact.', { optional: true }),
-  nodeAllocatableResourceClaimStatuses: list(
-    21,
-    nodeAllocatableResourceClaimStatus,
-    'Resources of the node that claims use.',
-    { listType: 'atomic' },
-  ),
-});
+export const podStatus = shape(
+  'io.k8s.api.core.v1.PodStatus',
+  'Observed state of a Pod. It can lag behind the actual state, especially when the node is unreachable.',
+  {
+    observedGeneration: int64(17, 'Value of `metadata.generation` that this status reflects.'),
+    phase: text(1, "Phase of the Pod's lifecycle: Pending, Running, Succeeded, Failed or Unknown.", {
+      enum: ['Failed', 'Pending', 'Running', 'Succeeded', 'Unknown'],
+    }),
+    conditions: list(2, podCondition, 'Current conditions of the Pod, at most one of each type.', {
+      listType: 'map',
+      listMapKeys: ['type'],
+      merge: 'type',
+    }),
+    message: text(3, "Human-readable details about the Pod's state."),
+    reason: text(4, "Machine-readable reason for the Pod's state, such as Evicted."),
+    nominatedNodeName: text(
+      11,
+      'Node on which the scheduler is preempting Pods to make space for this one. ' +
+        'The Pod may still be scheduled elsewhere.',
+    ),
+    hostIP: text(5, "Primary IP address of the Pod's node. Empty until the Pod is started on a node."),
+    hostIPs: list(16, hostIP, "IP addresses of the Pod's node. The first equals `hostIP`.", {
+      listType: 'atomic',
+      merge: 'ip',
+    }),
+    podIP: text(6, 'Primary IP address of the Pod. Empty until one is allocated.'),
+    podIPs: list(12, podIP, 'IP addresses of the Pod, at most one per IP family. The first equals `podIP`.', {
+      listType: 'map',
+      listMapKeys: ['ip'],
+      merge: 'ip',
+    }),
+    startTime: time(7, 'Time at which the kubelet accepted the Pod, before it pulled any images.', { optional: true }),
+    initContainerStatuses: list(10, containerStatus, 'Status of each init container.', { listType: 'atomic' }),
+    containerStatuses: list(8, containerStatus, 'Status of each main container.', { listType: 'atomic' }),
+    qosClass: text(
+      9,
+      "Quality of service class, derived from the Pod's requests and limits: Guaranteed, Burstable or BestEffort. " +
+        'Immutable.',
+      { enum: ['BestEffort', 'Burstable', 'Guaranteed'] },
+    ),
+    ephemeralContainerStatuses: list(13, containerStatus, 'Status of each ephemeral container.', {
+      listType: 'atomic',
+    }),
+    resize: text(14, 'State of a resize. Deprecated: see the PodResizePending and PodResizeInProgress conditions.'),
+    resourceClaimStatuses: list(
+      15,
+      podResourceClaimStatus,
+      'ResourceClaims that were generated for the Pod from templates.',
+      { listType: 'map', listMapKeys: ['name'], merge: 'name', retainKeys: true },
+    ),
+    extendedResourceClaimStatus: message(
+      18,
+      podExtendedResourceClaimStatus,
+      "ResourceClaim that the scheduler generated for the Pod's extended resource requests.",
+      { optional: true },
+    ),
+    allocatedResources: map(19, 'quantity', 'Total resource requests that the node has allocated to the Pod.'),
+    resources: message(20, resourceRequirements, 'Pod-level requests and limits that are currently in effect.', {
+      optional: true,
+    }),
+    nodeAllocatableResourceClaimStatuses: list(
+      21,
+      nodeAllocatableResourceClaimStatus,
+      'Node resources, such as CPU and memory, that the Pod receives through ResourceClaims.',
+      { listType: 'atomic' },
+    ),
+  },
+);
 export type PodStatus = Infer<typeof podStatus>;
 
 export const pod = kind(
   'io.k8s.api.core.v1.Pod',
   { group: '', version: 'v1', kind: 'Pod' },
-  'Containers that run together on one node.',
+  'Pod is a group of containers that run together on one node and share a network address and volumes.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and other facts about the object.'),
-    spec: message(2, podSpec, 'What is wanted.'),
-    status: message(3, podStatus, 'What was last seen. The server and its controllers write it.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, podSpec, 'Desired state of the Pod.'),
+    status: message(3, podStatus, 'Last observed state of the Pod. Read-only; set by the system.'),
   },
 );
 export type Pod = Infer<typeof pod>;

@@ -3,15 +3,18 @@ import { fields, type Infer, shape, text } from '../../scheme/shapes.ts';
 
 export const objectReference = shape(
   'io.k8s.api.core.v1.ObjectReference',
-  'Refers to an object, or a part of it.',
+  'Reference to an object, or to a part of one.',
   {
-    kind: text(1, 'Kind of the object.'),
-    namespace: text(2, 'Its namespace.'),
-    name: text(3, 'Its name.'),
-    uid: text(4, 'Its UID.'),
-    apiVersion: text(5, 'Its API version.'),
-    resourceVersion: text(6, 'Its version, if one is meant.'),
-    fieldPath: text(7, 'The part of it that is meant, as a JSONPath.'),
+    kind: text(1, 'Kind of the referenced object.'),
+    namespace: text(2, 'Namespace of the referenced object.'),
+    name: text(3, 'Name of the referenced object.'),
+    uid: text(4, 'UID of the referenced object.'),
+    apiVersion: text(5, 'API version of the referenced object.'),
+    resourceVersion: text(6, 'Resource version of the referenced object, if a specific one is meant.'),
+    fieldPath: text(
+      7,
+      'Path of the referenced part of the object, such as `spec.containers{web}`. Empty for the whole object.',
+    ),
   },
   { mapType: 'atomic' },
 );
@@ -29,16 +32,16 @@ export const referenceSelectors = <T>(
     ]),
   );
 
-export const localObjectReferenceFields = fields({ name: text(1, 'Its name.', { default: '' }) });
+export const localObjectReferenceFields = fields({ name: text(1, 'Name of the referenced object.', { default: '' }) });
 export const localObjectReference = shape(
   'io.k8s.api.core.v1.LocalObjectReference',
-  'Refers to an object in the same namespace.',
+  'Reference to an object in the same namespace.',
   localObjectReferenceFields,
   { mapType: 'atomic' },
 );
 export type LocalObjectReference = Infer<typeof localObjectReference>;
 
-export const eventSource = shape('io.k8s.api.core.v1.EventSource', 'The component that reported an event.', {
-  component: text(1, 'Which component.'),
-  host: text(2, 'On which host.'),
+export const eventSource = shape('io.k8s.api.core.v1.EventSource', 'Component that reported the event, and its host.', {
+  component: text(1, 'Name of the component that reported the event.'),
+  host: text(2, 'Name of the node on which the component runs.'),
 });

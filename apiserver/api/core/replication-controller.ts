@@ -17,45 +17,57 @@ import { podTemplateWarnings } from './pod-spec/warnings.ts';
 
 export const replicationControllerSpec = shape(
   'io.k8s.api.core.v1.ReplicationControllerSpec',
-  'How many Pods are wanted, and which.',
+  'Desired state of a ReplicationController.',
   {
-    replicas: int32(1, 'Number of Pods; 1 by default.', { optional: true, default: 1 }),
-    minReadySeconds: int32(4, 'Seconds that a Pod must be ready to count as available.', { default: 0 }),
-    selector: map(2, 'string', 'Labels of the Pods that belong to it; those of the template by default.', {
-      mapType: 'atomic',
+    replicas: int32(1, 'Desired number of Pods. Defaults to 1.', { optional: true, default: 1 }),
+    minReadySeconds: int32(
+      4,
+      'Number of seconds a new Pod must stay ready before it counts as available. Defaults to 0.',
+      { default: 0 },
+    ),
+    selector: map(
+      2,
+      'string',
+      'Labels of the Pods that the ReplicationController manages. Defaults to the labels of the Pod template.',
+      { mapType: 'atomic' },
+    ),
+    template: message(3, podTemplateSpec, 'Template of the Pods to create. Its `restartPolicy` must be Always.', {
+      optional: true,
     }),
-    template: message(3, podTemplateSpec, 'The Pods that are made.', { optional: true }),
   },
 );
 export type ReplicationControllerSpec = Infer<typeof replicationControllerSpec>;
 
 export const replicationControllerCondition = shape(
   'io.k8s.api.core.v1.ReplicationControllerCondition',
-  'One observation about a ReplicationController.',
+  'Describes one aspect of the current state of a ReplicationController.',
   {
-    type: text(1, 'What it is about: ReplicaFailure.', { required: true }),
-    status: text(2, 'True, False or Unknown.', { required: true }),
-    lastTransitionTime: time(3, 'When its status last changed.'),
-    reason: text(4, 'Short reason in one word.'),
-    message: text(5, 'Explanation for people.'),
+    type: text(1, 'Type of the condition, such as ReplicaFailure.', { required: true }),
+    status: text(2, 'Status of the condition: True, False or Unknown.', { required: true }),
+    lastTransitionTime: time(3, "Time at which the condition's status last changed."),
+    reason: text(4, 'Machine-readable reason for the last transition, in CamelCase.'),
+    message: text(5, 'Human-readable details about the last transition.'),
   },
 );
 export type ReplicationControllerCondition = Infer<typeof replicationControllerCondition>;
 
 export const replicationControllerStatus = shape(
   'io.k8s.api.core.v1.ReplicationControllerStatus',
-  'How many Pods there are.',
+  'Observed state of a ReplicationController.',
   {
-    replicas: int32(1, 'Pods that there are.', { required: true }),
-    fullyLabeledReplicas: int32(2, 'Pods with all labels of the template.'),
-    readyReplicas: int32(4, 'Pods that are ready.'),
-    availableReplicas: int32(5, 'Pods that have been ready for long enough.'),
-    observedGeneration: int64(3, 'The `metadata.generation` that this is based on.'),
-    conditions: list(6, replicationControllerCondition, 'Conditions that hold or do not.', {
-      listType: 'map',
-      listMapKeys: ['type'],
-      merge: 'type',
+    replicas: int32(1, 'Number of Pods that the ReplicationController manages, excluding terminating Pods.', {
+      required: true,
     }),
+    fullyLabeledReplicas: int32(2, 'Number of Pods that have all the labels of the Pod template.'),
+    readyReplicas: int32(4, 'Number of Pods whose Ready condition is true.'),
+    availableReplicas: int32(5, 'Number of Pods that have been ready for at least `minReadySeconds`.'),
+    observedGeneration: int64(3, 'Most recent `metadata.generation` that the controller has processed.'),
+    conditions: list(
+      6,
+      replicationControllerCondition,
+      'Current conditions of the ReplicationController, at most one of each type.',
+      { listType: 'map', listMapKeys: ['type'], merge: 'type' },
+    ),
   },
 );
 export type ReplicationControllerStatus = Infer<typeof replicationControllerStatus>;
@@ -63,11 +75,15 @@ export type ReplicationControllerStatus = Infer<typeof replicationControllerStat
 export const replicationController = kind(
   'io.k8s.api.core.v1.ReplicationController',
   { group: '', version: 'v1', kind: 'ReplicationController' },
-  'Keeps a number of equal Pods running. Deployments do more.',
+  'ReplicationController keeps a given number of identical Pods running. Prefer a Deployment for new workloads.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and other facts about the object.'),
-    spec: message(2, replicationControllerSpec, 'What is wanted.'),
-    status: message(3, replicationControllerStatus, 'What was last seen. The server and its controllers write it.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, replicationControllerSpec, 'Desired state of the ReplicationController.'),
+    status: message(
+      3,
+      replicationControllerStatus,
+      'Last observed state of the ReplicationController. Read-only; set by the system.',
+    ),
   },
 );
 export type ReplicationController = Infer<typeof replicationController>;
@@ -113,12 +129,16 @@ export const replicationControllers = defineKind(replicationController, {
       : [...podNameWarnings(metadata), ...podTemplateWarnings(template, undefined, 'spec.template')],
   columns: [
     nameColumn,
-    column('Desired', 'Pods that are wanted.', ({ spec }) => spec.replicas ?? 0, { type: 'integer' }),
-    column('Current', 'Pods that there are.', ({ status }) => status.replicas, { type: 'integer' }),
-    column('Ready', 'Pods that are ready.', ({ status }) => status.readyReplicas ?? 0, { type: 'integer' }),
+    column('Desired', 'Desired number of Pods.', ({ spec }) => spec.replicas ?? 0, { type: 'integer' }),
+    column('Current', 'Current number of Pods.', ({ status }) => status.replicas, { type: 'integer' }),
+    column('Ready', 'Number of Pods whose Ready condition is true.', ({ status }) => status.readyReplicas ?? 0, {
+      type: 'integer',
+    }),
     ageColumn,
     ...containerColumns(({ spec }: ReplicationController) => spec.template?.spec ?? { containers: [] }),
-    column('Selector', 'The Pods that belong to it.', (object) => textOf(object) || '<none>', { priority: 1 }),
+    column('Selector', 'Label selector that identifies the managed Pods.', (object) => textOf(object) || '<none>', {
+      priority: 1,
+    }),
   ],
 });
 

@@ -32,8 +32,10 @@ export const resourceQuotas = defineKind(resourceQuota, {
   warnings: ({ spec }, old) => (old === undefined ? oddBounds(spec.hard ?? {}) : []),
   columns: [
     nameColumn,
-    column('Request', 'What is used and allowed.', ({ status }) => usageText(status, false)),
-    column('Limit', 'The same for the limits of containers.', ({ status }) => usageText(status, true)),
+    column('Request', 'Usage and quota for resource requests and object counts.', ({ status }) =>
+      usageText(status, false),
+    ),
+    column('Limit', 'Usage and quota for resource limits.', ({ status }) => usageText(status, true)),
     ageColumn,
   ],
 });

@@ -13,44 +13,69 @@ const SCOPES = [
 
 export const scopedResourceSelectorRequirement = shape(
   'io.k8s.api.core.v1.ScopedResourceSelectorRequirement',
-  'Chooses objects by one property.',
+  'A requirement on one quota scope.',
   {
-    scopeName: text(1, 'The property.', { required: true, enum: SCOPES }),
-    operator: text(2, 'How the property and the values relate.', {
+    scopeName: text(1, 'Scope that the requirement applies to, such as PriorityClass or BestEffort.', {
+      required: true,
+      enum: SCOPES,
+    }),
+    operator: text(2, 'Relation of the scope to `values`: In, NotIn, Exists or DoesNotExist.', {
       required: true,
       enum: ['DoesNotExist', 'Exists', 'In', 'NotIn'],
     }),
-    values: list(3, 'string', 'For In and NotIn: at least one value.', { listType: 'atomic' }),
+    values: list(
+      3,
+      'string',
+      'Values to compare with. Must be non-empty for In and NotIn, and empty for Exists and DoesNotExist.',
+      { listType: 'atomic' },
+    ),
   },
 );
 export type ScopedResourceSelectorRequirement = Infer<typeof scopedResourceSelectorRequirement>;
 
 export const scopeSelector = shape(
   'io.k8s.api.core.v1.ScopeSelector',
-  'Chooses objects by their properties.',
+  'Selects the objects that a quota counts, by scope.',
   {
-    matchExpressions: list(1, scopedResourceSelectorRequirement, 'All of these must hold.', { listType: 'atomic' }),
+    matchExpressions: list(1, scopedResourceSelectorRequirement, 'Scope requirements that an object must all meet.', {
+      listType: 'atomic',
+    }),
   },
   { mapType: 'atomic' },
 );
 export type ScopeSelector = Infer<typeof scopeSelector>;
 
-export const resourceQuotaSpec = shape('io.k8s.api.core.v1.ResourceQuotaSpec', 'The bounds of a namespace.', {
-  hard: map(1, 'quantity', 'The most that the namespace may have, by resource.'),
-  scopes: list(2, 'string', 'Only objects that are in all of these scopes count. They cannot be changed.', {
-    enum: SCOPES,
-    listType: 'atomic',
-  }),
-  scopeSelector: message(3, scopeSelector, 'Only objects that it selects count.', { optional: true }),
-});
+export const resourceQuotaSpec = shape(
+  'io.k8s.api.core.v1.ResourceQuotaSpec',
+  'Limits that the ResourceQuota enforces, and the objects that it counts.',
+  {
+    hard: map(
+      1,
+      'quantity',
+      'Maximum total of each resource in the namespace, such as `requests.cpu` or `count/pods`.',
+    ),
+    scopes: list(
+      2,
+      'string',
+      'Scopes that an object must all match to be counted. If empty, all objects count. Immutable.',
+      { enum: SCOPES, listType: 'atomic' },
+    ),
+    scopeSelector: message(
+      3,
+      scopeSelector,
+      'Scope requirements that an object must meet, in addition to `scopes`, to be counted.',
+      { optional: true },
+    ),
+  },
+);
 export type ResourceQuotaSpec = Infer<typeof resourceQuotaSpec>;
 
 export const resourceQuotaStatus = shape(
   'io.k8s.api.core.v1.ResourceQuotaStatus',
-  'The bounds in force, and what is used.',
+  'Enforced limits and current usage of a ResourceQuota.',
   {
-    hard: map(1, 'quantity', 'The bounds in force.'),
-    used: map(2, 'quantity', 'What the namespace has.'),
+    hard: map(1, 'quantity', 'Limits that are currently enforced, by resource.'),
+    used: map(2, 'quantity', 'Current total usage in the namespace, by resource.'),
   },
 );
 export type ResourceQuotaStatus = Infer<typeof resourceQuotaStatus>;
@@ -58,11 +83,11 @@ export type ResourceQuotaStatus = Infer<typeof resourceQuotaStatus>;
 export const resourceQuota = kind(
   'io.k8s.api.core.v1.ResourceQuota',
   { group: '', version: 'v1', kind: 'ResourceQuota' },
-  'Bounds what all objects of a namespace may use together.',
+  'ResourceQuota limits the total resource usage and object counts of a namespace.',
   {
-    metadata: message(1, objectMeta, 'Name, labels, annotations.'),
-    spec: message(2, resourceQuotaSpec, 'The bounds.'),
-    status: message(3, resourceQuotaStatus, 'The bounds in force, and what is used.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, resourceQuotaSpec, 'Limits that the ResourceQuota enforces, and the objects that it counts.'),
+    status: message(3, resourceQuotaStatus, 'Enforced limits and current usage. Read-only; set by the system.'),
   },
 );
 export type ResourceQuota = Infer<typeof resourceQuota>;

@@ -13,13 +13,23 @@ import { keyPairWarnings } from './key-pair-warnings.ts';
 export const secret = kind(
   'io.k8s.api.core.v1.Secret',
   { group: '', version: 'v1', kind: 'Secret' },
-  'Confidential data. All keys and values together are less than 1 MiB.',
+  'Secret holds confidential data, such as passwords, tokens or keys, up to 1 MiB in total.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    immutable: bool(5, 'When true, nothing but metadata can be changed any more.', { optional: true }),
-    data: map(2, 'bytes', 'Bytes by key, in base64.'),
-    stringData: map(4, 'string', 'Texts by key, merged into data on writes; never read.'),
-    type: text(3, 'What the secret is for; decides which keys it must have.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    immutable: bool(5, 'Whether the data is protected from updates. Once true, only the metadata can change.', {
+      optional: true,
+    }),
+    data: map(2, 'bytes', 'Base64-encoded values by key. Keys consist of letters, digits, `-`, `_` and `.`.'),
+    stringData: map(
+      4,
+      'string',
+      'Plain-text values by key, merged into `data` on write and overriding equal keys. Write-only; never returned.',
+    ),
+    type: text(
+      3,
+      'Type of the Secret, such as `kubernetes.io/tls`, which determines the required keys. Defaults to Opaque. ' +
+        'Immutable.',
+    ),
   },
 );
 export type Secret = Infer<typeof secret>;
@@ -41,8 +51,8 @@ export const secrets = defineKind(secret, {
     type === 'kubernetes.io/tls' ? keyPairWarnings(data['tls.crt'] ?? '', data['tls.key'] ?? '') : [],
   columns: [
     nameColumn,
-    column('Type', 'What the secret is for.', ({ type = '' }) => type),
-    column('Data', 'How many keys there are.', ({ data }) => sizeOf(data)),
+    column('Type', 'Type of the Secret.', ({ type = '' }) => type),
+    column('Data', 'Number of data keys.', ({ data }) => sizeOf(data)),
     ageColumn,
   ],
 });

@@ -11,18 +11,28 @@ import { localObjectReference, objectReference } from './references.ts';
 export const serviceAccount = kind(
   'io.k8s.api.core.v1.ServiceAccount',
   { group: '', version: 'v1', kind: 'ServiceAccount' },
-  'An identity for programs.',
+  'ServiceAccount is an identity for workloads, which use it to authenticate to the API server ' +
+    'and other services.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    secrets: list(2, objectReference, 'Secrets that pods of this account may use.', {
-      listType: 'map',
-      listMapKeys: ['name'],
-      merge: 'name',
-    }),
-    imagePullSecrets: list(3, localObjectReference, 'Secrets for pulling images.', { listType: 'atomic' }),
-    automountServiceAccountToken: bool(4, 'Whether pods get a token of this account by themselves.', {
-      optional: true,
-    }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    secrets: list(
+      2,
+      objectReference,
+      "Secrets that the account's Pods may use. Enforced only with the deprecated " +
+        '`kubernetes.io/enforce-mountable-secrets` annotation.',
+      { listType: 'map', listMapKeys: ['name'], merge: 'name' },
+    ),
+    imagePullSecrets: list(
+      3,
+      localObjectReference,
+      "Secrets with registry credentials. They are added to the account's Pods that specify none of their own.",
+      { listType: 'atomic' },
+    ),
+    automountServiceAccountToken: bool(
+      4,
+      "Whether to mount a token into the account's Pods. True if unset; a Pod can override it.",
+      { optional: true },
+    ),
   },
 );
 export type ServiceAccount = Infer<typeof serviceAccount>;

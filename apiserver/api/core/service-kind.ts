@@ -38,12 +38,18 @@ export const services = defineKind(service, {
   definition: { storagePath: 'services/specs' },
   columns: [
     nameColumn,
-    column('Type', 'How the Service is reached.', ({ spec }) => spec.type ?? ''),
-    column('Cluster-IP', 'Address inside the cluster.', ({ spec }) => spec.clusterIPs?.[0] ?? '<none>'),
-    column('External-IP', 'Addresses outside the cluster.', outsideText),
-    column('Port(s)', 'Ports, with the ports of the nodes that lead to them.', portsText),
+    column('Type', 'Type of the Service.', ({ spec }) => spec.type ?? ''),
+    column(
+      'Cluster-IP',
+      'IP address of the Service within the cluster.',
+      ({ spec }) => spec.clusterIPs?.[0] ?? '<none>',
+    ),
+    column('External-IP', 'Addresses at which the Service is reachable from outside the cluster.', outsideText),
+    column('Port(s)', 'Ports of the Service, with their node ports and protocols.', portsText),
     ageColumn,
-    column('Selector', 'Labels of the Pods behind it.', ({ spec }) => selectorOf(spec.selector), { priority: 1 }),
+    column('Selector', 'Labels of the Pods that back the Service.', ({ spec }) => selectorOf(spec.selector), {
+      priority: 1,
+    }),
   ],
 });
 

@@ -2,112 +2,153 @@ import { bool, type Infer, int32, list, shape, text } from '../../scheme/shapes.
 
 export const awsElasticBlockStoreVolumeSource = shape(
   'io.k8s.api.core.v1.AWSElasticBlockStoreVolumeSource',
-  'A disk of AWS.',
+  'An AWS Elastic Block Store volume. Deprecated: operations are redirected to the EBS CSI driver.',
   {
-    volumeID: text(1, 'What the provider calls the volume.', { required: true }),
-    fsType: text(2, 'Type of the file system, such as `ext4`.'),
-    partition: int32(3, 'Number of the partition; 0: the whole disk.'),
-    readOnly: bool(4, 'It is mounted for reading only.'),
+    volumeID: text(1, 'ID of the EBS volume in AWS.', { required: true }),
+    fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    partition: int32(3, 'Number of the partition to mount, starting at 1. If unset or 0, the whole disk is used.'),
+    readOnly: bool(4, 'Whether to mount the volume read-only. Defaults to false.'),
   },
 );
 export type AWSElasticBlockStoreVolumeSource = Infer<typeof awsElasticBlockStoreVolumeSource>;
 
-export const azureDiskVolumeSource = shape('io.k8s.api.core.v1.AzureDiskVolumeSource', 'A disk of Azure.', {
-  diskName: text(1, 'Name of the disk.', { required: true }),
-  diskURI: text(2, 'URI of the disk.', { required: true }),
-  cachingMode: text(3, 'What the host caches. Default: ReadWrite.', {
-    optional: true,
-    enum: ['None', 'ReadOnly', 'ReadWrite'],
-    default: 'ReadWrite',
-  }),
-  fsType: text(4, 'Type of the file system, such as `ext4`.', { optional: true, default: 'ext4' }),
-  readOnly: bool(5, 'It is mounted for reading only.', { optional: true, default: false }),
-  kind: text(6, 'Shared, Dedicated or Managed. Default: Shared.', {
-    optional: true,
-    enum: ['Dedicated', 'Managed', 'Shared'],
-    default: 'Shared',
-  }),
-});
+export const azureDiskVolumeSource = shape(
+  'io.k8s.api.core.v1.AzureDiskVolumeSource',
+  'An Azure data disk. Deprecated: operations are redirected to the Azure Disk CSI driver.',
+  {
+    diskName: text(1, 'Name of the data disk in Azure.', { required: true }),
+    diskURI: text(2, 'URI of the data disk in Azure.', { required: true }),
+    cachingMode: text(3, 'Host caching mode: None, ReadOnly or ReadWrite. Defaults to ReadWrite.', {
+      optional: true,
+      enum: ['None', 'ReadOnly', 'ReadWrite'],
+      default: 'ReadWrite',
+    }),
+    fsType: text(4, 'Filesystem type to mount, such as ext4 or xfs. Defaults to ext4.', {
+      optional: true,
+      default: 'ext4',
+    }),
+    readOnly: bool(5, 'Whether to mount the volume read-only. Defaults to false.', { optional: true, default: false }),
+    kind: text(6, 'Type of the disk: Shared, Dedicated or Managed. Defaults to Shared.', {
+      optional: true,
+      enum: ['Dedicated', 'Managed', 'Shared'],
+      default: 'Shared',
+    }),
+  },
+);
 export type AzureDiskVolumeSource = Infer<typeof azureDiskVolumeSource>;
 
-export const fcVolumeSource = shape('io.k8s.api.core.v1.FCVolumeSource', 'A Fibre Channel disk.', {
-  targetWWNs: list(1, 'string', 'World wide names of the targets.', { listType: 'atomic' }),
-  lun: int32(2, 'Number of the unit at its target.', { optional: true }),
-  fsType: text(3, 'Type of the file system, such as `ext4`.'),
-  readOnly: bool(4, 'It is mounted for reading only.'),
-  wwids: list(5, 'string', 'World wide identifiers of the disk, in place of targets and unit.', { listType: 'atomic' }),
-});
+export const fcVolumeSource = shape(
+  'io.k8s.api.core.v1.FCVolumeSource',
+  'A Fibre Channel disk that is attached to the node and mounted into the Pod.',
+  {
+    targetWWNs: list(1, 'string', 'World Wide Names of the targets. Requires `lun`; cannot be combined with `wwids`.', {
+      listType: 'atomic',
+    }),
+    lun: int32(2, 'Logical unit number (LUN) on the target, from 0 to 255.', { optional: true }),
+    fsType: text(3, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    readOnly: bool(4, 'Whether to mount the volume read-only. Defaults to false.'),
+    wwids: list(5, 'string', 'World Wide Identifiers of the volume, as an alternative to `targetWWNs` and `lun`.', {
+      listType: 'atomic',
+    }),
+  },
+);
 export type FCVolumeSource = Infer<typeof fcVolumeSource>;
 
-export const flockerVolumeSource = shape('io.k8s.api.core.v1.FlockerVolumeSource', 'A Flocker volume.', {
-  datasetName: text(1, 'Name of the dataset.'),
-  datasetUUID: text(2, 'UUID of the dataset.'),
-});
+export const flockerVolumeSource = shape(
+  'io.k8s.api.core.v1.FlockerVolumeSource',
+  'A Flocker dataset. Deprecated and no longer supported by the kubelet.',
+  {
+    datasetName: text(1, 'Name of the dataset. Exactly one of `datasetName` and `datasetUUID` must be set.'),
+    datasetUUID: text(2, 'UUID of the dataset. Exactly one of `datasetName` and `datasetUUID` must be set.'),
+  },
+);
 export type FlockerVolumeSource = Infer<typeof flockerVolumeSource>;
 
 export const gcePersistentDiskVolumeSource = shape(
   'io.k8s.api.core.v1.GCEPersistentDiskVolumeSource',
-  'A disk of Google Compute Engine.',
+  'A Google Compute Engine persistent disk. Deprecated: operations are redirected to the GCE PD CSI driver.',
   {
-    pdName: text(1, 'Name of the disk.', { required: true }),
-    fsType: text(2, 'Type of the file system, such as `ext4`.'),
-    partition: int32(3, 'Number of the partition; 0: the whole disk.'),
-    readOnly: bool(4, 'It is mounted for reading only.'),
+    pdName: text(1, 'Name of the persistent disk in Google Compute Engine.', { required: true }),
+    fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    partition: int32(3, 'Number of the partition to mount, starting at 1. If unset or 0, the whole disk is used.'),
+    readOnly: bool(4, 'Whether to mount the volume read-only. Defaults to false.'),
   },
 );
 export type GCEPersistentDiskVolumeSource = Infer<typeof gcePersistentDiskVolumeSource>;
 
-export const hostPathVolumeSource = shape('io.k8s.api.core.v1.HostPathVolumeSource', 'A path on the node.', {
-  path: text(1, 'Path on the node.', { required: true }),
-  type: text(2, 'What must be there, or is made; empty: it is not checked.', {
-    optional: true,
-    enum: ['', 'BlockDevice', 'CharDevice', 'Directory', 'DirectoryOrCreate', 'File', 'FileOrCreate', 'Socket'],
-  }),
-});
+export const hostPathVolumeSource = shape(
+  'io.k8s.api.core.v1.HostPathVolumeSource',
+  'A file or directory on the node, mounted directly into the Pod. ' +
+    "It exposes the node's filesystem, so use it with care.",
+  {
+    path: text(1, 'Path of the file or directory on the node. Symbolic links are followed.', { required: true }),
+    type: text(
+      2,
+      'Type of file that must exist at the path; DirectoryOrCreate and FileOrCreate create it if it is missing. ' +
+        'Defaults to empty, which skips the check.',
+      {
+        optional: true,
+        enum: ['', 'BlockDevice', 'CharDevice', 'Directory', 'DirectoryOrCreate', 'File', 'FileOrCreate', 'Socket'],
+      },
+    ),
+  },
+);
 export type HostPathVolumeSource = Infer<typeof hostPathVolumeSource>;
 
-export const nfsVolumeSource = shape('io.k8s.api.core.v1.NFSVolumeSource', 'An NFS export.', {
-  server: text(1, 'Name or address of the server.', { required: true }),
-  path: text(2, 'Path that the server exports.', { required: true }),
-  readOnly: bool(3, 'It is mounted for reading only.'),
-});
+export const nfsVolumeSource = shape(
+  'io.k8s.api.core.v1.NFSVolumeSource',
+  'An NFS export that is mounted into the Pod.',
+  {
+    server: text(1, 'Hostname or IP address of the NFS server.', { required: true }),
+    path: text(2, 'Absolute path that the NFS server exports.', { required: true }),
+    readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
+  },
+);
 export type NFSVolumeSource = Infer<typeof nfsVolumeSource>;
 
 export const photonPersistentDiskVolumeSource = shape(
   'io.k8s.api.core.v1.PhotonPersistentDiskVolumeSource',
-  'A Photon disk.',
+  'A Photon Controller persistent disk. Deprecated and no longer supported by the kubelet.',
   {
-    pdID: text(1, 'Identifier of the disk.', { required: true }),
-    fsType: text(2, 'Type of the file system, such as `ext4`.'),
+    pdID: text(1, 'ID of the disk in Photon Controller.', { required: true }),
+    fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
   },
 );
 export type PhotonPersistentDiskVolumeSource = Infer<typeof photonPersistentDiskVolumeSource>;
 
-export const portworxVolumeSource = shape('io.k8s.api.core.v1.PortworxVolumeSource', 'A Portworx volume.', {
-  volumeID: text(1, 'What the provider calls the volume.', { required: true }),
-  fsType: text(2, 'Type of the file system, such as `ext4`.'),
-  readOnly: bool(3, 'It is mounted for reading only.'),
-});
+export const portworxVolumeSource = shape(
+  'io.k8s.api.core.v1.PortworxVolumeSource',
+  'A Portworx volume. Deprecated: operations are redirected to the Portworx CSI driver.',
+  {
+    volumeID: text(1, 'ID of the volume in Portworx.', { required: true }),
+    fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
+  },
+);
 export type PortworxVolumeSource = Infer<typeof portworxVolumeSource>;
 
-export const quobyteVolumeSource = shape('io.k8s.api.core.v1.QuobyteVolumeSource', 'A Quobyte volume.', {
-  registry: text(1, 'Addresses of the registry, with ports, separated by commas.', { required: true }),
-  volume: text(2, 'Name of the volume.', { required: true }),
-  readOnly: bool(3, 'It is mounted for reading only.'),
-  user: text(4, 'Name of the user that mounts it.'),
-  group: text(5, 'The group that mounts it.'),
-  tenant: text(6, 'Name of the tenant that owns the volume.'),
-});
+export const quobyteVolumeSource = shape(
+  'io.k8s.api.core.v1.QuobyteVolumeSource',
+  'A Quobyte volume. Deprecated and no longer supported by the kubelet.',
+  {
+    registry: text(1, 'Addresses of the Quobyte registry, as comma-separated `host:port` pairs.', { required: true }),
+    volume: text(2, 'Name of an existing Quobyte volume.', { required: true }),
+    readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
+    user: text(4, 'User to map volume access to. Defaults to the user of the service account.'),
+    group: text(5, 'Group to map volume access to. If unset, no group is used.'),
+    tenant: text(6, 'Quobyte tenant that owns the volume.'),
+  },
+);
 export type QuobyteVolumeSource = Infer<typeof quobyteVolumeSource>;
 
 export const vsphereVirtualDiskVolumeSource = shape(
   'io.k8s.api.core.v1.VsphereVirtualDiskVolumeSource',
-  'A disk of vSphere.',
+  'A vSphere virtual disk. Deprecated: operations are redirected to the vSphere CSI driver.',
   {
-    volumePath: text(1, 'Path of the disk.', { required: true }),
-    fsType: text(2, 'Type of the file system, such as `ext4`.'),
-    storagePolicyName: text(3, 'Name of the storage policy.'),
-    storagePolicyID: text(4, 'Identifier of the storage policy.'),
+    volumePath: text(1, 'Path of the virtual disk (VMDK) in vSphere.', { required: true }),
+    fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    storagePolicyName: text(3, 'Name of the vSphere storage policy.'),
+    storagePolicyID: text(4, 'ID of the vSphere storage policy.'),
   },
 );
 export type VsphereVirtualDiskVolumeSource = Infer<typeof vsphereVirtualDiskVolumeSource>;

@@ -45,11 +45,11 @@ export const endpointSlices = defineKind(endpointSlice, {
   warnings: sliceWarnings,
   columns: [
     nameColumn,
-    column('AddressType', 'What the addresses are.', ({ addressType }) => addressType ?? ''),
-    column('Ports', 'The first ports.', ({ ports }) =>
+    column('AddressType', 'Type of the addresses in the slice.', ({ addressType }) => addressType ?? ''),
+    column('Ports', 'Ports of the endpoints; long lists are truncated.', ({ ports }) =>
       firstOf((ports ?? []).map(({ port, name }) => String(port ?? name ?? '*'))),
     ),
-    column('Endpoints', 'The first addresses.', ({ endpoints }) =>
+    column('Endpoints', 'Addresses of the endpoints; long lists are truncated.', ({ endpoints }) =>
       firstOf((endpoints ?? []).flatMap(({ addresses }) => addresses ?? [])),
     ),
     ageColumn,

@@ -8,31 +8,35 @@ import { validateEvent, validateEventUpdate, validateNewEvent } from '../core/ev
 import { eventSource, objectReference, referenceSelectors } from '../core/references.ts';
 import { defineKind } from '../define-kind.ts';
 
-export const eventSeries = shape('io.k8s.api.events.v1.EventSeries', 'A series of like events.', {
-  count: int32(1, 'How many so far.', { required: true }),
-  lastObservedTime: microTime(2, 'When the last one was.', { required: true }),
+export const eventSeries = shape('io.k8s.api.events.v1.EventSeries', 'Summary of an event that occurs repeatedly.', {
+  count: int32(1, 'Number of occurrences in the series so far.', { required: true }),
+  lastObservedTime: microTime(2, 'Time of the most recent occurrence.', { required: true }),
 });
 
 export const eventV1 = kind(
   'io.k8s.api.events.v1.Event',
   { group: 'events.k8s.io', version: 'v1', kind: 'Event' },
-  'Reports an observation about an object. Informative, kept for a limited time.',
+  'Event reports something that happened to an object. Events are informational and expire after a limited time.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    eventTime: microTime(2, 'When it was first seen.', { required: true }),
-    series: message(3, eventSeries, 'The series this event stands for.', { optional: true }),
-    reportingController: text(4, 'Name of the controller that reports.'),
-    reportingInstance: text(5, 'ID of the controller instance.'),
-    action: text(6, 'What was done or failed.'),
-    reason: text(7, 'Why; at most 128 characters.'),
-    regarding: message(8, objectReference, 'What the event is about.'),
-    related: message(9, objectReference, 'A second object the event has to do with.', { optional: true }),
-    note: text(10, 'What happened, for people; at most 1 KiB.'),
-    type: text(11, 'Normal or Warning; more may come.'),
-    deprecatedSource: message(12, eventSource, 'source of a core/v1 event.'),
-    deprecatedFirstTimestamp: time(13, 'firstTimestamp of a core/v1 event.'),
-    deprecatedLastTimestamp: time(14, 'lastTimestamp of a core/v1 event.'),
-    deprecatedCount: int32(15, 'count of a core/v1 event.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    eventTime: microTime(2, 'Time at which the event was first observed, with microsecond precision.', {
+      required: true,
+    }),
+    series: message(3, eventSeries, 'Summary of the repetitions of the event. Unset for a single occurrence.', {
+      optional: true,
+    }),
+    reportingController: text(4, 'Name of the controller that reported the event, such as `kubernetes.io/kubelet`.'),
+    reportingInstance: text(5, 'Identifier of the controller instance that reported the event.'),
+    action: text(6, 'Action that was taken, or that failed, on the object.'),
+    reason: text(7, 'Short machine-readable reason for the event. Required for new events; at most 128 characters.'),
+    regarding: message(8, objectReference, 'Object that the event is about.'),
+    related: message(9, objectReference, 'Secondary object involved in the event, if any.', { optional: true }),
+    note: text(10, 'Human-readable description of the event. At most 1 KiB.'),
+    type: text(11, 'Type of the event: Normal or Warning.'),
+    deprecatedSource: message(12, eventSource, 'Deprecated: holds `source` for compatibility with core/v1 Events.'),
+    deprecatedFirstTimestamp: time(13, 'Deprecated: holds `firstTimestamp` for compatibility with core/v1 Events.'),
+    deprecatedLastTimestamp: time(14, 'Deprecated: holds `lastTimestamp` for compatibility with core/v1 Events.'),
+    deprecatedCount: int32(15, 'Deprecated: holds `count` for compatibility with core/v1 Events.'),
   },
 );
 export type EventV1 = Infer<typeof eventV1>;

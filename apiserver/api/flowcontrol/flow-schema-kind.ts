@@ -25,11 +25,23 @@ export const flowSchemas = defineKind(flowSchema, {
   validate: (schema) => validateFlowSchema(schema, () => goForm(schema.spec, flowSchemaSpec)),
   columns: [
     nameColumn,
-    column('PriorityLevel', 'The level its requests have.', ({ spec }) => spec.priorityLevelConfiguration.name),
-    column('MatchingPrecedence', 'The smallest one that matches is taken.', ({ spec }) => spec.matchingPrecedence),
-    column('DistinguisherMethod', 'What makes a flow.', ({ spec }) => spec.distinguisherMethod?.type ?? '<none>'),
+    column(
+      'PriorityLevel',
+      'Priority level to which matching requests are assigned.',
+      ({ spec }) => spec.priorityLevelConfiguration.name,
+    ),
+    column(
+      'MatchingPrecedence',
+      'Precedence among matching FlowSchemas; the lowest value wins.',
+      ({ spec }) => spec.matchingPrecedence,
+    ),
+    column(
+      'DistinguisherMethod',
+      'Attribute by which requests are divided into flows.',
+      ({ spec }) => spec.distinguisherMethod?.type ?? '<none>',
+    ),
     ageColumn,
-    column('MissingPL', 'Whether its priority level is missing.', ({ status }) => {
+    column('MissingPL', 'Whether the referenced priority level does not exist.', ({ status }) => {
       return status.conditions?.find(({ type }) => type === 'Dangling')?.status ?? '?';
     }),
   ],

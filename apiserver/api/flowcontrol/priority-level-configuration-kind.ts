@@ -23,15 +23,23 @@ export const priorityLevelConfigurations = defineKind(priorityLevelConfiguration
   validate: (level) => validatePriorityLevel(level, () => goForm(level.spec, priorityLevelConfigurationSpec)),
   columns: [
     nameColumn,
-    column('Type', 'Limited or Exempt.', ({ spec }) => spec.type),
-    column('NominalConcurrencyShares', 'Its share of the requests that run at once.', ({ spec }) => {
-      return spec.limited === undefined ? '<none>' : (spec.limited.nominalConcurrencyShares ?? 0);
-    }),
-    column('Queues', 'Number of queues.', ({ spec }) => spec.limited?.limitResponse.queuing?.queues ?? '<none>'),
-    column('HandSize', 'Queues that one flow may use.', ({ spec }) => {
+    column('Type', 'Type of the priority level: Limited or Exempt.', ({ spec }) => spec.type),
+    column(
+      'NominalConcurrencyShares',
+      "Shares of the server's concurrency limit that the level receives.",
+      ({ spec }) => {
+        return spec.limited === undefined ? '<none>' : (spec.limited.nominalConcurrencyShares ?? 0);
+      },
+    ),
+    column(
+      'Queues',
+      'Number of queues at the level.',
+      ({ spec }) => spec.limited?.limitResponse.queuing?.queues ?? '<none>',
+    ),
+    column('HandSize', 'Number of queues that each flow is assigned.', ({ spec }) => {
       return spec.limited?.limitResponse.queuing?.handSize ?? '<none>';
     }),
-    column('QueueLengthLimit', 'Requests that may wait in one queue.', ({ spec }) => {
+    column('QueueLengthLimit', 'Maximum number of requests waiting in each queue.', ({ spec }) => {
       return spec.limited?.limitResponse.queuing?.queueLengthLimit ?? '<none>';
     }),
     ageColumn,

@@ -29,8 +29,12 @@ export const ingressClasses = defineKind(ingressClass, {
 
   columns: [
     { ...nameColumn, of: nameText },
-    column('Controller', 'Which controller serves the class.', ({ spec }) => spec.controller ?? ''),
-    column('Parameters', 'An object with more settings.', parametersText),
+    column('Controller', 'Controller that implements the class.', ({ spec }) => spec.controller ?? ''),
+    column(
+      'Parameters',
+      'Reference to an object with additional configuration for the ingress controller.',
+      parametersText,
+    ),
     ageColumn,
   ],
 });

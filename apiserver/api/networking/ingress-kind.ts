@@ -36,13 +36,15 @@ export const ingresses = defineKind(ingress, {
   definition: { storagePath: 'ingress' },
   columns: [
     nameColumn,
-    column('Class', 'Which controller serves it.', ({ spec }) => spec.ingressClassName ?? '<none>'),
-    column('Hosts', 'Hosts that requests are matched with.', hostsText),
-    column('Address', 'Where the load balancer answers.', ({ status }) => {
+    column('Class', 'Name of the IngressClass.', ({ spec }) => spec.ingressClassName ?? '<none>'),
+    column('Hosts', 'Hosts that the rules match.', hostsText),
+    column('Address', 'Addresses at which the load balancer accepts traffic.', ({ status }) => {
       const points = (status.loadBalancer.ingress ?? []).map(({ ip, hostname }) => ip || hostname || '');
       return [...new Set(points.filter((point) => point !== ''))].sort().join(',');
     }),
-    column('Ports', 'Ports that are open.', ({ spec }) => ((spec.tls ?? []).length > 0 ? '80, 443' : '80')),
+    column('Ports', 'Ports on which the Ingress accepts traffic.', ({ spec }) =>
+      (spec.tls ?? []).length > 0 ? '80, 443' : '80',
+    ),
     ageColumn,
   ],
 });

@@ -4,120 +4,159 @@ import { typedLocalObjectReference } from '../core/volume-claims.ts';
 
 export const serviceBackendPort = shape(
   'io.k8s.api.networking.v1.ServiceBackendPort',
-  'A port by its name or number.',
+  'Port of the Service, by name or by number.',
   {
-    name: text(1, 'Its name.'),
-    number: int32(2, 'Its number.'),
+    name: text(1, 'Name of the Service port. Cannot be combined with `number`.'),
+    number: int32(2, 'Number of the Service port. Cannot be combined with `name`.'),
   },
   { mapType: 'atomic' },
 );
 export type ServiceBackendPort = Infer<typeof serviceBackendPort>;
 
-export const ingressServiceBackend = shape('io.k8s.api.networking.v1.IngressServiceBackend', 'A port of a Service.', {
-  name: text(1, 'Its name.', { required: true }),
-  port: message(2, serviceBackendPort, 'The port.'),
-});
+export const ingressServiceBackend = shape(
+  'io.k8s.api.networking.v1.IngressServiceBackend',
+  'A Service port that receives the traffic of an Ingress.',
+  {
+    name: text(1, 'Name of a Service in the namespace of the Ingress.', { required: true }),
+    port: message(2, serviceBackendPort, 'Port of the Service, by name or by number.'),
+  },
+);
 export type IngressServiceBackend = Infer<typeof ingressServiceBackend>;
 
-export const ingressBackend = shape('io.k8s.api.networking.v1.IngressBackend', 'Where requests go.', {
-  service: message(4, ingressServiceBackend, 'The Service.', { optional: true }),
-  resource: message(3, typedLocalObjectReference, 'The resource.', { optional: true }),
-});
+export const ingressBackend = shape(
+  'io.k8s.api.networking.v1.IngressBackend',
+  'Destination of Ingress traffic. Exactly one of `service` and `resource` must be set.',
+  {
+    service: message(4, ingressServiceBackend, 'Service to forward requests to. Cannot be combined with `resource`.', {
+      optional: true,
+    }),
+    resource: message(
+      3,
+      typedLocalObjectReference,
+      'Object in the namespace of the Ingress that serves the requests, such as a storage bucket. ' +
+        'Cannot be combined with `service`.',
+      { optional: true },
+    ),
+  },
+);
 export type IngressBackend = Infer<typeof ingressBackend>;
 
-export const ingressTLS = shape('io.k8s.api.networking.v1.IngressTLS', 'A certificate, and its hosts.', {
-  hosts: list(1, 'string', 'Hosts that the certificate is for.', { listType: 'atomic' }),
-  secretName: text(2, 'Secret with the certificate and its key.'),
+export const ingressTLS = shape('io.k8s.api.networking.v1.IngressTLS', 'TLS settings for a set of hosts.', {
+  hosts: list(1, 'string', 'Hosts that the certificate covers.', { listType: 'atomic' }),
+  secretName: text(2, 'Name of the Secret that holds the TLS certificate and private key.'),
 });
 export type IngressTLS = Infer<typeof ingressTLS>;
 
 export const httpIngressPath = shape(
   'io.k8s.api.networking.v1.HTTPIngressPath',
-  'Requests for a path, and where they go.',
+  'Routes the requests that match a URL path to a backend.',
   {
-    path: text(1, 'Path that is compared.'),
-    pathType: text(3, 'Exact, Prefix or ImplementationSpecific.', {
-      required: true,
-      optional: true,
-      enum: ['Exact', 'ImplementationSpecific', 'Prefix'],
-    }),
-    backend: message(2, ingressBackend, 'Where the requests go.', { required: true }),
+    path: text(1, 'URL path to match. Must begin with `/` when `pathType` is Exact or Prefix.'),
+    pathType: text(
+      3,
+      'How to match the path: Exact, Prefix (by whole path segments) or ImplementationSpecific. Required.',
+      { required: true, optional: true, enum: ['Exact', 'ImplementationSpecific', 'Prefix'] },
+    ),
+    backend: message(2, ingressBackend, 'Backend that receives the matching requests.', { required: true }),
   },
 );
 export type HTTPIngressPath = Infer<typeof httpIngressPath>;
 
 export const httpIngressRuleValue = shape(
   'io.k8s.api.networking.v1.HTTPIngressRuleValue',
-  'Where requests go, by their path.',
+  'Routes HTTP requests to backends by URL path.',
   {
-    paths: list(1, httpIngressPath, 'The paths.', { required: true, listType: 'atomic' }),
+    paths: list(1, httpIngressPath, 'Paths and their backends. At least one is required.', {
+      required: true,
+      listType: 'atomic',
+    }),
   },
 );
 export type HTTPIngressRuleValue = Infer<typeof httpIngressRuleValue>;
 
 /** IngressRuleValue */
 export const ingressRuleValueFields = fields({
-  http: message(1, httpIngressRuleValue, 'Where they go, by their path.', { optional: true }),
+  http: message(1, httpIngressRuleValue, 'Routes HTTP requests to backends by URL path.', { optional: true }),
 });
 
-export const ingressRule = shape('io.k8s.api.networking.v1.IngressRule', 'Requests for a host.', {
-  host: text(1, 'Host name or IP address.'),
-  ...inline(2, ingressRuleValueFields),
-});
+export const ingressRule = shape(
+  'io.k8s.api.networking.v1.IngressRule',
+  'Routes the requests for a host to backends.',
+  {
+    host: text(
+      1,
+      'DNS name to match, optionally with a leading `*.` wildcard; IP addresses and ports are not allowed. ' +
+        'If empty, all hosts match.',
+    ),
+    ...inline(2, ingressRuleValueFields),
+  },
+);
 export type IngressRule = Infer<typeof ingressRule>;
 
-export const ingressSpec = shape('io.k8s.api.networking.v1.IngressSpec', 'Which requests go where.', {
-  ingressClassName: text(4, 'IngressClass that serves it.', { optional: true }),
-  defaultBackend: message(1, ingressBackend, 'Where requests go that no rule fits.', { optional: true }),
-  tls: list(2, ingressTLS, 'Certificates for host names.', { listType: 'atomic' }),
-  rules: list(3, ingressRule, 'Which requests go where.', { listType: 'atomic' }),
+export const ingressSpec = shape('io.k8s.api.networking.v1.IngressSpec', 'Desired state of an Ingress.', {
+  ingressClassName: text(
+    4,
+    'Name of the IngressClass whose controller implements the Ingress. ' +
+      'If unset, the default class is used, if there is one.',
+    { optional: true },
+  ),
+  defaultBackend: message(
+    1,
+    ingressBackend,
+    'Backend for the requests that match no rule. Required if there are no rules.',
+    { optional: true },
+  ),
+  tls: list(2, ingressTLS, 'TLS certificates and the hosts that they cover.', { listType: 'atomic' }),
+  rules: list(3, ingressRule, 'Rules that route requests by host and path.', { listType: 'atomic' }),
 });
 export type IngressSpec = Infer<typeof ingressSpec>;
 
 export const ingressPortStatus = shape(
   'io.k8s.api.networking.v1.IngressPortStatus',
-  'One port of the load balancer, and what is wrong with it.',
+  'Status of one port of a load balancer.',
   {
-    port: int32(1, 'The port.', { required: true }),
-    protocol: text(2, 'TCP, UDP or SCTP.', { required: true, enum: ['SCTP', 'TCP', 'UDP'] }),
-    error: text(3, 'Text of the error.', { optional: true }),
+    port: int32(1, 'Port number on the load balancer.', { required: true }),
+    protocol: text(2, 'Protocol of the port: TCP, UDP or SCTP.', { required: true, enum: ['SCTP', 'TCP', 'UDP'] }),
+    error: text(3, 'Machine-readable name of the problem with the port, if any.', { optional: true }),
   },
 );
 export type IngressPortStatus = Infer<typeof ingressPortStatus>;
 
 export const ingressLoadBalancerIngress = shape(
   'io.k8s.api.networking.v1.IngressLoadBalancerIngress',
-  'Where the load balancer is reached.',
+  'An address at which a load balancer accepts traffic.',
   {
-    ip: text(1, 'The IP address.'),
-    hostname: text(2, 'The host name.'),
-    ports: list(4, ingressPortStatus, 'The ports.', { listType: 'atomic' }),
+    ip: text(1, 'IP address of the load balancer, if it is reached by address.'),
+    hostname: text(2, 'DNS name of the load balancer, if it is reached by name.'),
+    ports: list(4, ingressPortStatus, 'Status of each port of the load balancer.', { listType: 'atomic' }),
   },
 );
 export type IngressLoadBalancerIngress = Infer<typeof ingressLoadBalancerIngress>;
 
 export const ingressLoadBalancerStatus = shape(
   'io.k8s.api.networking.v1.IngressLoadBalancerStatus',
-  'What the load balancer tells.',
+  'Observed state of a load balancer.',
   {
-    ingress: list(1, ingressLoadBalancerIngress, 'Where it is reached.', { listType: 'atomic' }),
+    ingress: list(1, ingressLoadBalancerIngress, 'Addresses at which the load balancer accepts traffic.', {
+      listType: 'atomic',
+    }),
   },
 );
 export type IngressLoadBalancerStatus = Infer<typeof ingressLoadBalancerStatus>;
 
-export const ingressStatus = shape('io.k8s.api.networking.v1.IngressStatus', 'What the load balancer tells.', {
-  loadBalancer: message(1, ingressLoadBalancerStatus, 'Where it is reached.'),
+export const ingressStatus = shape('io.k8s.api.networking.v1.IngressStatus', 'Observed state of an Ingress.', {
+  loadBalancer: message(1, ingressLoadBalancerStatus, 'Observed state of the load balancer, if there is one.'),
 });
 export type IngressStatus = Infer<typeof ingressStatus>;
 
 export const ingress = kind(
   'io.k8s.api.networking.v1.Ingress',
   { group: 'networking.k8s.io', version: 'v1', kind: 'Ingress' },
-  'Leads HTTP requests from outside to Services.',
+  'Ingress routes HTTP and HTTPS requests from outside the cluster to Services, by host and path.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, ingressSpec, 'What is wanted.'),
-    status: message(3, ingressStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, ingressSpec, 'Desired state of the Ingress.'),
+    status: message(3, ingressStatus, 'Last observed state of the Ingress. Read-only; set by the system.'),
   },
 );
 export type Ingress = Infer<typeof ingress>;

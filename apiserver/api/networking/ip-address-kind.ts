@@ -26,7 +26,7 @@ export const ipAddresses = defineKind(ipAddress, {
   strategy: { validateName: ipFaults },
   columns: [
     nameColumn,
-    column('ParentRef', 'What the address belongs to.', parentText),
+    column('ParentRef', 'Object that the address is allocated to.', parentText),
     { ...ageColumn, isUnnamed: true },
   ],
 });

@@ -39,7 +39,11 @@ export const networkPolicies = defineKind(networkPolicy, {
     }),
   columns: [
     nameColumn,
-    column('Pod-Selector', 'Pods that the policy is for.', ({ spec }) => selectorText(spec.podSelector) || '<none>'),
+    column(
+      'Pod-Selector',
+      'Label selector for the Pods that the policy applies to.',
+      ({ spec }) => selectorText(spec.podSelector) || '<none>',
+    ),
     ageColumn,
   ],
 });

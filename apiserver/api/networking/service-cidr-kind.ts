@@ -15,7 +15,11 @@ export const serviceCidrs = defineKind(serviceCIDR, {
   subresources: [statusOf(serviceCIDR, { ...ONLY_STATUS })],
   validate: ({ spec }) => validateCidrs(spec.cidrs ?? [], spec),
   validateUpdate: validateChange,
-  columns: [nameColumn, column('CIDRs', 'The ranges.', ({ spec }) => (spec.cidrs ?? []).join(',')), ageColumn],
+  columns: [
+    nameColumn,
+    column('CIDRs', 'IP ranges, in CIDR notation.', ({ spec }) => (spec.cidrs ?? []).join(',')),
+    ageColumn,
+  ],
 });
 
 const FIELD = 'spec.cidrs';

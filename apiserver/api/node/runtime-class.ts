@@ -13,28 +13,55 @@ import { defineKind } from '../define-kind.ts';
 import { goForm } from '../meta/go-form.ts';
 import { immutable } from '../meta/rules.ts';
 
-export const overhead = shape('io.k8s.api.node.v1.Overhead', 'What a Pod costs beyond its containers.', {
-  podFixed: map(1, 'quantity', 'The amounts for each Pod, whatever its containers are.'),
-});
+export const overhead = shape(
+  'io.k8s.api.node.v1.Overhead',
+  'Resources that each Pod of the class consumes in addition to those of its containers.',
+  {
+    podFixed: map(1, 'quantity', 'Fixed amount of each resource that is added to every Pod.'),
+  },
+);
 export type Overhead = Infer<typeof overhead>;
 
-export const scheduling = shape('io.k8s.api.node.v1.Scheduling', 'Which nodes can run the Pods of a RuntimeClass.', {
-  nodeSelector: map(1, 'string', 'Labels that the nodes have. A Pod that asks for others is refused.', {
-    mapType: 'atomic',
-  }),
-  tolerations: list(2, toleration, 'Added to those of the Pods.', { listType: 'atomic' }),
-});
+export const scheduling = shape(
+  'io.k8s.api.node.v1.Scheduling',
+  'Scheduling constraints that direct Pods to the nodes that support a RuntimeClass.',
+  {
+    nodeSelector: map(
+      1,
+      'string',
+      "Labels of the nodes that support the class, merged into each Pod's `nodeSelector`. " +
+        'A Pod with a conflicting value is rejected.',
+      { mapType: 'atomic' },
+    ),
+    tolerations: list(2, toleration, 'Tolerations to add to each Pod of the class.', { listType: 'atomic' }),
+  },
+);
 export type Scheduling = Infer<typeof scheduling>;
 
 export const runtimeClass = kind(
   'io.k8s.api.node.v1.RuntimeClass',
   { group: 'node.k8s.io', version: 'v1', kind: 'RuntimeClass' },
-  'A way to run containers, which Pods choose with runtimeClassName.',
+  'RuntimeClass defines a container runtime configuration that Pods select with `runtimeClassName`.',
   {
-    metadata: message(1, objectMeta, 'Name, labels, annotations.'),
-    handler: text(2, 'What the container runtime of the nodes calls it. It cannot be changed.', { required: true }),
-    overhead: message(3, overhead, 'What a Pod costs beyond its containers.', { optional: true }),
-    scheduling: message(4, scheduling, 'Which nodes have it; unset: all of them.', { optional: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    handler: text(
+      2,
+      "Name of the handler in the nodes' container runtime, such as runc. Must be a DNS label. Immutable.",
+      { required: true },
+    ),
+    overhead: message(
+      3,
+      overhead,
+      'Resources that each Pod of the class consumes in addition to those of its containers.',
+      { optional: true },
+    ),
+    scheduling: message(
+      4,
+      scheduling,
+      'Constraints that direct Pods to the nodes that support the class. ' +
+        'If unset, all nodes are assumed to support it.',
+      { optional: true },
+    ),
   },
 );
 export type RuntimeClass = Infer<typeof runtimeClass>;
@@ -51,7 +78,11 @@ export const runtimeClasses = defineKind(runtimeClass, {
       const why = deprecatedNodeLabel(label);
       return why === undefined ? [] : [`scheduling.nodeSelector: ${why}`];
     }),
-  columns: [nameColumn, column('Handler', 'What the container runtime calls it.', ({ handler }) => handler), ageColumn],
+  columns: [
+    nameColumn,
+    column('Handler', 'Name of the container runtime handler.', ({ handler }) => handler),
+    ageColumn,
+  ],
 });
 
 function validateClass({ handler, overhead, scheduling }: RuntimeClass): readonly FieldError[] {

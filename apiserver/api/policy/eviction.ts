@@ -4,10 +4,11 @@ import { type Infer, kind, message } from '../../scheme/shapes.ts';
 export const eviction = kind(
   'io.k8s.api.policy.v1.Eviction',
   { group: 'policy', version: 'v1', kind: 'Eviction' },
-  'Asks for a Pod to be evicted.',
+  'Eviction requests the deletion of a Pod, subject to its PodDisruptionBudgets. ' +
+    "It is posted to the Pod's `eviction` subresource and not stored.",
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    deleteOptions: message(2, deleteOptions, 'How the Pod is deleted.', { optional: true }),
+    metadata: message(1, objectMeta, 'Name and namespace of the Pod to evict.'),
+    deleteOptions: message(2, deleteOptions, 'Options for deleting the Pod.', { optional: true }),
   },
 );
 export type Eviction = Infer<typeof eviction>;

@@ -11,33 +11,51 @@ import { atMostAll, countOrPercent, nonNegative } from '../meta/rules.ts';
 
 export const podDisruptionBudgetSpec = shape(
   'io.k8s.api.policy.v1.PodDisruptionBudgetSpec',
-  'How many Pods must stay.',
+  'Specifies the Pods that a PodDisruptionBudget protects and how many of them must stay available.',
   {
-    minAvailable: intOrString(1, 'Pods that must stay available, as a number or percentage.', { optional: true }),
-    selector: message(2, labelSelector, 'Chooses the objects that are meant, by their labels.', {
-      optional: true,
-      replaced: true,
-    }),
-    maxUnavailable: intOrString(3, 'Pods that may be missing.', { optional: true }),
-    unhealthyPodEvictionPolicy: text(4, 'Whether Pods that are not ready may always be evicted.', {
-      optional: true,
-      enum: ['AlwaysAllow', 'IfHealthyBudget'],
-    }),
+    minAvailable: intOrString(
+      1,
+      'Minimum number of selected Pods that must stay available after an eviction. ' +
+        'A number or a percentage; cannot be combined with `maxUnavailable`.',
+      { optional: true },
+    ),
+    selector: message(
+      2,
+      labelSelector,
+      'Label selector for the Pods to protect. If unset, it matches no Pods; if empty, all Pods in the namespace.',
+      { optional: true, replaced: true },
+    ),
+    maxUnavailable: intOrString(
+      3,
+      'Maximum number of selected Pods that may be unavailable after an eviction. ' +
+        'A number or a percentage; cannot be combined with `minAvailable`.',
+      { optional: true },
+    ),
+    unhealthyPodEvictionPolicy: text(
+      4,
+      'When a running Pod that is not ready may be evicted: IfHealthyBudget only while the budget is met, or ' +
+        'AlwaysAllow. IfHealthyBudget if unset.',
+      { optional: true, enum: ['AlwaysAllow', 'IfHealthyBudget'] },
+    ),
   },
 );
 export type PodDisruptionBudgetSpec = Infer<typeof podDisruptionBudgetSpec>;
 
 export const podDisruptionBudgetStatus = shape(
   'io.k8s.api.policy.v1.PodDisruptionBudgetStatus',
-  'How many Pods may go now.',
+  'Observed state of a PodDisruptionBudget.',
   {
-    observedGeneration: int64(1, 'The generation of the object that was last looked at.'),
-    disruptedPods: map(2, 'time', 'Pods whose eviction was allowed and is under way.'),
-    disruptionsAllowed: int32(3, 'Pods that may be evicted now.', { written: true }),
-    currentHealthy: int32(4, 'Healthy Pods.', { written: true }),
-    desiredHealthy: int32(5, 'Pods that must be healthy.', { written: true }),
-    expectedPods: int32(6, 'Pods that the budget counts.', { written: true }),
-    conditions: list(7, condition, 'Observations about the state, one of each type.', {
+    observedGeneration: int64(1, 'Most recent `metadata.generation` that the controller has processed.'),
+    disruptedPods: map(
+      2,
+      'time',
+      'Pods whose eviction was granted but not yet observed by the controller, with the time of each eviction.',
+    ),
+    disruptionsAllowed: int32(3, 'Number of Pod evictions that are currently allowed.', { written: true }),
+    currentHealthy: int32(4, 'Current number of healthy Pods.', { written: true }),
+    desiredHealthy: int32(5, 'Minimum number of healthy Pods that the budget requires.', { written: true }),
+    expectedPods: int32(6, 'Total number of Pods that the budget expects.', { written: true }),
+    conditions: list(7, condition, 'Current conditions of the PodDisruptionBudget, at most one of each type.', {
       listType: 'map',
       listMapKeys: ['type'],
       merge: 'type',
@@ -49,11 +67,15 @@ export type PodDisruptionBudgetStatus = Infer<typeof podDisruptionBudgetStatus>;
 export const podDisruptionBudget = kind(
   'io.k8s.api.policy.v1.PodDisruptionBudget',
   { group: 'policy', version: 'v1', kind: 'PodDisruptionBudget' },
-  'How many Pods may be missing because of evictions.',
+  'PodDisruptionBudget limits how many of a set of Pods can be unavailable because of voluntary evictions.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, podDisruptionBudgetSpec, 'What is wanted.'),
-    status: message(3, podDisruptionBudgetStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, podDisruptionBudgetSpec, 'Desired state of the PodDisruptionBudget.'),
+    status: message(
+      3,
+      podDisruptionBudgetStatus,
+      'Last observed state of the PodDisruptionBudget. Read-only; set by the system.',
+    ),
   },
 );
 export type PodDisruptionBudget = Infer<typeof podDisruptionBudget>;
@@ -72,11 +94,18 @@ export const podDisruptionBudgets = defineKind(podDisruptionBudget, {
     validateSpec(spec, validateLabelSelector(old.spec.selector, 'spec.selector').length > 0),
   columns: [
     nameColumn,
-    column('Min Available', 'Pods that have to stay available.', ({ spec }) => String(spec.minAvailable ?? 'N/A')),
-    column('Max Unavailable', 'Pods that may be unavailable.', ({ spec }) => String(spec.maxUnavailable ?? 'N/A')),
-    column('Allowed Disruptions', 'Pods that can be evicted at once.', ({ status }) => status.disruptionsAllowed, {
-      type: 'integer',
-    }),
+    column('Min Available', 'Minimum number or percentage of Pods that must stay available.', ({ spec }) =>
+      String(spec.minAvailable ?? 'N/A'),
+    ),
+    column('Max Unavailable', 'Maximum number or percentage of Pods that may be unavailable.', ({ spec }) =>
+      String(spec.maxUnavailable ?? 'N/A'),
+    ),
+    column(
+      'Allowed Disruptions',
+      'Number of Pod evictions that are currently allowed.',
+      ({ status }) => status.disruptionsAllowed,
+      { type: 'integer' },
+    ),
     ageColumn,
   ],
 });

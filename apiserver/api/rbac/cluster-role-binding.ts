@@ -9,11 +9,11 @@ import { roleRef, subject } from './rbac-shapes.ts';
 export const clusterRoleBinding = kind(
   'io.k8s.api.rbac.v1.ClusterRoleBinding',
   { group: 'rbac.authorization.k8s.io', version: 'v1', kind: 'ClusterRoleBinding' },
-  'Grants a cluster role in the whole cluster.',
+  'ClusterRoleBinding grants the permissions of a ClusterRole to subjects across the whole cluster.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    subjects: list(2, subject, 'Users, groups and service accounts that get the role.', { listType: 'atomic' }),
-    roleRef: message(3, roleRef, 'The cluster role; cannot change.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    subjects: list(2, subject, 'Users, groups and ServiceAccounts that are granted the role.', { listType: 'atomic' }),
+    roleRef: message(3, roleRef, 'ClusterRole to grant. Immutable.', { required: true }),
   },
 );
 export type ClusterRoleBinding = Infer<typeof clusterRoleBinding>;

@@ -9,13 +9,22 @@ import { aggregationRule, policyRule } from './rbac-shapes.ts';
 export const clusterRole = kind(
   'io.k8s.api.rbac.v1.ClusterRole',
   { group: 'rbac.authorization.k8s.io', version: 'v1', kind: 'ClusterRole' },
-  'A set of permissions in the cluster, or for use by role bindings.',
+  'ClusterRole is a cluster-scoped set of permissions. ' +
+    'A ClusterRoleBinding grants it everywhere, a RoleBinding in one namespace.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    rules: list(2, policyRule, 'The permissions.', { listType: 'atomic', written: true }),
-    aggregationRule: message(3, aggregationRule, 'When set, the rules are gathered from other cluster roles.', {
-      optional: true,
-    }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    rules: list(
+      2,
+      policyRule,
+      "Rules that define the role's permissions. Permissions are additive; there are no deny rules.",
+      { listType: 'atomic', written: true },
+    ),
+    aggregationRule: message(
+      3,
+      aggregationRule,
+      'Selects other ClusterRoles to combine into this one. If set, a controller overwrites `rules`.',
+      { optional: true },
+    ),
   },
 );
 export type ClusterRole = Infer<typeof clusterRole>;

@@ -105,7 +105,7 @@ function validateSubject(subject: Subject, namespaced: boolean, field: string): 
 /** `Role/name` or `ClusterRole/name`. */
 export const roleColumn: ColumnOf<Binding> = column(
   'Role',
-  'The role that is granted.',
+  'Kind and name of the granted role.',
   ({ roleRef }) => `${roleRef.kind}/${roleRef.name}`,
 );
 
@@ -120,7 +120,7 @@ const namesOf = (subjects: readonly Subject[], wanted: string): string =>
 
 /** The subjects of a binding, in wide output. */
 export const subjectColumns = [
-  subjectColumn('Users', 'Users that get it.', 'User'),
-  subjectColumn('Groups', 'Groups that get it.', 'Group'),
-  subjectColumn('ServiceAccounts', 'Service accounts that get it.', 'ServiceAccount'),
+  subjectColumn('Users', 'Users that are granted the role.', 'User'),
+  subjectColumn('Groups', 'Groups that are granted the role.', 'Group'),
+  subjectColumn('ServiceAccounts', 'ServiceAccounts that are granted the role.', 'ServiceAccount'),
 ] as const;

@@ -9,11 +9,13 @@ import { roleRef, subject } from './rbac-shapes.ts';
 export const roleBinding = kind(
   'io.k8s.api.rbac.v1.RoleBinding',
   { group: 'rbac.authorization.k8s.io', version: 'v1', kind: 'RoleBinding' },
-  'Grants a role in its namespace.',
+  'RoleBinding grants the permissions of a Role or ClusterRole to subjects within its namespace.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    subjects: list(2, subject, 'Users, groups and service accounts that get the role.', { listType: 'atomic' }),
-    roleRef: message(3, roleRef, 'The role; cannot change.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    subjects: list(2, subject, 'Users, groups and ServiceAccounts that are granted the role.', { listType: 'atomic' }),
+    roleRef: message(3, roleRef, 'Role in the same namespace, or ClusterRole, to grant. Immutable.', {
+      required: true,
+    }),
   },
 );
 export type RoleBinding = Infer<typeof roleBinding>;

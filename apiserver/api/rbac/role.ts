@@ -9,10 +9,15 @@ import { policyRule } from './rbac-shapes.ts';
 export const role = kind(
   'io.k8s.api.rbac.v1.Role',
   { group: 'rbac.authorization.k8s.io', version: 'v1', kind: 'Role' },
-  'A set of permissions in one namespace.',
+  'Role is a set of permissions within one namespace. A RoleBinding grants it.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    rules: list(2, policyRule, 'The permissions.', { listType: 'atomic', written: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    rules: list(
+      2,
+      policyRule,
+      "Rules that define the role's permissions. Permissions are additive; there are no deny rules.",
+      { listType: 'atomic', written: true },
+    ),
   },
 );
 export type Role = Infer<typeof role>;

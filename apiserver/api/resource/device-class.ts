@@ -10,34 +10,49 @@ import { RESOURCE_LIMITS, validateConfiguration, validateList, validateSelectors
 
 /** DeviceConfiguration */
 export const deviceConfigurationFields = fields({
-  opaque: message(1, opaqueDeviceConfiguration, 'Settings that only the driver understands.', { optional: true }),
+  opaque: message(1, opaqueDeviceConfiguration, 'Configuration for one driver, in a format that the driver defines.', {
+    optional: true,
+  }),
 });
 
 export const deviceClassConfiguration = shape(
   'io.k8s.api.resource.v1.DeviceClassConfiguration',
-  'Settings for drivers.',
+  'Driver configuration that applies to the devices requested through a DeviceClass.',
   {
     ...inline(1, deviceConfigurationFields),
   },
 );
 export type DeviceClassConfiguration = Infer<typeof deviceClassConfiguration>;
 
-export const deviceClassSpec = shape('io.k8s.api.resource.v1.DeviceClassSpec', 'Which devices belong to the class.', {
-  selectors: list(1, deviceSelector, 'Requirements that a device must meet.', { listType: 'atomic' }),
-  config: list(2, deviceClassConfiguration, 'Configuration for drivers.', { listType: 'atomic' }),
-  extendedResourceName: text(4, 'Name by which containers ask for such a device as for a resource.', {
-    optional: true,
-  }),
-});
+export const deviceClassSpec = shape(
+  'io.k8s.api.resource.v1.DeviceClassSpec',
+  'Specifies the devices that belong to a DeviceClass and their configuration.',
+  {
+    selectors: list(1, deviceSelector, 'Selectors that a device must all satisfy to belong to the class.', {
+      listType: 'atomic',
+    }),
+    config: list(
+      2,
+      deviceClassConfiguration,
+      'Driver configuration for every device that is allocated through the class.',
+      { listType: 'atomic' },
+    ),
+    extendedResourceName: text(
+      4,
+      'Extended resource name by which containers can request a device of the class, such as `example.com/gpu`.',
+      { optional: true },
+    ),
+  },
+);
 export type DeviceClassSpec = Infer<typeof deviceClassSpec>;
 
 export const deviceClass = kind(
   'io.k8s.api.resource.v1.DeviceClass',
   { group: 'resource.k8s.io', version: 'v1', kind: 'DeviceClass' },
-  'A kind of devices that claims can ask for.',
+  'DeviceClass defines a category of devices that ResourceClaims can request, with selectors and configuration.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, deviceClassSpec, 'What is wanted.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, deviceClassSpec, 'Desired state of the DeviceClass.', { required: true }),
   },
 );
 export type DeviceClass = Infer<typeof deviceClass>;

@@ -1,45 +1,75 @@
 import { type Infer, int64, message, rawExtension, shape, text, time } from '../../scheme/shapes.ts';
 
-export const celDeviceSelector = shape('io.k8s.api.resource.v1.CELDeviceSelector', 'An expression on the device.', {
-  expression: text(1, 'CEL expression.', { required: true }),
-});
+export const celDeviceSelector = shape(
+  'io.k8s.api.resource.v1.CELDeviceSelector',
+  'Selects devices with a CEL expression.',
+  {
+    expression: text(
+      1,
+      'CEL expression that returns true for a suitable device. ' +
+        'It can use `device.driver`, `device.attributes` and `device.capacity`; at most 10 KiB.',
+      { required: true },
+    ),
+  },
+);
 export type CELDeviceSelector = Infer<typeof celDeviceSelector>;
 
-export const deviceSelector = shape('io.k8s.api.resource.v1.DeviceSelector', 'What a device must be.', {
-  cel: message(1, celDeviceSelector, 'An expression that must be true.', { optional: true }),
-});
+export const deviceSelector = shape(
+  'io.k8s.api.resource.v1.DeviceSelector',
+  'A criterion that a device must satisfy.',
+  {
+    cel: message(1, celDeviceSelector, 'Selects devices with a CEL expression.', { optional: true }),
+  },
+);
 export type DeviceSelector = Infer<typeof deviceSelector>;
 
 export const deviceToleration = shape(
   'io.k8s.api.resource.v1.DeviceToleration',
-  'Taints of devices that do not keep the claim away.',
+  'Allows a request to use devices that have a matching taint.',
   {
-    key: text(1, 'The key that is meant.'),
-    operator: text(2, 'How the key and the values relate.', { enum: ['Equal', 'Exists'], default: 'Equal' }),
-    value: text(3, 'The value.'),
-    effect: text(4, 'NoSchedule, PreferNoSchedule or NoExecute.', { enum: ['NoExecute', 'NoSchedule', 'None'] }),
-    tolerationSeconds: int64(5, 'With NoExecute: seconds for which the taint is tolerated.', { optional: true }),
+    key: text(1, 'Key of the taint to tolerate. An empty key matches all keys and requires the operator Exists.'),
+    operator: text(
+      2,
+      "How to match the taint's value: Equal compares it with `value`, Exists accepts any. Defaults to Equal.",
+      { enum: ['Equal', 'Exists'], default: 'Equal' },
+    ),
+    value: text(3, 'Value of the taint to tolerate. Must be empty with the operator Exists.'),
+    effect: text(4, 'Effect of the taint to tolerate, such as NoSchedule or NoExecute. Empty matches all effects.', {
+      enum: ['NoExecute', 'NoSchedule', 'None'],
+    }),
+    tolerationSeconds: int64(
+      5,
+      'Number of seconds for which a NoExecute taint is tolerated after it is added. ' +
+        'If unset, it is tolerated indefinitely.',
+      { optional: true },
+    ),
   },
 );
 export type DeviceToleration = Infer<typeof deviceToleration>;
 
-export const deviceTaint = shape('io.k8s.api.resource.v1.DeviceTaint', 'Keeps claims away that do not tolerate it.', {
-  key: text(1, 'The key that is meant.', { required: true }),
-  value: text(2, 'The value.'),
-  effect: text(3, 'NoSchedule, PreferNoSchedule or NoExecute.', {
-    required: true,
-    enum: ['NoExecute', 'NoSchedule', 'None'],
-  }),
-  timeAdded: time(4, 'When the taint was added.', { optional: true }),
-});
+export const deviceTaint = shape(
+  'io.k8s.api.resource.v1.DeviceTaint',
+  'A mark on a device that repels the claims that do not tolerate it.',
+  {
+    key: text(1, 'Key of the taint, in the format of a label key.', { required: true }),
+    value: text(2, 'Optional value of the taint, in the format of a label value.'),
+    effect: text(
+      3,
+      'Effect on claims that do not tolerate the taint: None is informational, NoSchedule blocks allocation, ' +
+        'and NoExecute also evicts the Pods that use the device.',
+      { required: true, enum: ['NoExecute', 'NoSchedule', 'None'] },
+    ),
+    timeAdded: time(4, 'Time at which the taint was added. Defaults to the time of the write.', { optional: true }),
+  },
+);
 export type DeviceTaint = Infer<typeof deviceTaint>;
 
 export const opaqueDeviceConfiguration = shape(
   'io.k8s.api.resource.v1.OpaqueDeviceConfiguration',
-  'Settings that only the driver understands.',
+  'Configuration for one driver, in a format that the driver defines.',
   {
-    driver: text(1, 'Name of the driver.', { required: true }),
-    parameters: rawExtension(2, 'Parameters of the driver.', { required: true }),
+    driver: text(1, 'Name of the driver that the configuration is for.', { required: true }),
+    parameters: rawExtension(2, 'Driver-specific parameters, as a JSON object of at most 10 KiB.', { required: true }),
   },
 );
 export type OpaqueDeviceConfiguration = Infer<typeof opaqueDeviceConfiguration>;

@@ -22,7 +22,7 @@ export const resourceClaims = defineKind(resourceClaim, {
   validateUpdate: (next, old) => immutable(next.spec, old.spec, 'spec', resourceClaimSpec),
   columns: [
     nameColumn,
-    column('State', 'Whether it was given devices, and whether they are in use.', stateOf),
+    column('State', 'Whether the claim is pending, allocated, reserved or being deleted.', stateOf),
     ageColumn,
   ],
 });

@@ -10,10 +10,10 @@ import { resourceClaimSpec } from './resource-claim.ts';
 
 export const resourceClaimTemplateSpec = shape(
   'io.k8s.api.resource.v1.ResourceClaimTemplateSpec',
-  'The claims that are made.',
+  'Metadata and specification of the ResourceClaims created from a template.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, resourceClaimSpec, 'What is wanted.', { required: true }),
+    metadata: message(1, objectMeta, 'Labels and annotations of the created claims. No other metadata is allowed.'),
+    spec: message(2, resourceClaimSpec, 'Specification of the created claims.', { required: true }),
   },
 );
 export type ResourceClaimTemplateSpec = Infer<typeof resourceClaimTemplateSpec>;
@@ -21,10 +21,12 @@ export type ResourceClaimTemplateSpec = Infer<typeof resourceClaimTemplateSpec>;
 export const resourceClaimTemplate = kind(
   'io.k8s.api.resource.v1.ResourceClaimTemplate',
   { group: 'resource.k8s.io', version: 'v1', kind: 'ResourceClaimTemplate' },
-  'Claims on devices that are made for each Pod.',
+  'ResourceClaimTemplate describes the ResourceClaim to create for each Pod that refers to it.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, resourceClaimTemplateSpec, 'What is wanted.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, resourceClaimTemplateSpec, 'Metadata and specification of the claims to create. Immutable.', {
+      required: true,
+    }),
   },
 );
 export type ResourceClaimTemplate = Infer<typeof resourceClaimTemplate>;

@@ -19,110 +19,218 @@ import { deviceSelector, deviceToleration } from './device-selectors.ts';
 
 export const capacityRequirements = shape(
   'io.k8s.api.resource.v1.CapacityRequirements',
-  'How much of a device is needed.',
+  'Capacity that the request needs from each device.',
   {
-    requests: map(1, 'quantity', 'What is set aside for it.'),
+    requests: map(
+      1,
+      'quantity',
+      'Amount needed of each capacity, by name. A shareable device has this amount consumed; any other must ' +
+        'have at least this much.',
+    ),
   },
 );
 export type CapacityRequirements = Infer<typeof capacityRequirements>;
 
-export const exactDeviceRequest = shape('io.k8s.api.resource.v1.ExactDeviceRequest', 'The devices that are needed.', {
-  deviceClassName: text(1, 'Name of the DeviceClass.', { required: true }),
-  selectors: list(2, deviceSelector, 'Requirements that a device must meet.', { listType: 'atomic' }),
-  allocationMode: text(3, 'ExactCount or All.', { enum: ['All', 'ExactCount'] }),
-  count: int64(4, 'Number.'),
-  adminAccess: bool(5, 'Devices are wanted that others may have; only where the namespace allows it.', {
-    optional: true,
-  }),
-  tolerations: list(6, deviceToleration, 'Taints that are tolerated.', { listType: 'atomic' }),
-  capacity: message(7, capacityRequirements, 'Capacity by resource.', { optional: true }),
-});
+export const exactDeviceRequest = shape(
+  'io.k8s.api.resource.v1.ExactDeviceRequest',
+  'A request for one or more devices of a single DeviceClass.',
+  {
+    deviceClassName: text(1, 'Name of the DeviceClass whose selectors and configuration apply. Required.', {
+      required: true,
+    }),
+    selectors: list(2, deviceSelector, 'Selectors that a device must all satisfy, in addition to those of the class.', {
+      listType: 'atomic',
+    }),
+    allocationMode: text(
+      3,
+      'How many devices to allocate: ExactCount for `count` devices, or All for every matching device in a pool. ' +
+        'Defaults to ExactCount.',
+      { enum: ['All', 'ExactCount'] },
+    ),
+    count: int64(4, 'Number of devices to allocate. Applies only when `allocationMode` is ExactCount; defaults to 1.'),
+    adminAccess: bool(
+      5,
+      'Whether to request administrative access, which also covers devices in use. ' +
+        'The namespace must have the label `resource.kubernetes.io/admin-access: "true"`.',
+      { optional: true },
+    ),
+    tolerations: list(6, deviceToleration, 'Device taints that the request tolerates. At most 16.', {
+      listType: 'atomic',
+    }),
+    capacity: message(7, capacityRequirements, 'Capacity that the request needs from each device.', { optional: true }),
+  },
+);
 export type ExactDeviceRequest = Infer<typeof exactDeviceRequest>;
 
-export const deviceSubRequest = shape('io.k8s.api.resource.v1.DeviceSubRequest', 'One alternative of a wish.', {
-  name: text(1, 'Its name.', { required: true }),
-  deviceClassName: text(2, 'Name of the DeviceClass.', { required: true }),
-  selectors: list(3, deviceSelector, 'Requirements that a device must meet.', { listType: 'atomic' }),
-  allocationMode: text(4, 'ExactCount or All.', { enum: ['All', 'ExactCount'] }),
-  count: int64(5, 'Number.'),
-  tolerations: list(6, deviceToleration, 'Taints that are tolerated.', { listType: 'atomic' }),
-  capacity: message(7, capacityRequirements, 'Capacity by resource.', { optional: true }),
-});
+export const deviceSubRequest = shape(
+  'io.k8s.api.resource.v1.DeviceSubRequest',
+  "One alternative in a request's `firstAvailable` list.",
+  {
+    name: text(1, 'Name of the subrequest, referred to as `<request>/<subrequest>`. Must be a DNS label.', {
+      required: true,
+    }),
+    deviceClassName: text(2, 'Name of the DeviceClass whose selectors and configuration apply. Required.', {
+      required: true,
+    }),
+    selectors: list(3, deviceSelector, 'Selectors that a device must all satisfy, in addition to those of the class.', {
+      listType: 'atomic',
+    }),
+    allocationMode: text(
+      4,
+      'How many devices to allocate: ExactCount for `count` devices, or All for every matching device in a pool. ' +
+        'Defaults to ExactCount.',
+      { enum: ['All', 'ExactCount'] },
+    ),
+    count: int64(5, 'Number of devices to allocate. Applies only when `allocationMode` is ExactCount; defaults to 1.'),
+    tolerations: list(6, deviceToleration, 'Device taints that the request tolerates. At most 16.', {
+      listType: 'atomic',
+    }),
+    capacity: message(7, capacityRequirements, 'Capacity that the request needs from each device.', { optional: true }),
+  },
+);
 export type DeviceSubRequest = Infer<typeof deviceSubRequest>;
 
-export const deviceRequest = shape('io.k8s.api.resource.v1.DeviceRequest', 'One wish for devices.', {
-  name: text(1, 'Its name.', { required: true }),
-  exactly: message(2, exactDeviceRequest, 'The devices that are needed.', { optional: true }),
-  firstAvailable: list(3, deviceSubRequest, 'Alternatives; the first one that can be had is taken.', {
-    listType: 'atomic',
-  }),
-});
+export const deviceRequest = shape(
+  'io.k8s.api.resource.v1.DeviceRequest',
+  'A named request for devices. Exactly one of `exactly` and `firstAvailable` must be set.',
+  {
+    name: text(
+      1,
+      'Name by which containers, constraints and configuration refer to the request. ' +
+        'Must be a DNS label, unique in the claim.',
+      { required: true },
+    ),
+    exactly: message(2, exactDeviceRequest, 'Devices to allocate, without alternatives.', { optional: true }),
+    firstAvailable: list(
+      3,
+      deviceSubRequest,
+      'Alternatives in order of preference, at most 8. The first one that can be satisfied is allocated.',
+      { listType: 'atomic' },
+    ),
+  },
+);
 export type DeviceRequest = Infer<typeof deviceRequest>;
 
 export const deviceConstraint = shape(
   'io.k8s.api.resource.v1.DeviceConstraint',
-  'What several devices must have in common, or not.',
+  'A constraint across the devices of a claim. Exactly one of `matchAttribute` and ' +
+    '`distinctAttribute` must be set.',
   {
-    requests: list(1, 'string', 'What is set aside for it.', { listType: 'atomic' }),
-    matchAttribute: text(2, 'An attribute that is the same for all.', { optional: true }),
-    distinctAttribute: text(3, 'An attribute that is different for each.', { optional: true }),
+    requests: list(
+      1,
+      'string',
+      'Names of the requests that the constraint applies to. If empty, it applies to all requests.',
+      { listType: 'atomic' },
+    ),
+    matchAttribute: text(2, 'Fully qualified name of an attribute that must have the same value on all the devices.', {
+      optional: true,
+    }),
+    distinctAttribute: text(
+      3,
+      'Fully qualified name of an attribute that must have a different value on each device.',
+      { optional: true },
+    ),
   },
 );
 export type DeviceConstraint = Infer<typeof deviceConstraint>;
 
 export const deviceClaimConfiguration = shape(
   'io.k8s.api.resource.v1.DeviceClaimConfiguration',
-  'Settings for drivers.',
+  'Driver configuration for some or all requests of a claim.',
   {
-    requests: list(1, 'string', 'What is set aside for it.', { listType: 'atomic' }),
+    requests: list(
+      1,
+      'string',
+      'Names of the requests that the configuration applies to. If empty, it applies to all requests.',
+      { listType: 'atomic' },
+    ),
     ...inline(2, deviceConfigurationFields),
   },
 );
 export type DeviceClaimConfiguration = Infer<typeof deviceClaimConfiguration>;
 
-export const deviceClaim = shape('io.k8s.api.resource.v1.DeviceClaim', 'Which devices are needed.', {
-  requests: list(1, deviceRequest, 'What is set aside for it.', { written: true, listType: 'atomic' }),
-  constraints: list(2, deviceConstraint, 'What several devices must have in common, or not.', { listType: 'atomic' }),
-  config: list(3, deviceClaimConfiguration, 'Configuration for drivers.', { listType: 'atomic' }),
-});
+export const deviceClaim = shape(
+  'io.k8s.api.resource.v1.DeviceClaim',
+  'Device requests of a claim, with their constraints and configuration.',
+  {
+    requests: list(1, deviceRequest, 'Requests for devices, all of which must be satisfied. At most 32.', {
+      written: true,
+      listType: 'atomic',
+    }),
+    constraints: list(
+      2,
+      deviceConstraint,
+      'Constraints that the allocated devices must satisfy together. At most 32.',
+      { listType: 'atomic' },
+    ),
+    config: list(3, deviceClaimConfiguration, 'Configuration to pass to the drivers. It does not affect allocation.', {
+      listType: 'atomic',
+    }),
+  },
+);
 export type DeviceClaim = Infer<typeof deviceClaim>;
 
-export const resourceClaimSpec = shape('io.k8s.api.resource.v1.ResourceClaimSpec', 'What is needed.', {
-  devices: message(1, deviceClaim, 'The devices.'),
-});
+export const resourceClaimSpec = shape(
+  'io.k8s.api.resource.v1.ResourceClaimSpec',
+  'Specifies the devices that a ResourceClaim requests.',
+  {
+    devices: message(1, deviceClaim, 'Device requests of a claim, with their constraints and configuration.'),
+  },
+);
 export type ResourceClaimSpec = Infer<typeof resourceClaimSpec>;
 
 export const deviceRequestAllocationResult = shape(
   'io.k8s.api.resource.v1.DeviceRequestAllocationResult',
-  'A device that was given for a request.',
+  'A device that was allocated for a request.',
   {
-    request: text(1, 'Name of the request.', { required: true }),
-    driver: text(2, 'Name of the driver.', { required: true }),
-    pool: text(3, 'Name of the pool.', { required: true }),
-    device: text(4, 'Name of the device.', { required: true }),
-    adminAccess: bool(5, 'It may be in use by others at the same time.', { optional: true }),
-    tolerations: list(6, deviceToleration, 'Taints that are tolerated.', { listType: 'atomic' }),
-    bindingConditions: list(7, 'string', 'Conditions that must hold before the Pod goes to its node.', {
+    request: text(1, 'Name of the request that the device was allocated for, or `<request>/<subrequest>`.', {
+      required: true,
+    }),
+    driver: text(2, 'Name of the driver that manages the device.', { required: true }),
+    pool: text(3, 'Name of the pool that contains the device.', { required: true }),
+    device: text(4, 'Name of the device within its pool.', { required: true }),
+    adminAccess: bool(
+      5,
+      'Whether the device was allocated for administrative access, so that other claims may also be using it.',
+      { optional: true },
+    ),
+    tolerations: list(6, deviceToleration, "Copy of the request's tolerations at the time of allocation.", {
       listType: 'atomic',
     }),
-    bindingFailureConditions: list(8, 'string', 'Conditions that mean that the device cannot be had.', {
-      listType: 'atomic',
+    bindingConditions: list(
+      7,
+      'string',
+      'Types of the device conditions that must all be true before the Pod is bound to its node. At most 4.',
+      { listType: 'atomic' },
+    ),
+    bindingFailureConditions: list(
+      8,
+      'string',
+      'Types of the device conditions that indicate, when true, that binding has failed. At most 4.',
+      { listType: 'atomic' },
+    ),
+    shareID: text(9, "Identifier of this allocation's share of a device that allows multiple allocations.", {
+      optional: true,
     }),
-    shareID: text(9, 'Which share of the device it is.', { optional: true }),
-    consumedCapacity: map(10, 'quantity', 'How much of the device was given.'),
+    consumedCapacity: map(10, 'quantity', 'Amount of each capacity that this allocation consumes on a shared device.'),
   },
 );
 export type DeviceRequestAllocationResult = Infer<typeof deviceRequestAllocationResult>;
 
 export const deviceAllocationConfiguration = shape(
   'io.k8s.api.resource.v1.DeviceAllocationConfiguration',
-  'Settings that hold for the devices.',
+  'Driver configuration that applies to allocated devices.',
   {
-    source: text(1, 'Where they come from: FromClass or FromClaim.', {
+    source: text(1, 'Origin of the configuration: FromClass or FromClaim.', {
       required: true,
       enum: ['FromClaim', 'FromClass'],
     }),
-    requests: list(2, 'string', 'What is set aside for it.', { listType: 'atomic' }),
+    requests: list(
+      2,
+      'string',
+      'Names of the requests that the configuration applies to. If empty, it applies to all requests.',
+      { listType: 'atomic' },
+    ),
     ...inline(3, deviceConfigurationFields),
   },
 );
@@ -130,78 +238,100 @@ export type DeviceAllocationConfiguration = Infer<typeof deviceAllocationConfigu
 
 export const deviceAllocationResult = shape(
   'io.k8s.api.resource.v1.DeviceAllocationResult',
-  'The devices that were given, and settings for them.',
+  'Allocated devices and their configuration.',
   {
-    results: list(1, deviceRequestAllocationResult, 'One entry a device.', { listType: 'atomic' }),
-    config: list(2, deviceAllocationConfiguration, 'Configuration for drivers.', { listType: 'atomic' }),
+    results: list(1, deviceRequestAllocationResult, 'Allocated devices, one entry for each.', { listType: 'atomic' }),
+    config: list(
+      2,
+      deviceAllocationConfiguration,
+      'Configuration from the claim and its classes, as of the time of allocation.',
+      { listType: 'atomic' },
+    ),
   },
 );
 export type DeviceAllocationResult = Infer<typeof deviceAllocationResult>;
 
 export const allocationResult = shape(
   'io.k8s.api.resource.v1.AllocationResult',
-  'The devices that the claim was given.',
+  'Result of allocating a ResourceClaim.',
   {
-    devices: message(1, deviceAllocationResult, 'The devices, and settings for them.'),
-    nodeSelector: message(3, nodeSelector, 'Nodes that it is available on.', { optional: true }),
-    allocationTimestamp: time(5, 'When they were given.', { optional: true }),
+    devices: message(1, deviceAllocationResult, 'Allocated devices and their configuration.'),
+    nodeSelector: message(
+      3,
+      nodeSelector,
+      'Nodes on which the allocated devices are available. If unset, they are available on all nodes.',
+      { optional: true },
+    ),
+    allocationTimestamp: time(5, 'Time at which the devices were allocated.', { optional: true }),
   },
 );
 export type AllocationResult = Infer<typeof allocationResult>;
 
 export const resourceClaimConsumerReference = shape(
   'io.k8s.api.resource.v1.ResourceClaimConsumerReference',
-  'An object that uses the claim.',
+  'Reference to an object in the same namespace that uses a ResourceClaim, usually a Pod.',
   {
-    apiGroup: text(1, 'API group; empty for the core group.'),
-    resource: text(3, 'The resource.', { required: true }),
-    name: text(4, 'Its name.', { required: true }),
-    uid: text(5, 'Its UID.', { required: true }),
+    apiGroup: text(1, 'API group of the referenced object. Empty for the core group.'),
+    resource: text(3, 'Plural resource name of the referenced object, such as services or pods.', { required: true }),
+    name: text(4, 'Name of the referenced object.', { required: true }),
+    uid: text(5, 'UID of the referenced object.', { required: true }),
   },
 );
 export type ResourceClaimConsumerReference = Infer<typeof resourceClaimConsumerReference>;
 
 export const networkDeviceData = shape(
   'io.k8s.api.resource.v1.NetworkDeviceData',
-  'What a driver tells about a network device.',
+  'Network details of an allocated device, as reported by its driver.',
   {
-    interfaceName: text(1, 'Name of the interface in the Pod.'),
-    ips: list(2, 'string', 'Its addresses, with the length of their network.', { listType: 'atomic' }),
-    hardwareAddress: text(3, 'Its hardware address.'),
+    interfaceName: text(1, "Name of the device's network interface in the Pod."),
+    ips: list(2, 'string', 'IP addresses of the interface with their prefix lengths, such as `192.0.2.5/24`.', {
+      listType: 'atomic',
+    }),
+    hardwareAddress: text(3, 'Hardware (MAC) address of the interface.'),
   },
 );
 export type NetworkDeviceData = Infer<typeof networkDeviceData>;
 
 export const allocatedDeviceStatus = shape(
   'io.k8s.api.resource.v1.AllocatedDeviceStatus',
-  'What a driver tells about a device that was given.',
+  'Status of an allocated device, as reported by its driver.',
   {
-    driver: text(1, 'Name of the driver.', { required: true }),
-    pool: text(2, 'Name of the pool.', { required: true }),
-    device: text(3, 'Name of the device.', { required: true }),
-    shareID: text(7, 'Which share of the device, when several claims have it.', { optional: true }),
-    conditions: list(4, condition, 'Observations about the state, one of each type.', {
+    driver: text(1, 'Name of the driver that manages the device.', { required: true }),
+    pool: text(2, 'Name of the pool that contains the device.', { required: true }),
+    device: text(3, 'Name of the device within its pool.', { required: true }),
+    shareID: text(7, "Identifier of this allocation's share of a device that allows multiple allocations.", {
+      optional: true,
+    }),
+    conditions: list(4, condition, 'Current conditions of the device, such as Ready. At most 8.', {
       written: true,
       listType: 'map',
       listMapKeys: ['type'],
     }),
-    data: rawExtension(5, 'What else the driver tells.', { optional: true }),
-    networkData: message(6, networkDeviceData, 'What it tells about a network device.', { optional: true }),
+    data: rawExtension(5, 'Driver-specific data, as a JSON object of at most 10 KiB.', { optional: true }),
+    networkData: message(6, networkDeviceData, 'Network details of an allocated device, as reported by its driver.', {
+      optional: true,
+    }),
   },
 );
 export type AllocatedDeviceStatus = Infer<typeof allocatedDeviceStatus>;
 
 export const resourceClaimStatus = shape(
   'io.k8s.api.resource.v1.ResourceClaimStatus',
-  'The allocated devices, and the objects that use the claim.',
+  'Observed state of a ResourceClaim: its allocation and its consumers.',
   {
-    allocation: message(1, allocationResult, 'What it was given.', { optional: true }),
-    reservedFor: list(2, resourceClaimConsumerReference, 'The objects that may use the claim.', {
-      listType: 'map',
-      listMapKeys: ['uid'],
-      merge: 'uid',
-    }),
-    devices: list(4, allocatedDeviceStatus, 'What drivers tell about the devices.', {
+    allocation: message(
+      1,
+      allocationResult,
+      'Result of the allocation; unset while the claim is pending. It can be cleared but not modified.',
+      { optional: true },
+    ),
+    reservedFor: list(
+      2,
+      resourceClaimConsumerReference,
+      'Objects that are currently allowed to use the claim, usually Pods. At most 256.',
+      { listType: 'map', listMapKeys: ['uid'], merge: 'uid' },
+    ),
+    devices: list(4, allocatedDeviceStatus, 'Status of each allocated device, as reported by its driver.', {
       listType: 'map',
       listMapKeys: ['driver', 'device', 'pool', 'shareID'],
     }),
@@ -212,11 +342,11 @@ export type ResourceClaimStatus = Infer<typeof resourceClaimStatus>;
 export const resourceClaim = kind(
   'io.k8s.api.resource.v1.ResourceClaim',
   { group: 'resource.k8s.io', version: 'v1', kind: 'ResourceClaim' },
-  'Asks for devices.',
+  'ResourceClaim requests devices, such as GPUs, for use by Pods, and records their allocation.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, resourceClaimSpec, 'What is wanted.', { required: true }),
-    status: message(3, resourceClaimStatus, 'What is observed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, resourceClaimSpec, 'Requested devices and their configuration. Immutable.', { required: true }),
+    status: message(3, resourceClaimStatus, 'Last observed state of the ResourceClaim. Read-only; set by the system.'),
   },
 );
 export type ResourceClaim = Infer<typeof resourceClaim>;

@@ -37,9 +37,9 @@ export const resourceSlices = defineKind(resourceSlice, {
   },
   columns: [
     nameColumn,
-    column('Node', 'The node that has the devices.', ({ spec }) => spec.nodeName ?? ''),
-    column('Driver', 'The driver that looks after them.', ({ spec }) => spec.driver),
-    column('Pool', 'The pool that they belong to.', ({ spec }) => spec.pool.name),
+    column('Node', 'Node that provides the devices.', ({ spec }) => spec.nodeName ?? ''),
+    column('Driver', 'Driver that manages the devices.', ({ spec }) => spec.driver),
+    column('Pool', 'Pool that the devices belong to.', ({ spec }) => spec.pool.name),
     ageColumn,
   ],
 });

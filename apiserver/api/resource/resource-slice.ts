@@ -3,123 +3,241 @@ import { bool, type Infer, int64, kind, list, map, message, quantity, shape, tex
 import { nodeSelector } from '../core/selectors.ts';
 import { deviceTaint } from './device-selectors.ts';
 
-export const resourcePool = shape('io.k8s.api.resource.v1.ResourcePool', 'Devices that are managed together.', {
-  name: text(1, 'Its name.', { required: true }),
-  generation: int64(2, 'Rises with every change; slices of older ones do not count.', { required: true }),
-  resourceSliceCount: int64(3, 'How many slices the pool has.', { required: true }),
-});
+export const resourcePool = shape(
+  'io.k8s.api.resource.v1.ResourcePool',
+  'Identifies the pool of devices that a ResourceSlice belongs to.',
+  {
+    name: text(1, 'Name of the pool, unique for the driver and often the name of the node. Immutable.', {
+      required: true,
+    }),
+    generation: int64(
+      2,
+      'Generation of the pool, which the driver increments at each change. ' +
+        'Only the slices of the highest generation are valid.',
+      { required: true },
+    ),
+    resourceSliceCount: int64(3, 'Total number of slices in the pool at this generation. Must be greater than 0.', {
+      required: true,
+    }),
+  },
+);
 export type ResourcePool = Infer<typeof resourcePool>;
 
-export const deviceAttribute = shape('io.k8s.api.resource.v1.DeviceAttribute', 'One value of the kind that is set.', {
-  int: int64(2, 'A whole number.', { optional: true }),
-  bool: bool(3, 'A truth value.', { optional: true }),
-  string: text(4, 'A text.', { optional: true }),
-  version: text(5, 'A version: 1.2.3.', { optional: true }),
-  ints: list(6, 'int64', 'Whole numbers.', { listType: 'atomic' }),
-  bools: list(7, 'bool', 'Truth values.', { listType: 'atomic' }),
-  strings: list(8, 'string', 'Texts.', { listType: 'atomic' }),
-  versions: list(9, 'string', 'Versions.', { listType: 'atomic' }),
-});
+export const deviceAttribute = shape(
+  'io.k8s.api.resource.v1.DeviceAttribute',
+  'Value of a device attribute. Exactly one field must be set.',
+  {
+    int: int64(2, 'Integer value.', { optional: true }),
+    bool: bool(3, 'Boolean value.', { optional: true }),
+    string: text(4, 'String value, at most 64 bytes long.', { optional: true }),
+    version: text(5, 'Semantic version, such as 1.2.3, at most 64 bytes long.', { optional: true }),
+    ints: list(6, 'int64', 'List of integer values.', { listType: 'atomic' }),
+    bools: list(7, 'bool', 'List of boolean values.', { listType: 'atomic' }),
+    strings: list(8, 'string', 'List of string values.', { listType: 'atomic' }),
+    versions: list(9, 'string', 'List of semantic versions.', { listType: 'atomic' }),
+  },
+);
 export type DeviceAttribute = Infer<typeof deviceAttribute>;
 
 export const capacityRequestPolicyRange = shape(
   'io.k8s.api.resource.v1.CapacityRequestPolicyRange',
-  'Amounts that a claim may ask for.',
+  'Range of the amounts of a capacity that a request may consume.',
   {
-    min: quantity(1, 'The least.', { required: true, omitted: true, optional: true }),
-    max: quantity(2, 'The most.', { optional: true }),
-    step: quantity(3, 'Amounts between are multiples of this above the least.', { optional: true }),
+    min: quantity(1, 'Minimum amount. Smaller requests are rounded up to it.', {
+      required: true,
+      omitted: true,
+      optional: true,
+    }),
+    max: quantity(2, "Maximum amount. If unset, only the device's capacity limits a request.", { optional: true }),
+    step: quantity(
+      3,
+      'Increment between valid amounts, counted from `min`. Requests are rounded up to the next valid amount.',
+      { optional: true },
+    ),
   },
 );
 export type CapacityRequestPolicyRange = Infer<typeof capacityRequestPolicyRange>;
 
 export const capacityRequestPolicy = shape(
   'io.k8s.api.resource.v1.CapacityRequestPolicy',
-  'How much of a capacity one claim may ask for.',
+  "Determines how much of a shared device's capacity each request consumes.",
   {
-    default: quantity(1, 'What it gets when it says nothing.', { written: true, optional: true }),
-    validValues: list(3, 'quantity', 'The amounts that it may ask for.', { listType: 'atomic' }),
-    validRange: message(4, capacityRequestPolicyRange, 'The same as a range.', { optional: true }),
+    default: quantity(1, 'Amount consumed by a request that does not specify this capacity.', {
+      written: true,
+      optional: true,
+    }),
+    validValues: list(
+      3,
+      'quantity',
+      'Valid amounts in ascending order, at most 10; requests are rounded up to the next one. ' +
+        'Cannot be combined with `validRange`.',
+      { listType: 'atomic' },
+    ),
+    validRange: message(
+      4,
+      capacityRequestPolicyRange,
+      'Range of valid amounts. Cannot be combined with `validValues`.',
+      { optional: true },
+    ),
   },
 );
 export type CapacityRequestPolicy = Infer<typeof capacityRequestPolicy>;
 
-export const deviceCapacity = shape('io.k8s.api.resource.v1.DeviceCapacity', 'How much of something the device has.', {
-  value: quantity(1, 'The value.', { required: true }),
-  requestPolicy: message(2, capacityRequestPolicy, 'How much one claim may ask for.', { optional: true }),
-});
+export const deviceCapacity = shape(
+  'io.k8s.api.resource.v1.DeviceCapacity',
+  'A quantity that a device provides, such as its memory.',
+  {
+    value: quantity(1, 'Total amount that the device provides.', { required: true }),
+    requestPolicy: message(
+      2,
+      capacityRequestPolicy,
+      'Policy for how much each request consumes. Requires `allowMultipleAllocations`.',
+      { optional: true },
+    ),
+  },
+);
 export type DeviceCapacity = Infer<typeof deviceCapacity>;
 
-export const counter = shape('io.k8s.api.resource.v1.Counter', 'An amount that devices share.', {
-  value: quantity(1, 'The value.', { required: true }),
+export const counter = shape('io.k8s.api.resource.v1.Counter', 'A quantity that several devices draw from.', {
+  value: quantity(1, 'Amount of the counter.', { required: true }),
 });
 export type Counter = Infer<typeof counter>;
 
 export const deviceCounterConsumption = shape(
   'io.k8s.api.resource.v1.DeviceCounterConsumption',
-  'What a device takes of amounts that devices share.',
+  'Amounts that a device consumes from one counter set.',
   {
-    counterSet: text(1, 'The set that they are in.', { required: true }),
-    counters: map(2, counter, 'The amounts, by name.', { required: true, omitted: true }),
+    counterSet: text(1, 'Name of the counter set to consume from.', { required: true }),
+    counters: map(2, counter, 'Amount consumed from each counter, by name.', { required: true, omitted: true }),
   },
 );
 export type DeviceCounterConsumption = Infer<typeof deviceCounterConsumption>;
 
 export const nodeAllocatableResourceMapping = shape(
   'io.k8s.api.resource.v1.NodeAllocatableResourceMapping',
-  'What a device takes of one resource of the node.',
+  'Maps the allocation of a device to an amount of a node resource, such as CPU or memory.',
   {
-    capacityKey: text(1, 'The capacity that it is counted by.', { optional: true }),
-    allocationMultiplier: quantity(2, 'How much for each unit.', { optional: true }),
+    capacityKey: text(
+      1,
+      'Name of the device capacity whose consumed amount is counted. ' +
+        'If unset, the number of allocated devices is counted.',
+      { optional: true },
+    ),
+    allocationMultiplier: quantity(
+      2,
+      'Amount of the node resource for each counted device or unit of capacity. 1 if unset.',
+      { optional: true },
+    ),
   },
 );
 export type NodeAllocatableResourceMapping = Infer<typeof nodeAllocatableResourceMapping>;
 
-export const device = shape('io.k8s.api.resource.v1.Device', 'One device, and what it is.', {
-  name: text(1, 'Its name.', { required: true }),
-  attributes: map(2, deviceAttribute, 'What selectors look at, by name.'),
-  capacity: map(3, deviceCapacity, 'Capacity by resource.'),
-  consumesCounters: list(4, deviceCounterConsumption, 'What it takes of amounts that devices share.', {
-    listType: 'atomic',
-  }),
-  nodeName: text(5, 'Name of the node.', { optional: true }),
-  nodeSelector: message(6, nodeSelector, 'Nodes that it is available on.', { optional: true }),
-  allNodes: bool(7, 'All nodes can use it.', { optional: true }),
-  taints: list(8, deviceTaint, 'Keep claims away that do not tolerate them.', { listType: 'atomic' }),
-  bindsToNode: bool(9, 'A claim that gets it can only be used on the node where it is.', { optional: true }),
-  bindingConditions: list(10, 'string', 'Conditions that must hold before the Pod goes to its node.', {
-    listType: 'atomic',
-  }),
-  bindingFailureConditions: list(11, 'string', 'Conditions that mean that the device cannot be had.', {
-    listType: 'atomic',
-  }),
-  allowMultipleAllocations: bool(12, 'Several claims may have it at the same time.', { optional: true }),
-  nodeAllocatableResourceMappings: map(
-    13,
-    nodeAllocatableResourceMapping,
-    "What it takes of the node's own resources.",
-  ),
-});
+export const device = shape(
+  'io.k8s.api.resource.v1.Device',
+  'A device that can be allocated, described by its attributes and capacities.',
+  {
+    name: text(1, 'Name of the device. Must be a DNS label, unique in the pool.', { required: true }),
+    attributes: map(
+      2,
+      deviceAttribute,
+      'Attributes that selectors and constraints can use, by name. At most 32 attributes and capacities in total.',
+    ),
+    capacity: map(
+      3,
+      deviceCapacity,
+      'Capacities of the device, by name. At most 32 attributes and capacities in total.',
+    ),
+    consumesCounters: list(
+      4,
+      deviceCounterConsumption,
+      "Amounts that the device consumes from the pool's shared counters when it is allocated.",
+      { listType: 'atomic' },
+    ),
+    nodeName: text(
+      5,
+      'Name of the node on which the device is available. Allowed only with `perDeviceNodeSelection`.',
+      { optional: true },
+    ),
+    nodeSelector: message(
+      6,
+      nodeSelector,
+      'Nodes on which the device is available. Allowed only with `perDeviceNodeSelection`.',
+      { optional: true },
+    ),
+    allNodes: bool(7, 'Whether the device is available on all nodes. Allowed only with `perDeviceNodeSelection`.', {
+      optional: true,
+    }),
+    taints: list(8, deviceTaint, 'Taints that repel the claims that do not tolerate them. At most 16.', {
+      listType: 'atomic',
+    }),
+    bindsToNode: bool(
+      9,
+      'Whether an allocation of the device is restricted to the node that was chosen when it was allocated.',
+      { optional: true },
+    ),
+    bindingConditions: list(
+      10,
+      'string',
+      'Types of the device conditions that must all be true before the Pod is bound to its node. At most 4.',
+      { listType: 'atomic' },
+    ),
+    bindingFailureConditions: list(
+      11,
+      'string',
+      'Types of the device conditions that indicate, when true, that binding has failed. At most 4.',
+      { listType: 'atomic' },
+    ),
+    allowMultipleAllocations: bool(
+      12,
+      'Whether the device can be allocated to several requests at once, which share its capacity.',
+      { optional: true },
+    ),
+    nodeAllocatableResourceMappings: map(
+      13,
+      nodeAllocatableResourceMapping,
+      'Node resources, such as CPU and memory, that allocating the device consumes, by resource name.',
+    ),
+  },
+);
 export type Device = Infer<typeof device>;
 
-export const counterSet = shape('io.k8s.api.resource.v1.CounterSet', 'Amounts that devices share.', {
-  name: text(1, 'Its name.', { required: true }),
-  counters: map(2, counter, 'The amounts, by name.', { required: true, omitted: true }),
-});
+export const counterSet = shape(
+  'io.k8s.api.resource.v1.CounterSet',
+  'A named set of counters that devices share, such as the partitions of one physical device.',
+  {
+    name: text(1, 'Name of the counter set. Must be a DNS label.', { required: true }),
+    counters: map(2, counter, 'Available amount of each counter, by name.', { required: true, omitted: true }),
+  },
+);
 export type CounterSet = Infer<typeof counterSet>;
 
 export const resourceSliceSpec = shape(
   'io.k8s.api.resource.v1.ResourceSliceSpec',
-  'Devices of one pool, and the nodes that can use them.',
+  'Specifies devices of one pool and where they are available. ' +
+    'Exactly one of `nodeName`, `nodeSelector`, `allNodes` and `perDeviceNodeSelection` must be set.',
   {
-    driver: text(1, 'Name of the driver.', { required: true }),
-    pool: message(2, resourcePool, 'Name of the pool.', { required: true }),
-    nodeName: text(3, 'Name of the node.', { optional: true }),
-    nodeSelector: message(4, nodeSelector, 'Nodes that it is available on.', { optional: true }),
-    allNodes: bool(5, 'All nodes can use them.', { optional: true }),
-    devices: list(6, device, 'The devices.', { listType: 'atomic' }),
-    perDeviceNodeSelection: bool(7, 'Each device says which nodes can use it.', { optional: true }),
-    sharedCounters: list(8, counterSet, 'Amounts that devices share.', { listType: 'atomic' }),
+    driver: text(1, 'Name of the driver that manages the devices. Immutable.', { required: true }),
+    pool: message(2, resourcePool, 'Pool that the devices belong to.', { required: true }),
+    nodeName: text(3, 'Name of the node that provides the devices. Immutable.', { optional: true }),
+    nodeSelector: message(4, nodeSelector, 'Nodes on which the devices are available. Must have exactly one term.', {
+      optional: true,
+    }),
+    allNodes: bool(5, 'Whether the devices are available on all nodes.', { optional: true }),
+    devices: list(
+      6,
+      device,
+      'Devices in the slice. At most 128, or 64 if any of them has taints, consumes counters or has list attributes.',
+      { listType: 'atomic' },
+    ),
+    perDeviceNodeSelection: bool(7, 'Whether each device specifies for itself the nodes on which it is available.', {
+      optional: true,
+    }),
+    sharedCounters: list(
+      8,
+      counterSet,
+      'Counter sets that the devices of the pool can consume from. Cannot be combined with `devices`.',
+      { listType: 'atomic' },
+    ),
   },
 );
 export type ResourceSliceSpec = Infer<typeof resourceSliceSpec>;
@@ -127,10 +245,10 @@ export type ResourceSliceSpec = Infer<typeof resourceSliceSpec>;
 export const resourceSlice = kind(
   'io.k8s.api.resource.v1.ResourceSlice',
   { group: 'resource.k8s.io', version: 'v1', kind: 'ResourceSlice' },
-  'Devices that a driver offers.',
+  'ResourceSlice publishes some or all of the devices in a pool that a driver manages.',
   {
-    metadata: message(1, objectMeta, 'Name, labels and the rest of what every object has.'),
-    spec: message(2, resourceSliceSpec, 'What is wanted.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, resourceSliceSpec, 'Devices that the driver publishes.', { required: true }),
   },
 );
 export type ResourceSlice = Infer<typeof resourceSlice>;

@@ -8,15 +8,24 @@ import { immutable } from '../meta/rules.ts';
 export const priorityClass = kind(
   'io.k8s.api.scheduling.v1.PriorityClass',
   { group: 'scheduling.k8s.io', version: 'v1', kind: 'PriorityClass' },
-  'A name for how important Pods are.',
+  'PriorityClass maps a name to a Pod priority. Pods select it with `priorityClassName`.',
   {
-    metadata: message(1, objectMeta, 'Its name is what Pods write into priorityClassName.'),
-    value: int32(2, 'The priority: the higher, the more important. It cannot be changed.', { written: true }),
-    globalDefault: bool(3, 'Pods that name no class get this one. Only one class should say so.'),
-    description: text(4, 'When to use the class.'),
+    metadata: message(1, objectMeta, 'Standard object metadata. Pods refer to the class by its name.'),
+    value: int32(
+      2,
+      'Priority of the Pods of this class; higher values take precedence. ' +
+        'At most 1000000000 for user-defined classes. Immutable.',
+      { written: true },
+    ),
+    globalDefault: bool(
+      3,
+      'Whether the class applies to Pods that name no class. Only one class can be the global default.',
+    ),
+    description: text(4, 'Free-form guidance on when to use the class.'),
     preemptionPolicy: text(
       5,
-      'Whether Pods of this class push others off a node: PreemptLowerPriority (the default) or Never. It cannot be changed.',
+      'Whether Pods of this class may preempt Pods of lower priority: PreemptLowerPriority or Never. ' +
+        'Defaults to PreemptLowerPriority. Immutable.',
       { optional: true, enum: ['Never', 'PreemptLowerPriority'] },
     ),
   },
@@ -48,12 +57,19 @@ export const priorityClasses = defineKind(priorityClass, {
   ],
   columns: [
     nameColumn,
-    column('Value', 'The priority.', ({ value }) => value, { type: 'integer' }),
-    column('Global-Default', 'Pods without a class get this one.', ({ globalDefault }) => globalDefault ?? false, {
-      type: 'boolean',
-    }),
+    column('Value', 'Priority of the Pods of this class.', ({ value }) => value, { type: 'integer' }),
+    column(
+      'Global-Default',
+      'Whether the class applies to Pods that name no class.',
+      ({ globalDefault }) => globalDefault ?? false,
+      { type: 'boolean' },
+    ),
     ageColumn,
-    column('PreemptionPolicy', 'Whether its Pods push others off.', (object) => object.preemptionPolicy ?? ''),
+    column(
+      'PreemptionPolicy',
+      'Whether Pods of this class may preempt Pods of lower priority.',
+      (object) => object.preemptionPolicy ?? '',
+    ),
   ],
 });
 

@@ -8,65 +8,92 @@ import { immutable, same } from '../meta/rules.ts';
 
 export const tokenRequest = shape(
   'io.k8s.api.storage.v1.TokenRequest',
-  'A token of the service account of each Pod that the driver mounts a volume for.',
+  'Parameters of a ServiceAccount token that is passed to a CSI driver.',
   {
-    audience: text(1, 'The audience of the token; empty: the API server.', { required: true }),
-    expirationSeconds: int64(2, 'How long the token is valid, at least 600 seconds.', { optional: true }),
+    audience: text(1, 'Intended audience of the token. If empty, the audiences of the API server are used.', {
+      required: true,
+    }),
+    expirationSeconds: int64(2, 'Requested lifetime of the token in seconds, at least 600. One hour if unset.', {
+      optional: true,
+    }),
   },
 );
 export type TokenRequest = Infer<typeof tokenRequest>;
 
-export const csiDriverSpec = shape('io.k8s.api.storage.v1.CSIDriverSpec', 'How Kubernetes works with the driver.', {
-  attachRequired: bool(
-    1,
-    'Volumes are attached to a node before they are mounted. Default: true. It cannot be changed.',
-    {
+export const csiDriverSpec = shape(
+  'io.k8s.api.storage.v1.CSIDriverSpec',
+  'Capabilities and requirements of the CSI driver.',
+  {
+    attachRequired: bool(
+      1,
+      'Whether volumes must be attached to a node before they are mounted. Defaults to true. Immutable.',
+      { optional: true },
+    ),
+    podInfoOnMount: bool(
+      2,
+      "Whether to pass the Pod's name, namespace, UID and ServiceAccount to the driver on mount. Defaults to false.",
+      { optional: true },
+    ),
+    volumeLifecycleModes: list(
+      3,
+      'string',
+      'Volume modes that the driver supports: Persistent, Ephemeral or both. Defaults to Persistent. Immutable.',
+      { listType: 'set' },
+    ),
+    storageCapacity: bool(
+      4,
+      'Whether the scheduler considers the CSIStorageCapacity objects that the driver publishes. Defaults to false.',
+      { optional: true },
+    ),
+    fsGroupPolicy: text(
+      5,
+      "When to apply a Pod's `fsGroup` to the driver's volumes: ReadWriteOnceWithFSType, File (always) or None. " +
+        'Defaults to ReadWriteOnceWithFSType.',
+      { optional: true },
+    ),
+    tokenRequests: list(
+      6,
+      tokenRequest,
+      "Tokens of the Pod's ServiceAccount to pass to the driver on mount, at most one per audience.",
+      { listType: 'atomic' },
+    ),
+    requiresRepublish: bool(
+      7,
+      'Whether the kubelet repeats the mount call periodically so that the driver can refresh the volume. ' +
+        'Defaults to false.',
+      { optional: true },
+    ),
+    seLinuxMount: bool(8, 'Whether the driver supports mounting with an SELinux context option. Defaults to false.', {
       optional: true,
-    },
-  ),
-  podInfoOnMount: bool(2, 'The driver is told at a mount which Pod it is for. Default: false.', { optional: true }),
-  volumeLifecycleModes: list(
-    3,
-    'string',
-    'The volumes that the driver offers: Persistent, Ephemeral or both. Default: Persistent. It cannot be changed.',
-    { listType: 'set' },
-  ),
-  storageCapacity: bool(4, 'The scheduler looks at the capacity that the driver publishes. Default: false.', {
-    optional: true,
-  }),
-  fsGroupPolicy: text(5, 'When the group of the files of a volume is changed to that of the Pod.', { optional: true }),
-  tokenRequests: list(6, tokenRequest, 'Tokens of service accounts that the driver gets at a mount.', {
-    listType: 'atomic',
-  }),
-  requiresRepublish: bool(7, 'The driver is asked again and again to mount, so that it can renew what it mounted.', {
-    optional: true,
-  }),
-  seLinuxMount: bool(8, 'The driver takes the SELinux label as an option of the mount. Default: false.', {
-    optional: true,
-  }),
-  nodeAllocatableUpdatePeriodSeconds: int64(
-    9,
-    'How often nodes ask the driver how many volumes they can have, at least every 10 seconds. Unset: at its start only.',
-    { optional: true },
-  ),
-  serviceAccountTokenInSecrets: bool(
-    10,
-    'Tokens are handed over among the secrets of a mount, not among the attributes of the volume.',
-    { optional: true },
-  ),
-  preventPodSchedulingIfMissing: bool(11, 'Pods with volumes of the driver wait for a node that has it.', {
-    optional: true,
-  }),
-});
+    }),
+    nodeAllocatableUpdatePeriodSeconds: int64(
+      9,
+      "Interval in seconds, at least 10, at which nodes refresh the driver's volume limit. " +
+        'If unset, the limit is not refreshed.',
+      { optional: true },
+    ),
+    serviceAccountTokenInSecrets: bool(
+      10,
+      'Whether to pass ServiceAccount tokens in the secrets of the mount call instead of its volume context. ' +
+        'Requires `tokenRequests`.',
+      { optional: true },
+    ),
+    preventPodSchedulingIfMissing: bool(
+      11,
+      "Whether to keep Pods that use the driver's volumes off nodes where the driver is not installed.",
+      { optional: true },
+    ),
+  },
+);
 export type CSIDriverSpec = Infer<typeof csiDriverSpec>;
 
 export const csiDriver = kind(
   'io.k8s.api.storage.v1.CSIDriver',
   { group: 'storage.k8s.io', version: 'v1', kind: 'CSIDriver' },
-  'A storage driver that is installed in the cluster.',
+  'CSIDriver describes a Container Storage Interface driver that is installed in the cluster.',
   {
-    metadata: message(1, objectMeta, 'Its name is the one that the driver gives itself.'),
-    spec: message(2, csiDriverSpec, 'How Kubernetes works with the driver.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata. The name must be the one that the driver reports.'),
+    spec: message(2, csiDriverSpec, 'Capabilities and requirements of the CSI driver.', { required: true }),
   },
 );
 export type CSIDriver = Infer<typeof csiDriver>;
@@ -97,26 +124,38 @@ export const csiDrivers = defineKind(csiDriver, {
   },
   columns: [
     nameColumn,
-    column('AttachRequired', 'Volumes are attached first.', ({ spec }) => spec.attachRequired ?? true, {
-      type: 'boolean',
-    }),
-    column('PodInfoOnMount', 'It is told about the Pod.', ({ spec }) => spec.podInfoOnMount ?? false, {
-      type: 'boolean',
-    }),
-    column('StorageCapacity', 'It publishes its capacity.', ({ spec }) => spec.storageCapacity ?? false, {
-      type: 'boolean',
-    }),
+    column(
+      'AttachRequired',
+      'Whether volumes must be attached before they are mounted.',
+      ({ spec }) => spec.attachRequired ?? true,
+      { type: 'boolean' },
+    ),
+    column(
+      'PodInfoOnMount',
+      'Whether the driver receives Pod information on mount.',
+      ({ spec }) => spec.podInfoOnMount ?? false,
+      { type: 'boolean' },
+    ),
+    column(
+      'StorageCapacity',
+      "Whether the scheduler considers the driver's storage capacity.",
+      ({ spec }) => spec.storageCapacity ?? false,
+      { type: 'boolean' },
+    ),
     column(
       'TokenRequests',
-      'Audiences of the tokens that it gets.',
+      'Audiences of the tokens that the driver receives.',
       ({ spec }) => spec.tokenRequests?.map(({ audience }) => audience).join(',') ?? '<unset>',
     ),
-    column('RequiresRepublish', 'It is asked again and again.', ({ spec }) => spec.requiresRepublish ?? false, {
-      type: 'boolean',
-    }),
+    column(
+      'RequiresRepublish',
+      'Whether the mount call is repeated periodically.',
+      ({ spec }) => spec.requiresRepublish ?? false,
+      { type: 'boolean' },
+    ),
     column(
       'Modes',
-      'The volumes that it offers.',
+      'Volume lifecycle modes that the driver supports.',
       ({ spec }) => (spec.volumeLifecycleModes ?? []).join(',') || '<none>',
     ),
     ageColumn,

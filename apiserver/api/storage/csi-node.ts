@@ -11,26 +11,30 @@ import { nonNegative, same } from '../meta/rules.ts';
 
 export const volumeNodeResources = shape(
   'io.k8s.api.storage.v1.VolumeNodeResources',
-  'How many volumes a node can have.',
-  { count: int32(1, 'The most volumes of the driver on the node; unset: no bound.', { optional: true }) },
+  "Limit on the driver's volumes on the node.",
+  {
+    count: int32(
+      1,
+      "Maximum number of the driver's volumes that the node can use at once. If unset, there is no limit.",
+      { optional: true },
+    ),
+  },
 );
 export type VolumeNodeResources = Infer<typeof volumeNodeResources>;
 
-export const csiNodeDriver = shape('io.k8s.api.storage.v1.CSINodeDriver', 'A storage driver on one node.', {
-  name: text(1, 'Name of the driver.', { required: true }),
-  nodeID: text(2, 'What the driver calls the node.', { required: true }),
-  topologyKeys: list(3, 'string', 'Labels of the node that say where its volumes can be used.', {
+export const csiNodeDriver = shape('io.k8s.api.storage.v1.CSINodeDriver', 'A CSI driver that is installed on a node.', {
+  name: text(1, 'Name of the CSI driver.', { required: true }),
+  nodeID: text(2, "Identifier of the node in the driver's storage system.", { required: true }),
+  topologyKeys: list(3, 'string', 'Keys of the node labels that the driver uses to describe topology.', {
     written: true,
     listType: 'atomic',
   }),
-  allocatable: message(4, volumeNodeResources, 'How many volumes of the driver the node can have.', {
-    optional: true,
-  }),
+  allocatable: message(4, volumeNodeResources, "Limit on the driver's volumes on the node.", { optional: true }),
 });
 export type CSINodeDriver = Infer<typeof csiNodeDriver>;
 
-export const csiNodeSpec = shape('io.k8s.api.storage.v1.CSINodeSpec', 'The drivers of a node.', {
-  drivers: list(1, csiNodeDriver, 'One entry a driver; none: the node has no driver.', {
+export const csiNodeSpec = shape('io.k8s.api.storage.v1.CSINodeSpec', 'CSI drivers that are installed on the node.', {
+  drivers: list(1, csiNodeDriver, 'CSI drivers that are installed on the node, one entry for each.', {
     required: true,
     listType: 'map',
     listMapKeys: ['name'],
@@ -42,10 +46,10 @@ export type CSINodeSpec = Infer<typeof csiNodeSpec>;
 export const csiNode = kind(
   'io.k8s.api.storage.v1.CSINode',
   { group: 'storage.k8s.io', version: 'v1', kind: 'CSINode' },
-  'The storage drivers that are installed on a node. Kubelets keep it.',
+  'CSINode lists the CSI drivers that are installed on a node. The kubelet maintains it.',
   {
-    metadata: message(1, objectMeta, 'Its name is that of the node.'),
-    spec: message(2, csiNodeSpec, 'The drivers.', { required: true }),
+    metadata: message(1, objectMeta, 'Standard object metadata. The name must be that of the node.'),
+    spec: message(2, csiNodeSpec, 'CSI drivers that are installed on the node.', { required: true }),
   },
 );
 export type CSINode = Infer<typeof csiNode>;
@@ -62,7 +66,9 @@ export const csiNodes = defineKind(csiNode, {
   ],
   columns: [
     nameColumn,
-    column('Drivers', 'How many drivers the node has.', ({ spec }) => spec.drivers?.length ?? 0, { type: 'integer' }),
+    column('Drivers', 'Number of CSI drivers on the node.', ({ spec }) => spec.drivers?.length ?? 0, {
+      type: 'integer',
+    }),
     ageColumn,
   ],
 });

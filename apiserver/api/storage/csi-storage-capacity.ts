@@ -12,13 +12,28 @@ import { nodeTopologyWarnings } from './warnings.ts';
 export const csiStorageCapacity = kind(
   'io.k8s.api.storage.v1.CSIStorageCapacity',
   { group: 'storage.k8s.io', version: 'v1', kind: 'CSIStorageCapacity' },
-  'How much storage of a class can still be had on some nodes. Drivers publish it for the scheduler.',
+  'CSIStorageCapacity reports the storage of a StorageClass that is available to a set of nodes. ' +
+    'CSI drivers publish it for the scheduler.',
   {
-    metadata: message(1, objectMeta, 'Its name has no meaning.'),
-    nodeTopology: message(2, labelSelector, 'The nodes that can use the storage; unset: none.', { optional: true }),
-    storageClassName: text(3, 'The class of the storage.', { required: true }),
-    capacity: quantity(4, 'How much is free; unset: unknown.', { optional: true }),
-    maximumVolumeSize: quantity(5, 'The largest volume that can be made; unset: unknown.', { optional: true }),
+    metadata: message(
+      1,
+      objectMeta,
+      'Standard object metadata. The name has no significance and is usually generated.',
+    ),
+    nodeTopology: message(
+      2,
+      labelSelector,
+      'Label selector for the nodes that can access the storage. If unset, it matches no nodes; if empty, all. ' +
+        'Immutable.',
+      { optional: true },
+    ),
+    storageClassName: text(3, 'Name of the StorageClass that the capacity applies to. Immutable.', { required: true }),
+    capacity: quantity(4, 'Available capacity, in bytes. If unset, the capacity is unknown.', { optional: true }),
+    maximumVolumeSize: quantity(
+      5,
+      'Size of the largest volume that can be created, in bytes. If unset, the scheduler uses `capacity`.',
+      { optional: true },
+    ),
   },
 );
 export type CSIStorageCapacity = Infer<typeof csiStorageCapacity>;

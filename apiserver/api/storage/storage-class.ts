@@ -13,31 +13,40 @@ import { topologyWarnings } from './warnings.ts';
 export const storageClass = kind(
   'io.k8s.api.storage.v1.StorageClass',
   { group: 'storage.k8s.io', version: 'v1', kind: 'StorageClass' },
-  'A kind of storage that claims can ask for, and how volumes of it are made.',
+  'StorageClass describes a class of storage and how its PersistentVolumes are dynamically provisioned.',
   {
-    metadata: message(1, objectMeta, 'Name, labels, annotations.'),
-    provisioner: text(2, 'Name of the CSI driver that makes the volumes.', { required: true }),
-    parameters: map(3, 'string', 'Settings for the provisioner. They cannot be changed.'),
-    reclaimPolicy: text(4, 'What becomes of a volume when its claim is deleted. Default: Delete.', {
-      optional: true,
-      enum: ['Delete', 'Recycle', 'Retain'],
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    provisioner: text(2, 'Name of the provisioner that creates the volumes, usually a CSI driver. Immutable.', {
+      required: true,
     }),
-    mountOptions: list(5, 'string', 'Options of `mount` for its volumes. They are not checked before the mount.', {
-      listType: 'atomic',
-    }),
-    allowVolumeExpansion: bool(6, 'Claims may ask for more storage later.', { optional: true }),
+    parameters: map(3, 'string', 'Provisioner-specific parameters for creating the volumes. Immutable.'),
+    reclaimPolicy: text(
+      4,
+      'Reclaim policy of the provisioned volumes: Delete or Retain. Defaults to Delete. Immutable.',
+      { optional: true, enum: ['Delete', 'Recycle', 'Retain'] },
+    ),
+    mountOptions: list(
+      5,
+      'string',
+      'Mount options of the provisioned volumes. They are not validated; an invalid option makes the mount fail.',
+      { listType: 'atomic' },
+    ),
+    allowVolumeExpansion: bool(
+      6,
+      'Whether the volumes can be expanded by raising the request of their claims. False if unset.',
+      { optional: true },
+    ),
     volumeBindingMode: text(
       7,
-      'When a claim gets its volume: at once (Immediate, the default), or when the first Pod needs it (WaitForFirstConsumer).',
+      'When to provision and bind a volume: Immediate, or WaitForFirstConsumer once a Pod uses the claim. ' +
+        'Defaults to Immediate. Immutable.',
       { optional: true, enum: ['Immediate', 'WaitForFirstConsumer'] },
     ),
     allowedTopologies: list(
       8,
       topologySelectorTerm,
-      'The nodes that its volumes can be made for. Empty: all of them.',
-      {
-        listType: 'atomic',
-      },
+      'Topology domains in which volumes may be provisioned. If empty, there is no restriction.',
+      { listType: 'atomic' },
     ),
   },
 );
@@ -66,16 +75,24 @@ export const storageClasses = defineKind(storageClass, {
   columns: [
     column(
       'Name',
-      'Name of the class; the default one is marked.',
+      'Name of the class. The default class is marked.',
       (object) => `${object.metadata.name}${isDefaultClass(object) ? ' (default)' : ''}`,
       { format: 'name' },
     ),
-    column('Provisioner', 'The CSI driver that makes the volumes.', ({ provisioner }) => provisioner),
-    column('ReclaimPolicy', 'What becomes of a volume without its claim.', ({ reclaimPolicy }) => reclaimPolicy ?? ''),
-    column('VolumeBindingMode', 'When claims get their volumes.', ({ volumeBindingMode }) => volumeBindingMode ?? ''),
+    column('Provisioner', 'Provisioner that creates the volumes.', ({ provisioner }) => provisioner),
+    column(
+      'ReclaimPolicy',
+      'Action on a volume after its claim is deleted.',
+      ({ reclaimPolicy }) => reclaimPolicy ?? '',
+    ),
+    column(
+      'VolumeBindingMode',
+      'When volumes are provisioned and bound.',
+      ({ volumeBindingMode }) => volumeBindingMode ?? '',
+    ),
     column(
       'AllowVolumeExpansion',
-      'Whether claims may grow.',
+      'Whether volumes can be expanded.',
       ({ allowVolumeExpansion }) => allowVolumeExpansion ?? false,
     ),
     ageColumn,

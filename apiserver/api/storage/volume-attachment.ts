@@ -12,13 +12,13 @@ import { same } from '../meta/rules.ts';
 
 export const volumeAttachmentSource = shape(
   'io.k8s.api.storage.v1.VolumeAttachmentSource',
-  'The volume that is attached: one of the two fields.',
+  'Volume to attach. Exactly one field must be set.',
   {
-    persistentVolumeName: text(1, 'Name of a PersistentVolume.', { optional: true }),
+    persistentVolumeName: text(1, 'Name of the PersistentVolume to attach.', { optional: true }),
     inlineVolumeSpec: message(
       2,
       persistentVolumeSpec,
-      'A volume that is described in a Pod, as a PersistentVolume would describe it.',
+      'Specification of an inline Pod volume, translated to a PersistentVolume spec. Used only for CSI migration.',
       { optional: true },
     ),
   },
@@ -27,38 +27,48 @@ export type VolumeAttachmentSource = Infer<typeof volumeAttachmentSource>;
 
 export const volumeAttachmentSpec = shape(
   'io.k8s.api.storage.v1.VolumeAttachmentSpec',
-  'Which volume is wanted on which node.',
+  'Specifies the volume to attach and the node to attach it to.',
   {
-    attacher: text(1, 'The driver that does it.', { required: true }),
-    source: message(2, volumeAttachmentSource, 'The volume.', { required: true }),
-    nodeName: text(3, 'The node.', { required: true }),
+    attacher: text(1, 'Name of the CSI driver that attaches the volume.', { required: true }),
+    source: message(2, volumeAttachmentSource, 'Volume to attach.', { required: true }),
+    nodeName: text(3, 'Name of the node to attach the volume to.', { required: true }),
   },
 );
 export type VolumeAttachmentSpec = Infer<typeof volumeAttachmentSpec>;
 
-export const volumeError = shape('io.k8s.api.storage.v1.VolumeError', 'What went wrong with a volume.', {
-  time: time(1, 'When it happened.'),
-  message: text(2, 'What happened. It must not hold secrets.'),
-  errorCode: int32(3, 'The gRPC status of the driver.', { optional: true }),
+export const volumeError = shape('io.k8s.api.storage.v1.VolumeError', 'An error from an attach or detach operation.', {
+  time: time(1, 'Time at which the error occurred.'),
+  message: text(2, 'Description of the error. It may be logged, so it must not contain sensitive data.'),
+  errorCode: int32(3, 'gRPC status code that the driver returned.', { optional: true }),
 });
 export type VolumeError = Infer<typeof volumeError>;
 
-export const volumeAttachmentStatus = shape('io.k8s.api.storage.v1.VolumeAttachmentStatus', 'How far the driver is.', {
-  attached: bool(1, 'The volume is attached.', { required: true }),
-  attachmentMetadata: map(2, 'string', 'What the driver says about the attached volume; the mount gets it.'),
-  attachError: message(3, volumeError, 'Why attaching failed the last time.', { optional: true }),
-  detachError: message(4, volumeError, 'Why detaching failed the last time.', { optional: true }),
-});
+export const volumeAttachmentStatus = shape(
+  'io.k8s.api.storage.v1.VolumeAttachmentStatus',
+  'Observed state of a VolumeAttachment.',
+  {
+    attached: bool(1, 'Whether the volume is attached to the node.', { required: true }),
+    attachmentMetadata: map(
+      2,
+      'string',
+      'Information that the driver returned on attach, which is passed to the subsequent mount calls.',
+    ),
+    attachError: message(3, volumeError, 'Most recent error from attaching the volume, if any.', { optional: true }),
+    detachError: message(4, volumeError, 'Most recent error from detaching the volume, if any.', { optional: true }),
+  },
+);
 export type VolumeAttachmentStatus = Infer<typeof volumeAttachmentStatus>;
 
 export const volumeAttachment = kind(
   'io.k8s.api.storage.v1.VolumeAttachment',
   { group: 'storage.k8s.io', version: 'v1', kind: 'VolumeAttachment' },
-  'The wish to have a volume attached to a node. When it is deleted, the volume is detached.',
+  'VolumeAttachment requests that a volume be attached to a node. Deleting it detaches the volume.',
   {
-    metadata: message(1, objectMeta, 'Name, labels, annotations.'),
-    spec: message(2, volumeAttachmentSpec, 'What is wanted. It cannot be changed.', { required: true }),
-    status: message(3, volumeAttachmentStatus, 'What the driver has done.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    spec: message(2, volumeAttachmentSpec, 'Volume to attach and the node to attach it to. Immutable.', {
+      required: true,
+    }),
+    status: message(3, volumeAttachmentStatus, 'State of the attachment. Set by the attacher.'),
   },
 );
 export type VolumeAttachment = Infer<typeof volumeAttachment>;
@@ -78,10 +88,14 @@ export const volumeAttachments = defineKind(volumeAttachment, {
   validateUpdate: validateChangedAttachment,
   columns: [
     nameColumn,
-    column('Attacher', 'The driver that does it.', ({ spec }) => spec.attacher, { format: 'name' }),
-    column('PV', 'The PersistentVolume.', ({ spec }) => spec.source.persistentVolumeName ?? ''),
-    column('Node', 'The node.', ({ spec }) => spec.nodeName),
-    column('Attached', 'Whether the volume is attached.', ({ status }) => status.attached, { type: 'boolean' }),
+    column('Attacher', 'Name of the CSI driver that attaches the volume.', ({ spec }) => spec.attacher, {
+      format: 'name',
+    }),
+    column('PV', 'Name of the PersistentVolume to attach.', ({ spec }) => spec.source.persistentVolumeName ?? ''),
+    column('Node', 'Name of the node to attach the volume to.', ({ spec }) => spec.nodeName),
+    column('Attached', 'Whether the volume is attached to the node.', ({ status }) => status.attached, {
+      type: 'boolean',
+    }),
     ageColumn,
   ],
 });

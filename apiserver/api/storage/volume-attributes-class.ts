@@ -9,11 +9,12 @@ import { validateParameters, validateProvisioner } from './storage-class.ts';
 export const volumeAttributesClass = kind(
   'io.k8s.api.storage.v1.VolumeAttributesClass',
   { group: 'storage.k8s.io', version: 'v1', kind: 'VolumeAttributesClass' },
-  'Properties of volumes that can be changed while they are in use, such as their speed.',
+  'VolumeAttributesClass defines volume attributes, such as IOPS or throughput, that can change after ' +
+    'provisioning. Claims select it by name.',
   {
-    metadata: message(1, objectMeta, 'Name, labels, annotations.'),
-    driverName: text(2, 'The driver that knows the parameters. It cannot be changed.', { required: true }),
-    parameters: map(3, 'string', 'The properties, in the words of the driver. They cannot be changed.'),
+    metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
+    driverName: text(2, 'Name of the CSI driver that the class applies to. Immutable.', { required: true }),
+    parameters: map(3, 'string', 'Driver-specific volume attributes. At least one is required. Immutable.'),
   },
 );
 export type VolumeAttributesClass = Infer<typeof volumeAttributesClass>;
@@ -36,7 +37,7 @@ export const volumeAttributesClasses = defineKind(volumeAttributesClass, {
   ],
   columns: [
     nameColumn,
-    column('DriverName', 'The driver that knows the parameters.', (object) => object.driverName),
+    column('DriverName', 'CSI driver that the class applies to.', (object) => object.driverName),
     ageColumn,
   ],
 });

@@ -8,31 +8,42 @@ import { resourceErrors } from './resource-names.ts';
  * apis/apiserver/v1/types_encryption.go.
  */
 
-const key = shape('apiserver.v1.Key', 'A key.', {
+const key = shape('apiserver.v1.Key', 'An encryption key.', {
   name: text(1, 'Name that identifies the key in the values it encrypted.', { required: true }),
-  secret: text(2, 'The key itself, in base64.', { required: true }),
+  secret: text(2, 'Base64-encoded key.', { required: true }),
 });
-const keys = shape('apiserver.v1.Keys', 'A provider with keys: the first one encrypts, all decrypt.', {
-  keys: list(1, key, 'The keys.', { required: true, omitted: true }),
+const keys = shape('apiserver.v1.Keys', 'A provider with local keys.', {
+  keys: list(1, key, 'Keys of the provider. The first one encrypts; all can decrypt.', {
+    required: true,
+    omitted: true,
+  }),
 });
 const identity = shape('apiserver.v1.IdentityConfiguration', 'No encryption.', {});
 const kms = shape('apiserver.v1.KMSConfiguration', 'A key management service.', {
-  apiVersion: text(1, 'v1 or v2.'),
+  apiVersion: text(1, 'Version of the KMS API: v1 or v2.'),
   name: text(2, 'Name that identifies the key in the values it encrypted.', { required: true }),
   cachesize: int32(3, 'Maximum number of cached keys.', { optional: true }),
-  endpoint: text(4, 'Where it listens.', { required: true }),
+  endpoint: text(4, 'Address on which the KMS plugin listens.', { required: true }),
   timeout: text(5, 'Timeout for a call.', { optional: true }),
 });
-const provider = shape('apiserver.v1.ProviderConfiguration', 'One way to encrypt.', {
+const provider = shape('apiserver.v1.ProviderConfiguration', 'An encryption provider.', {
   aesgcm: message(1, keys, 'AES-GCM.', { optional: true }),
   aescbc: message(2, keys, 'AES-CBC.', { optional: true }),
   secretbox: message(3, keys, 'XSalsa20 and Poly1305.', { optional: true }),
   identity: message(4, identity, 'No encryption.', { optional: true }),
   kms: message(5, kms, 'A key management service.', { optional: true }),
 });
-const resources = shape('apiserver.v1.ResourceConfiguration', 'How some resources are encrypted.', {
-  resources: list(1, 'string', 'secrets, deployments.apps, *.apps, *. or *.*', { required: true, omitted: true }),
-  providers: list(2, provider, 'The first one encrypts, all decrypt.', { required: true, omitted: true }),
+const resources = shape('apiserver.v1.ResourceConfiguration', 'Encryption providers for a set of resources.', {
+  resources: list(
+    1,
+    'string',
+    'Resources to encrypt, such as `secrets`, `deployments.apps`, `*.apps`, `*.` or `*.*`.',
+    { required: true, omitted: true },
+  ),
+  providers: list(2, provider, 'Providers to use. The first one encrypts; all can decrypt.', {
+    required: true,
+    omitted: true,
+  }),
 });
 const configuration = shape(
   'apiserver.v1.EncryptionConfiguration',
@@ -40,7 +51,10 @@ const configuration = shape(
   {
     apiVersion: text(0, 'apiserver.config.k8s.io/v1'),
     kind: text(0, 'EncryptionConfiguration'),
-    resources: list(1, resources, 'The first entry that names a resource counts.', { required: true, omitted: true }),
+    resources: list(1, resources, 'Resources and their providers. The first entry that matches a resource applies.', {
+      required: true,
+      omitted: true,
+    }),
   },
 );
 export type EncryptionConfiguration = Infer<typeof configuration>;

@@ -5,21 +5,26 @@ import { securityContext } from './security-context.ts';
 
 export const resourceClaim = shape(
   'io.k8s.api.core.v1.ResourceClaim',
-  "One of the Pod's resource claims that a container uses.",
+  "Reference to an entry in the Pod's `resourceClaims`.",
   {
-    name: text(1, "Name of an entry of the Pod's `resourceClaims`.", { required: true }),
-    request: text(2, 'One request of the claim; all of them by default.'),
+    name: text(1, "Name of an entry in the Pod's `spec.resourceClaims`.", { required: true }),
+    request: text(2, 'Name of one request in the claim. If empty, the container can use the devices of all requests.'),
   },
 );
 export type ResourceClaim = Infer<typeof resourceClaim>;
 
 export const resourceRequirements = shape(
   'io.k8s.api.core.v1.ResourceRequirements',
-  'What a container needs, and the most that it gets.',
+  'Compute resources, such as CPU and memory, that a container or Pod requests and is limited to.',
   {
-    limits: map(1, 'quantity', 'The most that may be used.'),
-    requests: map(2, 'quantity', 'What is reserved; the limits by default.'),
-    claims: list(3, resourceClaim, 'Resource claims of the Pod that the container uses.', {
+    limits: map(1, 'quantity', 'Maximum amount of each resource that may be used.'),
+    requests: map(
+      2,
+      'quantity',
+      'Amount of each resource to reserve, used for scheduling. ' +
+        'Must not exceed `limits`; in a Pod, defaults to the limit.',
+    ),
+    claims: list(3, resourceClaim, "Entries of the Pod's `resourceClaims` that the container uses. Immutable.", {
       listType: 'map',
       listMapKeys: ['name'],
     }),
@@ -27,67 +32,102 @@ export const resourceRequirements = shape(
 );
 export type ResourceRequirements = Infer<typeof resourceRequirements>;
 
-export const containerPort = shape('io.k8s.api.core.v1.ContainerPort', 'A port on which a container listens.', {
-  name: text(1, 'Name of the port, which Services can use.'),
-  hostPort: int32(2, 'Port of the node that leads here.'),
-  containerPort: int32(3, 'Number of the port.', { required: true }),
-  protocol: text(4, 'TCP, UDP or SCTP; TCP by default.', { enum: ['SCTP', 'TCP', 'UDP'], default: 'TCP' }),
-  hostIP: text(5, 'Address of the node on which the host port is open.'),
+export const containerPort = shape('io.k8s.api.core.v1.ContainerPort', 'A network port of a container.', {
+  name: text(
+    1,
+    'Name by which Services and probes can refer to the port. Must be an IANA service name, unique in the Pod.',
+  ),
+  hostPort: int32(
+    2,
+    'Port on the node that forwards to this port, from 1 to 65535. ' +
+      'With `hostNetwork`, it must equal `containerPort`.',
+  ),
+  containerPort: int32(3, "Port number on the Pod's IP address, from 1 to 65535.", { required: true }),
+  protocol: text(4, 'Protocol of the port: TCP, UDP or SCTP. Defaults to TCP.', {
+    enum: ['SCTP', 'TCP', 'UDP'],
+    default: 'TCP',
+  }),
+  hostIP: text(5, 'IP address of the node to bind `hostPort` to. If unset, all addresses are used.'),
 });
 export type ContainerPort = Infer<typeof containerPort>;
 
 export const containerResizePolicy = shape(
   'io.k8s.api.core.v1.ContainerResizePolicy',
-  'Whether a container starts again when its amount of a resource changes.',
+  'Determines whether resizing a resource restarts the container.',
   {
-    resourceName: text(1, 'cpu or memory.', { required: true }),
-    restartPolicy: text(2, 'NotRequired or RestartContainer.', { required: true }),
+    resourceName: text(1, 'Resource that the policy applies to: cpu or memory.', { required: true }),
+    restartPolicy: text(
+      2,
+      'Action on a resize: NotRequired applies it to the running container, RestartContainer restarts the container.',
+      { required: true },
+    ),
   },
 );
 export type ContainerResizePolicy = Infer<typeof containerResizePolicy>;
 
 export const containerRestartRuleOnExitCodes = shape(
   'io.k8s.api.core.v1.ContainerRestartRuleOnExitCodes',
-  'Exit codes that a restart rule is about.',
+  'Exit codes for which the restart rule applies.',
   {
-    operator: text(1, 'In or NotIn.', { required: true, omitted: true }),
-    values: list(2, 'int32', 'The exit codes.', { listType: 'set' }),
+    operator: text(1, 'Relation of the exit code to `values`: In or NotIn.', { required: true, omitted: true }),
+    values: list(2, 'int32', 'Exit codes to compare with. At most 255.', { listType: 'set' }),
   },
 );
 export type ContainerRestartRuleOnExitCodes = Infer<typeof containerRestartRuleOnExitCodes>;
 
 export const containerRestartRule = shape(
   'io.k8s.api.core.v1.ContainerRestartRule',
-  'What happens when a container ends in a certain way.',
+  'Action to take when a container exits with particular exit codes.',
   {
-    action: text(1, 'Restart, or RestartAllContainers.', { required: true, omitted: true }),
-    exitCodes: message(2, containerRestartRuleOnExitCodes, 'Exit codes for which the rule holds.', { optional: true }),
+    action: text(
+      1,
+      'Action on a match: Restart restarts the container, RestartAllContainers restarts every container of the Pod.',
+      { required: true, omitted: true },
+    ),
+    exitCodes: message(2, containerRestartRuleOnExitCodes, 'Exit codes for which the restart rule applies.', {
+      optional: true,
+    }),
   },
 );
 export type ContainerRestartRule = Infer<typeof containerRestartRule>;
 
-export const volumeMount = shape('io.k8s.api.core.v1.VolumeMount', 'A volume in the file system of a container.', {
-  name: text(1, 'Name of the volume.', { required: true }),
-  readOnly: bool(2, 'Whether the container can only read it.'),
-  recursiveReadOnly: text(7, 'Whether mounts below are read-only, too: Disabled, IfPossible or Enabled.', {
-    optional: true,
-  }),
-  mountPath: text(3, 'Where the volume appears in the container.', { required: true }),
-  subPath: text(4, 'Directory of the volume to mount; its root by default.'),
-  mountPropagation: text(
-    5,
-    'Whether later mounts pass between the node and the container: None, HostToContainer or Bidirectional.',
-    { optional: true, enum: ['Bidirectional', 'HostToContainer', 'None'] },
-  ),
-  subPathExpr: text(6, 'As `subPath`, with environment variables written as $(NAME).'),
-});
+export const volumeMount = shape(
+  'io.k8s.api.core.v1.VolumeMount',
+  "Mounts a volume of the Pod into a container's filesystem.",
+  {
+    name: text(1, "Name of a volume in the Pod's `volumes`.", { required: true }),
+    readOnly: bool(2, 'Whether to mount the volume read-only. Defaults to false.'),
+    recursiveReadOnly: text(
+      7,
+      'Whether submounts are also read-only: Disabled, IfPossible or Enabled. ' +
+        'Disabled if unset; the other values require `readOnly`.',
+      { optional: true },
+    ),
+    mountPath: text(3, 'Path in the container at which to mount the volume. Must be unique in the container.', {
+      required: true,
+    }),
+    subPath: text(4, 'Relative path within the volume to mount. Defaults to the volume root.'),
+    mountPropagation: text(
+      5,
+      'Propagation of mounts between the node and the container: None, HostToContainer or Bidirectional. ' +
+        'None if unset; Bidirectional requires a privileged container.',
+      { optional: true, enum: ['Bidirectional', 'HostToContainer', 'None'] },
+    ),
+    subPathExpr: text(
+      6,
+      "Like `subPath`, but expands `$(NAME)` from the container's environment. Cannot be combined with `subPath`.",
+    ),
+  },
+);
 export type VolumeMount = Infer<typeof volumeMount>;
 
 export const volumeDevice = shape(
   'io.k8s.api.core.v1.VolumeDevice',
-  'A volume that a container sees as a raw block device.',
+  'Exposes a volume to a container as a raw block device.',
   {
-    name: text(1, 'Name of a volume of a claim.', { required: true }),
+    name: text(1, "Name of a volume in the Pod's `volumes` that is backed by a PersistentVolumeClaim.", {
+      required: true,
+    }),
     devicePath: text(2, 'Path of the device in the container.', { required: true }),
   },
 );
@@ -95,74 +135,143 @@ export type VolumeDevice = Infer<typeof volumeDevice>;
 
 /** What a container has in common with one that is added later. */
 export const containerFields = fields({
-  name: text(1, 'Name of the container, unique in the Pod.', { required: true }),
-  image: text(2, 'Name of the image.'),
-  command: list(3, 'string', "Command to run instead of the image's entry point.", { listType: 'atomic' }),
-  args: list(4, 'string', 'Arguments of the command.', { listType: 'atomic' }),
-  workingDir: text(5, 'Directory in which the command runs.'),
-  ports: list(6, containerPort, 'Ports on which the container listens.', {
+  name: text(1, 'Name of the container. Must be a DNS label, unique among all containers of the Pod. Immutable.', {
+    required: true,
+  }),
+  image: text(2, 'Container image to run, such as `nginx:1.27`.'),
+  command: list(
+    3,
+    'string',
+    "Command that replaces the image's ENTRYPOINT. " +
+      'It is not run in a shell, but `$(NAME)` is expanded from the environment. Immutable in a Pod.',
+    { listType: 'atomic' },
+  ),
+  args: list(
+    4,
+    'string',
+    "Arguments that replace the image's CMD. `$(NAME)` is expanded from the environment. Immutable in a Pod.",
+    { listType: 'atomic' },
+  ),
+  workingDir: text(5, 'Working directory of the command. Defaults to that of the image. Immutable in a Pod.'),
+  ports: list(
+    6,
+    containerPort,
+    'Ports that the container exposes. A port that is not listed is still reachable. Immutable in a Pod.',
+    { listType: 'map', listMapKeys: ['containerPort', 'protocol'], merge: 'containerPort' },
+  ),
+  envFrom: list(
+    19,
+    envFromSource,
+    'ConfigMaps and Secrets whose keys become environment variables. ' +
+      'Later sources override earlier ones, and `env` overrides all. Immutable in a Pod.',
+    { listType: 'atomic' },
+  ),
+  env: list(7, envVar, 'Environment variables to set in the container. Immutable in a Pod.', {
     listType: 'map',
-    listMapKeys: ['containerPort', 'protocol'],
-    merge: 'containerPort',
+    listMapKeys: ['name'],
+    merge: 'name',
   }),
-  envFrom: list(19, envFromSource, 'ConfigMaps and Secrets whose entries become environment variables.', {
-    listType: 'atomic',
-  }),
-  env: list(7, envVar, 'Environment variables.', { listType: 'map', listMapKeys: ['name'], merge: 'name' }),
-  resources: message(8, resourceRequirements, 'What the container needs, and the most that it gets.'),
-  resizePolicy: list(23, containerResizePolicy, 'Whether the container starts again when its resources change.', {
-    listType: 'atomic',
-  }),
+  resources: message(
+    8,
+    resourceRequirements,
+    'Resource requests and limits of the container. In a Pod, they change only through the `resize` subresource.',
+  ),
+  resizePolicy: list(
+    23,
+    containerResizePolicy,
+    'Whether resizing CPU or memory restarts the container. By default it does not.',
+    { listType: 'atomic' },
+  ),
   restartPolicy: text(
     24,
-    'When the container is started again. An init container with Always keeps running beside the others.',
+    "Restart policy that overrides the Pod's for this container: Always, OnFailure or Never. " +
+      'An init container with Always is a sidecar that runs alongside the main containers.',
     { optional: true },
   ),
-  restartPolicyRules: list(25, containerRestartRule, 'Rules that go before `restartPolicy`, for certain exit codes.', {
-    listType: 'atomic',
-  }),
-  volumeMounts: list(9, volumeMount, "Volumes in the container's file system.", {
+  restartPolicyRules: list(
+    25,
+    containerRestartRule,
+    'Rules by exit code that take precedence over `restartPolicy`, which must be set. ' +
+      'At most 20; the first match applies.',
+    { listType: 'atomic' },
+  ),
+  volumeMounts: list(9, volumeMount, "Volumes to mount into the container's filesystem. Immutable in a Pod.", {
     listType: 'map',
     listMapKeys: ['mountPath'],
     merge: 'mountPath',
   }),
-  volumeDevices: list(21, volumeDevice, 'Volumes as raw block devices.', {
+  volumeDevices: list(21, volumeDevice, 'Volumes to expose to the container as raw block devices.', {
     listType: 'map',
     listMapKeys: ['devicePath'],
     merge: 'devicePath',
   }),
-  livenessProbe: message(10, probe, 'The container is started again when this fails.', { optional: true }),
-  readinessProbe: message(11, probe, 'The Pod gets no traffic from Services while this fails.', { optional: true }),
-  startupProbe: message(22, probe, 'The other probes begin when this has succeeded.', { optional: true }),
-  lifecycle: message(12, lifecycle, 'What is done when the container starts and stops.', { optional: true }),
-  terminationMessagePath: text(13, 'File whose content is the message of the ended container.'),
+  livenessProbe: message(
+    10,
+    probe,
+    'Periodic health check. When it fails, the container is killed and its restart policy applies. ' +
+      'Immutable in a Pod.',
+    { optional: true },
+  ),
+  readinessProbe: message(
+    11,
+    probe,
+    'Periodic readiness check. While it fails, the Pod receives no traffic from Services. Immutable in a Pod.',
+    { optional: true },
+  ),
+  startupProbe: message(
+    22,
+    probe,
+    'Check that must succeed before the other probes start. ' +
+      'When it fails, the container is killed and its restart policy applies. Immutable in a Pod.',
+    { optional: true },
+  ),
+  lifecycle: message(12, lifecycle, 'Hooks that run after the container starts and before it stops.', {
+    optional: true,
+  }),
+  terminationMessagePath: text(
+    13,
+    'Path of the file to which the container can write its termination message. Defaults to `/dev/termination-log`.',
+  ),
   terminationMessagePolicy: text(
     20,
-    'File, or FallbackToLogsOnError to take the end of the log when the file is empty.',
+    'Source of the termination message: File, or FallbackToLogsOnError to use the end of the log if the ' +
+      'container failed and the file is empty. Defaults to File.',
     { enum: ['FallbackToLogsOnError', 'File'] },
   ),
-  imagePullPolicy: text(14, 'Always, Never or IfNotPresent. By default Always for the tag latest, else IfNotPresent.', {
-    enum: ['Always', 'IfNotPresent', 'Never'],
-  }),
-  securityContext: message(15, securityContext, 'What the container may do.', { optional: true }),
-  stdin: bool(16, 'Whether standard input stays open.'),
-  stdinOnce: bool(17, 'Whether standard input closes after the first client has left.'),
-  tty: bool(18, 'Whether the container gets a terminal.'),
+  imagePullPolicy: text(
+    14,
+    'When to pull the image: Always, Never or IfNotPresent. ' +
+      'Defaults to Always if the tag is `latest` or there is no tag or digest, and to IfNotPresent otherwise.',
+    { enum: ['Always', 'IfNotPresent', 'Never'] },
+  ),
+  securityContext: message(
+    15,
+    securityContext,
+    "Security settings of a container. They override the corresponding settings in the Pod's `securityContext`.",
+    { optional: true },
+  ),
+  stdin: bool(16, 'Whether to keep standard input open so that clients can attach to it. Defaults to false.'),
+  stdinOnce: bool(
+    17,
+    'Whether to close standard input after the first attached client disconnects. Defaults to false.',
+  ),
+  tty: bool(18, 'Whether to allocate a terminal. Requires `stdin`; defaults to false.'),
 });
 
-export const container = shape(
-  'io.k8s.api.core.v1.Container',
-  'A program that runs in a Pod, from an image.',
-  containerFields,
-);
+export const container = shape('io.k8s.api.core.v1.Container', 'A container that runs in a Pod.', containerFields);
 export type Container = Infer<typeof container>;
 
 export const ephemeralContainer = shape(
   'io.k8s.api.core.v1.EphemeralContainer',
-  'A container that is added to a running Pod to look into it.',
+  'A temporary container that is added to a running Pod, usually for debugging. ' +
+    'It is never restarted, and cannot have ports, probes or resources.',
   {
     ...inline(1, containerFields),
-    targetContainerName: text(2, 'Container whose processes it sees.'),
+    targetContainerName: text(
+      2,
+      'Name of the container whose namespaces, such as the process namespace, to join. ' +
+        'If unset, those of the Pod are used.',
+    ),
   },
 );
 export type EphemeralContainer = Infer<typeof ephemeralContainer>;

@@ -10,51 +10,80 @@ import {
 
 export const envVarSource = shape(
   'io.k8s.api.core.v1.EnvVarSource',
-  'Where the value of an environment variable comes from. Exactly one field is set.',
+  "Source of an environment variable's value. Exactly one field must be set.",
   {
-    fieldRef: message(1, objectFieldSelector, 'A field of the Pod.', { optional: true }),
-    resourceFieldRef: message(2, resourceFieldSelector, 'A request or limit of the container.', { optional: true }),
-    configMapKeyRef: message(3, configMapKeySelector, 'An entry of a ConfigMap.', { optional: true }),
-    secretKeyRef: message(4, secretKeySelector, 'An entry of a Secret.', { optional: true }),
-    fileKeyRef: message(5, fileKeySelector, 'A variable in a file of a volume.', { optional: true }),
+    fieldRef: message(
+      1,
+      objectFieldSelector,
+      'Takes the value from a field of the Pod, such as `metadata.name` or `status.podIP`.',
+      { optional: true },
+    ),
+    resourceFieldRef: message(
+      2,
+      resourceFieldSelector,
+      'Takes the value from a resource request or limit of a container.',
+      { optional: true },
+    ),
+    configMapKeyRef: message(
+      3,
+      configMapKeySelector,
+      "Takes the value from a key of a ConfigMap in the Pod's namespace.",
+      { optional: true },
+    ),
+    secretKeyRef: message(4, secretKeySelector, "Takes the value from a key of a Secret in the Pod's namespace.", {
+      optional: true,
+    }),
+    fileKeyRef: message(5, fileKeySelector, "Takes the value from an environment file in one of the Pod's volumes.", {
+      optional: true,
+    }),
   },
 );
 export type EnvVarSource = Infer<typeof envVarSource>;
 
-export const envVar = shape('io.k8s.api.core.v1.EnvVar', 'An environment variable.', {
-  name: text(1, 'Name of the variable.', { required: true }),
-  value: text(2, 'Value. $(NAME) is replaced by an earlier variable.'),
-  valueFrom: message(3, envVarSource, 'Where the value comes from, instead of `value`.', { optional: true }),
+export const envVar = shape('io.k8s.api.core.v1.EnvVar', 'An environment variable of a container.', {
+  name: text(1, 'Name of the variable. May contain any printable ASCII character except `=`.', { required: true }),
+  value: text(
+    2,
+    'Value of the variable; empty by default. `$(NAME)` expands to a variable defined earlier, and `$$` ' +
+      'escapes the dollar sign.',
+  ),
+  valueFrom: message(3, envVarSource, 'Source of the value. Cannot be combined with a non-empty `value`.', {
+    optional: true,
+  }),
 });
 export type EnvVar = Infer<typeof envVar>;
 
 export const configMapEnvSource = shape(
   'io.k8s.api.core.v1.ConfigMapEnvSource',
-  'A ConfigMap whose entries become environment variables.',
+  'A ConfigMap whose keys become environment variables.',
   {
     ...inline(1, localObjectReferenceFields),
-    optional: bool(2, 'Whether it may be missing.', { optional: true }),
+    optional: bool(2, 'Whether the ConfigMap or the selected keys may be missing. Defaults to false.', {
+      optional: true,
+    }),
   },
 );
 export type ConfigMapEnvSource = Infer<typeof configMapEnvSource>;
 
 export const secretEnvSource = shape(
   'io.k8s.api.core.v1.SecretEnvSource',
-  'A Secret whose entries become environment variables.',
+  'A Secret whose keys become environment variables.',
   {
     ...inline(1, localObjectReferenceFields),
-    optional: bool(2, 'Whether it may be missing.', { optional: true }),
+    optional: bool(2, 'Whether the Secret or the selected keys may be missing. Defaults to false.', { optional: true }),
   },
 );
 export type SecretEnvSource = Infer<typeof secretEnvSource>;
 
 export const envFromSource = shape(
   'io.k8s.api.core.v1.EnvFromSource',
-  'A ConfigMap or a Secret whose entries all become environment variables.',
+  'Source of a set of environment variables. Exactly one of `configMapRef` and `secretRef` must be set.',
   {
-    prefix: text(1, 'Text before the name of each variable.'),
-    configMapRef: message(2, configMapEnvSource, 'The ConfigMap.', { optional: true }),
-    secretRef: message(3, secretEnvSource, 'The Secret.', { optional: true }),
+    prefix: text(1, 'Prefix to add to the name of each variable.'),
+    configMapRef: message(2, configMapEnvSource, 'A ConfigMap whose keys become environment variables.', {
+      optional: true,
+    }),
+    secretRef: message(3, secretEnvSource, 'A Secret whose keys become environment variables.', { optional: true }),
   },
 );
 export type EnvFromSource = Infer<typeof envFromSource>;

@@ -3,10 +3,10 @@ import { localObjectReferenceFields } from '../references.ts';
 
 export const objectFieldSelector = shape(
   'io.k8s.api.core.v1.ObjectFieldSelector',
-  'A field of the Pod.',
+  'Selects a field of the Pod.',
   {
-    apiVersion: text(1, 'API version in which the field is named; v1 by default.'),
-    fieldPath: text(2, 'Path of the field: metadata.name, status.podIP …', { required: true }),
+    apiVersion: text(1, 'API version that `fieldPath` refers to. Defaults to v1.'),
+    fieldPath: text(2, 'Path of the field, such as `metadata.name` or `status.podIP`.', { required: true }),
   },
   { mapType: 'atomic' },
 );
@@ -14,11 +14,15 @@ export type ObjectFieldSelector = Infer<typeof objectFieldSelector>;
 
 export const resourceFieldSelector = shape(
   'io.k8s.api.core.v1.ResourceFieldSelector',
-  'A request or a limit of a container.',
+  'Selects a resource request or limit of a container.',
   {
-    containerName: text(1, 'Name of the container; in environment variables the container itself.'),
-    resource: text(2, 'What is wanted: limits.cpu, requests.memory …', { required: true }),
-    divisor: quantity(3, 'Unit of the value; 1 by default.'),
+    containerName: text(
+      1,
+      'Name of the container. Required in volumes; for an environment variable, defaults to the ' +
+        'container that defines it.',
+    ),
+    resource: text(2, 'Request or limit to select, such as `limits.cpu` or `requests.memory`.', { required: true }),
+    divisor: quantity(3, 'Unit in which the value is expressed, such as `1m` or `1Mi`. Defaults to 1.'),
   },
   { mapType: 'atomic' },
 );
@@ -26,22 +30,30 @@ export type ResourceFieldSelector = Infer<typeof resourceFieldSelector>;
 
 export const keyToPath = shape(
   'io.k8s.api.core.v1.KeyToPath',
-  'An entry of a ConfigMap or a Secret, and the file that it becomes.',
+  'Maps a key of a ConfigMap or Secret to a file in a volume.',
   {
-    key: text(1, 'Name of the entry.', { required: true }),
-    path: text(2, 'Path of the file, relative to the volume.', { required: true }),
-    mode: int32(3, 'Mode of the file, instead of the default one.', { optional: true }),
+    key: text(1, 'Key whose value becomes the content of the file.', { required: true }),
+    path: text(2, 'Path of the file, relative to the volume root. Must not be absolute or contain `..`.', {
+      required: true,
+    }),
+    mode: int32(
+      3,
+      "Permission bits of the file, from 0 to 0777 octal (511 decimal). Defaults to the volume's `defaultMode`.",
+      { optional: true },
+    ),
   },
 );
 export type KeyToPath = Infer<typeof keyToPath>;
 
 export const configMapKeySelector = shape(
   'io.k8s.api.core.v1.ConfigMapKeySelector',
-  'An entry of a ConfigMap.',
+  'Selects a key of a ConfigMap.',
   {
     ...inline(1, localObjectReferenceFields),
-    key: text(2, 'Name of the entry.', { required: true }),
-    optional: bool(3, 'Whether it may be missing.', { optional: true }),
+    key: text(2, 'Key to select from the ConfigMap.', { required: true }),
+    optional: bool(3, 'Whether the ConfigMap or the selected keys may be missing. Defaults to false.', {
+      optional: true,
+    }),
   },
   { mapType: 'atomic' },
 );
@@ -49,11 +61,11 @@ export type ConfigMapKeySelector = Infer<typeof configMapKeySelector>;
 
 export const secretKeySelector = shape(
   'io.k8s.api.core.v1.SecretKeySelector',
-  'An entry of a Secret.',
+  'Selects a key of a Secret.',
   {
     ...inline(1, localObjectReferenceFields),
-    key: text(2, 'Name of the entry.', { required: true }),
-    optional: bool(3, 'Whether it may be missing.', { optional: true }),
+    key: text(2, 'Key to select from the Secret.', { required: true }),
+    optional: bool(3, 'Whether the Secret or the selected keys may be missing. Defaults to false.', { optional: true }),
   },
   { mapType: 'atomic' },
 );
@@ -61,12 +73,15 @@ export type SecretKeySelector = Infer<typeof secretKeySelector>;
 
 export const fileKeySelector = shape(
   'io.k8s.api.core.v1.FileKeySelector',
-  'A variable in a file that lies in a volume.',
+  'Selects a variable from an environment file in a volume.',
   {
-    volumeName: text(1, 'Name of the volume.', { required: true }),
-    path: text(2, 'Path of the file in the volume.', { required: true }),
+    volumeName: text(1, 'Name of the emptyDir volume that contains the file.', { required: true }),
+    path: text(2, 'Path of the file, relative to the volume root. Must not contain `..`.', { required: true }),
     key: text(3, 'Name of the variable in the file.', { required: true }),
-    optional: bool(4, 'Whether it may be missing.', { optional: true, default: false }),
+    optional: bool(4, 'Whether the file or the variable may be missing. Defaults to false.', {
+      optional: true,
+      default: false,
+    }),
   },
   { mapType: 'atomic' },
 );

@@ -6,178 +6,291 @@ import { affinity, toleration, topologySpreadConstraint } from './scheduling.ts'
 import { podSecurityContext } from './security-context.ts';
 import { volume } from './volumes.ts';
 
-export const hostAlias = shape(
-  'io.k8s.api.core.v1.HostAlias',
-  "Host names that the Pod's hosts file has for an address.",
-  {
-    ip: text(1, 'The address.', { required: true }),
-    hostnames: list(2, 'string', 'Names for the address.', { listType: 'atomic' }),
-  },
-);
+export const hostAlias = shape('io.k8s.api.core.v1.HostAlias', "An entry in the Pod's `/etc/hosts` file.", {
+  ip: text(1, 'IP address of the entry.', { required: true }),
+  hostnames: list(2, 'string', 'Hostnames that resolve to the address.', { listType: 'atomic' }),
+});
 export type HostAlias = Infer<typeof hostAlias>;
 
-export const podDNSConfigOption = shape('io.k8s.api.core.v1.PodDNSConfigOption', 'An option of the resolver.', {
-  name: text(1, 'Its name.'),
-  value: text(2, 'Its value.', { optional: true }),
+export const podDNSConfigOption = shape('io.k8s.api.core.v1.PodDNSConfigOption', 'An option of the DNS resolver.', {
+  name: text(1, 'Name of the option, such as ndots. Required.'),
+  value: text(2, 'Value of the option, if it takes one.', { optional: true }),
 });
 export type PodDNSConfigOption = Infer<typeof podDNSConfigOption>;
 
 export const podDNSConfig = shape(
   'io.k8s.api.core.v1.PodDNSConfig',
-  'Settings of the resolver, in addition to those of the DNS policy.',
+  'DNS settings of the Pod, merged with those that `dnsPolicy` produces.',
   {
-    nameservers: list(1, 'string', 'Addresses of DNS servers, after those of the policy.', { listType: 'atomic' }),
-    searches: list(2, 'string', 'Domains in which short names are looked up.', { listType: 'atomic' }),
-    options: list(3, podDNSConfigOption, 'Options of the resolver.', { listType: 'atomic' }),
+    nameservers: list(1, 'string', 'IP addresses of additional DNS servers. At most 3.', { listType: 'atomic' }),
+    searches: list(2, 'string', 'Additional DNS search domains. At most 32.', { listType: 'atomic' }),
+    options: list(3, podDNSConfigOption, 'Resolver options. They override options of the same name from `dnsPolicy`.', {
+      listType: 'atomic',
+    }),
   },
 );
 export type PodDNSConfig = Infer<typeof podDNSConfig>;
 
 export const podReadinessGate = shape(
   'io.k8s.api.core.v1.PodReadinessGate',
-  'A condition that must be true before the Pod counts as ready.',
+  'An additional condition that must be true for the Pod to be ready.',
   {
-    conditionType: text(1, 'Type of the condition.', { required: true }),
+    conditionType: text(1, "Type of a condition in the Pod's `status.conditions`.", { required: true }),
   },
 );
 export type PodReadinessGate = Infer<typeof podReadinessGate>;
 
-export const podOS = shape('io.k8s.api.core.v1.PodOS', 'The operating system of the containers.', {
-  name: text(1, 'linux or windows.', { required: true }),
+export const podOS = shape('io.k8s.api.core.v1.PodOS', 'Operating system that a Pod requires.', {
+  name: text(1, 'Name of the operating system: linux or windows.', { required: true }),
 });
 export type PodOS = Infer<typeof podOS>;
 
 export const podSchedulingGate = shape(
   'io.k8s.api.core.v1.PodSchedulingGate',
-  'A condition that must go before the scheduler looks at the Pod.',
+  'A gate that prevents a Pod from being scheduled until it is removed.',
   {
-    name: text(1, 'Its name.', { required: true }),
+    name: text(1, 'Name of the gate, unique in the Pod.', { required: true }),
   },
 );
 export type PodSchedulingGate = Infer<typeof podSchedulingGate>;
 
 export const podResourceClaim = shape(
   'io.k8s.api.core.v1.PodResourceClaim',
-  'A ResourceClaim that the Pod uses, or a template to make one of.',
+  'A ResourceClaim that a Pod uses. Exactly one of `resourceClaimName` and ' +
+    '`resourceClaimTemplateName` must be set.',
   {
-    name: text(1, 'Name by which containers refer to the claim.', { required: true }),
-    resourceClaimName: text(3, 'Name of the ResourceClaim.', { optional: true }),
-    resourceClaimTemplateName: text(4, 'ResourceClaimTemplate of which a claim is made for the Pod.', {
-      optional: true,
+    name: text(1, 'Name by which containers refer to the claim. Must be a DNS label, unique in the Pod.', {
+      required: true,
     }),
+    resourceClaimName: text(3, "Name of an existing ResourceClaim in the Pod's namespace.", { optional: true }),
+    resourceClaimTemplateName: text(
+      4,
+      "Name of a ResourceClaimTemplate in the Pod's namespace. " +
+        'A claim is created from it for the Pod and deleted with the Pod.',
+      { optional: true },
+    ),
   },
 );
 export type PodResourceClaim = Infer<typeof podResourceClaim>;
 
 export const podSchedulingGroup = shape(
   'io.k8s.api.core.v1.PodSchedulingGroup',
-  'The group with which the Pod is scheduled.',
+  'Identifies the group of Pods that a Pod is scheduled with.',
   {
-    podGroupName: text(1, 'Name of the PodGroup.', { optional: true }),
+    podGroupName: text(1, "Name of a PodGroup in the Pod's namespace.", { optional: true }),
   },
 );
 export type PodSchedulingGroup = Infer<typeof podSchedulingGroup>;
 
-export const podSpec = shape('io.k8s.api.core.v1.PodSpec', 'What runs in a Pod, and where and how it runs.', {
-  volumes: list(1, volume, 'Volumes that the containers can use.', {
-    listType: 'map',
-    listMapKeys: ['name'],
-    merge: 'name',
-    retainKeys: true,
-  }),
-  initContainers: list(20, container, 'Containers that run one after the other before the others start.', {
-    listType: 'map',
-    listMapKeys: ['name'],
-    merge: 'name',
-  }),
-  containers: list(2, container, 'Containers that run together. There is at least one.', {
-    required: true,
-    listType: 'map',
-    listMapKeys: ['name'],
-    merge: 'name',
-  }),
-  ephemeralContainers: list(34, ephemeralContainer, 'Containers that were added for looking into the Pod.', {
-    listType: 'map',
-    listMapKeys: ['name'],
-    merge: 'name',
-  }),
-  restartPolicy: text(3, 'When containers are started again: Always, OnFailure or Never.', {
-    enum: ['Always', 'Never', 'OnFailure'],
-  }),
-  terminationGracePeriodSeconds: int64(4, 'Seconds that containers get to stop by themselves; 30 by default.', {
-    optional: true,
-  }),
-  activeDeadlineSeconds: int64(5, 'Seconds after which the Pod is stopped.', { optional: true }),
-  dnsPolicy: text(6, 'How names are resolved: ClusterFirst, ClusterFirstWithHostNet, Default or None.', {
-    enum: ['ClusterFirst', 'ClusterFirstWithHostNet', 'Default', 'None'],
-  }),
-  nodeSelector: map(7, 'string', 'Labels that the node must have.', { mapType: 'atomic' }),
-  serviceAccountName: text(8, 'ServiceAccount as which the Pod talks to the API.'),
-  serviceAccount: text(9, 'Deprecated: use `serviceAccountName`.'),
-  automountServiceAccountToken: bool(21, 'Whether the token of the ServiceAccount is mounted.', { optional: true }),
-  nodeName: text(10, 'Node of the Pod. The scheduler sets it.'),
-  hostNetwork: bool(11, 'Whether the Pod uses the network of its node.'),
-  hostPID: bool(12, 'Whether the Pod sees the processes of its node.'),
-  hostIPC: bool(13, 'Whether the Pod shares inter-process communication with its node.'),
-  shareProcessNamespace: bool(27, "Whether the containers see each other's processes.", { optional: true }),
-  securityContext: message(14, podSecurityContext, 'Settings of security for all containers.', { optional: true }),
-  imagePullSecrets: list(15, localObjectReference, 'Secrets for pulling images.', {
-    listType: 'map',
-    listMapKeys: ['name'],
-    merge: 'name',
-  }),
-  hostname: text(16, "Host name; the Pod's name by default."),
-  subdomain: text(17, "Makes the host name HOSTNAME.SUBDOMAIN.NAMESPACE.svc of the cluster's domain."),
-  affinity: message(18, affinity, 'Rules for the choice of a node.', { optional: true }),
-  schedulerName: text(19, 'Scheduler that finds a node.'),
-  tolerations: list(22, toleration, 'Taints of nodes that do not keep the Pod away.', { listType: 'atomic' }),
-  hostAliases: list(23, hostAlias, 'Entries for the hosts file.', {
-    listType: 'map',
-    listMapKeys: ['ip'],
-    merge: 'ip',
-  }),
-  priorityClassName: text(24, 'PriorityClass of the Pod.'),
-  priority: int32(25, 'Priority, which follows from the PriorityClass.', { optional: true }),
-  dnsConfig: message(26, podDNSConfig, 'More settings of the resolver.', { optional: true }),
-  readinessGates: list(28, podReadinessGate, 'Further conditions that must hold before the Pod is ready.', {
-    listType: 'atomic',
-  }),
-  runtimeClassName: text(29, 'RuntimeClass that runs the containers.', { optional: true }),
-  enableServiceLinks: bool(30, 'Whether Services of the namespace appear as environment variables; true by default.', {
-    optional: true,
-  }),
-  preemptionPolicy: text(31, 'PreemptLowerPriority, or Never to wait for room.', {
-    optional: true,
-    enum: ['Never', 'PreemptLowerPriority'],
-  }),
-  overhead: map(32, 'quantity', 'Resources that the Pod needs beside its containers. The RuntimeClass sets them.'),
-  topologySpreadConstraints: list(33, topologySpreadConstraint, 'How evenly Pods are spread over domains.', {
-    listType: 'map',
-    listMapKeys: ['topologyKey', 'whenUnsatisfiable'],
-    merge: 'topologyKey',
-  }),
-  setHostnameAsFQDN: bool(35, 'Whether the host name of the kernel is the full one.', { optional: true }),
-  os: message(36, podOS, 'Operating system of the containers.', { optional: true }),
-  hostUsers: bool(37, 'false gives the Pod users of its own, apart from those of the node.', { optional: true }),
-  schedulingGates: list(38, podSchedulingGate, 'While there are any, no node is looked for.', {
-    listType: 'map',
-    listMapKeys: ['name'],
-    merge: 'name',
-  }),
-  resourceClaims: list(39, podResourceClaim, 'Resource claims that the containers can use.', {
-    listType: 'map',
-    listMapKeys: ['name'],
-    merge: 'name',
-    retainKeys: true,
-  }),
-  resources: message(40, resourceRequirements, 'Resources of the Pod as a whole.', { optional: true }),
-  hostnameOverride: text(41, 'Host name of the kernel, whatever else is set.', { optional: true }),
-  schedulingGroup: message(43, podSchedulingGroup, 'Group with which the Pod is scheduled.', { optional: true }),
-});
+export const podSpec = shape(
+  'io.k8s.api.core.v1.PodSpec',
+  'Specifies the containers of a Pod and how they are scheduled and run. ' +
+    'Most fields are immutable once the Pod exists.',
+  {
+    volumes: list(1, volume, "Volumes that the Pod's containers can mount.", {
+      listType: 'map',
+      listMapKeys: ['name'],
+      merge: 'name',
+      retainKeys: true,
+    }),
+    initContainers: list(
+      20,
+      container,
+      'Containers that run in order before the main containers start. ' +
+        'Each must succeed, or for a sidecar start, before the next one runs.',
+      { listType: 'map', listMapKeys: ['name'], merge: 'name' },
+    ),
+    containers: list(
+      2,
+      container,
+      'Main containers of the Pod. At least one is required, and none can be added to or removed ' +
+        'from an existing Pod.',
+      { required: true, listType: 'map', listMapKeys: ['name'], merge: 'name' },
+    ),
+    ephemeralContainers: list(
+      34,
+      ephemeralContainer,
+      'Temporary containers for debugging. They are added through the `ephemeralcontainers` subresource and ' +
+        'cannot be changed or removed.',
+      { listType: 'map', listMapKeys: ['name'], merge: 'name' },
+    ),
+    restartPolicy: text(3, 'When to restart containers that exit: Always, OnFailure or Never. Defaults to Always.', {
+      enum: ['Always', 'Never', 'OnFailure'],
+    }),
+    terminationGracePeriodSeconds: int64(
+      4,
+      'Number of seconds that containers have to shut down before they are killed; 0 kills them immediately. ' +
+        'Defaults to 30.',
+      { optional: true },
+    ),
+    activeDeadlineSeconds: int64(
+      5,
+      'Number of seconds after its start at which the Pod is terminated and marked as failed. ' +
+        'In an existing Pod, it can only be set or lowered.',
+      { optional: true },
+    ),
+    dnsPolicy: text(
+      6,
+      "Source of the Pod's DNS settings: ClusterFirst, ClusterFirstWithHostNet, Default (those of the node) or " +
+        'None. Defaults to ClusterFirst.',
+      { enum: ['ClusterFirst', 'ClusterFirstWithHostNet', 'Default', 'None'] },
+    ),
+    nodeSelector: map(7, 'string', 'Labels that a node must have for the Pod to be scheduled on it.', {
+      mapType: 'atomic',
+    }),
+    serviceAccountName: text(
+      8,
+      'Name of the ServiceAccount that the Pod runs as. If unset, admission sets it to `default`.',
+    ),
+    serviceAccount: text(9, 'Deprecated alias of `serviceAccountName`.'),
+    automountServiceAccountToken: bool(
+      21,
+      'Whether to mount a ServiceAccount token into the containers. ' +
+        'If unset, the setting of the ServiceAccount applies.',
+      { optional: true },
+    ),
+    nodeName: text(
+      10,
+      'Name of the node that the Pod is assigned to. ' +
+        'Usually set by the scheduler; setting it yourself bypasses scheduling.',
+    ),
+    hostNetwork: bool(11, "Whether the Pod uses the node's network namespace. Defaults to false."),
+    hostPID: bool(12, "Whether the Pod uses the node's process namespace. Defaults to false."),
+    hostIPC: bool(13, "Whether the Pod uses the node's IPC namespace. Defaults to false."),
+    shareProcessNamespace: bool(
+      27,
+      "Whether the containers share one process namespace and can see each other's processes. " +
+        'Cannot be combined with `hostPID`; defaults to false.',
+      { optional: true },
+    ),
+    securityContext: message(
+      14,
+      podSecurityContext,
+      "Security settings for the Pod and all of its containers. A container's own `securityContext` takes precedence.",
+      { optional: true },
+    ),
+    imagePullSecrets: list(
+      15,
+      localObjectReference,
+      "Secrets in the Pod's namespace that hold credentials for pulling its images.",
+      { listType: 'map', listMapKeys: ['name'], merge: 'name' },
+    ),
+    hostname: text(16, 'Hostname of the Pod. Must be a DNS label; defaults to the name of the Pod.'),
+    subdomain: text(
+      17,
+      'Subdomain that gives the Pod the name `<hostname>.<subdomain>.<namespace>.svc.<cluster domain>`. ' +
+        'Usually the name of a headless Service.',
+    ),
+    affinity: message(18, affinity, 'Scheduling rules based on the labels of nodes and of other Pods.', {
+      optional: true,
+    }),
+    schedulerName: text(19, 'Name of the scheduler that schedules the Pod. Defaults to `default-scheduler`.'),
+    tolerations: list(
+      22,
+      toleration,
+      'Node taints that the Pod tolerates. Tolerations can be added to an existing Pod but not removed.',
+      { listType: 'atomic' },
+    ),
+    hostAliases: list(23, hostAlias, "Entries to add to the Pod's `/etc/hosts` file.", {
+      listType: 'map',
+      listMapKeys: ['ip'],
+      merge: 'ip',
+    }),
+    priorityClassName: text(
+      24,
+      "Name of the PriorityClass that sets the Pod's priority. " +
+        'If unset, the global default class applies, or else priority 0.',
+    ),
+    priority: int32(
+      25,
+      'Scheduling priority; higher values take precedence. Set from `priorityClassName` during admission.',
+      { optional: true },
+    ),
+    dnsConfig: message(26, podDNSConfig, 'DNS settings of the Pod, merged with those that `dnsPolicy` produces.', {
+      optional: true,
+    }),
+    readinessGates: list(28, podReadinessGate, 'Additional conditions that must be true for the Pod to be ready.', {
+      listType: 'atomic',
+    }),
+    runtimeClassName: text(
+      29,
+      "Name of the RuntimeClass to run the Pod with. If unset, the node's default runtime handler is used.",
+      { optional: true },
+    ),
+    enableServiceLinks: bool(
+      30,
+      "Whether to describe the namespace's Services in environment variables of the containers. Defaults to true.",
+      { optional: true },
+    ),
+    preemptionPolicy: text(
+      31,
+      'Whether the Pod may preempt Pods of lower priority: PreemptLowerPriority or Never. ' +
+        'Set from the PriorityClass during admission.',
+      { optional: true, enum: ['Never', 'PreemptLowerPriority'] },
+    ),
+    overhead: map(
+      32,
+      'quantity',
+      'Resources that the Pod consumes in addition to those of its containers. ' +
+        'Set from the RuntimeClass during admission.',
+    ),
+    topologySpreadConstraints: list(
+      33,
+      topologySpreadConstraint,
+      'Constraints on how Pods are spread across zones, nodes or other topology domains. All of them apply.',
+      { listType: 'map', listMapKeys: ['topologyKey', 'whenUnsatisfiable'], merge: 'topologyKey' },
+    ),
+    setHostnameAsFQDN: bool(
+      35,
+      "Whether the hostname in the containers is the Pod's fully qualified domain name. Defaults to false.",
+      { optional: true },
+    ),
+    os: message(
+      36,
+      podOS,
+      'Operating system that the containers require. ' +
+        'If set, fields specific to other operating systems must be unset.',
+      { optional: true },
+    ),
+    hostUsers: bool(37, "Whether the Pod uses the node's user namespace; false gives it its own. True if unset.", {
+      optional: true,
+    }),
+    schedulingGates: list(
+      38,
+      podSchedulingGate,
+      'Gates that block scheduling until all are removed. They can be set only when the Pod is created.',
+      { listType: 'map', listMapKeys: ['name'], merge: 'name' },
+    ),
+    resourceClaims: list(
+      39,
+      podResourceClaim,
+      'ResourceClaims that must be allocated before the Pod starts. Containers refer to them by name. Immutable.',
+      { listType: 'map', listMapKeys: ['name'], merge: 'name', retainKeys: true },
+    ),
+    resources: message(
+      40,
+      resourceRequirements,
+      'Requests and limits of CPU, memory and huge pages for the Pod as a whole, shared by its containers.',
+      { optional: true },
+    ),
+    hostnameOverride: text(
+      41,
+      'Hostname that the containers see, overriding `hostname` and `subdomain` without affecting DNS records. ' +
+        'At most 64 characters.',
+      { optional: true },
+    ),
+    schedulingGroup: message(
+      43,
+      podSchedulingGroup,
+      'Group of Pods that this Pod is scheduled with. Alpha; dropped unless already in use.',
+      { optional: true },
+    ),
+  },
+);
 export type PodSpec = Infer<typeof podSpec>;
 
-export const podTemplateSpec = shape('io.k8s.api.core.v1.PodTemplateSpec', 'The Pods that a workload makes.', {
-  metadata: message(1, objectMeta, 'Labels and annotations of the Pods.'),
-  spec: message(2, podSpec, 'What runs in the Pods.'),
+export const podTemplateSpec = shape('io.k8s.api.core.v1.PodTemplateSpec', 'Template from which Pods are created.', {
+  metadata: message(1, objectMeta, 'Metadata of the created Pods, such as labels and annotations.'),
+  spec: message(2, podSpec, 'Specification of the created Pods.'),
 });
 export type PodTemplateSpec = Infer<typeof podTemplateSpec>;

@@ -3,8 +3,12 @@ import type { PodSpec } from './pod-spec.ts';
 
 /** The columns of workloads that tell the containers of their template; with `-o wide` only. */
 export const containerColumns = <T>(specOf: (object: T) => PodSpec): readonly ColumnOf<T>[] => [
-  column('Containers', 'Names of the containers.', (object) => namesOf(specOf(object), 'name'), { priority: 1 }),
-  column('Images', 'Images of the containers.', (object) => namesOf(specOf(object), 'image'), { priority: 1 }),
+  column('Containers', 'Names of the containers in the Pod template.', (object) => namesOf(specOf(object), 'name'), {
+    priority: 1,
+  }),
+  column('Images', 'Images of the containers in the Pod template.', (object) => namesOf(specOf(object), 'image'), {
+    priority: 1,
+  }),
 ];
 
 const namesOf = ({ containers }: PodSpec, field: 'name' | 'image'): string =>

@@ -14,90 +14,161 @@ import { STOP_SIGNALS } from './stop-signals.ts';
 
 export const execAction = shape(
   'io.k8s.api.core.v1.ExecAction',
-  'Runs a command in the container. Exit code 0 means success.',
+  'Runs a command in the container. Exit code 0 counts as success.',
   {
-    command: list(1, 'string', 'The command and its arguments. No shell is involved.', { listType: 'atomic' }),
+    command: list(1, 'string', 'Executable and arguments to run. The command is not run in a shell.', {
+      listType: 'atomic',
+    }),
   },
 );
 export type ExecAction = Infer<typeof execAction>;
 
-export const httpHeader = shape('io.k8s.api.core.v1.HTTPHeader', 'A header of an HTTP request.', {
-  name: text(1, 'Name of the header.', { required: true }),
-  value: text(2, 'Its value.', { required: true }),
+export const httpHeader = shape('io.k8s.api.core.v1.HTTPHeader', 'A custom header for an HTTP probe or hook.', {
+  name: text(1, 'Name of the header. Case-insensitive.', { required: true }),
+  value: text(2, 'Value of the header.', { required: true }),
 });
 export type HTTPHeader = Infer<typeof httpHeader>;
 
 export const httpGetAction = shape(
   'io.k8s.api.core.v1.HTTPGetAction',
-  'Sends an HTTP GET request. A status from 200 to 399 means success.',
+  'Sends an HTTP GET request to the container. A status code from 200 to 399 counts as success.',
   {
-    path: text(1, 'Path of the request; / by default.'),
-    port: intOrString(2, 'Number or name of the port.', { required: true }),
-    host: text(3, "Host to connect to; the Pod's address by default."),
-    scheme: text(4, 'HTTP or HTTPS; HTTP by default.', { enum: ['HTTP', 'HTTPS'] }),
-    httpHeaders: list(5, httpHeader, 'Headers of the request.', { listType: 'atomic' }),
+    path: text(1, 'URL path to request. Defaults to `/`.'),
+    port: intOrString(2, 'Port to connect to: a number from 1 to 65535 or the name of a container port.', {
+      required: true,
+    }),
+    host: text(3, "Host to connect to. Defaults to the Pod's IP address."),
+    scheme: text(4, 'Scheme of the request: HTTP or HTTPS. Defaults to HTTP.', { enum: ['HTTP', 'HTTPS'] }),
+    httpHeaders: list(5, httpHeader, 'Custom headers to send. A name may be repeated.', { listType: 'atomic' }),
   },
 );
 export type HTTPGetAction = Infer<typeof httpGetAction>;
 
-export const tcpSocketAction = shape('io.k8s.api.core.v1.TCPSocketAction', 'Opens a TCP connection.', {
-  port: intOrString(1, 'Number or name of the port.', { required: true }),
-  host: text(2, "Host to connect to; the Pod's address by default."),
-});
+export const tcpSocketAction = shape(
+  'io.k8s.api.core.v1.TCPSocketAction',
+  'Opens a TCP connection to the container. An established connection counts as success.',
+  {
+    port: intOrString(1, 'Port to connect to: a number from 1 to 65535 or the name of a container port.', {
+      required: true,
+    }),
+    host: text(2, "Host to connect to. Defaults to the Pod's IP address."),
+  },
+);
 export type TCPSocketAction = Infer<typeof tcpSocketAction>;
 
-export const grpcAction = shape('io.k8s.api.core.v1.GRPCAction', 'Asks the gRPC health service.', {
-  port: int32(1, 'Number of the port.', { required: true }),
-  service: text(2, 'Service to ask about.', { written: true, optional: true, default: '' }),
-});
+export const grpcAction = shape(
+  'io.k8s.api.core.v1.GRPCAction',
+  "Calls the container's standard gRPC health checking service.",
+  {
+    port: int32(1, 'Port of the gRPC server, from 1 to 65535.', { required: true }),
+    service: text(
+      2,
+      "Service name to send in the health check request. If empty, the server's overall health is checked.",
+      { written: true, optional: true, default: '' },
+    ),
+  },
+);
 export type GRPCAction = Infer<typeof grpcAction>;
 
 /** ProbeHandler */
 export const probeHandlerFields = fields({
-  exec: message(1, execAction, 'Runs a command in the container.', { optional: true }),
-  httpGet: message(2, httpGetAction, 'Sends an HTTP request.', { optional: true }),
-  tcpSocket: message(3, tcpSocketAction, 'Opens a TCP connection.', { optional: true }),
-  grpc: message(4, grpcAction, 'Asks the gRPC health service.', { optional: true }),
-});
-
-export const probe = shape('io.k8s.api.core.v1.Probe', 'How the kubelet finds out how a container is.', {
-  ...inline(1, probeHandlerFields),
-  initialDelaySeconds: int32(2, 'Seconds from the start of the container to the first probe.'),
-  timeoutSeconds: int32(3, 'Seconds after which a probe has failed; 1 by default.'),
-  periodSeconds: int32(4, 'Seconds between probes; 10 by default.'),
-  successThreshold: int32(5, 'Successes in a row that end a failure; 1 by default.'),
-  failureThreshold: int32(6, 'Failures in a row that count; 3 by default.'),
-  terminationGracePeriodSeconds: int64(
-    7,
-    "Seconds that the container gets to stop after a failure, instead of the Pod's.",
+  exec: message(1, execAction, 'Runs a command in the container. Exit code 0 counts as success.', { optional: true }),
+  httpGet: message(
+    2,
+    httpGetAction,
+    'Sends an HTTP GET request to the container. A status code from 200 to 399 counts as success.',
     { optional: true },
   ),
+  tcpSocket: message(
+    3,
+    tcpSocketAction,
+    'Opens a TCP connection to the container. An established connection counts as success.',
+    { optional: true },
+  ),
+  grpc: message(4, grpcAction, "Calls the container's standard gRPC health checking service.", { optional: true }),
 });
+
+export const probe = shape(
+  'io.k8s.api.core.v1.Probe',
+  'A health check that the kubelet runs periodically on a container. ' +
+    'Exactly one of `exec`, `httpGet`, `tcpSocket` and `grpc` must be set.',
+  {
+    ...inline(1, probeHandlerFields),
+    initialDelaySeconds: int32(
+      2,
+      'Number of seconds to wait after the container starts before the first probe. Defaults to 0.',
+    ),
+    timeoutSeconds: int32(3, 'Timeout of each probe, in seconds. Defaults to 1.'),
+    periodSeconds: int32(4, 'Interval between probes, in seconds. Defaults to 10.'),
+    successThreshold: int32(
+      5,
+      'Number of consecutive successes needed to recover from a failure. ' +
+        'Defaults to 1, the only value allowed for liveness and startup probes.',
+    ),
+    failureThreshold: int32(6, 'Number of consecutive failures after which the check counts as failed. Defaults to 3.'),
+    terminationGracePeriodSeconds: int64(
+      7,
+      'Number of seconds the container has to shut down after this probe fails. ' +
+        "Defaults to the Pod's grace period; not allowed for readiness probes.",
+      { optional: true },
+    ),
+  },
+);
 export type Probe = Infer<typeof probe>;
 
-export const sleepAction = shape('io.k8s.api.core.v1.SleepAction', 'Waits for some time.', {
-  seconds: int64(1, 'How long.', { required: true }),
+export const sleepAction = shape('io.k8s.api.core.v1.SleepAction', 'Pauses for a fixed duration.', {
+  seconds: int64(1, "Duration of the pause, in seconds. Must not exceed the Pod's termination grace period.", {
+    required: true,
+  }),
 });
 export type SleepAction = Infer<typeof sleepAction>;
 
 export const lifecycleHandler = shape(
   'io.k8s.api.core.v1.LifecycleHandler',
-  "What is done at a moment of a container's life. Exactly one field is set.",
+  'Action of a lifecycle hook. Exactly one field must be set.',
   {
-    exec: message(1, execAction, 'Runs a command in the container.', { optional: true }),
-    httpGet: message(2, httpGetAction, 'Sends an HTTP request.', { optional: true }),
-    tcpSocket: message(3, tcpSocketAction, 'Not supported.', { optional: true }),
-    sleep: message(4, sleepAction, 'Waits.', { optional: true }),
+    exec: message(1, execAction, 'Runs a command in the container. Exit code 0 counts as success.', { optional: true }),
+    httpGet: message(
+      2,
+      httpGetAction,
+      'Sends an HTTP GET request to the container. A status code from 200 to 399 counts as success.',
+      { optional: true },
+    ),
+    tcpSocket: message(
+      3,
+      tcpSocketAction,
+      'Deprecated and not supported for hooks. It is accepted for compatibility, but the hook fails when it runs.',
+      { optional: true },
+    ),
+    sleep: message(4, sleepAction, 'Pauses for a fixed duration.', { optional: true }),
   },
 );
 export type LifecycleHandler = Infer<typeof lifecycleHandler>;
 
-export const lifecycle = shape('io.k8s.api.core.v1.Lifecycle', 'What is done when a container starts and stops.', {
-  postStart: message(1, lifecycleHandler, 'Done right after the container has started.', { optional: true }),
-  preStop: message(2, lifecycleHandler, 'Done before the container is stopped.', { optional: true }),
-  stopSignal: text(3, "Signal that stops the container; the image's by default.", {
-    optional: true,
-    enum: STOP_SIGNALS,
-  }),
-});
+export const lifecycle = shape(
+  'io.k8s.api.core.v1.Lifecycle',
+  'Hooks that run after the container starts and before it stops.',
+  {
+    postStart: message(
+      1,
+      lifecycleHandler,
+      'Hook that runs right after the container is created. ' +
+        'If it fails, the container is killed and its restart policy applies.',
+      { optional: true },
+    ),
+    preStop: message(
+      2,
+      lifecycleHandler,
+      'Hook that runs before the container is sent its stop signal. ' +
+        'Its duration counts toward the termination grace period.',
+      { optional: true },
+    ),
+    stopSignal: text(
+      3,
+      'Signal that stops the container, instead of the one that the image or runtime defines. ' +
+        'Alpha; dropped unless already in use.',
+      { optional: true, enum: STOP_SIGNALS },
+    ),
+  },
+);
 export type Lifecycle = Infer<typeof lifecycle>;

@@ -4,126 +4,232 @@ import { nodeSelector, nodeSelectorTerm } from '../selectors.ts';
 
 export const preferredSchedulingTerm = shape(
   'io.k8s.api.core.v1.PreferredSchedulingTerm',
-  'Nodes that are preferred, and how much.',
+  'A weighted preference for the nodes that match a term.',
   {
-    weight: int32(1, 'From 1 to 100; more counts more.', { required: true }),
-    preference: message(2, nodeSelectorTerm, 'The nodes.', { required: true }),
+    weight: int32(
+      1,
+      'Weight of the preference, from 1 to 100. The scheduler favors the nodes with the highest total weight.',
+      { required: true },
+    ),
+    preference: message(2, nodeSelectorTerm, 'Term that the preferred nodes match.', { required: true }),
   },
 );
 export type PreferredSchedulingTerm = Infer<typeof preferredSchedulingTerm>;
 
-export const nodeAffinity = shape(
-  'io.k8s.api.core.v1.NodeAffinity',
-  'Which nodes the Pod may run on, and which it prefers.',
-  {
-    requiredDuringSchedulingIgnoredDuringExecution: message(1, nodeSelector, 'Must hold when the Pod is scheduled.', {
-      optional: true,
-    }),
-    preferredDuringSchedulingIgnoredDuringExecution: list(
-      2,
-      preferredSchedulingTerm,
-      'Preferred when the Pod is scheduled.',
-      { listType: 'atomic' },
-    ),
-  },
-);
+export const nodeAffinity = shape('io.k8s.api.core.v1.NodeAffinity', 'Scheduling rules based on the labels of nodes.', {
+  requiredDuringSchedulingIgnoredDuringExecution: message(
+    1,
+    nodeSelector,
+    'Selector that a node must match for the Pod to be scheduled on it. Later label changes do not evict the Pod.',
+    { optional: true },
+  ),
+  preferredDuringSchedulingIgnoredDuringExecution: list(
+    2,
+    preferredSchedulingTerm,
+    'Weighted node preferences. The scheduler may still choose a node that matches none.',
+    { listType: 'atomic' },
+  ),
+});
 export type NodeAffinity = Infer<typeof nodeAffinity>;
 
 export const podAffinityTerm = shape(
   'io.k8s.api.core.v1.PodAffinityTerm',
-  'Pods near which a Pod runs, or does not run.',
+  'Selects a set of Pods, and the topology domain in which to run with them or apart from them.',
   {
-    labelSelector: message(1, labelSelector, 'The other Pods.', { optional: true }),
-    namespaces: list(2, 'string', "Namespaces of the other Pods; the Pod's own by default.", { listType: 'atomic' }),
-    topologyKey: text(3, 'Label of nodes. Nodes with the same value are one domain.', { required: true }),
-    namespaceSelector: message(4, labelSelector, 'Labels of further namespaces.', { optional: true }),
-    matchLabelKeys: list(5, 'string', 'Labels whose values are taken from the Pod itself and added to the selector.', {
-      listType: 'atomic',
+    labelSelector: message(1, labelSelector, 'Label selector for the other Pods. If unset, it matches no Pods.', {
+      optional: true,
     }),
-    mismatchLabelKeys: list(6, 'string', 'As `matchLabelKeys`, for Pods with other values.', { listType: 'atomic' }),
+    namespaces: list(
+      2,
+      'string',
+      'Namespaces of the other Pods, in addition to those that `namespaceSelector` matches. ' +
+        "If both are unset, the Pod's own namespace is used.",
+      { listType: 'atomic' },
+    ),
+    topologyKey: text(
+      3,
+      'Key of the node label that defines topology domains, such as `topology.kubernetes.io/zone`. ' +
+        'Nodes with the same value form one domain.',
+      { required: true },
+    ),
+    namespaceSelector: message(
+      4,
+      labelSelector,
+      'Label selector for the namespaces of the other Pods, in addition to `namespaces`. ' +
+        'An empty selector matches all namespaces.',
+      { optional: true },
+    ),
+    matchLabelKeys: list(
+      5,
+      'string',
+      'Label keys for which the other Pods must have the same value as this Pod. Requires `labelSelector`.',
+      { listType: 'atomic' },
+    ),
+    mismatchLabelKeys: list(
+      6,
+      'string',
+      'Label keys for which the other Pods must not have the same value as this Pod. Requires `labelSelector`.',
+      { listType: 'atomic' },
+    ),
   },
 );
 export type PodAffinityTerm = Infer<typeof podAffinityTerm>;
 
 export const weightedPodAffinityTerm = shape(
   'io.k8s.api.core.v1.WeightedPodAffinityTerm',
-  'A preference for Pods, and how much it counts.',
+  'A Pod affinity term with a weight.',
   {
-    weight: int32(1, 'From 1 to 100; more counts more.', { required: true }),
-    podAffinityTerm: message(2, podAffinityTerm, 'The other Pods.', { required: true }),
+    weight: int32(
+      1,
+      'Weight of the preference, from 1 to 100. The scheduler favors the nodes with the highest total weight.',
+      { required: true },
+    ),
+    podAffinityTerm: message(
+      2,
+      podAffinityTerm,
+      'Selects a set of Pods, and the topology domain in which to run with them or apart from them.',
+      { required: true },
+    ),
   },
 );
 export type WeightedPodAffinityTerm = Infer<typeof weightedPodAffinityTerm>;
 
-export const podAffinity = shape('io.k8s.api.core.v1.PodAffinity', 'Pods near which the Pod runs.', {
-  requiredDuringSchedulingIgnoredDuringExecution: list(1, podAffinityTerm, 'Must hold when the Pod is scheduled.', {
-    listType: 'atomic',
-  }),
-  preferredDuringSchedulingIgnoredDuringExecution: list(
-    2,
-    weightedPodAffinityTerm,
-    'Preferred when the Pod is scheduled.',
-    { listType: 'atomic' },
-  ),
-});
+export const podAffinity = shape(
+  'io.k8s.api.core.v1.PodAffinity',
+  'Scheduling rules that place the Pod in the same topology domain as certain other Pods.',
+  {
+    requiredDuringSchedulingIgnoredDuringExecution: list(
+      1,
+      podAffinityTerm,
+      'Terms that must all be satisfied for the Pod to be scheduled on a node. Later changes do not evict the Pod.',
+      { listType: 'atomic' },
+    ),
+    preferredDuringSchedulingIgnoredDuringExecution: list(
+      2,
+      weightedPodAffinityTerm,
+      'Weighted terms that favor nodes near the matching Pods. The scheduler may still choose another node.',
+      { listType: 'atomic' },
+    ),
+  },
+);
 export type PodAffinity = Infer<typeof podAffinity>;
 
-export const podAntiAffinity = shape('io.k8s.api.core.v1.PodAntiAffinity', 'Pods from which the Pod keeps away.', {
-  requiredDuringSchedulingIgnoredDuringExecution: list(1, podAffinityTerm, 'Must hold when the Pod is scheduled.', {
-    listType: 'atomic',
-  }),
-  preferredDuringSchedulingIgnoredDuringExecution: list(
-    2,
-    weightedPodAffinityTerm,
-    'Preferred when the Pod is scheduled.',
-    { listType: 'atomic' },
-  ),
-});
+export const podAntiAffinity = shape(
+  'io.k8s.api.core.v1.PodAntiAffinity',
+  'Scheduling rules that keep the Pod out of the topology domains of certain other Pods.',
+  {
+    requiredDuringSchedulingIgnoredDuringExecution: list(
+      1,
+      podAffinityTerm,
+      'Terms that exclude every node in the same domain as a matching Pod. Later changes do not evict the Pod.',
+      { listType: 'atomic' },
+    ),
+    preferredDuringSchedulingIgnoredDuringExecution: list(
+      2,
+      weightedPodAffinityTerm,
+      'Weighted terms that penalize nodes near the matching Pods. The scheduler may still choose such a node.',
+      { listType: 'atomic' },
+    ),
+  },
+);
 export type PodAntiAffinity = Infer<typeof podAntiAffinity>;
 
-export const affinity = shape('io.k8s.api.core.v1.Affinity', 'Rules for the choice of a node.', {
-  nodeAffinity: message(1, nodeAffinity, 'Nodes on which it runs.', { optional: true }),
-  podAffinity: message(2, podAffinity, 'Pods near which it runs.', { optional: true }),
-  podAntiAffinity: message(3, podAntiAffinity, 'Pods from which it keeps away.', { optional: true }),
-});
+export const affinity = shape(
+  'io.k8s.api.core.v1.Affinity',
+  'Scheduling rules based on the labels of nodes and of other Pods.',
+  {
+    nodeAffinity: message(1, nodeAffinity, 'Scheduling rules based on the labels of nodes.', { optional: true }),
+    podAffinity: message(
+      2,
+      podAffinity,
+      'Scheduling rules that place the Pod in the same topology domain as certain other Pods.',
+      { optional: true },
+    ),
+    podAntiAffinity: message(
+      3,
+      podAntiAffinity,
+      'Scheduling rules that keep the Pod out of the topology domains of certain other Pods.',
+      { optional: true },
+    ),
+  },
+);
 export type Affinity = Infer<typeof affinity>;
 
-export const toleration = shape('io.k8s.api.core.v1.Toleration', 'Taints of nodes that do not keep the Pod away.', {
-  key: text(1, 'Key of the taint; empty, with Exists, for all taints.'),
-  operator: text(2, 'Equal or Exists; Equal by default.', { enum: ['Equal', 'Exists', 'Gt', 'Lt'] }),
-  value: text(3, 'Value of the taint, for Equal.'),
-  effect: text(4, 'NoSchedule, PreferNoSchedule or NoExecute; empty for all.', {
-    enum: ['NoExecute', 'NoSchedule', 'PreferNoSchedule'],
-  }),
-  tolerationSeconds: int64(5, 'Seconds that the Pod stays with a NoExecute taint; for ever by default.', {
-    optional: true,
-  }),
-});
+export const toleration = shape(
+  'io.k8s.api.core.v1.Toleration',
+  'Allows a Pod to run on nodes that have a matching taint.',
+  {
+    key: text(1, 'Key of the taint to tolerate. An empty key matches all keys and requires the operator Exists.'),
+    operator: text(
+      2,
+      "How to match the taint's value: Equal compares it with `value`, Exists accepts any. " +
+        'Defaults to Equal; Gt and Lt need an alpha feature.',
+      { enum: ['Equal', 'Exists', 'Gt', 'Lt'] },
+    ),
+    value: text(3, 'Value of the taint to tolerate. Must be empty with the operator Exists.'),
+    effect: text(
+      4,
+      'Effect of the taint to tolerate: NoSchedule, PreferNoSchedule or NoExecute. Empty matches all effects.',
+      { enum: ['NoExecute', 'NoSchedule', 'PreferNoSchedule'] },
+    ),
+    tolerationSeconds: int64(
+      5,
+      'Number of seconds the Pod may stay on the node after a matching NoExecute taint is added. ' +
+        'If unset, it stays indefinitely.',
+      { optional: true },
+    ),
+  },
+);
 export type Toleration = Infer<typeof toleration>;
 
 export const topologySpreadConstraint = shape(
   'io.k8s.api.core.v1.TopologySpreadConstraint',
-  'How evenly Pods are spread over zones, nodes or other domains.',
+  'Limits how unevenly matching Pods are spread across topology domains, such as zones or nodes.',
   {
-    maxSkew: int32(1, 'How many more Pods a domain may have than the one with the fewest.', { required: true }),
-    topologyKey: text(2, 'Label of nodes. Nodes with the same value are one domain.', { required: true }),
-    whenUnsatisfiable: text(3, 'DoNotSchedule, or ScheduleAnyway to treat it as a preference.', {
-      required: true,
-      enum: ['DoNotSchedule', 'ScheduleAnyway'],
-    }),
-    labelSelector: message(4, labelSelector, 'Pods that count.', { optional: true }),
-    minDomains: int32(5, 'Domains that there must be; with fewer, a missing one counts as empty.', { optional: true }),
-    nodeAffinityPolicy: text(6, 'Honor counts only nodes that the Pod may run on; Ignore counts all.', {
+    maxSkew: int32(
+      1,
+      'Maximum difference between the number of matching Pods in a domain and in the domain with the fewest. ' +
+        'Must be greater than 0.',
+      { required: true },
+    ),
+    topologyKey: text(
+      2,
+      'Key of the node label that defines topology domains, such as `topology.kubernetes.io/zone`. ' +
+        'Nodes with the same value form one domain.',
+      { required: true },
+    ),
+    whenUnsatisfiable: text(
+      3,
+      'Action when the constraint cannot be met: DoNotSchedule leaves the Pod pending, ScheduleAnyway favors ' +
+        'the nodes that reduce the skew.',
+      { required: true, enum: ['DoNotSchedule', 'ScheduleAnyway'] },
+    ),
+    labelSelector: message(4, labelSelector, 'Label selector for the Pods to count in each domain.', {
       optional: true,
-      enum: ['Honor', 'Ignore'],
     }),
-    nodeTaintsPolicy: text(7, 'Honor leaves out nodes with taints that the Pod does not tolerate; Ignore counts all.', {
-      optional: true,
-      enum: ['Honor', 'Ignore'],
-    }),
-    matchLabelKeys: list(8, 'string', 'Labels whose values are taken from the Pod itself and added to the selector.', {
-      listType: 'atomic',
-    }),
+    minDomains: int32(
+      5,
+      'Minimum number of eligible domains; with fewer, the skew is measured against 0 Pods. ' +
+        'Requires DoNotSchedule, and is 1 if unset.',
+      { optional: true },
+    ),
+    nodeAffinityPolicy: text(
+      6,
+      "Whether only the nodes that match the Pod's node affinity and selector count (Honor), or all nodes " +
+        '(Ignore). Honor if unset.',
+      { optional: true, enum: ['Honor', 'Ignore'] },
+    ),
+    nodeTaintsPolicy: text(
+      7,
+      'Whether only the nodes whose taints the Pod tolerates count (Honor), or all nodes (Ignore). Ignore if unset.',
+      { optional: true, enum: ['Honor', 'Ignore'] },
+    ),
+    matchLabelKeys: list(
+      8,
+      'string',
+      'Label keys for which the other Pods must have the same value as this Pod. Requires `labelSelector`.',
+      { listType: 'atomic' },
+    ),
   },
 );
 export type TopologySpreadConstraint = Infer<typeof topologySpreadConstraint>;

@@ -2,103 +2,218 @@ import { bool, type Infer, int64, list, message, shape, text } from '../../../sc
 
 export const capabilities = shape(
   'io.k8s.api.core.v1.Capabilities',
-  'Linux capabilities that a container gets or loses.',
+  "Linux capabilities to add to or drop from the container runtime's default set.",
   {
-    add: list(1, 'string', 'Capabilities that are added.', { listType: 'atomic' }),
-    drop: list(2, 'string', 'Capabilities that are taken away.', { listType: 'atomic' }),
+    add: list(1, 'string', 'Capabilities to add, such as NET_ADMIN.', { listType: 'atomic' }),
+    drop: list(2, 'string', 'Capabilities to drop. ALL drops every capability.', { listType: 'atomic' }),
   },
 );
 export type Capabilities = Infer<typeof capabilities>;
 
-export const seLinuxOptions = shape('io.k8s.api.core.v1.SELinuxOptions', 'The SELinux context of a process.', {
-  user: text(1, 'User of the context.'),
-  role: text(2, 'Role of the context.'),
-  type: text(3, 'Type of the context.'),
-  level: text(4, 'Level of the context.'),
+export const seLinuxOptions = shape('io.k8s.api.core.v1.SELinuxOptions', 'An SELinux context to apply to containers.', {
+  user: text(1, 'User part of the SELinux context.'),
+  role: text(2, 'Role part of the SELinux context.'),
+  type: text(3, 'Type part of the SELinux context.'),
+  level: text(4, 'Level part of the SELinux context, such as `s0:c123,c456`.'),
 });
 export type SELinuxOptions = Infer<typeof seLinuxOptions>;
 
 export const windowsSecurityContextOptions = shape(
   'io.k8s.api.core.v1.WindowsSecurityContextOptions',
-  'Settings of containers on Windows.',
+  'Security settings that apply only on Windows.',
   {
-    gmsaCredentialSpecName: text(1, 'Name of the credential specification of a group-managed service account.', {
+    gmsaCredentialSpecName: text(1, 'Name of the credential spec of a group Managed Service Account (GMSA).', {
       optional: true,
     }),
-    gmsaCredentialSpec: text(2, 'The credential specification itself.', { optional: true }),
-    runAsUserName: text(3, 'Windows user that runs the processes.', { optional: true }),
-    hostProcess: bool(4, 'Whether containers run as processes of the node.', { optional: true }),
+    gmsaCredentialSpec: text(
+      2,
+      'Content of the GMSA credential spec, usually filled in by the GMSA admission webhook.',
+      { optional: true },
+    ),
+    runAsUserName: text(3, "Windows user that runs the container's entrypoint. Defaults to the user of the image.", {
+      optional: true,
+    }),
+    hostProcess: bool(
+      4,
+      'Whether to run as a HostProcess container. Must be the same for all containers of the Pod, and ' +
+        'requires `hostNetwork`.',
+      { optional: true },
+    ),
   },
 );
 export type WindowsSecurityContextOptions = Infer<typeof windowsSecurityContextOptions>;
 
-export const seccompProfile = shape('io.k8s.api.core.v1.SeccompProfile', 'Which system calls a container may make.', {
-  type: text(1, 'RuntimeDefault, Unconfined or Localhost.', {
-    required: true,
-    enum: ['Localhost', 'RuntimeDefault', 'Unconfined'],
-  }),
-  localhostProfile: text(2, 'File with the profile on the node; for the type Localhost only.', { optional: true }),
-});
+export const seccompProfile = shape(
+  'io.k8s.api.core.v1.SeccompProfile',
+  'Seccomp profile that restricts the system calls a container can make.',
+  {
+    type: text(
+      1,
+      'Source of the profile: RuntimeDefault for that of the container runtime, Localhost for one on the node, ' +
+        'or Unconfined for none.',
+      { required: true, enum: ['Localhost', 'RuntimeDefault', 'Unconfined'] },
+    ),
+    localhostProfile: text(
+      2,
+      "Path of the profile, relative to the kubelet's seccomp directory. " +
+        'Required when `type` is Localhost, and forbidden otherwise.',
+      { optional: true },
+    ),
+  },
+);
 export type SeccompProfile = Infer<typeof seccompProfile>;
 
-export const appArmorProfile = shape('io.k8s.api.core.v1.AppArmorProfile', 'What AppArmor lets a container do.', {
-  type: text(1, 'RuntimeDefault, Unconfined or Localhost.', {
-    required: true,
-    enum: ['Localhost', 'RuntimeDefault', 'Unconfined'],
-  }),
-  localhostProfile: text(2, 'File with the profile on the node; for the type Localhost only.', { optional: true }),
-});
+export const appArmorProfile = shape(
+  'io.k8s.api.core.v1.AppArmorProfile',
+  'AppArmor profile that confines a container.',
+  {
+    type: text(
+      1,
+      'Source of the profile: RuntimeDefault for that of the container runtime, Localhost for one on the node, ' +
+        'or Unconfined for none.',
+      { required: true, enum: ['Localhost', 'RuntimeDefault', 'Unconfined'] },
+    ),
+    localhostProfile: text(
+      2,
+      'Name of a profile that is loaded on the node. Required when `type` is Localhost, and forbidden otherwise.',
+      { optional: true },
+    ),
+  },
+);
 export type AppArmorProfile = Infer<typeof appArmorProfile>;
 
 export const securityContext = shape(
   'io.k8s.api.core.v1.SecurityContext',
-  'What a container may do, and as which user it runs. It goes before the settings of the Pod.',
+  "Security settings of a container. They override the corresponding settings in the Pod's `securityContext`.",
   {
-    capabilities: message(1, capabilities, 'Linux capabilities.', { optional: true }),
-    privileged: bool(2, "Whether the container may do what processes of the node's root may.", { optional: true }),
-    seLinuxOptions: message(3, seLinuxOptions, 'SELinux context.', { optional: true }),
-    windowsOptions: message(10, windowsSecurityContextOptions, 'Settings for Windows.', { optional: true }),
-    runAsUser: int64(4, 'User ID of the processes.', { optional: true }),
-    runAsGroup: int64(8, 'Group ID of the processes.', { optional: true }),
-    runAsNonRoot: bool(5, 'Whether a container that would run as root is refused.', { optional: true }),
-    readOnlyRootFilesystem: bool(6, 'Whether the root file system can only be read.', { optional: true }),
-    allowPrivilegeEscalation: bool(7, 'Whether a process may get more rights than its parent.', { optional: true }),
-    procMount: text(9, 'Default, or Unmasked to show all of /proc.', { optional: true, enum: ['Default', 'Unmasked'] }),
-    seccompProfile: message(11, seccompProfile, 'System calls that are allowed.', { optional: true }),
-    appArmorProfile: message(12, appArmorProfile, 'AppArmor profile.', { optional: true }),
+    capabilities: message(
+      1,
+      capabilities,
+      "Linux capabilities to add to or drop from the container runtime's default set.",
+      { optional: true },
+    ),
+    privileged: bool(
+      2,
+      'Whether the container runs in privileged mode, with nearly the access of root on the node. Defaults to false.',
+      { optional: true },
+    ),
+    seLinuxOptions: message(
+      3,
+      seLinuxOptions,
+      'SELinux context of the container processes. If unset, the container runtime assigns a random one.',
+      { optional: true },
+    ),
+    windowsOptions: message(10, windowsSecurityContextOptions, 'Security settings that apply only on Windows.', {
+      optional: true,
+    }),
+    runAsUser: int64(4, 'User ID that the container processes run as. Defaults to the user of the image.', {
+      optional: true,
+    }),
+    runAsGroup: int64(
+      8,
+      'Primary group ID that the container processes run as. If unset, the container runtime chooses it.',
+      { optional: true },
+    ),
+    runAsNonRoot: bool(
+      5,
+      'Whether containers must run as a non-root user. ' +
+        'If true, the kubelet does not start a container that would run as UID 0.',
+      { optional: true },
+    ),
+    readOnlyRootFilesystem: bool(6, "Whether to mount the container's root filesystem read-only. Defaults to false.", {
+      optional: true,
+    }),
+    allowPrivilegeEscalation: bool(
+      7,
+      'Whether a process can gain more privileges than its parent, for example through setuid. ' +
+        'Cannot be false for a privileged container or one with CAP_SYS_ADMIN.',
+      { optional: true },
+    ),
+    procMount: text(
+      9,
+      'How `/proc` is mounted: Default masks sensitive paths, Unmasked does not and requires `hostUsers: false`. ' +
+        'Default if unset.',
+      { optional: true, enum: ['Default', 'Unmasked'] },
+    ),
+    seccompProfile: message(
+      11,
+      seccompProfile,
+      'Seccomp profile that restricts the system calls a container can make.',
+      { optional: true },
+    ),
+    appArmorProfile: message(12, appArmorProfile, 'AppArmor profile that confines a container.', { optional: true }),
   },
 );
 export type SecurityContext = Infer<typeof securityContext>;
 
-export const sysctl = shape('io.k8s.api.core.v1.Sysctl', 'A parameter of the kernel.', {
-  name: text(1, 'Name of the parameter.', { required: true }),
-  value: text(2, 'Its value.', { required: true }),
+export const sysctl = shape('io.k8s.api.core.v1.Sysctl', 'A kernel parameter to set for a Pod.', {
+  name: text(1, 'Name of the parameter, such as `net.ipv4.ip_local_port_range`.', { required: true }),
+  value: text(2, 'Value of the parameter.', { required: true }),
 });
 export type Sysctl = Infer<typeof sysctl>;
 
 export const podSecurityContext = shape(
   'io.k8s.api.core.v1.PodSecurityContext',
-  'Settings of security for all containers of a Pod.',
+  "Security settings for the Pod and all of its containers. A container's own `securityContext` takes precedence.",
   {
-    seLinuxOptions: message(1, seLinuxOptions, 'SELinux context.', { optional: true }),
-    windowsOptions: message(8, windowsSecurityContextOptions, 'Settings for Windows.', { optional: true }),
-    runAsUser: int64(2, 'User ID of the processes.', { optional: true }),
-    runAsGroup: int64(6, 'Group ID of the processes.', { optional: true }),
-    runAsNonRoot: bool(3, 'Whether a container that would run as root is refused.', { optional: true }),
-    supplementalGroups: list(4, 'int64', 'Further group IDs of the processes.', { listType: 'atomic' }),
-    supplementalGroupsPolicy: text(12, 'Merge takes the groups of the image, too; Strict does not.', {
+    seLinuxOptions: message(
+      1,
+      seLinuxOptions,
+      'SELinux context of the container processes. If unset, the container runtime assigns a random one.',
+      { optional: true },
+    ),
+    windowsOptions: message(8, windowsSecurityContextOptions, 'Security settings that apply only on Windows.', {
       optional: true,
-      enum: ['Merge', 'Strict'],
     }),
-    fsGroup: int64(5, 'Group that owns the files of volumes.', { optional: true }),
-    sysctls: list(7, sysctl, 'Parameters of the kernel.', { listType: 'atomic' }),
-    fsGroupChangePolicy: text(9, 'When the owner of files is changed: Always or OnRootMismatch.', {
+    runAsUser: int64(2, 'User ID that the container processes run as. Defaults to the user of the image.', {
       optional: true,
-      enum: ['Always', 'OnRootMismatch'],
     }),
-    seccompProfile: message(10, seccompProfile, 'System calls that are allowed.', { optional: true }),
-    appArmorProfile: message(11, appArmorProfile, 'AppArmor profile.', { optional: true }),
-    seLinuxChangePolicy: text(13, 'How volumes get their SELinux label: Recursive or MountOption.', { optional: true }),
+    runAsGroup: int64(
+      6,
+      'Primary group ID that the container processes run as. If unset, the container runtime chooses it.',
+      { optional: true },
+    ),
+    runAsNonRoot: bool(
+      3,
+      'Whether containers must run as a non-root user. ' +
+        'If true, the kubelet does not start a container that would run as UID 0.',
+      { optional: true },
+    ),
+    supplementalGroups: list(4, 'int64', 'Additional group IDs of the first process in each container.', {
+      listType: 'atomic',
+    }),
+    supplementalGroupsPolicy: text(
+      12,
+      "Whether to add the user's groups from the image's `/etc/group`: Merge adds them, Strict does not. " +
+        'Merge if unset.',
+      { optional: true, enum: ['Merge', 'Strict'] },
+    ),
+    fsGroup: int64(
+      5,
+      "Group ID that owns the Pod's volumes, where the volume type supports it. " +
+        'It is also added to the groups of every container.',
+      { optional: true },
+    ),
+    sysctls: list(7, sysctl, 'Namespaced kernel parameters to set for the Pod.', { listType: 'atomic' }),
+    fsGroupChangePolicy: text(
+      9,
+      'When to apply `fsGroup` to the files of a volume: Always, or OnRootMismatch only if its root directory ' +
+        'differs. Always if unset.',
+      { optional: true, enum: ['Always', 'OnRootMismatch'] },
+    ),
+    seccompProfile: message(
+      10,
+      seccompProfile,
+      'Seccomp profile that restricts the system calls a container can make.',
+      { optional: true },
+    ),
+    appArmorProfile: message(11, appArmorProfile, 'AppArmor profile that confines a container.', { optional: true }),
+    seLinuxChangePolicy: text(
+      13,
+      'How to apply the SELinux label to volumes: Recursive relabels every file, MountOption uses a mount ' +
+        'option where possible.',
+      { optional: true },
+    ),
   },
 );
 export type PodSecurityContext = Infer<typeof podSecurityContext>;

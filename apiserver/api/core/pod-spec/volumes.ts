@@ -31,275 +31,498 @@ import { downwardAPIVolumeFile, volumeProjection } from './projections.ts';
 
 export const emptyDirVolumeSource = shape(
   'io.k8s.api.core.v1.EmptyDirVolumeSource',
-  'An empty directory that lives as long as the Pod.',
+  'A directory that is initially empty and is deleted when the Pod leaves its node.',
   {
-    medium: text(1, "Memory for a file system in memory; the node's disk by default."),
-    sizeLimit: quantity(2, 'The most that may be stored.', { optional: true }),
+    medium: text(1, "Storage medium of the directory: Memory for a tmpfs, or empty (the default) for the node's disk."),
+    sizeLimit: quantity(
+      2,
+      'Maximum amount of storage that the volume may use. If unset, the volume has no limit of its own.',
+      { optional: true },
+    ),
   },
 );
 export type EmptyDirVolumeSource = Infer<typeof emptyDirVolumeSource>;
 
 export const gitRepoVolumeSource = shape(
   'io.k8s.api.core.v1.GitRepoVolumeSource',
-  'A clone of a Git repository. Deprecated and disabled: use an init container.',
+  'A clone of a Git repository. Deprecated and disabled: clone into an emptyDir from an init container instead.',
   {
-    repository: text(1, 'URL of the repository.', { required: true }),
+    repository: text(1, 'URL of the repository to clone.', { required: true }),
     revision: text(2, 'Commit to check out.'),
-    directory: text(3, 'Directory for the clone.'),
+    directory: text(
+      3,
+      'Directory to clone into, relative to the volume root. ' +
+        'Defaults to the name of the repository; must not contain `..`.',
+    ),
   },
 );
 export type GitRepoVolumeSource = Infer<typeof gitRepoVolumeSource>;
 
-export const secretVolumeSource = shape('io.k8s.api.core.v1.SecretVolumeSource', 'Entries of a Secret as files.', {
-  secretName: text(1, 'Name of the Secret.'),
-  items: list(2, keyToPath, 'Entries that become files. Without any, all entries do, each under its own name.', {
-    listType: 'atomic',
-  }),
-  defaultMode: int32(3, 'Mode of the files, as a number from 0 to 0777 (octal); 0644 by default.', { optional: true }),
-  optional: bool(4, 'Whether it may be missing.', { optional: true }),
-});
+export const secretVolumeSource = shape(
+  'io.k8s.api.core.v1.SecretVolumeSource',
+  'A volume that presents the keys of a Secret as files.',
+  {
+    secretName: text(1, "Name of a Secret in the Pod's namespace."),
+    items: list(
+      2,
+      keyToPath,
+      'Keys to project, with their file paths. If empty, every key becomes a file of the same name.',
+      { listType: 'atomic' },
+    ),
+    defaultMode: int32(
+      3,
+      'Permission bits of files that set no `mode`, from 0 to 0777 octal (511 decimal). Defaults to 0644.',
+      { optional: true },
+    ),
+    optional: bool(4, 'Whether the Secret or the selected keys may be missing. Defaults to false.', { optional: true }),
+  },
+);
 export type SecretVolumeSource = Infer<typeof secretVolumeSource>;
 
-export const iscsiVolumeSource = shape('io.k8s.api.core.v1.ISCSIVolumeSource', 'An iSCSI disk.', {
-  targetPortal: text(1, 'Address of the target, with its port unless that is 3260 or 860.', { required: true }),
-  iqn: text(2, 'Name of the target.', { required: true }),
-  lun: int32(3, 'Number of the logical unit.', { required: true }),
-  iscsiInterface: text(4, 'Interface that is used; default by default.', { default: 'default' }),
-  fsType: text(5, 'Type of the file system: ext4, xfs …'),
-  readOnly: bool(6, 'Whether the volume can only be read.'),
-  portals: list(7, 'string', 'Further addresses of the target.', { listType: 'atomic' }),
-  chapAuthDiscovery: bool(8, 'Whether the discovery is authenticated.'),
-  chapAuthSession: bool(11, 'Whether the session is authenticated.'),
-  secretRef: message(10, localObjectReference, 'Secret with the credentials.', { optional: true }),
-  initiatorName: text(12, 'Name of the initiator.', { optional: true }),
-});
+export const iscsiVolumeSource = shape(
+  'io.k8s.api.core.v1.ISCSIVolumeSource',
+  'An iSCSI disk that is attached to the node and mounted into the Pod.',
+  {
+    targetPortal: text(
+      1,
+      'Address of the iSCSI target, as `host` or `host:port`. Port 3260 is used if none is given.',
+      { required: true },
+    ),
+    iqn: text(2, 'iSCSI qualified name (IQN) of the target.', { required: true }),
+    lun: int32(3, 'Logical unit number (LUN) on the target, from 0 to 255.', { required: true }),
+    iscsiInterface: text(4, 'Name of the iSCSI interface to use. Defaults to `default`, which uses TCP.', {
+      default: 'default',
+    }),
+    fsType: text(5, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    readOnly: bool(6, 'Whether to mount the volume read-only. Defaults to false.'),
+    portals: list(
+      7,
+      'string',
+      'Additional addresses of the target for multipath access, in the format of `targetPortal`.',
+      { listType: 'atomic' },
+    ),
+    chapAuthDiscovery: bool(8, 'Whether to use CHAP authentication for target discovery.'),
+    chapAuthSession: bool(11, 'Whether to use CHAP authentication for the session.'),
+    secretRef: message(
+      10,
+      localObjectReference,
+      "Secret in the Pod's namespace that holds the credentials for the storage system.",
+      { optional: true },
+    ),
+    initiatorName: text(12, "Initiator name to use instead of the node's own.", { optional: true }),
+  },
+);
 export type ISCSIVolumeSource = Infer<typeof iscsiVolumeSource>;
 
 export const glusterfsVolumeSource = shape(
   'io.k8s.api.core.v1.GlusterfsVolumeSource',
-  'A GlusterFS volume. No longer supported.',
+  'A GlusterFS volume. Deprecated and no longer supported by the kubelet.',
   {
-    endpoints: text(1, 'Endpoints with the addresses of the servers.', { required: true }),
-    path: text(2, 'Name of the volume.', { required: true }),
-    readOnly: bool(3, 'Whether the volume can only be read.'),
+    endpoints: text(1, 'Name of the Endpoints object that lists the GlusterFS servers.', { required: true }),
+    path: text(2, 'Name of the GlusterFS volume.', { required: true }),
+    readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
   },
 );
 export type GlusterfsVolumeSource = Infer<typeof glusterfsVolumeSource>;
 
 export const persistentVolumeClaimVolumeSource = shape(
   'io.k8s.api.core.v1.PersistentVolumeClaimVolumeSource',
-  'The volume of a PersistentVolumeClaim in the same namespace.',
+  "A volume backed by a PersistentVolumeClaim in the Pod's namespace.",
   {
-    claimName: text(1, 'Name of the claim.', { required: true }),
-    readOnly: bool(2, 'Whether the volume can only be read.'),
+    claimName: text(1, "Name of a PersistentVolumeClaim in the Pod's namespace.", { required: true }),
+    readOnly: bool(2, 'Whether to mount the volume read-only. Defaults to false.'),
   },
 );
 export type PersistentVolumeClaimVolumeSource = Infer<typeof persistentVolumeClaimVolumeSource>;
 
 export const rbdVolumeSource = shape(
   'io.k8s.api.core.v1.RBDVolumeSource',
-  'A Ceph block device. No longer supported.',
+  'A Ceph RADOS block device (RBD). Deprecated and no longer supported by the kubelet.',
   {
-    monitors: list(1, 'string', 'Addresses of the Ceph monitors.', { required: true, listType: 'atomic' }),
-    image: text(2, 'Name of the image.', { required: true }),
-    fsType: text(3, 'Type of the file system: ext4, xfs …'),
-    pool: text(4, 'Pool of the image; rbd by default.', { default: 'rbd' }),
-    user: text(5, 'Ceph user; admin by default.', { default: 'admin' }),
-    keyring: text(6, 'File with the key of the user.', { default: '/etc/ceph/keyring' }),
-    secretRef: message(7, localObjectReference, 'Secret with the credentials.', { optional: true }),
-    readOnly: bool(8, 'Whether the volume can only be read.'),
+    monitors: list(1, 'string', 'Addresses of the Ceph monitors. At least one is required.', {
+      required: true,
+      listType: 'atomic',
+    }),
+    image: text(2, 'Name of the RADOS image.', { required: true }),
+    fsType: text(3, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    pool: text(4, 'Name of the RADOS pool. Defaults to rbd.', { default: 'rbd' }),
+    user: text(5, 'Ceph user to authenticate as. Defaults to admin.', { default: 'admin' }),
+    keyring: text(6, "Path of the user's keyring on the node. Defaults to `/etc/ceph/keyring`.", {
+      default: '/etc/ceph/keyring',
+    }),
+    secretRef: message(
+      7,
+      localObjectReference,
+      "Secret in the Pod's namespace that holds the credentials for the storage system.",
+      { optional: true },
+    ),
+    readOnly: bool(8, 'Whether to mount the volume read-only. Defaults to false.'),
   },
 );
 export type RBDVolumeSource = Infer<typeof rbdVolumeSource>;
 
 export const flexVolumeSource = shape(
   'io.k8s.api.core.v1.FlexVolumeSource',
-  'A volume of a FlexVolume driver. Deprecated: use a CSI driver.',
+  'A volume provided by a FlexVolume plugin. Deprecated: use a CSI driver instead.',
   {
-    driver: text(1, 'Name of the driver.', { required: true }),
-    fsType: text(2, 'Type of the file system: ext4, xfs …'),
-    secretRef: message(3, localObjectReference, 'Secret with the credentials.', { optional: true }),
-    readOnly: bool(4, 'Whether the volume can only be read.'),
-    options: map(5, 'string', 'Options for the driver.'),
+    driver: text(1, 'Name of the FlexVolume driver.', { required: true }),
+    fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    secretRef: message(
+      3,
+      localObjectReference,
+      "Secret in the Pod's namespace that holds the credentials for the storage system.",
+      { optional: true },
+    ),
+    readOnly: bool(4, 'Whether to mount the volume read-only. Defaults to false.'),
+    options: map(5, 'string', 'Additional options to pass to the driver.'),
   },
 );
 export type FlexVolumeSource = Infer<typeof flexVolumeSource>;
 
-export const cinderVolumeSource = shape('io.k8s.api.core.v1.CinderVolumeSource', 'An OpenStack Cinder volume.', {
-  volumeID: text(1, 'ID of the volume.', { required: true }),
-  fsType: text(2, 'Type of the file system: ext4, xfs …'),
-  readOnly: bool(3, 'Whether the volume can only be read.'),
-  secretRef: message(4, localObjectReference, 'Secret with the credentials.', { optional: true }),
-});
+export const cinderVolumeSource = shape(
+  'io.k8s.api.core.v1.CinderVolumeSource',
+  'An OpenStack Cinder volume. Deprecated: operations are redirected to the Cinder CSI driver.',
+  {
+    volumeID: text(1, 'ID of the volume in Cinder.', { required: true }),
+    fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
+    secretRef: message(
+      4,
+      localObjectReference,
+      "Secret in the Pod's namespace that holds the credentials for the storage system.",
+      { optional: true },
+    ),
+  },
+);
 export type CinderVolumeSource = Infer<typeof cinderVolumeSource>;
 
 export const cephFSVolumeSource = shape(
   'io.k8s.api.core.v1.CephFSVolumeSource',
-  'A Ceph file system. No longer supported.',
+  'A CephFS filesystem. Deprecated and no longer supported by the kubelet.',
   {
-    monitors: list(1, 'string', 'Addresses of the Ceph monitors.', { required: true, listType: 'atomic' }),
-    path: text(2, 'Directory to mount; / by default.'),
-    user: text(3, 'Ceph user; admin by default.'),
-    secretFile: text(4, 'File with the key of the user.'),
-    secretRef: message(5, localObjectReference, 'Secret with the credentials.', { optional: true }),
-    readOnly: bool(6, 'Whether the volume can only be read.'),
+    monitors: list(1, 'string', 'Addresses of the Ceph monitors. At least one is required.', {
+      required: true,
+      listType: 'atomic',
+    }),
+    path: text(2, 'Directory of the filesystem to mount. Defaults to `/`.'),
+    user: text(3, 'Ceph user to authenticate as. Defaults to admin.'),
+    secretFile: text(4, "Path of the file on the node that holds the user's key. `secretRef` takes precedence."),
+    secretRef: message(
+      5,
+      localObjectReference,
+      "Secret in the Pod's namespace that holds the credentials for the storage system.",
+      { optional: true },
+    ),
+    readOnly: bool(6, 'Whether to mount the volume read-only. Defaults to false.'),
   },
 );
 export type CephFSVolumeSource = Infer<typeof cephFSVolumeSource>;
 
 export const downwardAPIVolumeSource = shape(
   'io.k8s.api.core.v1.DownwardAPIVolumeSource',
-  'Fields of the Pod as files.',
+  'A volume that presents information about the Pod as files.',
   {
-    items: list(1, downwardAPIVolumeFile, 'The files.', { listType: 'atomic' }),
-    defaultMode: int32(2, 'Mode of the files, as a number from 0 to 0777 (octal); 0644 by default.', {
-      optional: true,
+    items: list(1, downwardAPIVolumeFile, 'Files to create, each with the information that it holds.', {
+      listType: 'atomic',
     }),
+    defaultMode: int32(
+      2,
+      'Permission bits of files that set no `mode`, from 0 to 0777 octal (511 decimal). Defaults to 0644.',
+      { optional: true },
+    ),
   },
 );
 export type DownwardAPIVolumeSource = Infer<typeof downwardAPIVolumeSource>;
 
-export const azureFileVolumeSource = shape('io.k8s.api.core.v1.AzureFileVolumeSource', 'An Azure file share.', {
-  secretName: text(1, 'Secret with the name and key of the storage account.', { required: true }),
-  shareName: text(2, 'Name of the share.', { required: true }),
-  readOnly: bool(3, 'Whether the volume can only be read.'),
-});
+export const azureFileVolumeSource = shape(
+  'io.k8s.api.core.v1.AzureFileVolumeSource',
+  'An Azure Files share. Deprecated: operations are redirected to the Azure Files CSI driver.',
+  {
+    secretName: text(1, "Name of the Secret that holds the storage account's name and key.", { required: true }),
+    shareName: text(2, 'Name of the Azure file share.', { required: true }),
+    readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
+  },
+);
 export type AzureFileVolumeSource = Infer<typeof azureFileVolumeSource>;
 
 export const configMapVolumeSource = shape(
   'io.k8s.api.core.v1.ConfigMapVolumeSource',
-  'Entries of a ConfigMap as files.',
+  'A volume that presents the keys of a ConfigMap as files.',
   {
     ...inline(1, localObjectReferenceFields),
-    items: list(2, keyToPath, 'Entries that become files. Without any, all entries do, each under its own name.', {
-      listType: 'atomic',
-    }),
-    defaultMode: int32(3, 'Mode of the files, as a number from 0 to 0777 (octal); 0644 by default.', {
+    items: list(
+      2,
+      keyToPath,
+      'Keys to project, with their file paths. If empty, every key becomes a file of the same name.',
+      { listType: 'atomic' },
+    ),
+    defaultMode: int32(
+      3,
+      'Permission bits of files that set no `mode`, from 0 to 0777 octal (511 decimal). Defaults to 0644.',
+      { optional: true },
+    ),
+    optional: bool(4, 'Whether the ConfigMap or the selected keys may be missing. Defaults to false.', {
       optional: true,
     }),
-    optional: bool(4, 'Whether it may be missing.', { optional: true }),
   },
 );
 export type ConfigMapVolumeSource = Infer<typeof configMapVolumeSource>;
 
 export const projectedVolumeSource = shape(
   'io.k8s.api.core.v1.ProjectedVolumeSource',
-  'Several sources in one directory.',
+  'A volume that combines files from several sources, such as Secrets, ConfigMaps and tokens, in one directory.',
   {
-    sources: list(1, volumeProjection, 'What the directory is made of.', { written: true, listType: 'atomic' }),
-    defaultMode: int32(2, 'Mode of the files, as a number from 0 to 0777 (octal); 0644 by default.', {
-      optional: true,
-    }),
+    sources: list(1, volumeProjection, 'Sources of the files in the volume.', { written: true, listType: 'atomic' }),
+    defaultMode: int32(
+      2,
+      'Permission bits of files that set no `mode`, from 0 to 0777 octal (511 decimal). Defaults to 0644.',
+      { optional: true },
+    ),
   },
 );
 export type ProjectedVolumeSource = Infer<typeof projectedVolumeSource>;
 
 export const scaleIOVolumeSource = shape(
   'io.k8s.api.core.v1.ScaleIOVolumeSource',
-  'A ScaleIO volume. No longer supported.',
+  'A ScaleIO volume. Deprecated and no longer supported by the kubelet.',
   {
-    gateway: text(1, 'Address of the API gateway.', { required: true }),
-    system: text(2, 'Name of the storage system.', { required: true }),
-    secretRef: message(3, localObjectReference, 'Secret with the credentials.', { required: true, optional: true }),
-    sslEnabled: bool(4, 'Whether the gateway is asked over TLS.'),
-    protectionDomain: text(5, 'Protection domain of the storage.'),
-    storagePool: text(6, 'Storage pool of the protection domain.'),
-    storageMode: text(7, 'ThickProvisioned or ThinProvisioned.', { default: 'ThinProvisioned' }),
-    volumeName: text(8, 'Name of the volume.'),
-    fsType: text(9, 'Type of the file system: ext4, xfs …', { default: 'xfs' }),
-    readOnly: bool(10, 'Whether the volume can only be read.'),
+    gateway: text(1, 'Address of the ScaleIO API gateway.', { required: true }),
+    system: text(2, 'Name of the storage system in ScaleIO.', { required: true }),
+    secretRef: message(
+      3,
+      localObjectReference,
+      "Secret in the Pod's namespace that holds the credentials for the storage system.",
+      { required: true, optional: true },
+    ),
+    sslEnabled: bool(4, 'Whether to connect to the gateway over TLS. Defaults to false.'),
+    protectionDomain: text(5, 'Name of the ScaleIO protection domain.'),
+    storagePool: text(6, 'Name of the storage pool in the protection domain.'),
+    storageMode: text(7, 'Provisioning mode: ThickProvisioned or ThinProvisioned. Defaults to ThinProvisioned.', {
+      default: 'ThinProvisioned',
+    }),
+    volumeName: text(8, 'Name of an existing volume in ScaleIO.'),
+    fsType: text(9, 'Filesystem type to mount, such as ext4 or xfs. Defaults to xfs.', { default: 'xfs' }),
+    readOnly: bool(10, 'Whether to mount the volume read-only. Defaults to false.'),
   },
 );
 export type ScaleIOVolumeSource = Infer<typeof scaleIOVolumeSource>;
 
 export const storageOSVolumeSource = shape(
   'io.k8s.api.core.v1.StorageOSVolumeSource',
-  'A StorageOS volume. No longer supported.',
+  'A StorageOS volume. Deprecated and no longer supported by the kubelet.',
   {
-    volumeName: text(1, 'Name of the volume.'),
-    volumeNamespace: text(2, 'Namespace of the volume in StorageOS.'),
-    fsType: text(3, 'Type of the file system: ext4, xfs …'),
-    readOnly: bool(4, 'Whether the volume can only be read.'),
-    secretRef: message(5, localObjectReference, 'Secret with the credentials.', { optional: true }),
+    volumeName: text(1, 'Name of the volume in StorageOS.'),
+    volumeNamespace: text(2, 'StorageOS namespace of the volume. If unset, the namespace of the Pod is used.'),
+    fsType: text(3, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
+    readOnly: bool(4, 'Whether to mount the volume read-only. Defaults to false.'),
+    secretRef: message(
+      5,
+      localObjectReference,
+      "Secret in the Pod's namespace that holds the credentials for the storage system.",
+      { optional: true },
+    ),
   },
 );
 export type StorageOSVolumeSource = Infer<typeof storageOSVolumeSource>;
 
 export const csiVolumeSource = shape(
   'io.k8s.api.core.v1.CSIVolumeSource',
-  'A volume that a CSI driver makes for the Pod alone.',
+  'An ephemeral volume that a CSI driver provides for the lifetime of the Pod.',
   {
-    driver: text(1, 'Name of the driver.', { required: true }),
-    readOnly: bool(2, 'Whether the volume can only be read.', { optional: true }),
-    fsType: text(3, 'Type of the file system: ext4, xfs …', { optional: true }),
-    volumeAttributes: map(4, 'string', 'Settings for the driver.'),
-    nodePublishSecretRef: message(5, localObjectReference, 'Secret that the driver gets.', { optional: true }),
+    driver: text(1, 'Name of the CSI driver.', { required: true }),
+    readOnly: bool(2, 'Whether to mount the volume read-only. Defaults to false.', { optional: true }),
+    fsType: text(3, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.', { optional: true }),
+    volumeAttributes: map(4, 'string', 'Driver-specific properties of the volume.'),
+    nodePublishSecretRef: message(
+      5,
+      localObjectReference,
+      'Secret passed to the driver when it mounts the volume for a Pod.',
+      { optional: true },
+    ),
   },
 );
 export type CSIVolumeSource = Infer<typeof csiVolumeSource>;
 
 export const ephemeralVolumeSource = shape(
   'io.k8s.api.core.v1.EphemeralVolumeSource',
-  'A volume whose claim is made with the Pod and deleted with it.',
+  'A volume backed by a PersistentVolumeClaim that is created for the Pod and deleted with it.',
   {
-    volumeClaimTemplate: message(1, persistentVolumeClaimTemplate, 'The claim that is made.', { optional: true }),
+    volumeClaimTemplate: message(
+      1,
+      persistentVolumeClaimTemplate,
+      'Template of the claim, which is named `<pod name>-<volume name>`. Required.',
+      { optional: true },
+    ),
   },
 );
 export type EphemeralVolumeSource = Infer<typeof ephemeralVolumeSource>;
 
 export const imageVolumeSource = shape(
   'io.k8s.api.core.v1.ImageVolumeSource',
-  'The files of an OCI image or artifact, read-only.',
+  'A read-only volume with the contents of an OCI image or artifact.',
   {
-    reference: text(1, 'Name of the image.'),
-    pullPolicy: text(2, 'Always, Never or IfNotPresent.', { enum: ['Always', 'IfNotPresent', 'Never'] }),
+    reference: text(1, "Reference to the image or artifact, in the same format as a container's `image`."),
+    pullPolicy: text(
+      2,
+      'When to pull the image: Always, Never or IfNotPresent. ' +
+        'Defaults to Always if the tag is `latest` or there is no tag or digest, and to IfNotPresent otherwise.',
+      { enum: ['Always', 'IfNotPresent', 'Never'] },
+    ),
   },
 );
 export type ImageVolumeSource = Infer<typeof imageVolumeSource>;
 
 /** VolumeSource */
 export const volumeSourceFields = fields({
-  hostPath: message(1, hostPathVolumeSource, 'A file or directory of the node.', { optional: true }),
-  emptyDir: message(2, emptyDirVolumeSource, 'An empty directory.', { optional: true }),
-  gcePersistentDisk: message(3, gcePersistentDiskVolumeSource, 'A disk of Google Compute Engine.', { optional: true }),
-  awsElasticBlockStore: message(4, awsElasticBlockStoreVolumeSource, 'A disk of Amazon Web Services.', {
+  hostPath: message(
+    1,
+    hostPathVolumeSource,
+    'A file or directory on the node, mounted directly into the Pod. ' +
+      "It exposes the node's filesystem, so use it with care.",
+    { optional: true },
+  ),
+  emptyDir: message(
+    2,
+    emptyDirVolumeSource,
+    'A directory that is initially empty and is deleted when the Pod leaves its node.',
+    { optional: true },
+  ),
+  gcePersistentDisk: message(
+    3,
+    gcePersistentDiskVolumeSource,
+    'A Google Compute Engine persistent disk. Deprecated: operations are redirected to the GCE PD CSI driver.',
+    { optional: true },
+  ),
+  awsElasticBlockStore: message(
+    4,
+    awsElasticBlockStoreVolumeSource,
+    'An AWS Elastic Block Store volume. Deprecated: operations are redirected to the EBS CSI driver.',
+    { optional: true },
+  ),
+  gitRepo: message(
+    5,
+    gitRepoVolumeSource,
+    'A clone of a Git repository. Deprecated and disabled: clone into an emptyDir from an init container instead.',
+    { optional: true },
+  ),
+  secret: message(6, secretVolumeSource, 'A volume that presents the keys of a Secret as files.', { optional: true }),
+  nfs: message(7, nfsVolumeSource, 'An NFS export that is mounted into the Pod.', { optional: true }),
+  iscsi: message(8, iscsiVolumeSource, 'An iSCSI disk that is attached to the node and mounted into the Pod.', {
     optional: true,
   }),
-  gitRepo: message(5, gitRepoVolumeSource, 'A clone of a Git repository. Deprecated.', { optional: true }),
-  secret: message(6, secretVolumeSource, 'Entries of a Secret.', { optional: true }),
-  nfs: message(7, nfsVolumeSource, 'A directory of an NFS server.', { optional: true }),
-  iscsi: message(8, iscsiVolumeSource, 'An iSCSI disk.', { optional: true }),
-  glusterfs: message(9, glusterfsVolumeSource, 'A GlusterFS volume. No longer supported.', { optional: true }),
-  persistentVolumeClaim: message(10, persistentVolumeClaimVolumeSource, 'The volume of a claim.', { optional: true }),
-  rbd: message(11, rbdVolumeSource, 'A Ceph block device. No longer supported.', { optional: true }),
-  flexVolume: message(12, flexVolumeSource, 'A volume of a FlexVolume driver. Deprecated.', { optional: true }),
-  cinder: message(13, cinderVolumeSource, 'An OpenStack Cinder volume.', { optional: true }),
-  cephfs: message(14, cephFSVolumeSource, 'A Ceph file system. No longer supported.', { optional: true }),
-  flocker: message(15, flockerVolumeSource, 'A Flocker volume. No longer supported.', { optional: true }),
-  downwardAPI: message(16, downwardAPIVolumeSource, 'Fields of the Pod.', { optional: true }),
-  fc: message(17, fcVolumeSource, 'A Fibre Channel disk.', { optional: true }),
-  azureFile: message(18, azureFileVolumeSource, 'An Azure file share.', { optional: true }),
-  configMap: message(19, configMapVolumeSource, 'Entries of a ConfigMap.', { optional: true }),
-  vsphereVolume: message(20, vsphereVirtualDiskVolumeSource, 'A vSphere disk.', { optional: true }),
-  quobyte: message(21, quobyteVolumeSource, 'A Quobyte volume. No longer supported.', { optional: true }),
-  azureDisk: message(22, azureDiskVolumeSource, 'An Azure disk.', { optional: true }),
-  photonPersistentDisk: message(23, photonPersistentDiskVolumeSource, 'A Photon disk. No longer supported.', {
+  glusterfs: message(
+    9,
+    glusterfsVolumeSource,
+    'A GlusterFS volume. Deprecated and no longer supported by the kubelet.',
+    { optional: true },
+  ),
+  persistentVolumeClaim: message(
+    10,
+    persistentVolumeClaimVolumeSource,
+    "A volume backed by a PersistentVolumeClaim in the Pod's namespace.",
+    { optional: true },
+  ),
+  rbd: message(
+    11,
+    rbdVolumeSource,
+    'A Ceph RADOS block device (RBD). Deprecated and no longer supported by the kubelet.',
+    { optional: true },
+  ),
+  flexVolume: message(
+    12,
+    flexVolumeSource,
+    'A volume provided by a FlexVolume plugin. Deprecated: use a CSI driver instead.',
+    { optional: true },
+  ),
+  cinder: message(
+    13,
+    cinderVolumeSource,
+    'An OpenStack Cinder volume. Deprecated: operations are redirected to the Cinder CSI driver.',
+    { optional: true },
+  ),
+  cephfs: message(14, cephFSVolumeSource, 'A CephFS filesystem. Deprecated and no longer supported by the kubelet.', {
     optional: true,
   }),
-  projected: message(26, projectedVolumeSource, 'Several sources in one directory.', { optional: true }),
-  portworxVolume: message(24, portworxVolumeSource, 'A Portworx volume.', { optional: true }),
-  scaleIO: message(25, scaleIOVolumeSource, 'A ScaleIO volume. No longer supported.', { optional: true }),
-  storageos: message(27, storageOSVolumeSource, 'A StorageOS volume. No longer supported.', { optional: true }),
-  csi: message(28, csiVolumeSource, 'A volume of a CSI driver for this Pod alone.', { optional: true }),
-  ephemeral: message(29, ephemeralVolumeSource, 'A volume whose claim lives as long as the Pod.', { optional: true }),
-  image: message(30, imageVolumeSource, 'The files of an OCI image.', { optional: true }),
+  flocker: message(15, flockerVolumeSource, 'A Flocker dataset. Deprecated and no longer supported by the kubelet.', {
+    optional: true,
+  }),
+  downwardAPI: message(16, downwardAPIVolumeSource, 'A volume that presents information about the Pod as files.', {
+    optional: true,
+  }),
+  fc: message(17, fcVolumeSource, 'A Fibre Channel disk that is attached to the node and mounted into the Pod.', {
+    optional: true,
+  }),
+  azureFile: message(
+    18,
+    azureFileVolumeSource,
+    'An Azure Files share. Deprecated: operations are redirected to the Azure Files CSI driver.',
+    { optional: true },
+  ),
+  configMap: message(19, configMapVolumeSource, 'A volume that presents the keys of a ConfigMap as files.', {
+    optional: true,
+  }),
+  vsphereVolume: message(
+    20,
+    vsphereVirtualDiskVolumeSource,
+    'A vSphere virtual disk. Deprecated: operations are redirected to the vSphere CSI driver.',
+    { optional: true },
+  ),
+  quobyte: message(21, quobyteVolumeSource, 'A Quobyte volume. Deprecated and no longer supported by the kubelet.', {
+    optional: true,
+  }),
+  azureDisk: message(
+    22,
+    azureDiskVolumeSource,
+    'An Azure data disk. Deprecated: operations are redirected to the Azure Disk CSI driver.',
+    { optional: true },
+  ),
+  photonPersistentDisk: message(
+    23,
+    photonPersistentDiskVolumeSource,
+    'A Photon Controller persistent disk. Deprecated and no longer supported by the kubelet.',
+    { optional: true },
+  ),
+  projected: message(
+    26,
+    projectedVolumeSource,
+    'A volume that combines files from several sources, such as Secrets, ConfigMaps and tokens, in one directory.',
+    { optional: true },
+  ),
+  portworxVolume: message(
+    24,
+    portworxVolumeSource,
+    'A Portworx volume. Deprecated: operations are redirected to the Portworx CSI driver.',
+    { optional: true },
+  ),
+  scaleIO: message(25, scaleIOVolumeSource, 'A ScaleIO volume. Deprecated and no longer supported by the kubelet.', {
+    optional: true,
+  }),
+  storageos: message(
+    27,
+    storageOSVolumeSource,
+    'A StorageOS volume. Deprecated and no longer supported by the kubelet.',
+    { optional: true },
+  ),
+  csi: message(28, csiVolumeSource, 'An ephemeral volume that a CSI driver provides for the lifetime of the Pod.', {
+    optional: true,
+  }),
+  ephemeral: message(
+    29,
+    ephemeralVolumeSource,
+    'A volume backed by a PersistentVolumeClaim that is created for the Pod and deleted with it.',
+    { optional: true },
+  ),
+  image: message(30, imageVolumeSource, 'A read-only volume with the contents of an OCI image or artifact.', {
+    optional: true,
+  }),
 });
 
 export const volume = shape(
   'io.k8s.api.core.v1.Volume',
-  'A directory or device that the containers of a Pod can use. One source is set.',
+  'A named volume that the containers of a Pod can mount. ' +
+    'At most one source may be set; the default is an emptyDir.',
   {
-    name: text(1, 'Name of the volume, unique in the Pod.', { required: true }),
+    name: text(1, 'Name of the volume. Must be a DNS label, unique in the Pod.', { required: true }),
     ...inline(2, volumeSourceFields),
   },
 );
