@@ -2,8 +2,8 @@ import { HTTP2_LIMITS } from './limits.ts';
 import { ConnectionError, ErrorCode } from './protocol.ts';
 
 /**
- * Limits actions of the other side that cost this side more: a budget that fills up again with time and with successful
- * streams. Errors: ConnectionError ENHANCE_YOUR_CALM when it is spent.
+ * Limits peer actions that cost this side more than they cost the peer. The budget refills over time and with
+ * successful streams. Errors: ConnectionError ENHANCE_YOUR_CALM when it is exhausted.
  */
 export class AbuseBudget {
   #left: number = HTTP2_LIMITS.abuseBurst;

@@ -2,32 +2,32 @@ import type { Duplex } from 'node:stream';
 import { HTTP2_LIMITS } from './limits.ts';
 import { ConnectionError, ErrorCode, FrameType, MAX_STREAM_ID, putUint32 } from './protocol.ts';
 
-/** The calls from a life to its connection. */
+/** The connection, as `ConnectionLife` uses it. */
 export interface Living {
   /** Open streams. */
   readonly streamCount: number;
-  /** The highest id that the other side has used. */
+  /** The highest stream ID that the peer has used. */
   readonly lastStreamId: number;
-  /** The other side has begun something that it must go on with at once. */
+  /** Whether the peer has begun a preface or header block that it must complete promptly. */
   readonly isUnfinished: boolean;
   /** Sends a frame that is not subject to flow control. */
   control(typeAndFlags: number, streamId: number, payload: Uint8Array): void;
-  /** Sends what is on its way, and ends the socket. */
+  /** Flushes pending frames and ends the socket. */
   endSocket(): void;
-  /** All streams are gone. */
+  /** Drops all streams. */
   dropAll(): void;
   onClosed(): void;
-  /** A defect of ours ended the connection. */
+  /** Called when an internal error ends the connection. */
   onDefect(error: unknown): void;
 }
 
 export interface LifeOptions {
   /**
-   * A ping after so long without a byte read (0: never); the connection ends when nothing comes in `timeoutMs`.
-   * `onlyInUse`: not while no stream is open.
+   * Sends a ping after `timeMs` without a read (0 disables it), and closes the connection if nothing arrives within
+   * `timeoutMs`. With `onlyInUse`, pings are sent only while a stream is open.
    */
   readonly keepalive: { readonly timeMs: number; readonly timeoutMs: number; readonly onlyInUse: boolean };
-  /** The text of GOAWAY when the connection ends in order. */
+  /** The debug data of GOAWAY on a graceful shutdown. */
   readonly goodbye: string;
 }
 
@@ -35,22 +35,20 @@ const KEEPALIVE_PING = Buffer.from('keelping', 'latin1');
 const DRAIN_PING = Buffer.from('keeldrai', 'latin1');
 
 /**
- * open: all is well. draining: no new streams. closing: GOAWAY was the last word, the socket ends. closed: the socket
- * is gone.
+ * open: normal operation. draining: no new streams. closing: the final GOAWAY was sent and the socket is ending.
+ * closed: the socket is closed.
  */
 type State = 'open' | 'draining' | 'closing' | 'closed';
 
-/** How a connection is kept, and how it ends: pings, GOAWAY, and what must happen in time. */
+/** Manages a connection's lifecycle: keepalive pings, GOAWAY and deadlines. */
 export class ConnectionLife {
   readonly #socket: Duplex;
   readonly #living: Living;
   readonly #options: LifeOptions;
   #state: State = 'open';
-  /** Streams above this are not served, once GOAWAY has said so. */
+  /** Streams above this ID are not served, as announced by GOAWAY. */
   #lastServedId = MAX_STREAM_ID;
-  /**
-   * When something was last read, when an unanswered ping was sent, and since when something is unfinished or closing.
-   */
+  /** The times of the last read, of the unanswered ping, and of the start of an unfinished block or of closing. */
   #readAtMs: number;
   #pingedAtMs: number | undefined;
   #sinceMs: number;
@@ -63,8 +61,8 @@ export class ConnectionLife {
   }
 
   /**
-   * Listens to the socket: `push` takes what it reads, and throws what ends the connection. To be called once, when
-   * `living` is complete.
+   * Starts reading from the socket. `push` receives the data, and throws to end the connection. Call it once, after
+   * `living` is initialized.
    */
   begin(push: (chunk: Buffer) => void): void {
     const socket = this.#socket;
@@ -73,7 +71,7 @@ export class ConnectionLife {
     socket.on('end', () => socket.end());
     socket.on('close', () => this.#onSocketClosed());
     socket.resume();
-    // In a turn of its own: the caller does not have the connection yet.
+    // Defer it, because the caller does not have the connection yet.
     if (socket.destroyed) process.nextTick(() => this.#onSocketClosed());
   }
 
@@ -89,7 +87,7 @@ export class ConnectionLife {
     return streamId <= this.#lastServedId;
   }
 
-  /** Lets streams finish and takes no new ones: GOAWAY twice, with a round trip between them (RFC 9113 §6.8). */
+  /** Lets streams finish and accepts no new ones: GOAWAY twice, with a round trip between them (RFC 9113 §6.8). */
   drain(): void {
     if (this.#state !== 'open') return;
     this.#state = 'draining';
@@ -102,7 +100,7 @@ export class ConnectionLife {
     this.#onSocketClosed();
   }
 
-  /** Looks after the connection, every `sweepMs`. */
+  /** Checks the connection's deadlines. Called every `sweepMs`. */
   sweep(nowMs: number): void {
     if (this.isClosed) {
       if (nowMs - this.#sinceMs > HTTP2_LIMITS.closeGraceMs) this.destroy();
@@ -114,7 +112,7 @@ export class ConnectionLife {
     }
   }
 
-  /** When the client knows that we drain, what it opened until now is all there is. */
+  /** Handles a ping acknowledgement. Once the client has seen the first GOAWAY, it opens no further streams. */
   onPingAnswered(payload: Buffer): void {
     if (this.#state !== 'draining' || !payload.equals(DRAIN_PING)) return;
     const { lastStreamId } = this.#living;
@@ -123,8 +121,8 @@ export class ConnectionLife {
   }
 
   /**
-   * No stream above `lastStreamId` is served any more, by whichever side said so: the connection ends with the last
-   * one.
+   * Handles a GOAWAY from either side. Streams above `lastStreamId` are not served, and the connection closes after its
+   * last stream.
    */
   onGoAway(lastStreamId: number): void {
     if (this.#state === 'open') this.#state = 'draining';
@@ -132,7 +130,7 @@ export class ConnectionLife {
     this.#closeIfDone();
   }
 
-  /** A stream is no longer open. */
+  /** Called when a stream closes. */
   onStreamGone(): void {
     if (this.#lastServedId !== MAX_STREAM_ID) this.#closeIfDone();
   }
@@ -163,10 +161,7 @@ export class ConnectionLife {
     this.#living.dropAll();
   }
 
-  /**
-   * Sends what there is to send and ends the socket. Until the other side closes too, what it sends is read and passed
-   * over.
-   */
+  /** Flushes pending frames and ends the socket. Input is read and discarded until the peer closes too. */
   #close(): void {
     this.#state = 'closing';
     this.#sinceMs = Date.now();

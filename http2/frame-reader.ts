@@ -3,24 +3,24 @@ import { CLIENT_PREFACE, ConnectionError, ErrorCode, FRAME_HEADER_BYTES, uint24A
 
 /** The receiver of a reader's frames. */
 export interface FrameSink {
-  /** Nothing more is wanted. */
+  /** Whether the sink accepts no further frames. */
   readonly isClosed: boolean;
-  /** One frame at `bytes[at, end)`, its header included. Views of `bytes` may be kept. */
+  /** Receives one frame at `bytes[at, end)`, its header included. Views of `bytes` may be kept. */
   onFrame(bytes: Buffer, at: number, end: number): void;
 }
 
 /**
- * Finds the frames in what a socket reads. A frame that is whole in one chunk is looked at where it is; one that is
- * split is put together in memory of its own. Errors: ConnectionError for a wrong preface or a frame that is too long.
+ * Splits a socket's input into frames. A frame within one chunk is processed in place; a split frame is reassembled in
+ * its own buffer. Errors: ConnectionError for an invalid preface or an oversized frame.
  */
 export class FrameReader {
   readonly #sink: FrameSink;
   #prefaceBytes: number;
-  /** The frame that the last chunk ended in: its header, and room for the whole once its length is known. */
+  /** The frame that the last chunk split: its header and, once its length is known, space for all of it. */
   #split: Buffer = NOTHING;
   #have = 0;
 
-  /** `from`: the side that sends the frames; a server's start without a preface. */
+  /** `from` is the side that sends the frames. A server's frames have no preface. */
   constructor(sink: FrameSink, from: 'client' | 'server' = 'client') {
     this.#sink = sink;
     this.#prefaceBytes = from === 'client' ? 0 : CLIENT_PREFACE.length;
@@ -60,7 +60,7 @@ export class FrameReader {
     this.#have = chunk.copy(this.#split, 0, at);
   }
 
-  /** Goes on with the split frame; returns where the chunk goes on after it. */
+  /** Continues the split frame, and returns the offset of the rest of the chunk. */
   #complete(chunk: Buffer, start: number): number {
     let at = start;
     if (this.#have < FRAME_HEADER_BYTES) {

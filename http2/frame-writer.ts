@@ -3,27 +3,27 @@ import { assert } from '../base/assert.ts';
 import { HTTP2_LIMITS } from './limits.ts';
 
 /**
- * A piece of memory that frames are gathered in. Bytes before `used` have been given to a socket and do not change
- * until all are taken.
+ * A buffer that frames are collected in. Bytes before `used` have been passed to a socket and must not change until all
+ * writes complete.
  */
 interface Slab {
   readonly bytes: Buffer;
   used: number;
-  /** Writes that the system has not taken. */
+  /** Number of incomplete writes. */
   writes: number;
   state: 'held' | 'free' | 'full';
 }
 
 /**
- * The slabs of all connections: what is left of one serves the next connection, and one that was taken whole starts
- * over.
+ * The slabs shared by all connections. The rest of a slab serves the next connection, and a fully written slab is
+ * reused.
  */
 export class SlabPool {
   readonly #free: Slab[] = [];
-  /** New slabs for each burst would make V8 collect its whole heap again and again. */
+  /** Allocating new slabs for each burst would trigger repeated full garbage collections. */
   #spare: WeakRef<Slab[]> | undefined;
 
-  /** One with room for a frame. */
+  /** Returns a slab with space for a frame. */
   take(): Slab {
     const slab = this.#free.pop() ??
       this.#spare?.deref()?.pop() ?? {
@@ -47,7 +47,7 @@ export class SlabPool {
     slabs.push(slab);
   }
 
-  /** The system has taken one write. */
+  /** Records that one write has completed. */
   written(slab: Slab): void {
     slab.writes--;
     if (slab.writes > 0) return;
@@ -64,13 +64,13 @@ export class SlabPool {
 
 /** The events of a writer, for its connection. */
 export interface FrameWriterEvents {
-  /** There is something to flush. */
+  /** Called when there is data to flush. */
   onDirty(): void;
-  /** The system has taken a write. */
+  /** Called when a write has completed. */
   onTaken(): void;
 }
 
-/** A piece that waits to be written: a part of a slab, or a payload that belongs to its sender. */
+/** A pending piece of output: part of a slab, or a payload that its sender owns. */
 interface Piece {
   readonly slab: Slab | undefined;
   readonly bytes: Uint8Array;
@@ -79,13 +79,12 @@ interface Piece {
 const NO_PIECES: Piece[] = [];
 
 /**
- * What a connection is about to send. Frames gather in slabs until `flush`, and one write is under way at a time: what
- * comes meanwhile leaves in the next one. A plain socket takes a list of buffers at once, so large payloads pass
- * without a copy. TLS would copy such a list once more: it gets one slab after the other, with everything copied
- * together.
+ * Buffers a connection's output. Frames collect in slabs until `flush`. One write is in flight at a time, and frames
+ * added during it go into the next. A plain socket accepts a list of buffers, so large payloads are not copied. TLS
+ * would copy such a list again, so it gets one slab at a time, with all payloads copied in.
  */
 export class FrameWriter {
-  /** Where `reserve` made room; frames are written from `at` on. */
+  /** The buffer in which `reserve` made space. Frames are written starting at `at`. */
   bytes: Buffer = NOTHING;
   at = 0;
 
@@ -111,23 +110,23 @@ export class FrameWriter {
     this.#copiedBytes = 'encrypted' in socket ? Number.POSITIVE_INFINITY : HTTP2_LIMITS.copiedBytes;
   }
 
-  /** The bytes that the system has not taken yet. */
+  /** The number of bytes that the system has not accepted yet. */
   get pendingBytes(): number {
     return this.at - this.#from + this.#pieceBytes + this.#writingBytes;
   }
 
-  /** DATA should wait. */
+  /** Whether DATA frames should wait. */
   get isFull(): boolean {
     return this.pendingBytes >= HTTP2_LIMITS.socketQueueBytes;
   }
 
-  /** Makes room for `sizeBytes` from `at` on, at most a frame, and has what is written there flushed soon. */
+  /** Reserves `sizeBytes` (at most one frame) starting at `at`, and schedules a flush. */
   reserve(sizeBytes: number): void {
     if (this.#slab !== undefined) {
       if (this.at + sizeBytes <= this.bytes.length) return;
       this.#seal();
     }
-    // With each slab, also while a write is under way: the flush finds out whether a client has stopped reading.
+    // Flush for each slab, even during a write, because the flush detects a client that has stopped reading.
     this.#events.onDirty();
     const slab = this.#pool.take();
     this.#slab = slab;
@@ -136,13 +135,13 @@ export class FrameWriter {
     this.#from = slab.used;
   }
 
-  /** Adds bytes, for which there is room. */
+  /** Copies bytes into reserved space. */
   copy(bytes: Uint8Array): void {
     this.bytes.set(bytes, this.at);
     this.at += bytes.length;
   }
 
-  /** The same for a payload that does not change any more: it may not be copied. */
+  /** Like `copy`, for an immutable payload, which may be referenced instead of copied. */
   append(payload: Uint8Array): void {
     if (payload.length <= this.#copiedBytes) {
       this.copy(payload);
@@ -153,7 +152,7 @@ export class FrameWriter {
     this.#pieceBytes += payload.length;
   }
 
-  /** Gives what there is to the socket, as soon as it has taken what it was given before. */
+  /** Writes the pending output to the socket as soon as the previous write has completed. */
   flush(): void {
     if (this.#writingBytes > 0) return;
     const isGathering = this.#copiedBytes !== Number.POSITIVE_INFINITY;
@@ -167,13 +166,13 @@ export class FrameWriter {
     let sizeBytes = 0;
     for (const { bytes } of pieces) sizeBytes += bytes.length;
     this.#pieceBytes -= sizeBytes;
-    if (!this.#socket.writable) return; // The other side is gone.
+    if (!this.#socket.writable) return; // The peer has disconnected.
     this.#writing = pieces;
     this.#writingBytes = sizeBytes;
     this.#write(pieces);
   }
 
-  /** Sends what there is and ends the socket. */
+  /** Sends the pending output and ends the socket. */
   end(): void {
     this.#isEnding = true;
     this.flush();

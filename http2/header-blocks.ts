@@ -1,7 +1,7 @@
 import { HTTP2_LIMITS } from './limits.ts';
 import { ConnectionError, ErrorCode } from './protocol.ts';
 
-/** Puts together the header block that comes in several frames. Between them nothing else may come (RFC 9113 §6.10). */
+/** Reassembles a header block that spans several frames. No other frame may come between them (RFC 9113 §6.10). */
 export class HeaderBlocks {
   /** The stream whose block is open; 0 when none is. */
   streamId = 0;
@@ -21,7 +21,7 @@ export class HeaderBlocks {
     this.#sizeBytes = 0;
   }
 
-  /** Errors: ConnectionError ENHANCE_YOUR_CALM when the block is too long or in too many pieces. */
+  /** Adds a fragment. Errors: ConnectionError ENHANCE_YOUR_CALM when the block is too long or in too many pieces. */
   add(fragment: Buffer): void {
     this.#parts.push(fragment);
     this.#sizeBytes += fragment.length;

@@ -38,7 +38,7 @@ const KINDS: ReadonlyMap<string, FieldKind> = new Map<string, FieldKind>([
   ['upgrade', FieldKind.MALFORMED],
 ]);
 
-/** A field's name as RFC 9113 §8.2.1 has it. */
+/** A valid field name (RFC 9113 §8.2.1). */
 const NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
 const BAD_VALUE = /[\0\r\n]|^[ \t]|[ \t]$/;
 

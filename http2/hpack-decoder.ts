@@ -6,7 +6,7 @@ import { HTTP2_LIMITS } from './limits.ts';
 import { ConnectionError, ErrorCode } from './protocol.ts';
 
 /**
- * No entry is smaller than its overhead of 32 bytes, so the table never has more. A power of two: places wrap by a
+ * No entry is smaller than its overhead of 32 bytes, so the table never has more. A power of two: indexes wrap with a
  * mask.
  */
 const MAX_ENTRIES = HTTP2_LIMITS.headerTableBytes / 32;
@@ -21,11 +21,11 @@ export class HpackDecoder {
   /** The fields of the block that was decoded last: the first `count` are valid. */
   readonly fields: HeaderField[] = [];
   count = 0;
-  /** The last block was longer than its bound: the fields beyond that are missing, the table is right. */
+  /** Whether the last block exceeded its limit. The excess fields are dropped, but the table stays correct. */
   isTooLarge = false;
 
   readonly #entries: (HeaderField | undefined)[] = new Array(MAX_ENTRIES).fill(undefined);
-  /** Where the newest entry is, and how many there are. */
+  /** The position of the newest entry, and the number of entries. */
   #newest = 0;
   #length = 0;
   #sizeBytes = 0;
@@ -110,7 +110,7 @@ export class HpackDecoder {
     }
   }
 
-  /** An integer whose first bits fill `mask` (RFC 7541 §5.1). Values above 28 bits are not supported. */
+  /** Decodes an integer whose first bits fill `mask` (RFC 7541 §5.1). Values above 28 bits are not supported. */
   #integer(mask: number): number {
     const bytes = this.#bytes;
     let value = (bytes[this.#at++] as number) & mask;

@@ -7,7 +7,7 @@ const STATIC_ENTRIES = STATIC_TABLE.length;
 const FIRST_BYTES = 1_024;
 const LOOP_BYTES = 32;
 
-/** The block that is being made: one memory for all connections, because a block is made and copied without a pause. */
+/** The block being encoded. All connections share one buffer, because a block is encoded and copied synchronously. */
 let out = Buffer.allocUnsafe(FIRST_BYTES);
 let end = 0;
 
@@ -21,37 +21,37 @@ for (const [i, { name, value }] of STATIC_TABLE.entries()) {
   if (!STATIC_NAMES.has(name)) STATIC_NAMES.set(name, i + 1);
 }
 
-/** Fields that come together again and again. Made once: an encoder knows it by its identity. */
+/** Fields that are repeatedly sent together. Create a set once: encoders cache it by identity. */
 export type FieldSet = readonly (readonly [name: string, value: string])[];
 
 interface Entry {
   readonly name: string;
   readonly value: string;
-  /** How many were inserted before it. */
+  /** The number of entries inserted before it. */
   readonly number: number;
 }
 
 /**
- * The encoding half of HPACK for one connection (RFC 7541), without Huffman codes. The caller says of each field
- * whether it will come again: such a field is one byte from the second time on. Blocks must be sent in the order in
- * which they were made.
+ * The encoding half of HPACK for one connection (RFC 7541), without Huffman codes. The caller indicates whether each
+ * field will recur; a recurring field takes one byte from its second use on. Blocks must be sent in the order in which
+ * they were encoded.
  */
 export class HpackEncoder {
-  /** The entries that the other side keeps, by value: fields of different names hardly ever have the same one. */
+  /** The entries in the peer's table, by value. Fields with different names rarely share a value. */
   readonly #kept = new Map<string, Entry>();
-  /** The same, oldest first. */
+  /** The same entries, oldest first. */
   #entries: Entry[] = [];
   #inserted = 0;
   /**
-   * How sets were encoded: the number of insertions at that time, and the bytes, which are the same until there is
-   * another one.
+   * Cached encodings of sets: the insertion count at the time, followed by the bytes, which stay valid until the next
+   * insertion.
    */
   readonly #sets = new Map<FieldSet, readonly number[]>();
   #sizeBytes = 0;
   #tableBytes: number = HTTP2_LIMITS.headerTableBytes;
   #announces = false;
 
-  /** The other side's SETTINGS_HEADER_TABLE_SIZE, to be heeded once it is acknowledged. */
+  /** Applies the peer's SETTINGS_HEADER_TABLE_SIZE, which takes effect once it is acknowledged. */
   resize(sizeBytes: number): void {
     const tableBytes = Math.min(sizeBytes, HTTP2_LIMITS.headerTableBytes);
     if (tableBytes === this.#tableBytes) return;
@@ -65,14 +65,14 @@ export class HpackEncoder {
   begin(): void {
     end = 0;
     if (!this.#announces) return;
-    // Down to nothing, which empties the table as we have emptied ours, and up again (RFC 7541 §4.2).
+    // Resize to zero, so that the peer empties its table as we did, and then to the new size (RFC 7541 §4.2).
     this.#announces = false;
     this.#reserve(8);
     out[end++] = 0x20;
     if (this.#tableBytes > 0) this.#integer(0x20, 0x1f, this.#tableBytes);
   }
 
-  /** A field that will come again. Name in lower case, both latin1. */
+  /** Encodes a field that will recur. The name must be lowercase; name and value are latin1. */
   keep(name: string, value: string): void {
     const known = STATIC_FIELDS.get(name)?.get(value) ?? this.#indexOf(name, value);
     if (known !== undefined) {
@@ -81,7 +81,7 @@ export class HpackEncoder {
       return;
     }
     const sizeBytes = name.length + value.length + OVERHEAD_BYTES;
-    // A field that would drive out most of the others is not worth it.
+    // Do not index a field that would evict most of the others.
     if (sizeBytes > this.#tableBytes / 2 || this.#kept.has(value)) {
       this.once(name, value);
       return;
@@ -94,7 +94,7 @@ export class HpackEncoder {
     this.#sizeBytes += sizeBytes;
   }
 
-  /** The same for all fields of a set. */
+  /** Calls `keep` for all fields of a set. */
   keepAll(set: FieldSet): void {
     const known = this.#sets.get(set);
     if (known !== undefined && known[0] === this.#inserted) {
@@ -105,11 +105,11 @@ export class HpackEncoder {
     const inserted = this.#inserted;
     const start = end;
     for (const [name, value] of set) this.keep(name, value);
-    // With an insertion the next block is a shorter one.
+    // After an insertion, the next encoding is shorter, so this one is not cached.
     if (inserted === this.#inserted) this.#sets.set(set, [inserted, ...out.subarray(start, end)]);
   }
 
-  /** A field that will hardly come again. */
+  /** Encodes a field that is unlikely to recur. */
   once(name: string, value: string): void {
     const known = STATIC_FIELDS.get(name)?.get(value);
     if (known === undefined) {
@@ -125,12 +125,12 @@ export class HpackEncoder {
     return end;
   }
 
-  /** The block; its memory is used again by the next one. */
+  /** The encoded block. The next block reuses its memory. */
   get block(): Buffer {
     return out.subarray(0, end);
   }
 
-  /** Copies the block; returns where it ends. Most blocks are a few bytes, for which a loop is quicker than `set`. */
+  /** Copies the block; returns its end offset. Most blocks are a few bytes, for which a loop is quicker than `set`. */
   copyTo(target: Uint8Array, at: number): number {
     const size = end;
     if (size > LOOP_BYTES) target.set(this.block, at);

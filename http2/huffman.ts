@@ -6,7 +6,7 @@ const MIN_CODE_BITS = 5;
 
 /**
  * The symbols of HPACK's Huffman code by the length of their codes, in order. The code is canonical: within a length
- * codes count up by symbol, and the next length goes on where the last one ended. Source: RFC 7541 Appendix B.
+ * codes count up by symbol, and the next length continues where the last one ended. Source: RFC 7541 Appendix B.
  */
 const SYMBOLS_BY_BITS: ReadonlyMap<number, readonly number[]> = new Map([
   [5, chars('012aceiost')],
@@ -51,18 +51,17 @@ const SYMBOLS_BY_BITS: ReadonlyMap<number, readonly number[]> = new Map([
 ]);
 
 /**
- * The decoder is a machine that eats four bits at a time. A step may end one symbol, never two: no code is that short.
+ * The decoder is a state machine that consumes four bits at a time. A step completes at most one symbol, because no
+ * code is short enough for two.
  */
 const FAIL = -1;
 const NO_SYMBOL = -1;
-/** Made when the first such text comes: it would be a tenth of a start. */
+/** Built on first use, because building it would take a tenth of the startup time. */
 let machine: Machine | undefined;
 
 let scratch = Buffer.allocUnsafe(4_096);
 
-/**
- * The byte string that `bytes[start, end)` stands for; undefined when it is not a Huffman code with its proper padding.
- */
+/** Decodes `bytes[start, end)` to a byte string. Returns undefined for an invalid code or padding. */
 export function huffmanDecode(bytes: Uint8Array, start: number, end: number): string | undefined {
   const most = Math.ceil(((end - start) * 8) / MIN_CODE_BITS);
   if (scratch.length < most) scratch = Buffer.allocUnsafe(most);
@@ -87,11 +86,11 @@ export function huffmanDecode(bytes: Uint8Array, start: number, end: number): st
 }
 
 interface Machine {
-  /** By state * 16 + four bits: the state after them; FAIL where EOS is spelled out. */
+  /** Indexed by state * 16 + four bits: the next state, or FAIL if the bits complete EOS. */
   readonly next: Int16Array;
   /** The symbol that ends within these bits. */
   readonly symbols: Int16Array;
-  /** By state: 1 where a text may end, after at most seven bits of padding that are all ones. */
+  /** By state: 1 where a string may end, after at most seven bits of padding that are all ones. */
   readonly accepting: Uint8Array;
 }
 

@@ -22,7 +22,7 @@ import { countDeclared, type StreamTable } from './stream-table.ts';
 export interface DecodedFields {
   readonly fields: readonly HeaderField[];
   readonly count: number;
-  /** There were more than we take. */
+  /** Whether the header list exceeded the limit. */
   readonly isTooLarge: boolean;
 }
 
@@ -35,38 +35,38 @@ export interface IncomingOwner {
     grow(stream: Stream | undefined, bytes: number): void;
   };
   readonly isClosed: boolean;
-  /** No stream more may be opened now. */
+  /** Whether the limit of concurrent streams has been reached. */
   readonly isCrowded: boolean;
   /** False for a stream that was opened after GOAWAY. */
   takesStream(streamId: number): boolean;
-  /** True for an id that no stream has had. */
+  /** Reports whether no stream has used this ID yet. */
   isIdle(streamId: number): boolean;
-  /** A server: a request begins. Errors: StreamError. */
+  /** Server only: called when a request begins. Errors: StreamError. */
   open(streamId: number, isEnd: boolean, head: DecodedFields): void;
-  /** A client: headers of an answer, or its trailers. */
+  /** Client only: called with the headers or trailers of a response. */
   onAnswer(stream: Stream, head: DecodedFields): void;
-  /** A DATA frame came, whose content is bytes[start, end). */
+  /** Called for a DATA frame, whose content is bytes[start, end). */
   onData(stream: Stream, bytes: Buffer, start: number, end: number): void;
   onRemoteEnd(stream: Stream): void;
   onSetting(setting: number, value: number): void;
-  /** All of a SETTINGS frame has been told. */
+  /** Called after all settings of a SETTINGS frame have been applied. */
   onSettings(): void;
   /**
-   * A PING came and is to be answered. True when it is an ordinary one, which costs no budget: Go's gRPC measures a
-   * connection by a ping after DATA, as often as there is a round trip. Errors: ConnectionError.
+   * Called for a PING that needs an acknowledgement. Returns true for a routine ping, which costs no abuse budget: Go's
+   * gRPC measures the connection with a ping after DATA, up to once per round trip. Errors: ConnectionError.
    */
   onPing(payload: Buffer): boolean;
   onPingAnswered(payload: Buffer): void;
   onGoAway(lastStreamId: number): void;
-  /** The stream is gone for the other side, or because of it. */
+  /** Drops a stream that the peer reset or caused to fail. */
   drop(stream: Stream, code: ErrorCode): void;
 }
 
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * The receiving half of a connection: frames become streams and what their owner is told, or errors. Source: RFC 9113
- * §5, §6.
+ * The receiving half of a connection: turns frames into streams, calls to their owner, or errors. Source: RFC 9113 §5,
+ * §6.
  */
 export class Incoming implements FrameSink {
   readonly #owner: IncomingOwner;
@@ -76,7 +76,7 @@ export class Incoming implements FrameSink {
   readonly #blocks: HeaderBlocks;
   readonly #abuse = new AbuseBudget();
   #hasSettings = false;
-  /** Seconds, more or less. */
+  /** Number of sweeps so far; roughly seconds. */
   sweeps = 0;
 
   constructor(owner: IncomingOwner, maxHeaderBytes: number) {
@@ -91,23 +91,23 @@ export class Incoming implements FrameSink {
     return this.#owner.isClosed;
   }
 
-  /** The other side has begun something that it must go on with at once. */
+  /** Whether the peer has begun a preface or header block that it must complete promptly. */
   get isUnfinished(): boolean {
     return !this.#hasSettings || this.#blocks.streamId !== 0;
   }
 
-  /** Takes what the socket has read. Errors: ConnectionError, after which nothing more may come. */
+  /** Processes data from the socket. Errors: ConnectionError, after which it must not be called again. */
   push(chunk: Buffer): void {
     this.#frames.push(chunk);
   }
 
-  /** Time has passed: `sweepMs`. */
+  /** Called every `sweepMs`. */
   sweep(): void {
     this.sweeps++;
     this.#abuse.earn((HTTP2_LIMITS.abusePerSecond * HTTP2_LIMITS.sweepMs) / 1_000);
   }
 
-  /** A stream has ended in order. */
+  /** Called when a stream has ended normally. */
   onGoodEnd(): void {
     this.#abuse.earn(1);
   }
@@ -197,8 +197,8 @@ export class Incoming implements FrameSink {
   }
 
   /**
-   * A frame on a stream that is not open for it: an error, unless we ended the stream and the other side could not
-   * know.
+   * Handles a frame on a stream that is not open for it. This is an error, unless we ended the stream and the peer
+   * could not know yet.
    */
   #onLateFrame(streamId: number): void {
     if (this.#owner.isIdle(streamId)) throw protocolError('a frame on an idle stream');
@@ -209,8 +209,8 @@ export class Incoming implements FrameSink {
   }
 
   /**
-   * Frames on closed streams are ordinary for a client: it cancels calls at any rate while their answers are under way.
-   * Like Go's client it ignores them all.
+   * A client routinely receives frames on closed streams, because it may cancel calls at any rate while their responses
+   * are in flight. Like Go's client, it ignores them all.
    */
   get #takesLateFrames(): boolean {
     return !this.#isServer;
@@ -244,7 +244,7 @@ export class Incoming implements FrameSink {
     streamId: number,
     isEnd: boolean,
   ): void {
-    this.#hpack.decode(bytes, start, end); // Whatever becomes of the stream, the table must follow.
+    this.#hpack.decode(bytes, start, end); // The table must be updated even if the stream is rejected.
     const stream = this.#owner.streams.get(streamId);
     if (stream !== undefined) {
       if (this.#isServer) this.#onTrailers(stream, isEnd);
@@ -294,8 +294,8 @@ export class Incoming implements FrameSink {
       if (!this.#takesLateFrames) this.#abuse.spend('frames on closed streams');
       return;
     }
-    // A stream that is reset as soon as it was opened made work for nothing (CVE-2023-44487). One that was answered did
-    // not: etcd's client cancels the stream of each renewal of a lease when it has the answer.
+    // A stream that is reset right after it was opened only wastes work (CVE-2023-44487). An answered one does not
+    // count: etcd's client cancels each lease renewal's stream once it has the response.
     const isFresh = this.sweeps - stream.openedAt <= 1 && !stream.isAnswered;
     if (this.#isServer && isFresh) this.#abuse.spend('resets of fresh streams');
     this.#owner.drop(stream, uint32At(bytes, start) as ErrorCode);
@@ -350,7 +350,7 @@ export class Incoming implements FrameSink {
   }
 }
 
-/** Where a frame's payload is, and what its header says. */
+/** A frame's header fields and the position of its payload. */
 interface Frame {
   readonly start: number;
   readonly end: number;
@@ -359,8 +359,8 @@ interface Frame {
 }
 
 /**
- * A payload without its padding and the `extra` bytes before its content. Errors: ConnectionError, see RFC 9113 §6.1,
- * §6.2.
+ * Returns a payload without its padding and the `extra` bytes before its content. Errors: ConnectionError, see RFC 9113
+ * §6.1, §6.2.
  */
 function unpadded(bytes: Buffer, { start, end, flags }: Frame, extra: number): readonly [start: number, end: number] {
   if ((flags & Flag.PADDED) === 0) {

@@ -1,20 +1,23 @@
 import type { Stream } from './stream.ts';
 
-/** Places at first, as a power of two. They double when half of them are taken. */
+/** The base-2 logarithm of the initial number of slots. The table doubles when it is half full. */
 const FIRST_BITS = 3;
-/** Above so many, they halve when a sixteenth is taken: what a burst needed is not kept for the connection's life. */
+/**
+ * Above this size the table halves when only a sixteenth is used, so that a burst does not hold memory for the
+ * connection's lifetime.
+ */
 const KEPT_PLACES = 1024;
-/** Spreads ids that follow one another: 2^32 by the golden ratio. */
+/** Spreads consecutive IDs: 2^32 divided by the golden ratio. */
 const SPREAD = 0x9e3779b1;
-/** Nobody can choose ids that all belong in one place. */
+/** Prevents a peer from choosing IDs that all collide. */
 const SECRET = Math.floor(Math.random() * 2 ** 32);
 
 /**
- * The open streams of a connection by their ids, which come and go with every request. A Map would be made anew again
- * and again for them, and each one that has grown old holds the next until the whole heap is collected.
+ * A hash table of a connection's open streams by ID. Streams come and go with every request, so a Map would be rehashed
+ * constantly, and each of its old-generation tables would retain the next until a full garbage collection.
  */
 export class OpenStreams {
-  /** A stream is at the place of its id, or behind it with no free place between. */
+  /** Linear probing: a stream is in its ID's slot or after it, with no free slot in between. */
   #places: (Stream | undefined)[] = places(FIRST_BITS);
   #shift = 32 - FIRST_BITS;
   #size = 0;
@@ -37,7 +40,7 @@ export class OpenStreams {
     let free = this.#find(id);
     if (this.#places[free] === undefined) return;
     this.#size--;
-    // Those behind it move up, unless they would come before their own place.
+    // Shift the following entries back, unless that would put them before their own slot.
     for (let at = (free + 1) & last; ; at = (at + 1) & last) {
       const stream = this.#places[at];
       if (stream === undefined) break;
@@ -49,12 +52,12 @@ export class OpenStreams {
     if (this.#places.length > KEPT_PLACES && 16 * this.#size < this.#places.length) this.#resize(this.#shift + 1);
   }
 
-  /** In the order in which they were opened; streams may come and go meanwhile. */
+  /** Returns a snapshot of the streams, in the order in which they were opened. */
   all(): readonly Stream[] {
     return this.#places.filter((stream) => stream !== undefined).sort((a, b) => a.id - b.id);
   }
 
-  /** Where the stream with this id is, or would be. */
+  /** Returns the slot that holds, or would hold, the stream with this ID. */
   #find(id: number): number {
     const last = this.#places.length - 1;
     let at = this.#placeOf(id);

@@ -20,20 +20,20 @@ import type { Stream, WriteFields } from './stream.ts';
 const DATA = FrameType.DATA << 8;
 const HEADERS = FrameType.HEADERS << 8;
 const NO_BYTES = new Uint8Array(0);
-/** Larger frames would only make the others wait. */
+/** Larger frames would only delay other streams. */
 const MAX_FRAME_BYTES = MIN_MAX_FRAME_BYTES;
 
 /** The events of the sending half, for its connection. */
 export interface OutgoingEvents {
-  /** There is something to flush. */
+  /** Called when there is data to flush. */
   onDirty(): void;
-  /** Our half of the stream has ended: its last frame is on its way. */
+  /** Called when our half of the stream has ended and its last frame has been queued. */
   onLocalEnd(stream: Stream): void;
 }
 
 /**
- * The sending half of a connection: what goes out on its streams, within the other side's windows and what the socket
- * takes (RFC 9113 §5.2).
+ * The sending half of a connection. It sends stream data within the peer's flow-control windows and the socket's
+ * capacity (RFC 9113 §5.2).
  */
 export class Outgoing implements FrameWriterEvents {
   readonly encoder = new HpackEncoder();
@@ -43,10 +43,7 @@ export class Outgoing implements FrameWriterEvents {
   /** The bytes that may still be sent on the connection. */
   #window = DEFAULT_WINDOW_BYTES;
   #initialWindow = DEFAULT_WINDOW_BYTES;
-  /**
-   * Streams that have something queued and room in their own window: they wait for the connection's window or the
-   * socket.
-   */
+  /** Streams with queued data and space in their own window, which wait for the connection's window or the socket. */
   readonly #ready = new Set<Stream>();
   /** HEADERS or DATA were sent since the connection set this to false. */
   hasSentOnStreams = false;
@@ -70,7 +67,7 @@ export class Outgoing implements FrameWriterEvents {
     return this.#initialWindow;
   }
 
-  /** True when even frames that cannot wait have become too many. */
+  /** Whether the socket's queue has overflowed with frames that cannot wait. */
   get isOverrun(): boolean {
     return this.#writer.pendingBytes > HTTP2_LIMITS.maxSocketQueueBytes;
   }
@@ -79,7 +76,7 @@ export class Outgoing implements FrameWriterEvents {
     this.#writer.flush();
   }
 
-  /** Sends what is on its way and ends the socket. */
+  /** Flushes pending frames and ends the socket. */
   end(): void {
     this.#writer.end();
   }
@@ -101,7 +98,7 @@ export class Outgoing implements FrameWriterEvents {
     if (isEnd) this.#ended(stream);
   }
 
-  /** Sends a piece of a body; false when the stream's queue is full and `onRoom` will tell. */
+  /** Sends part of a body. Returns false if the stream's queue is full; `onRoom` is then called when it has space. */
   data(stream: Stream, bytes: Uint8Array, isEnd: boolean): boolean {
     if (stream.isGone || stream.isLocalEnding) return true;
     stream.isLocalEnding = isEnd;
@@ -113,14 +110,14 @@ export class Outgoing implements FrameWriterEvents {
     return this.#sendSome(stream);
   }
 
-  /** The same for a piece of a body that is in parts. */
+  /** Like `data`, for data in several buffers. */
   parts(stream: Stream, parts: readonly Uint8Array[]): boolean {
     if (stream.isGone || stream.isLocalEnding) return true;
     for (const part of parts) stream.enqueue(part);
     return this.#sendSome(stream);
   }
 
-  /** The same for a piece that has `head` before it, which is copied, and `tail` after it. */
+  /** Like `data`, with a `head` (which is copied) before the data and a `tail` after it. */
   framed(stream: Stream, head: Uint8Array, body: Uint8Array, tail: Uint8Array): boolean {
     if (stream.isGone || stream.isLocalEnding) return true;
     const size = head.length + body.length + tail.length;
@@ -173,7 +170,7 @@ export class Outgoing implements FrameWriterEvents {
   }
 
   /**
-   * The other side's WINDOW_UPDATE. Errors: ConnectionError or StreamError FLOW_CONTROL_ERROR when the window
+   * Applies the peer's WINDOW_UPDATE. Errors: ConnectionError or StreamError FLOW_CONTROL_ERROR when the window
    * overflows.
    */
   grow(stream: Stream | undefined, bytes: number): void {
@@ -190,7 +187,9 @@ export class Outgoing implements FrameWriterEvents {
     if (stream.queuedBytes > 0) this.#sendQueued(stream);
   }
 
-  /** The other side's SETTINGS_INITIAL_WINDOW_SIZE, which also moves the windows of open streams (RFC 9113 §6.9.2). */
+  /**
+   * Applies the peer's SETTINGS_INITIAL_WINDOW_SIZE, which also adjusts the windows of open streams (RFC 9113 §6.9.2).
+   */
   setInitialWindow(bytes: number, streams: readonly Stream[]): void {
     const change = bytes - this.#initialWindow;
     this.#initialWindow = bytes;
@@ -240,17 +239,17 @@ export class Outgoing implements FrameWriterEvents {
     this.#window -= sentBytes;
   }
 
-  /** Sends what waited for the connection's window or the socket, a frame of each stream in turn. */
+  /** Sends the data that waited for the connection's window or the socket, one frame per stream in turn. */
   #pump(): void {
     for (const stream of this.#ready) {
       if (this.#window <= 0 || this.#writer.isFull) return;
       this.#ready.delete(stream);
       this.#putQueuedFrame(stream);
-      this.#afterQueued(stream); // Puts it at the end of the turn if there is more.
+      this.#afterQueued(stream); // Requeues the stream at the end if it has more data.
     }
   }
 
-  /** Sends what it can of a queue that has grown; false when its user is to wait. */
+  /** Sends as much of the stream's queue as possible. Returns false if its user must wait. */
   #sendSome(stream: Stream): boolean {
     this.#sendQueued(stream);
     stream.isWaitedFor = stream.queuedBytes >= this.#streamQueueBytes;
@@ -264,7 +263,7 @@ export class Outgoing implements FrameWriterEvents {
     this.#afterQueued(stream);
   }
 
-  /** One frame of what is queued, put together from as many parts as it takes. */
+  /** Writes one frame from the queue, combining as many parts as needed. */
   #putQueuedFrame(stream: Stream): void {
     const size = Math.min(stream.queuedBytes, stream.sendWindow, this.#window, MAX_FRAME_BYTES);
     if (size <= 0) return;
@@ -281,7 +280,7 @@ export class Outgoing implements FrameWriterEvents {
     if (isEnd) this.#ended(stream);
   }
 
-  /** Something of the queue was sent, or nothing could be. */
+  /** Updates the stream's state after an attempt to send from its queue. */
   #afterQueued(stream: Stream): void {
     if (stream.isGone) return;
     if (stream.queuedBytes > 0) {

@@ -1,4 +1,4 @@
-/** Numbers of HTTP/2. Source: RFC 9113 §6, §7. */
+/** HTTP/2 protocol constants. Source: RFC 9113 §6, §7. */
 export const FrameType = {
   DATA: 0,
   HEADERS: 1,
@@ -51,7 +51,7 @@ export const MAX_STREAM_ID = 0x7fffffff;
 export const MIN_MAX_FRAME_BYTES = 16_384;
 export const MAX_MAX_FRAME_BYTES = 16_777_215;
 
-/** The client broke a rule that the whole connection rests on: it ends with GOAWAY. */
+/** A protocol violation that affects the whole connection, which then ends with GOAWAY. */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError';
   readonly code: ErrorCode;
@@ -63,7 +63,7 @@ export class ConnectionError extends Error {
   }
 }
 
-/** The client broke a rule on one stream: that one ends with RST_STREAM. */
+/** A protocol violation on one stream, which then ends with RST_STREAM. */
 export class StreamError extends Error {
   override readonly name = 'StreamError';
   readonly streamId: number;
@@ -76,7 +76,7 @@ export class StreamError extends Error {
   }
 }
 
-/** Big-endian numbers at places that are known to be inside. */
+/** Reads a big-endian number. The offset must be within bounds. */
 export function uint16At(bytes: Uint8Array, at: number): number {
   return ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
 }
@@ -89,12 +89,12 @@ export function uint32At(bytes: Uint8Array, at: number): number {
   return (((bytes[at] as number) << 24) | uint24At(bytes, at + 1)) >>> 0;
 }
 
-/** A stream id or window increment: the highest bit is reserved and ignored. */
+/** Reads a stream ID or window increment: the highest bit is reserved and ignored. */
 export function uint31At(bytes: Uint8Array, at: number): number {
   return uint32At(bytes, at) & 0x7fffffff;
 }
 
-/** Writes a number of 32 bits; returns where it ends. */
+/** Writes a 32-bit number and returns its end offset. */
 export function putUint32(bytes: Uint8Array, at: number, value: number): number {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;

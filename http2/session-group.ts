@@ -2,7 +2,7 @@ import { SlabPool } from './frame-writer.ts';
 import { HTTP2_LIMITS } from './limits.ts';
 import type { Session, SessionGroup } from './session.ts';
 
-/** The sessions of one server or client: flushed at the end of a turn, looked after every second. */
+/** The sessions of one server or client. They are flushed at the end of a turn and swept every second. */
 export class Sessions implements SessionGroup {
   readonly slabs = new SlabPool();
   readonly #sessions = new Set<Session>();
@@ -33,7 +33,7 @@ export class Sessions implements SessionGroup {
   }
 
   flushSoon(session: Session): void {
-    // After the microtasks that this callback has set off: all that they bring goes out in the same write.
+    // Flush after the microtasks that this callback triggered, so that all their output goes into one write.
     if (this.#dirty.push(session) === 1) process.nextTick(() => this.#flush());
   }
 

@@ -10,49 +10,49 @@ import { settingsPayload } from './settings.ts';
 import { Stream, type WriteFields } from './stream.ts';
 import { countDeclared, StreamTable } from './stream-table.ts';
 
-/** How a session is used, and what is called when something happens on it. */
+/** A session's settings and event callbacks. */
 export interface SessionOptions {
   readonly role: 'client' | 'server';
-  /** Streams that the other side may have open at one time; a client's server has none. */
+  /** Maximum number of concurrent streams that the peer may open. A client allows none. */
   readonly maxStreams: number;
   /** The bytes that a stream may receive before its user has consumed them. */
   readonly streamWindowBytes: number;
   /** The largest header list that is accepted; default HTTP2_LIMITS.maxHeaderListBytes. */
   readonly maxHeaderBytes?: number;
-  /** A stream with this much queued asks its user to wait, until half of it is gone. */
+  /** A stream with this much queued asks its user to wait, until half of it has been sent. */
   readonly streamQueueBytes?: number;
   /**
-   * A ping after so long without a byte read; the session ends when nothing comes in `timeoutMs`. `onlyInUse`: not
-   * while no stream is open.
+   * Sends a ping after `timeMs` without a read, and closes the session if nothing arrives within `timeoutMs`. With
+   * `onlyInUse`, pings are sent only while a stream is open.
    */
   readonly keepalive: { readonly timeMs: number; readonly timeoutMs: number; readonly onlyInUse: boolean };
   /**
-   * A server: a request began. The fields are the session's and change with the next block; `stream.user` is to be set
-   * here.
+   * Server only: called when a request begins, and must set `stream.user`. The fields are valid only until the next
+   * header block.
    */
   readonly onRequest?: (stream: Stream, fields: readonly HeaderField[], count: number, isTooLarge: boolean) => void;
-  /** A client: the server has told its settings, first or again. */
+  /** Client only: called whenever the server sends its settings. */
   readonly onSettings?: () => void;
-  /** A client: no new streams may be opened here any more. */
+  /** Client only: called when the session accepts no new streams. */
   readonly onGoAway?: () => void;
-  /** The text of GOAWAY when the connection ends in order. */
+  /** The debug data of GOAWAY on a graceful shutdown. */
   readonly goodbye?: string;
   /**
-   * A PING came; `hasSent`: HEADERS or DATA were sent since the last one. Errors: ConnectionError, which ends the
-   * session.
+   * Called for each PING. `hasSent` reports whether HEADERS or DATA were sent since the previous one. Errors:
+   * ConnectionError, which ends the session.
    */
   readonly onPing?: (hasSent: boolean) => void;
   readonly onClosed: () => void;
-  /** A defect of ours ended the session. */
+  /** Called when an internal error ends the session. */
   readonly onDefect: (error: unknown) => void;
 }
 
 /** The state that all sessions of a server or a client share. */
 export interface SessionGroup {
   readonly slabs: SlabPool;
-  /** Has `flush` called at the end of this turn of the event loop. */
+  /** Schedules `flush` for the end of this event loop turn. */
   flushSoon(session: Session): void;
-  /** The same within `pingAnswerMs`. */
+  /** Schedules `flush` within `pingAnswerMs`. */
   flushLater(session: Session): void;
 }
 
@@ -67,7 +67,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
   readonly #life: ConnectionLife;
   #nextStreamId = 1;
   #peerMaxStreams = Number.POSITIVE_INFINITY;
-  /** What the other side's last ping held, while its answer waits for other frames. */
+  /** The payload of the peer's last ping, while its acknowledgement waits for other frames. */
   #pingToAnswer: Buffer | undefined;
 
   constructor(socket: Duplex, options: SessionOptions, group: SessionGroup) {
@@ -88,7 +88,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     return this.#life.isClosed;
   }
 
-  /** A client may open a stream now. */
+  /** Whether a client may open a stream now. */
   get hasRoom(): boolean {
     return this.#life.isOpen && this.streams.size < this.#peerMaxStreams && this.#nextStreamId < MAX_STREAM_ID - 2;
   }
@@ -111,34 +111,37 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     this.outgoing.trailers(stream, write);
   }
 
-  /** Sends a piece of a body, which is not copied when it has to wait; false when the user is to wait for `onRoom`. */
+  /**
+   * Sends part of a body, which is not copied if it has to be queued. Returns false if the user must wait for `onRoom`.
+   */
   data(stream: Stream, bytes: Uint8Array, isEnd = false): boolean {
     return this.outgoing.data(stream, bytes, isEnd);
   }
 
-  /** The same for a piece that is in parts. */
+  /** Like `data`, for data in several buffers. */
   parts(stream: Stream, parts: readonly Uint8Array[]): boolean {
     return this.outgoing.parts(stream, parts);
   }
 
-  /** The same for a piece between a short `head`, which may change afterwards, and `tail`. */
+  /** Like `data`, between a short `head`, which may be modified afterwards, and a `tail`. */
   framed(stream: Stream, head: Uint8Array, body: Uint8Array, tail: Uint8Array): boolean {
     return this.outgoing.framed(stream, head, body, tail);
   }
 
-  /** The user of a stream has taken so many bytes: as many more may come. */
+  /** Credits the stream's window with bytes that its user has consumed. */
   consume(stream: Stream, sizeBytes: number): void {
     this.streams.consume(stream, sizeBytes);
   }
 
   /**
-   * Lets so many bytes more come, though the user has not taken those before them: it waits for the rest of a message.
+   * Extends the stream's window although its user has not consumed the earlier bytes, because it needs the rest of a
+   * message.
    */
   admit(stream: Stream, sizeBytes: number): void {
     this.streams.admit(stream, sizeBytes);
   }
 
-  /** Ends a stream before its time. Its user is not told. */
+  /** Resets a stream without notifying its user. */
   reset(stream: Stream, code: ErrorCode): void {
     if (stream.isGone) return;
     this.streams.reset(stream.id, code);
@@ -146,7 +149,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     this.drop(stream, code);
   }
 
-  /** Lets streams finish and takes no new ones. */
+  /** Lets streams finish and accepts no new ones. */
   drain(): void {
     this.#life.drain();
   }
@@ -161,7 +164,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     if (this.outgoing.isOverrun) this.destroy();
   }
 
-  /** Looks after the connection, every `sweepMs`. */
+  /** Checks the connection's deadlines. Called every `sweepMs`. */
   sweep(nowMs: number): void {
     this.#incoming.sweep();
     this.#life.sweep(nowMs);
@@ -175,7 +178,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
 
   onLocalEnd(stream: Stream): void {
     if (!stream.isRemoteEnded) {
-      // A server's answer that came before the end of the request is complete; a client waits for its answer.
+      // A server is done once its response is complete, even before the request ends; a client waits for the response.
       if (this.options.role === 'client') return;
       this.streams.reset(stream.id, ErrorCode.NO_ERROR);
     } else this.#incoming.onGoodEnd();
@@ -224,7 +227,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     stream.isRemoteEnded = true;
     stream.user?.onEnd();
     if (stream.isGone || this.options.role === 'server') return;
-    // The answer is complete, whatever of the request is still to be sent.
+    // The response is complete, even if part of the request is unsent.
     if (!stream.isLocalEnded) this.streams.reset(stream.id, ErrorCode.CANCEL);
     stream.user = undefined;
     this.drop(stream, ErrorCode.NO_ERROR);
@@ -241,8 +244,9 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
   }
 
   /**
-   * After DATA a ping measures the connection, and comes with the next request: its answer leaves with the next frames,
-   * or after `pingAnswerMs`. By itself it would wake the other side for nothing, while that request is being served.
+   * A ping after DATA measures the connection and arrives with the next request. Its acknowledgement is sent with the
+   * next frames, or after `pingAnswerMs`; on its own it would wake the peer needlessly while that request is being
+   * served.
    */
   onPing(payload: Buffer): boolean {
     const { hasSentOnStreams } = this.outgoing;
@@ -259,7 +263,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     this.#life.onPingAnswered(payload);
   }
 
-  /** The other side takes no streams above `lastStreamId`. */
+  /** Called when the peer accepts no streams above `lastStreamId`. */
   onGoAway(lastStreamId: number): void {
     if (this.options.role === 'server') return;
     this.options.onGoAway?.();
@@ -278,7 +282,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     this.#life.onStreamGone();
   }
 
-  // The calls and events of the connection's life.
+  // The calls and events of the connection's lifecycle.
 
   get streamCount(): number {
     return this.streams.size;
@@ -327,12 +331,12 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
   }
 
   #preface(): void {
-    // The frame writer knows frames alone; nothing was written before this.
+    // The frame writer handles only frames, and nothing has been written yet.
     this.#socket.write(CLIENT_PREFACE);
   }
 }
 
-/** The settings that this side sends. */
+/** Returns the settings that this side sends. */
 function ourSettings({ role, maxStreams, streamWindowBytes }: SessionOptions, maxHeaderBytes: number): Uint8Array {
   return settingsPayload([
     role === 'client' ? [Setting.ENABLE_PUSH, 0] : [Setting.MAX_CONCURRENT_STREAMS, maxStreams],

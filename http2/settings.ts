@@ -12,10 +12,7 @@ import {
 
 const SETTING_BYTES = 6;
 
-/**
- * Goes through a SETTINGS payload and checks it. Errors: ConnectionError as RFC 9113 §6.5.2 has it; unknown settings
- * pass.
- */
+/** Parses and validates a SETTINGS payload, ignoring unknown settings. Errors: ConnectionError, per RFC 9113 §6.5.2. */
 export function readSettings(
   bytes: Uint8Array,
   { start, end }: { readonly start: number; readonly end: number },
@@ -42,7 +39,7 @@ function check(setting: number, value: number): void {
   }
 }
 
-/** The payload of a SETTINGS frame. */
+/** Encodes the payload of a SETTINGS frame. */
 export function settingsPayload(settings: readonly (readonly [number, number])[]): Uint8Array {
   const payload = Buffer.alloc(settings.length * SETTING_BYTES);
   settings.forEach(([setting, value], i) => {

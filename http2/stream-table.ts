@@ -9,16 +9,16 @@ export interface NumberSender {
 }
 
 /**
- * The open streams of one connection, and the receive windows. The connection's is credited as soon as bytes come, so
- * that no stream waits for another; a stream's is credited when its user has consumed what came.
+ * The open streams of one connection, and the receive windows. The connection's window is credited as soon as bytes
+ * arrive, so that streams do not block each other. A stream's window is credited when its user consumes the bytes.
  */
 export class StreamTable {
-  /** The highest id that was opened by the other side. */
+  /** The highest stream ID that the peer has opened. */
   lastId = 0;
   readonly #sender: NumberSender;
   readonly #streamWindowBytes: number;
   readonly #open = new OpenStreams();
-  /** Streams that we ended while the other half was open, oldest first: their frames may still be under way. */
+  /** Streams that we ended while the other half was open, oldest first: their frames may still be in flight. */
   readonly #reset = new Set<number>();
   #receiveWindow = DEFAULT_WINDOW_BYTES;
 
@@ -36,17 +36,17 @@ export class StreamTable {
     return this.#open.get(id);
   }
 
-  /** In the order in which they were opened; streams may come and go meanwhile. */
+  /** Returns a snapshot of the streams, in the order in which they were opened. */
   all(): readonly Stream[] {
     return this.#open.all();
   }
 
-  /** True for an id that no stream of the other side has had. */
+  /** Reports whether the peer has not used this ID yet. */
   isIdle(id: number): boolean {
     return id > this.lastId || id % 2 === 0;
   }
 
-  /** True for a stream that the other side may not know to be over. */
+  /** Reports whether we reset the stream, which the peer may not know yet. */
   wasReset(id: number): boolean {
     return this.#reset.has(id);
   }
@@ -59,7 +59,7 @@ export class StreamTable {
     this.#open.remove(stream);
   }
 
-  /** Tells the other side that a stream is over. */
+  /** Sends RST_STREAM for a stream. */
   reset(id: number, code: ErrorCode): void {
     this.#sender.number(FrameType.RST_STREAM, id, code);
     this.#reset.add(id);
@@ -77,14 +77,17 @@ export class StreamTable {
     if (this.#receiveWindow < HTTP2_LIMITS.connectionWindowBytes / 2) this.#creditConnection();
   }
 
-  /** The user of a stream has taken so many bytes. */
+  /** Credits the stream's window with bytes that its user has consumed. */
   consume(stream: Stream, sizeBytes: number): void {
     stream.heldBytes -= sizeBytes;
     const credit = this.#streamWindowBytes - stream.heldBytes - stream.receiveWindow;
     if (credit >= this.#streamWindowBytes / 4) this.#credit(stream, credit);
   }
 
-  /** Lets at least so many bytes more come on a stream, whatever its user still holds: they belong to one message. */
+  /**
+   * Ensures that the stream's window admits at least this many more bytes, regardless of unconsumed data, because they
+   * belong to one message.
+   */
   admit(stream: Stream, sizeBytes: number): void {
     if (sizeBytes > stream.receiveWindow) this.#credit(stream, sizeBytes - stream.receiveWindow);
   }
@@ -102,7 +105,7 @@ export class StreamTable {
   }
 }
 
-/** Checks what came of a body against its content-length, when there is one (RFC 9113 §8.1.1). Errors: StreamError. */
+/** Checks the received body size against content-length, if there is one (RFC 9113 §8.1.1). Errors: StreamError. */
 export function countDeclared(stream: Stream, receivedBytes: number, isEnd: boolean): void {
   if (stream.declaredBytes < 0) return;
   stream.declaredBytes -= receivedBytes;

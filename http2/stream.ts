@@ -5,41 +5,40 @@ import type { ErrorCode } from './protocol.ts';
 /** The user of a stream, which receives its frames: a request of the API server, or a gRPC call. */
 export interface StreamUser {
   /**
-   * Headers of an answer, or trailers: the first `count` fields, which are the connection's and change with the next
-   * block.
+   * Receives response headers or trailers: the first `count` fields, which are valid only until the next header block.
    */
   onHeaders(fields: readonly HeaderField[], count: number): void;
-  /** A piece of the body; a view that may be kept. `Session.consume` gives its bytes back. */
+  /** Receives part of the body, as a view that may be kept. `Session.consume` credits its bytes. */
   onData(bytes: Buffer): void;
-  /** The other side has ended its half. */
+  /** Called when the peer has ended its half. */
   onEnd(): void;
-  /** The stream or its connection is gone before both halves were ended; nothing can be sent any more. */
+  /** Called when the stream or its connection closes before both halves have ended. Nothing more can be sent. */
   onGone(code: ErrorCode): void;
-  /** There is room again after a write that filled the stream's queue. */
+  /** Called when the stream's queue has space again after a write filled it. */
   onRoom(): void;
-  /** A server: the whole answer is on its way, and the stream is over. */
+  /** Server only: called when the whole response has been queued and the stream is closed. */
   onSent?(): void;
 }
 
 /** Writes the fields of a header block. */
 export type WriteFields = (encoder: HpackEncoder) => void;
 
-/** Never added to. */
+/** Shared; must stay empty. */
 const NO_PARTS: Uint8Array[] = [];
 const NO_BYTES = new Uint8Array(0);
 
-/** One stream's state of HTTP/2: windows, halves, and what waits to be sent. */
+/** The HTTP/2 state of one stream: its windows, its two halves and its send queue. */
 export class Stream {
   readonly id: number;
   /** In sweeps of the connection. */
   readonly openedAt: number;
   user: StreamUser | undefined;
 
-  /** How much the other side may still send. */
+  /** The number of bytes that the peer may still send. */
   receiveWindow: number;
   /** Bytes that were received and that the user has not consumed. */
   heldBytes = 0;
-  /** content-length less what came of it; -1 without one. */
+  /** content-length minus the bytes received; -1 without the header. */
   declaredBytes = -1;
   isRemoteEnded = false;
   /** The last frame of our half was sent, or is queued as the end of the queue. */
@@ -50,7 +49,7 @@ export class Stream {
   /** DATA was sent. */
   isAnswered = false;
 
-  /** How much we may still send: below zero when the other side shrank its window. */
+  /** The number of bytes that we may still send. Negative if the peer shrank its window. */
   sendWindow: number;
   /** Parts of DATA payloads from `#head` on, the first of them from `#headFrom` on. Most streams never have any. */
   #queue: Uint8Array[] = NO_PARTS;
@@ -77,7 +76,7 @@ export class Stream {
     this.queuedBytes += part.length;
   }
 
-  /** Takes at most `sizeBytes` of the first part that waits. */
+  /** Removes and returns at most `sizeBytes` of the first queued part. */
   dequeue(sizeBytes: number): Uint8Array {
     const part = this.#queue[this.#head] as Uint8Array;
     const from = this.#headFrom;
@@ -93,7 +92,7 @@ export class Stream {
     return from === 0 ? part : part.subarray(from);
   }
 
-  /** Forgets what waits to be sent. */
+  /** Discards the queued data. */
   clearQueue(): void {
     this.#queue = NO_PARTS;
     this.#head = 0;

@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server, ServerOptions } from 'node:http';
 import type { Duplex } from 'node:stream';
 
-/** Whether a request goes over to another protocol. */
+/** Reports whether a request switches to another protocol. */
 export type WantsUpgrade = (request: IncomingMessage) => boolean;
 
 interface UpgradeServerOptions extends ServerOptions {
@@ -10,12 +10,12 @@ interface UpgradeServerOptions extends ServerOptions {
 }
 
 /**
- * Options of an HTTP/1.1 server: a request that offers another protocol which `wants` does not take, such as `h2c`, is
- * served as if it had offered nothing (RFC 9110 §7.8). `takeUpgrades` does the same where Node does not ask.
+ * Returns HTTP/1.1 server options under which an upgrade offer that `wants` declines, such as `h2c`, is ignored (RFC
+ * 9110 §7.8). `takeUpgrades` does the same on Node versions without this option.
  */
 export const takesOnly = (wants: WantsUpgrade): UpgradeServerOptions => ({ shouldUpgradeCallback: wants });
 
-/** Has `take` called for the requests that `wants` names; `head` is what came behind them. */
+/** Calls `take` for the requests that `wants` accepts. `head` holds the bytes that followed the request. */
 export function takeUpgrades(
   server: Server,
   wants: WantsUpgrade,
@@ -27,7 +27,7 @@ export function takeUpgrades(
   });
 }
 
-/** Node reads a request anew that does not ask for an upgrade any more, with its body and those that follow. */
+/** Makes Node parse the request again without its upgrade offer, along with its body and any following requests. */
 function readAgain(server: Server, request: IncomingMessage, socket: Duplex, head: Buffer): void {
   const { method, url, httpVersion, rawHeaders } = request;
   const lines = [`${method} ${url} HTTP/${httpVersion}`];

@@ -17,8 +17,8 @@ interface Use {
 }
 
 /**
- * Refuses the use of resources that the configuration limits where no quota allows them. Errors: ApiError. Source:
- * apiserver admission/plugin/resourcequota CheckRequest.
+ * Rejects the use of limited resources that no quota covers. Errors: ApiError. Source: apiserver
+ * admission/plugin/resourcequota CheckRequest.
  */
 export function checkLimited(limited: readonly LimitedResource[], quotas: readonly ResourceQuota[], use: Use): void {
   const { rules, object } = use;
@@ -46,7 +46,7 @@ export function checkLimited(limited: readonly LimitedResource[], quotas: readon
   const open = limited
     .flatMap(({ matchScopes = [] }) => matchScopes.filter(isIn))
     .filter((one) => !allowed.has(one.scopeName));
-  // No refusal of admission: the real server answers this one as an error of its own.
+  // Not an admission rejection: kube-apiserver reports this as an internal error.
   if (open.length > 0)
     throw new ApiError(500, '', `insufficient quota to match these scopes: [${open.map(goText).join(' ')}]`);
 }

@@ -38,7 +38,7 @@ export const containersOf = (spec: PodSpec): readonly (readonly [container: Cont
     (spec[kind] ?? []).map((container, i) => [container, `spec.${kind}[${i}]`] as const),
   );
 
-/** Several reasons as one text, as Go joins errors. */
+/** Joins several reasons into one message, as Go joins errors. */
 export function joined(reasons: readonly string[]): string | undefined {
   const texts = [...new Set(reasons)];
   return texts.length > 1 ? `[${texts.join(', ')}]` : texts[0];

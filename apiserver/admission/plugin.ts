@@ -27,7 +27,7 @@ export interface AdmissionRequest {
    * that state.
    */
   namespacePrecondition?: NamespacePrecondition;
-  /** Set by the chain: whether webhooks and policies are asked again. */
+  /** Set by the chain. Tracks whether webhooks and policies are called again. */
   reinvocation?: Reinvocation;
   /**
    * With validate: steps that are run when the write does not happen after all (its name is taken, the object has
@@ -36,7 +36,7 @@ export interface AdmissionRequest {
   readonly undo?: (() => Promise<void>)[];
 }
 
-/** One plugin of the chain. Refusals are ApiError (403 Forbidden unless the plugin says otherwise). */
+/** One plugin of the chain. It rejects a request by throwing ApiError (403 Forbidden by default). */
 export interface AdmissionPlugin {
   readonly name: string;
   mutate?(request: AdmissionRequest): Promise<void>;

@@ -32,9 +32,9 @@ interface Waiting extends Charge {
 const PATIENCE_MS = 10_000;
 
 /**
- * Counts the resources of writes in the ResourceQuotas of their namespace, before the writes are done. A quota is
- * changed in the store only as it was read, so that any number of servers count exactly. Writes that come while one is
- * being counted go into the next change together; how many can wait is bounded by the requests in flight.
+ * Charges writes to the ResourceQuotas of their namespace before they are performed. Quotas are updated by
+ * compare-and-swap, so the counts are exact with any number of servers. Writes that arrive during an update are batched
+ * into the next one; their number is bounded by the requests in flight.
  */
 export class QuotaCharges {
   readonly #services: Pick<AdmissionServices, 'objects' | 'catalog' | 'registry' | 'clock'>;
@@ -88,7 +88,7 @@ export class QuotaCharges {
       } catch (error) {
         for (const one of batch) one.refusal ??= error;
       }
-      // One quota counted the write before another refused it: take the first count back.
+      // One quota was charged before another rejected the write, so undo the first charge.
       for (const one of batch)
         if (one.refusal !== undefined) await this.#takeBack(namespace, one).catch(() => undefined);
       for (const one of batch) one.done();

@@ -2,9 +2,9 @@ import { sameJson } from '../patch/json-patch.ts';
 import type { Json } from '../scheme/json.ts';
 
 /**
- * Has the plug-ins run a second time when a webhook or policy has changed the object, and in that round asks the
- * webhooks and policies again that want to see what became of it. One for each request. Source: apiserver
- * pkg/admission/reinvocation.go, plugin/webhook/mutating/reinvocationcontext.go.
+ * Tracks reinvocation for one request. If a webhook or policy changed the object, the plug-ins run a second time, and
+ * the webhooks and policies that opted in are called again. Source: apiserver pkg/admission/reinvocation.go,
+ * plugin/webhook/mutating/reinvocationcontext.go.
  */
 export class Reinvocation {
   #round: 0 | 1 = 0;
@@ -22,7 +22,7 @@ export class Reinvocation {
     return true;
   }
 
-  /** What one plug-in has asked. `object`: as the plug-in finds it in this round. */
+  /** Returns the calls that one plug-in has made. `object` is its input in this round. */
   of(plugin: string, object: Json): Reinvoked {
     const known = this.#plugins.get(plugin) ?? new Reinvoked(() => (this.#isWanted = true));
     this.#plugins.set(plugin, known);
@@ -52,7 +52,9 @@ export class Reinvoked {
     return this.#round === 0 || this.#due.has(name);
   }
 
-  /** `isEager`: it wants to be asked again when the object changes after it (`reinvocationPolicy: IfNeeded`). */
+  /**
+   * Records a call. With `isEager` (`reinvocationPolicy: IfNeeded`), it is repeated if the object changes afterwards.
+   */
   answered(name: string, { isEager, before, after }: { isEager: boolean; before: Json; after: Json }): void {
     if (!sameJson(before, after)) this.repeat();
     if (isEager) this.#asked.add(name);
@@ -64,7 +66,7 @@ export class Reinvoked {
     this.#want();
   }
 
-  /** Only those that were asked could be asked again: without any, there is no state to compare with. */
+  /** Only webhooks and policies that were called can be reinvoked; without any, there is no state to compare. */
   end(object: Json): void {
     this.#left = this.#asked.size === 0 ? null : structuredClone(object);
   }

@@ -1,6 +1,6 @@
 /** Limits of requests to aggregated API servers. */
 export const AGGREGATION_LIMITS = {
-  /** For discovery and OpenAPI documents, and for the check whether a server answers. Source: kube-aggregator. */
+  /** For discovery and OpenAPI documents, and for the availability check. Source: kube-aggregator. */
   documentTimeoutMs: 5_000,
   documentBytes: 32 * 1024 * 1024,
   /** For each request that empties a namespace. */

@@ -14,7 +14,9 @@ export const isRemote = ({ spec }: APIService): boolean => spec.service !== unde
 export const isAvailable = ({ status }: APIService): boolean =>
   status.conditions?.some((condition) => condition.type === 'Available' && condition.status === 'True') === true;
 
-/** The groups and versions that other API servers answer, and what those say of them. Runs on every API server. */
+/**
+ * Tracks the groups and versions that other API servers serve, and their discovery documents. Runs on every API server.
+ */
 export class RemoteApis {
   readonly #client: RemoteClient;
   readonly #onError: (what: string, error: unknown) => void;
@@ -33,7 +35,7 @@ export class RemoteApis {
     this.#onError = onError;
   }
 
-  /** Grows when discovery or OpenAPI say something else. */
+  /** Increases whenever the discovery or OpenAPI documents change. */
   get generation(): number {
     return this.#generation;
   }
@@ -61,7 +63,7 @@ export class RemoteApis {
     this.#stop();
   }
 
-  /** Undefined: this server answers itself. */
+  /** Returns the APIService of a version, or undefined if this server serves it. */
   find(group: string, version: string): APIService | undefined {
     return this.#apis.get(`${version}.${group}`);
   }
@@ -130,6 +132,9 @@ export class RemoteApis {
   }
 }
 
-/** Whether another server may answer than when the APIService was as `before`: another one is named, or it is back. */
+/**
+ * Reports whether the responses may have changed since `before`: the APIService names another server, or is available
+ * again.
+ */
 const mayAnswerOtherwise = (api: APIService, before: APIService | undefined): boolean =>
   isAvailable(api) && (before === undefined || !isAvailable(before) || !same(api.spec, before.spec));

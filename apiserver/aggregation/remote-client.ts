@@ -9,7 +9,7 @@ import { networkErrorText } from '../webhooks/network-error.ts';
 import { isStaleConnection, type Peer, startRequest } from '../webhooks/outbound.ts';
 import { AGGREGATION_LIMITS } from './limits.ts';
 
-/** How the API server shows aggregated servers that it is one they may believe about its users. PEM texts. */
+/** The PEM-encoded identity that lets aggregated servers trust this API server's user headers. */
 export interface ProxyIdentity {
   readonly cert: string;
   readonly key: string;
@@ -25,7 +25,7 @@ export interface RemoteRequest {
   readonly signal?: CancelSignal;
 }
 
-/** The answer, and the connection when the other side agreed to an upgrade. */
+/** The response, and the connection if the server agreed to an upgrade. */
 export interface RemoteAnswer {
   /** Where the request went. */
   readonly url: string;
@@ -43,7 +43,7 @@ export interface RemoteDocument {
   readonly text: string;
 }
 
-/** Why an aggregated API server gave no answer. */
+/** Thrown when an aggregated API server does not respond. */
 export class RemoteFailure extends Error {
   override readonly name = 'RemoteFailure';
   /** Where it should have been. */
@@ -86,7 +86,9 @@ export class RemoteClient {
     }
   }
 
-  /** A whole answer; without options that of a GET by the aggregator itself. Errors: UnknownEndpoint, RemoteFailure. */
+  /**
+   * Fetches a complete response. The default is a GET as the aggregator itself. Errors: UnknownEndpoint, RemoteFailure.
+   */
   async document(api: APIService, path: string, options: DocumentOptions = {}): Promise<RemoteDocument> {
     const { method = 'GET', user = AGGREGATOR, timeoutMs = AGGREGATION_LIMITS.documentTimeoutMs } = options;
     const cancelled = AbortSignal.timeout(timeoutMs);

@@ -6,7 +6,7 @@ import { AGGREGATION_LIMITS } from './limits.ts';
 import type { RemoteApis } from './remote-apis.ts';
 import { type RemoteClient, RemoteFailure } from './remote-client.ts';
 
-/** A resource of an aggregated API server whose objects lie in namespaces and can be deleted. */
+/** A namespaced, deletable resource of an aggregated API server. */
 export interface RemoteResource {
   readonly api: APIService;
   readonly group: string;
@@ -20,14 +20,14 @@ export class RemoteContent {
   readonly #client: RemoteClient;
   readonly #user: UserInfo;
 
-  /** Requests are made in the name of `user`. */
+  /** Requests are sent as `user`. */
   constructor({ apis, client }: { readonly apis: RemoteApis; readonly client: RemoteClient }, user: UserInfo) {
     this.#apis = apis;
     this.#client = client;
     this.#user = user;
   }
 
-  /** One version of each resource, and each `group/version` whose server cannot be asked for its resources. */
+  /** Returns one version of each resource, and each `group/version` whose discovery failed. */
   discover(): { readonly resources: readonly RemoteResource[]; readonly stale: readonly string[] } {
     const byName = new Map<string, RemoteResource>();
     // Controllers may begin before the APIServices are read.
@@ -49,8 +49,8 @@ export class RemoteContent {
   }
 
   /**
-   * Deletes the objects of a resource in a namespace. Resolves with the finalizers of each one that is still there.
-   * Errors: UnknownEndpoint, RemoteFailure; SyntaxError, when a list is no JSON.
+   * Deletes the objects of a resource in a namespace. Resolves with the finalizers of each one that remains. Errors:
+   * UnknownEndpoint, RemoteFailure; SyntaxError, when a list is not JSON.
    */
   async deleteAll({ api, group, plural, verbs }: RemoteResource, namespace: string): Promise<readonly string[][]> {
     const path = `/apis/${group}/${api.spec.version}/namespaces/${namespace}/${encodeURIComponent(plural)}`;
@@ -66,7 +66,7 @@ export class RemoteContent {
     return (await list()).map((item) => listAt(item, 'metadata', 'finalizers').filter(isString));
   }
 
-  /** The body of the answer; undefined when the server has no such path or method. */
+  /** Returns the response body, or undefined if the server does not have the path or method. */
   async #ask(api: APIService, method: string, path: string): Promise<string | undefined> {
     const options = { method, user: this.#user, timeoutMs: AGGREGATION_LIMITS.deletionTimeoutMs };
     const { url, status, text } = await this.#client.document(api, path, options);

@@ -13,7 +13,10 @@ export interface RemoteDocuments {
   readonly openApiV2: JsonObject | undefined;
 }
 
-/** Errors: UnknownEndpoint, RemoteFailure; SyntaxError, when the list of resources is no JSON. */
+/**
+ * Fetches a server's documents. Errors: UnknownEndpoint, RemoteFailure; SyntaxError, when the list of resources is not
+ * JSON.
+ */
 export async function readDocuments(client: RemoteClient, api: APIService): Promise<RemoteDocuments | undefined> {
   const { group = '', version = '' } = api.spec;
   const place = `/apis/${group}/${version}`;

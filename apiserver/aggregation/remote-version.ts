@@ -1,12 +1,12 @@
 import type { JsonObject } from '../scheme/json.ts';
 
-/** A version of a group that another API server answers. */
+/** A version of a group that another API server serves. */
 export interface RemoteVersion {
   readonly group: string;
   readonly version: string;
   /** As APIGroupDiscoveryList has them. */
   readonly resources: readonly JsonObject[];
-  /** The server does not answer: this is what it said last. */
+  /** Whether the server is unreachable and this is its last known state. */
   readonly isStale: boolean;
 }
 

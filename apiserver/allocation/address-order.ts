@@ -2,8 +2,8 @@ import type { Random } from '../../base/random.ts';
 import type { IpRange } from '../api/meta/ip.ts';
 
 /**
- * The addresses of a range that Services may get, in the order in which they are tried: from a random one on, those
- * that people are likely to ask for last. Source: Kubernetes ipallocator, KEP-3070.
+ * Yields the allocatable addresses of a range in the order in which they are tried: from a random start, with those
+ * that users are likely to request last. Source: Kubernetes ipallocator, KEP-3070.
  */
 export function* addressesToTry(range: IpRange, random: Random): Generator<bigint> {
   const { first, last } = usable(range);

@@ -40,7 +40,9 @@ export class ClusterIps {
     this.#random = random;
   }
 
-  /** Takes `wanted`, or any address for ''. A dry run takes nothing. Errors: NoAddress, ApiError of the store. */
+  /**
+   * Allocates `wanted`, or any address for ''. A dry run allocates nothing. Errors: NoAddress, ApiError from the store.
+   */
   async take(family: IpFamily, wanted: string, owner: Owner, dryRun: boolean): Promise<string> {
     const ranges = await this.#ranges(family);
     if (wanted !== '') return this.#takeOne(ranges, wanted, owner, dryRun);

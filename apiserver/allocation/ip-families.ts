@@ -6,7 +6,7 @@ import { familyOf } from '../api/meta/ip-rules.ts';
 import { type FieldError, fieldInvalid, invalid } from '../errors.ts';
 
 /**
- * Fills ipFamilyPolicy and ipFamilies from what the client said and what the cluster has; `configured` begins with the
+ * Fills ipFamilyPolicy and ipFamilies from the request and the cluster's configuration; `configured` begins with the
  * family of single-stack Services. Errors: ApiError 422. Source: Kubernetes registry/core/service/storage/alloc.go
  * initIPFamilyFields.
  */
@@ -33,7 +33,7 @@ export function chooseFamilies(next: Service, old: Service | undefined, configur
   spec.ipFamilies = families;
 }
 
-/** A Service that prefers two families keeps what it has when the cluster gets or loses one. */
+/** A PreferDualStack Service keeps its families when the cluster gains or loses one. */
 export function staysPreferred(next: Service, old: Service | undefined): boolean {
   if (old === undefined || next.spec.ipFamilyPolicy !== 'PreferDualStack') return false;
   return (

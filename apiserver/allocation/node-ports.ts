@@ -62,8 +62,8 @@ export class NodePorts {
   }
 
   /**
-   * Takes ports, all or none; 0 stands for any. `refuse` makes the error of the port at an index. Errors: its, ApiError
-   * of the store.
+   * Allocates all the ports or none; 0 means any port. `refuse` creates the error for the port at an index. Errors:
+   * that error, or ApiError from the store.
    */
   take(wanted: readonly number[], refuse: (index: number, why: NoPort) => Error): Promise<readonly number[]> {
     return this.#change((used) => {

@@ -19,7 +19,9 @@ export function parsePortRange(text: string): PortRange | undefined {
 export const portRangeText = ({ first, last }: PortRange): string => `${first}-${last}`;
 export const isWithin = ({ first, last }: PortRange, port: number): boolean => port >= first && port <= last;
 
-/** A free port; those that people are likely to ask for come last. Source: Kubernetes portallocator, KEP-3668. */
+/**
+ * Returns a free port, trying those that users are likely to request last. Source: Kubernetes portallocator, KEP-3668.
+ */
 export function freePort(range: PortRange, used: ReadonlySet<number>, random: Random): number | undefined {
   const size = range.last - range.first + 1;
   const kept = size <= 16 ? 0 : Math.min(Math.max(Math.floor(size / 32), 16), 128);

@@ -17,7 +17,7 @@ export interface ServiceClaimsOptions {
   readonly registry: Registry;
   /** The families of --service-cluster-ip-range, in their order. */
   readonly families: readonly IpFamily[];
-  /** Told of what could not be given back: the repair does it later. */
+  /** Called when an allocation cannot be released. The repair loop releases it later. */
   readonly onError: (what: string, error: unknown) => void;
 }
 
@@ -60,7 +60,7 @@ export function serviceClaims(options: ServiceClaimsOptions): Pick<Strategy, 're
       const service = object as Service;
       const owner = ownerOf(service);
       await giveBack(owner, addressesOf(service), allPortsOf(service));
-      // A Service made anew under the name does not find the endpoints of this one.
+      // A new Service of the same name must not inherit this one's endpoints.
       await registry.delete(endpointsKind, owner.namespace, owner.name).catch((error: unknown) => {
         if (!(error instanceof ApiError && error.code === 404))
           onError(`deleting the endpoints of ${ownerText(owner)}`, error);
@@ -84,7 +84,7 @@ const addressesToRelease = (next: Service, old: Service): readonly string[] => {
   return addressesOf(old).filter((ip) => !kept.includes(ip));
 };
 
-/** Fills clusterIPs in the order of ipFamilies. `addresses` gets what was taken. */
+/** Fills clusterIPs in the order of ipFamilies. `addresses` receives the allocated addresses. */
 async function takeAddresses(
   ips: ClusterIps,
   about: {
@@ -99,7 +99,7 @@ async function takeAddresses(
   const { spec } = next;
   if (!needsClusterIp(next) || isHeadless(next) || staysPreferred(next, old)) return;
   if (old !== undefined && needsClusterIp(old) && isHeadless(old)) return;
-  // The first address of a Service that has one never changes; what else a client sends is judged later.
+  // A Service's first address never changes. Validation checks a different value later.
   const from = old === undefined || !needsClusterIp(old) ? 0 : (old.spec.ipFamilies ?? []).length;
   const chosen = [...(spec.clusterIPs ?? [])];
   for (const [i, family] of (spec.ipFamilies ?? []).entries()) {

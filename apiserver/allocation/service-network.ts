@@ -3,7 +3,7 @@ import { type PortRange, parsePortRange } from './port-range.ts';
 
 /** The allocators of addresses and ports for Services. */
 export interface ServiceNetwork {
-  /** One range, or one of each family. The family of the first is that of Services that ask for none. */
+  /** One range, or one of each family. The first range's family is the default for Services. */
   readonly ranges: readonly IpRange[];
   readonly nodePorts: PortRange;
 }
@@ -11,7 +11,7 @@ export interface ServiceNetwork {
 const MAX_BITS = 20;
 
 /**
- * The ranges of --service-cluster-ip-range, or what is wrong with them. Source: Kubernetes
+ * Parses --service-cluster-ip-range, and returns its ranges or an error message. Source: Kubernetes
  * controlplane/apiserver/options validation.
  */
 export function parseServiceRanges(text: string): readonly IpRange[] | string {

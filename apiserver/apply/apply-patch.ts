@@ -14,18 +14,17 @@ import { prune } from './prune.ts';
 import { updated, type Writer } from './track-update.ts';
 
 export interface Applier extends Writer {
-  /** Takes fields from other managers instead of refusing. */
+  /** Takes ownership of conflicting fields instead of failing. */
   readonly force: boolean;
 }
 
-/** `kubectl apply --server-side` is known by this name; it also cares for what client-side apply left behind. */
+/** The manager name of `kubectl apply --server-side`, which also takes over the state of client-side apply. */
 const KUBECTL = 'kubectl';
 
 /**
- * The object after an applier has stated what it wants, with metadata.managedFields. `live`: the stored object,
- * undefined when there is none. Neither it nor the patch is changed. Errors: ApiError 400, 409 with the conflicts, 500
- * for a patch that does not fit the schema, as the real server has it. Source: managedfields FieldManager.Apply and
- * what it wraps.
+ * Returns the object that results from a server-side apply, with metadata.managedFields. `live` is the stored object,
+ * if any. Neither it nor the patch is modified. Errors: ApiError 400, 409 with the conflicts, 500 for a patch that does
+ * not fit the schema, as in kube-apiserver. Source: managedfields FieldManager.Apply and the managers that it wraps.
  */
 export function applyPatch(
   kind: ManagedKind,

@@ -73,7 +73,7 @@ function checkItems(schema: Schema, list: readonly Json[], path: string, faults:
   }
 }
 
-/** Reports whether any value is accepted: quantities, times, raw JSON, and what no schema describes. */
+/** Reports whether any value is accepted: quantities, times, raw JSON, and values without a schema. */
 const isUntyped = (schema: Schema): boolean => {
   const { name, type, properties, additionalProperties } = shapeOf(schema);
   if (name === RAW_EXTENSION) return true;

@@ -2,9 +2,9 @@ import { isObject, type Json, type JsonObject } from '../scheme/json.ts';
 import { elementText, type PathElement, readElement, sortElements } from './path-element.ts';
 
 /**
- * A set of fields, as a tree in the very form of FieldsV1: what managedFields holds needs no decoding. Below a step
- * stands `{}` when the field itself is all that is in the set, and a `.` beside its children when it is in the set too.
- * Sets are never changed: operations share what stays the same.
+ * A set of fields, as a tree in FieldsV1 form, so that managedFields needs no decoding. A path element maps to `{}` if
+ * only the field itself is in the set; a `.` among its children marks the field itself as a member too. Sets are
+ * immutable, and operations share unchanged subtrees.
  */
 export interface FieldSet {
   readonly [element: PathElement]: FieldSet;
@@ -42,8 +42,8 @@ export function fieldSet(...paths: readonly (readonly PathElement[])[]): FieldSe
 }
 
 /**
- * Adds a path, with a set below it, to a set that is still being built and that no other code holds yet. A path comes
- * with a set below it once.
+ * Adds a path, with a set below it, to a set that is still being built and that no other code holds yet. Each path may
+ * be added with a subset only once.
  */
 export function insert(set: FieldSet, path: readonly PathElement[], inner: FieldSet = LEAF): void {
   let node = set as Building;
@@ -207,7 +207,7 @@ export const pathText = (path: readonly PathElement[]): string => path.map(eleme
 /** The set with its steps in the order in which they are stored and shown. */
 export function sorted(set: FieldSet): FieldSet {
   if (isEmpty(set)) return LEAF;
-  // Shared sets are in order, and so is what is in them.
+  // Shared sets are already sorted, including their subsets.
   if (Object.isFrozen(set)) return set;
   const out: Building = {};
   if (set[SELF] !== undefined) out[SELF] = LEAF;

@@ -34,7 +34,7 @@ function collectFields(set: FieldSet, path: PathElement[], schema: Schema, objec
     if (value === undefined) continue;
     path.push(fieldElement(name));
     collect(set, path, fieldSchema(schema, name) ?? {}, value);
-    // A struct's field is there with what is in it; a map's key is owned by itself.
+    // A struct field is implied by its contents, whereas a map key is owned in its own right.
     if (value === null || (isObject(value) && isBare(value)) || !isNamed(schema, name)) insert(set, path);
     path.pop();
   }

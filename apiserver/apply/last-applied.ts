@@ -6,7 +6,7 @@ import { difference, type FieldSet, NO_FIELDS } from './field-set.ts';
 import { fieldsOf } from './fields-of.ts';
 import type { ManagedKind } from './managed-kind.ts';
 
-/** Where client-side `kubectl apply` keeps what it has applied. */
+/** The annotation in which client-side `kubectl apply` stores the applied configuration. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Source: apimachinery validation TotalAnnotationSizeLimitB. */
 const MAX_ANNOTATION_BYTES = 256 * 1024;

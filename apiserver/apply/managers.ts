@@ -28,7 +28,7 @@ export const isSameManager = (a: ManagerId, b: ManagerId): boolean =>
   a.subresource === b.subresource &&
   (a.operation === 'Apply' || a.apiVersion === b.apiVersion);
 
-/** A text that is equal for entries that are one manager. */
+/** Returns a key that is equal for entries of the same manager. */
 export const managerKey = ({ manager, operation, subresource, apiVersion }: ManagerId): string =>
   JSON.stringify([manager, operation, subresource, operation === 'Apply' ? '' : apiVersion]);
 
@@ -69,7 +69,10 @@ const managerOf = (entry: JsonObject, fields: FieldSet): Manager => ({
   entry,
 });
 
-/** Puts managers into an object's metadata, appliers first, then by time and name; none: the field goes. */
+/**
+ * Writes the managers to an object's metadata: appliers first, then by time and name. Without managers, the field is
+ * removed.
+ */
 export function setManagers(object: KubeObject, managers: readonly Manager[]): void {
   const metadata = (object.metadata ??= {});
   if (managers.length === 0) delete metadata.managedFields;
@@ -85,7 +88,7 @@ const inOrder = (a: Manager, b: Manager): number =>
 
 const compareTexts = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);
 
-/** The fields of an entry stand in the order of the real server's encoder. */
+/** Returns an entry with its fields in the order of kube-apiserver's encoder. */
 function entryOf({ manager, operation, apiVersion, time, subresource, fields, entry }: Manager): JsonObject {
   return (
     entry ?? {
@@ -103,7 +106,7 @@ function entryOf({ manager, operation, apiVersion, time, subresource, fields, en
 /** The manager with other fields. */
 export const withFields = ({ entry: _, ...manager }: Manager, fields: FieldSet): Manager => ({ ...manager, fields });
 
-/** The managers with one more, or with its fields instead of those that it had; without fields it goes. */
+/** Returns the managers with `manager` added or replaced. A manager without fields is removed. */
 export function withManager(managers: readonly Manager[], manager: Manager): readonly Manager[] {
   const others = managers.filter((other) => !isSameManager(other, manager));
   return isEmpty(manager.fields) ? others : [...others, manager];

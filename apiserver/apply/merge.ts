@@ -4,9 +4,9 @@ import { fieldSchema, formBySchema, formOf, isAtomic, isBare, itemSchema, itemsO
 import type { PathElement } from './path-element.ts';
 
 /**
- * An object with what a patch states put over it: maps by field, lists with keys and sets by item, all else as a whole.
- * Neither argument is changed; the result shares what the patch did not touch. Source: structured-merge-diff
- * typed/merge.go. Errors: ItemError.
+ * Merges a patch into an object: maps by field, keyed lists and sets by item, and everything else atomically. Neither
+ * argument is modified; the result shares the untouched parts. Source: structured-merge-diff typed/merge.go. Errors:
+ * ItemError.
  */
 export const merge = (schema: Schema, live: JsonObject, patch: JsonObject): JsonObject =>
   mergeValues(schema, live, patch) as JsonObject;

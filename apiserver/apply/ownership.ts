@@ -15,7 +15,7 @@ export interface Conflict {
 
 /** The effect of a change of an object on its managers. */
 export interface Change {
-  /** Without what was changed or removed; managers with nothing left are gone. */
+  /** The managers without the changed or removed fields. Managers with no fields left are dropped. */
   readonly managers: readonly Manager[];
   readonly conflicts: readonly Conflict[];
   /** In the version of the request, without the fields that the endpoint does not change. */
@@ -44,7 +44,7 @@ export function changeOwners(
     const { apiVersion } = manager;
     if (!versions.has(apiVersion)) versions.set(apiVersion, compareIn(kind, apiVersion, before, after));
     const changes = versions.get(apiVersion);
-    // The version is served no more, and with it goes what was managed in it.
+    // The version is no longer served, so the fields managed in it are dropped.
     if (changes === undefined) continue;
     const taken = intersection(manager.fields, changes.written);
     if (!isEmpty(taken)) conflicts.push({ manager, fields: taken });
@@ -54,7 +54,7 @@ export function changeOwners(
   return { managers: kept, conflicts, comparison };
 }
 
-/** What a change means for the managers of one version. */
+/** The effect of a change on the managers of one version. */
 interface Changed {
   readonly written: FieldSet;
   readonly removed: FieldSet;
@@ -84,7 +84,7 @@ function filtered(comparison: Comparison, reset: FieldSet): Comparison {
 }
 
 /**
- * Managers as the schema of today divides objects: what has become a whole since is owned as a whole. Source:
+ * Adapts the managers to the current schema: a value that has become atomic is owned as a whole. Source:
  * typed/reconcile_schema.go.
  */
 export function fitToSchema(kind: ManagedKind, managers: readonly Manager[], live: KubeObject): readonly Manager[] {

@@ -13,13 +13,16 @@ export type Form = 'map' | 'list' | 'whole';
 const UNKNOWN: Schema = Object.freeze({});
 export const RAW_EXTENSION = 'io.k8s.apimachinery.pkg.runtime.RawExtension';
 
-/** Undefined for null and for what is absent: it takes the form of the value that it is compared with. */
+/**
+ * Returns a value's form, or undefined for null and absent values, which take the form of the value they are compared
+ * with.
+ */
 export function formOf(value: Json | undefined): Form | undefined {
   if (value === undefined || value === null) return undefined;
   return isArray(value) ? 'list' : isObject(value) ? 'map' : 'whole';
 }
 
-/** The form that a schema asks for, for where no value tells it. */
+/** Returns the form that a schema prescribes, for cases without a value to infer it from. */
 export function formBySchema(schema: Schema): Form {
   const { type, properties, additionalProperties } = shapeOf(schema);
   if (type === 'array') return 'list';
@@ -61,7 +64,7 @@ export function fieldSchema(schema: Schema, name: string): Schema | undefined {
 
 export const itemSchema = (schema: Schema): Schema => shapeOf(schema).items ?? UNKNOWN;
 
-/** An item that cannot be told from the others of its list. */
+/** Thrown for a list item that cannot be identified. */
 export class ItemError extends Error {
   override readonly name = 'ItemError';
 }
@@ -97,7 +100,7 @@ function keyedElement(schema: Schema, keys: readonly string[], item: Json): Path
   return keyElement(found);
 }
 
-/** The items of a list by what they are called, in order; those with one name together. Errors: ItemError. */
+/** Groups a list's items by their identity, in order. Errors: ItemError. */
 export function itemsOf(schema: Schema, keys: readonly string[], list: Json | undefined): Map<PathElement, Json[]> {
   const items = new Map<PathElement, Json[]>();
   if (!isArray(list)) return items;
@@ -110,7 +113,7 @@ export function itemsOf(schema: Schema, keys: readonly string[], list: Json | un
   return items;
 }
 
-/** True for null, what is absent, and maps and lists without content. */
+/** Reports whether the value is null, absent, or an empty map or list. */
 export function isBare(value: Json | undefined): boolean {
   if (value === undefined || value === null) return true;
   if (isArray(value)) return value.length === 0;

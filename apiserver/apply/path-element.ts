@@ -3,8 +3,8 @@ import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts
 
 /**
  * One step of a path to a field, as FieldsV1 writes it: `f:<name>`, `k:{"name":"web"}` for an item of a list with keys,
- * `v:"x"` for an item of a set, `i:<index>`. Equal steps are equal texts: keys are sorted, and values are written as Go
- * writes them.
+ * `v:"x"` for an item of a set, `i:<index>`. Equal steps are equal strings: keys are sorted, and values are written as
+ * Go writes them.
  */
 export type PathElement = string;
 
@@ -31,7 +31,7 @@ export function keyElement(fields: readonly (readonly [name: string, value: Json
   return `k:{${sorted.map(([name, value]) => `${goJson(name)}:${goJson(value)}`).join(',')}}`;
 }
 
-/** Go's encoder also escapes what has a meaning in HTML. */
+/** Go's encoder also escapes HTML special characters. */
 function goJson(value: Json): string {
   if (typeof value === 'string' && /^[\w ./:-]*$/.test(value)) return `"${value}"`;
   const text = writeJson(value);
@@ -123,7 +123,7 @@ function compareKeys(keysA: Keys, keysB: Keys): number {
   return keysA.length - keysB.length;
 }
 
-/** Numbers come before texts, texts before truth values. Source: value.Compare. */
+/** Orders numbers before strings, and strings before booleans. Source: value.Compare. */
 function compareValues(a: Json, b: Json): number {
   const [rankA, rankB] = [rankOf(a), rankOf(b)];
   if (rankA !== rankB) return rankA - rankB;

@@ -8,8 +8,8 @@ import { isSameManager, type Manager } from './managers.ts';
 import { removeFields, withNamedFields } from './remove.ts';
 
 /**
- * Takes from an object what its applier stated the last time and states no more, unless others manage it. `managers`
- * holds the applier with what it states now. Source: structured-merge-diff merge/update.go.
+ * Removes the fields that the applier set last time and now omits, unless other managers own them. `managers` includes
+ * the applier with its new fields. Source: structured-merge-diff merge/update.go.
  */
 export function prune(kind: ManagedKind, merged: KubeObject, managers: readonly Manager[], last: Manager): KubeObject {
   // Mostly an applier states the same fields again.
@@ -28,7 +28,7 @@ export function prune(kind: ManagedKind, merged: KubeObject, managers: readonly 
   return kind.inVersion(result, kind.apiVersion)?.object ?? merged;
 }
 
-/** Puts back what others manage, or the applier states again; in its last version first. */
+/** Restores the fields that other managers own or that the applier still sets, starting with its last version. */
 function addBackOwned(
   kind: ManagedKind,
   merged: KubeObject,

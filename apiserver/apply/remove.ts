@@ -5,8 +5,8 @@ import { fieldSchema, isAtomic, isBare, isNamed, itemElement, itemSchema, listKe
 import { fieldElement, type PathElement } from './path-element.ts';
 
 /**
- * An object without the fields of a set. What lies in a whole stays with it; maps and lists that lose all their content
- * stay, empty. The object is not changed. Source: structured-merge-diff typed/remove.go.
+ * Returns a copy of the object without the fields of a set. Atomic values keep their contents; maps and lists that lose
+ * all their contents remain, empty. Source: structured-merge-diff typed/remove.go.
  */
 export const removeFields = (schema: Schema, object: JsonObject, fields: FieldSet): JsonObject =>
   isEmpty(fields) ? object : ((removeFrom(schema, object, fields) ?? {}) as JsonObject);

@@ -4,7 +4,7 @@ import { type Manager, managerKey, withFields } from './managers.ts';
 import { fieldElement } from './path-element.ts';
 
 /**
- * The number of replicas lies at another place in an object than in its Scale, and so does its manager. Source:
+ * The replica count has different paths in an object and in its Scale, so its managed field must be translated. Source:
  * managedfields ScaleHandler.
  */
 

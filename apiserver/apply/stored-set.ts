@@ -5,7 +5,7 @@ import { type FieldSet, isSameSet, sorted } from './field-set.ts';
 /** How many sets are compared with a new one, for how many managers, and the largest set that is remembered. */
 const LIMITS = { sets: 4, managers: 256, characters: 32 * 1024 } as const;
 
-/** The last sets of a manager: what one program writes mostly has the same fields. */
+/** Each manager's most recent sets. A program's writes usually have the same fields. */
 const recent = new Map<string, FieldSet[]>();
 
 /**

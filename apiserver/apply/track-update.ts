@@ -24,7 +24,7 @@ export interface Writer {
 
 /**
  * Records in `next` which managers own its fields after a create (without `live`), update or patch. Changes
- * metadata.managedFields only. Source: managedfields FieldManager.Update and what it wraps.
+ * metadata.managedFields only. Source: managedfields FieldManager.Update and the managers that it wraps.
  */
 export function trackUpdate(
   kind: ManagedKind,
@@ -68,8 +68,8 @@ function managersBefore(kind: ManagedKind, live: KubeObject | undefined, next: K
   const sent = next.metadata?.managedFields;
   const known = live?.metadata?.managedFields;
   if (kind.subresource !== '' || sent === undefined) return before;
-  // Most clients send back what they have read. Entries of one manager, as a Scale may leave them, become one when they
-  // are sent.
+  // Most clients send back the entries that they read. Duplicate entries of one manager, which a Scale can leave, are
+  // then merged.
   if (known !== undefined && areDistinct(before) && sameJson(sent, known)) return before;
   if (isReset(sent)) return [];
   const managers = sentManagers(next);

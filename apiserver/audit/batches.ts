@@ -7,9 +7,9 @@ export interface BatchSettings {
   /** Events that wait; more are lost. */
   readonly bufferSize: number;
   readonly maxBatchSize: number;
-  /** A batch that is not full goes after this long. */
+  /** An incomplete batch is sent after this delay. */
   readonly maxWaitMs: number;
-  /** Batches a second, and how many may go at once after a pause. Undefined: no bound. */
+  /** The rate in batches per second, and the burst. Undefined means no limit. */
   readonly throttle: { readonly perSecond: number; readonly burst: number } | undefined;
 }
 
@@ -63,15 +63,15 @@ export class Batches implements AuditSink {
     await this.#sink.close();
   }
 
-  /** Sends what waits, batch by batch, at the rate that is allowed. */
+  /** Sends the queued events in batches, at the allowed rate. */
   async #send(): Promise<void> {
     if (this.#sending) return;
     this.#sending = true;
     clearTimeout(this.#timer);
     this.#timer = undefined;
     try {
-      // What has come by the time of the first batch goes along with it; a rest that is less than a batch waits for its
-      // own time.
+      // The first batch includes all events queued by then. A remainder smaller than a batch waits for its own
+      // deadline.
       do {
         await this.#allowed();
         const batch = this.#waiting.splice(0, this.#settings.maxBatchSize);

@@ -29,11 +29,11 @@ export interface AuditEvent {
   readonly impersonationConstraint?: string;
   readonly sourceIps: readonly string[];
   readonly userAgent: string;
-  /** Undefined for paths that are no resources. */
+  /** Undefined for non-resource paths. */
   readonly object: ObjectRef | undefined;
-  /** The fields of the Status that was answered, or its code alone. */
+  /** The fields of the response's Status, or only its code. */
   readonly status: JsonObject | undefined;
-  /** JSON texts; only at the levels that record them. */
+  /** Encoded JSON, present only at the levels that record them. */
   readonly requestObject: Buffer | undefined;
   readonly responseObject: Buffer | undefined;
   /** RFC 3339 with microseconds. */

@@ -2,7 +2,7 @@
 export const AUDIT_LIMITS = {
   /** Characters of a client's User-Agent. Source: apiserver audit/request.go. */
   userAgentChars: 1_024,
-  /** Time that a webhook has for one answer. */
+  /** Timeout for one webhook request. */
   webhookTimeoutMs: 30_000,
   /**
    * How often events are sent to a webhook that fails, and how the pauses grow. Source: apiserver

@@ -10,7 +10,7 @@ export interface LogFileSettings {
   readonly maxBytes: number;
   /** How many files that were set aside are kept; 0: all. */
   readonly maxBackups: number;
-  /** 0: for ever. */
+  /** 0 means no limit. */
   readonly maxAgeMs: number;
   readonly isCompressed: boolean;
 }
@@ -26,8 +26,8 @@ const MODE = 0o600;
 const MAX_WRITE_BYTES = 1024 * 1024;
 
 /**
- * A file of lines that is set aside when it is full, as `NAME-2026-01-31T23-59-59.999.log`. A line is whole or absent,
- * also when the disk is full: then what was written of it is cut off again.
+ * A line-oriented file that is rotated to `NAME-2026-01-31T23-59-59.999.log` when it is full. Lines are written
+ * atomically: if the disk fills up, a partial line is truncated.
  */
 export class LogFile {
   readonly #settings: LogFileSettings;
@@ -85,7 +85,7 @@ export class LogFile {
         for (const { reject } of lines) reject(error);
       }
     }
-    // At once: a line that comes later begins anew.
+    // Clear it synchronously, so that a later line starts a new write.
     this.#writing = undefined;
   }
 
@@ -149,7 +149,7 @@ export class LogFile {
     return `${this.#settings.path.slice(0, -extension.length || undefined)}-${time}${extension}`;
   }
 
-  /** Removes and compresses what was set aside, in the background and one after the other. */
+  /** Removes and compresses rotated files, one at a time, in the background. */
   #tidy(): void {
     this.#tidying = this.#tidying.then(() =>
       this.#tidyNow().catch((error: unknown) => this.#onError('old audit logs were not tidied up', error)),

@@ -35,7 +35,7 @@ const NEWLINE = Buffer.from('\n');
 
 /** Lines on standard output, which is not closed. */
 export function linesTo(stream: Writable): Lines {
-  // A reader that goes away must not end the process; each line tells its own failure.
+  // A reader that disconnects must not crash the process. Each write reports its own failure.
   stream.on('error', () => undefined);
   return {
     append: (line) =>

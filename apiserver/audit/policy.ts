@@ -5,7 +5,8 @@ import { type Policy, policy } from './policy-shape.ts';
 const KIND: ConfigKind<Policy> = { shape: policy, names: ['audit.k8s.io/v1 Policy'] };
 
 /**
- * Unknown fields are told to `onFault` and have no effect. Errors: ConfigFileError with the words of a kube-apiserver.
+ * Parses a policy. Unknown fields are reported to `onFault` and ignored. Errors: ConfigFileError with kube-apiserver's
+ * messages.
  */
 export function parsePolicy(source: string, onFault: (fault: string) => void): Policy {
   const found = readConfigFile(source, KIND, onFault);

@@ -56,13 +56,13 @@ export class AuditRecord implements AuditTrail {
     if (this.recordsBodies) this.#requestObject = Buffer.from(writeJson(this.#kept(object)));
   }
 
-  /** The request goes on in the name of another user. */
+  /** Records that the request continues as another user. */
   impersonates(user: UserInfo, constraint: string): void {
     this.#impersonationConstraint = constraint;
     this.#impersonated = user;
   }
 
-  /** `document`: the JSON text of what is answered, when it is an object of the API. */
+  /** Records the response. `document` is its JSON if it is an API object. */
   answered(code: number, document: Buffer | undefined): void {
     const isStatus = document?.subarray(0, STATUS.length).equals(STATUS) === true;
     this.#status = { ...(isStatus ? statusOf(document) : {}), code };

@@ -16,7 +16,7 @@ export interface AuditRule {
 /** Finds the rule of a request. `user` is undefined when the request was not authenticated. */
 export type AuditRules = (info: RequestInfo, user: UserInfo | undefined) => AuditRule;
 
-/** Reads an audit policy; what has no effect in it is told to `onFault`. Errors: ConfigFileError. */
+/** Reads an audit policy; parts without effect are reported to `onFault`. Errors: ConfigFileError. */
 export const auditRules = (source: string, onFault: (fault: string) => void = () => undefined): AuditRules =>
   rulesOf(parsePolicy(source, onFault));
 

@@ -7,14 +7,14 @@ export interface AuditSink {
    * be recorded, and the request must not be served. Never rejects.
    */
   record(events: readonly AuditEvent[]): Promise<boolean>;
-  /** Records what waits, for a bounded time, and stops. */
+  /** Flushes the queued events, for a bounded time, and stops. */
   close(): Promise<void>;
 }
 
-/** Told of events that are lost. `plugin`: the part that failed, as kube-apiserver's metrics name it. */
+/** Called when events are lost. `plugin` is the component that failed, as kube-apiserver's metrics name it. */
 export type OnLoss = (plugin: string, error: unknown, events: number) => void;
 
-/** All sinks get every event; a request goes on when all let it. */
+/** Returns a sink that sends every event to all sinks. A request proceeds only if all of them allow it. */
 export function everySink(sinks: readonly AuditSink[]): AuditSink {
   return {
     record: async (events) => (await Promise.all(sinks.map((sink) => sink.record(events)))).every((done) => done),

@@ -16,21 +16,21 @@ export interface Credentials {
         readonly expiresMs?: number;
       }
     | undefined;
-  /** Of the request's URL; absent where none is made. */
+  /** The path of the request's URL; absent if there is no HTTP request. */
   readonly path?: string;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
 }
 
 export type AuthenticationResult =
   | { readonly type: 'user'; readonly user: UserInfo; readonly audiences: readonly string[] }
-  /** These credentials are not of this authenticator's kind: ask the next. */
+  /** These credentials are not of this authenticator's kind: try the next one. */
   | { readonly type: 'none' }
   /** They are, and they are bad: 401 unless another accepts them. */
   | { readonly type: 'rejected'; readonly why: string };
 
 /**
- * The audiences of a token that is for the API server itself, among those that are `wanted` (none: any); undefined when
- * it is for none of them. Source: apiserver authenticator.WrapAudienceAgnosticToken.
+ * Returns the API server's audiences that are among `wanted` (empty means any), or undefined if there are none. Source:
+ * apiserver authenticator.WrapAudienceAgnosticToken.
  */
 export function apiAudiencesAmong(
   wanted: readonly string[],

@@ -10,9 +10,9 @@ const GROUP = 'system:bootstrappers';
 const EXTRA_GROUP = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
 
 /**
- * Tokens with which new nodes ask for their certificate: `id.secret`, kept in the Secret `bootstrap-token-<id>` of
- * kube-system. `secretOf` finds it by its name. A token that does not fit is none of this authenticator's.
- * Source: Kubernetes plugin/pkg/auth/authenticator/token/bootstrap.
+ * Authenticates the tokens with which new nodes request their certificate: `id.secret`, kept in the Secret
+ * `bootstrap-token-<id>` of kube-system. `secretOf` finds it by its name. A token of another format is left to the
+ * other authenticators. Source: Kubernetes plugin/pkg/auth/authenticator/token/bootstrap.
  */
 export function bootstrapTokenAuthenticator(options: {
   readonly secretOf: (name: string) => Promise<Secret | undefined>;

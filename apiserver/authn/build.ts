@@ -29,7 +29,7 @@ export interface AuthenticationOptions {
   readonly remote?: readonly Authenticator[];
 }
 
-/** The chain in force (`requests`) and the one that TokenReview asks (`tokens`). */
+/** Builds the authenticator chains for requests (`requests`) and for TokenReview (`tokens`). */
 export function buildAuthentication(options: AuthenticationOptions): {
   readonly requests: Authenticator;
   readonly tokens: Authenticator;
@@ -59,7 +59,7 @@ export function buildAuthentication(options: AuthenticationOptions): {
         clock: options.clock,
       }),
     );
-  // The issuers of other tokens come last: they may have to be asked for their keys.
+  // External issuers come last, because their keys may have to be fetched.
   tokens.push(...(options.remote ?? []));
   return {
     requests: authenticatorChain([x509Authenticator, ...tokens], { anonymous: options.anonymous }),

@@ -2,9 +2,9 @@ import type { AuthenticationResult, Authenticator, Credentials } from './authent
 import { ANONYMOUS, withAuthenticatedGroup } from './users.ts';
 
 /**
- * Asks each authenticator in order; the first that knows the user wins and system:authenticated is added. Credentials
- * that no authenticator accepts are refused, even where anonymous requests are allowed: a mistyped token must not turn
- * into another user.
+ * Tries each authenticator in order; the first that identifies the user wins and system:authenticated is added.
+ * Credentials that no authenticator accepts are rejected, even where anonymous requests are allowed: a mistyped token
+ * must not turn into another user.
  */
 export function authenticatorChain(
   authenticators: readonly Authenticator[],
@@ -31,7 +31,7 @@ export function authenticatorChain(
   };
 }
 
-/** Only what takes bearer tokens: what a TokenReview asks. */
+/** Returns the bearer token authenticators, which TokenReview uses. */
 export function tokenAuthenticators(authenticators: readonly Authenticator[]): Authenticator {
   return authenticatorChain(authenticators, { anonymous: () => false });
 }

@@ -27,8 +27,8 @@ export interface ProxiedRequest {
 }
 
 /**
- * The user that a front proxy names. Undefined: the request does not come from a front proxy, or names no user. Source:
- * apiserver authentication/request/headerrequest.
+ * Returns the user that a front proxy names, or undefined if the request does not come from a front proxy, or names no
+ * user. Source: apiserver authentication/request/headerrequest.
  */
 export function frontProxyUser(
   settings: RequestHeaders,

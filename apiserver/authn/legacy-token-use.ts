@@ -3,7 +3,7 @@ import type { Secret } from '../api/core/secret.ts';
 
 /** The day (YYYY-MM-DD, UTC) on which the token of a Secret was last used. */
 export const LAST_USED = 'kubernetes.io/legacy-token-last-used';
-/** Set by the cleaner of kube-controller-manager on Secrets whose token nobody has used for long. */
+/** Set by the cleaner of kube-controller-manager on Secrets whose token has not been used for a long time. */
 export const INVALID_SINCE = 'kubernetes.io/legacy-token-invalid-since';
 
 export interface LabelWriter {
@@ -12,8 +12,9 @@ export interface LabelWriter {
 }
 
 /**
- * Notes on a Secret the day on which its token is used, once a day: administrators and the cleaner tell by it which
- * tokens may go. Requests do not wait for it. Source: pkg/serviceaccount/legacy.go, patchSecretWithLastUsedDate.
+ * Records on a Secret the date on which its token was last used, at most once a day. Administrators and the cleaner use
+ * it to find tokens that can be deleted. Requests do not wait for it. Source: pkg/serviceaccount/legacy.go,
+ * patchSecretWithLastUsedDate.
  */
 export function legacyTokenUse(
   { setLabel }: LabelWriter,

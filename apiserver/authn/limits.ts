@@ -2,14 +2,14 @@
 
 /** A bearer token longer than this is not looked at. */
 export const MAX_TOKEN_BYTES = 16 * 1024;
-/** Verified signatures kept; the oldest goes when full. */
+/** Maximum number of cached verified signatures. The oldest is evicted first. */
 export const TOKEN_CACHE_ENTRIES = 4096;
 /**
  * A verified signature is not verified again for this time. The objects that the token is bound to are looked up every
  * time.
  */
 export const TOKEN_CACHE_TTL_MS = 10_000;
-/** TokenRequest: the shortest and longest life that may be asked for. */
+/** The minimum and maximum lifetime that a TokenRequest may specify. */
 export const MIN_EXPIRATION_SECONDS = 600;
 export const MAX_EXPIRATION_SECONDS = 2 ** 32;
 /** A deleted object keeps its tokens alive for at most this long after its deletion time. */
@@ -19,5 +19,5 @@ export const DELETION_LEEWAY_MS = 60_000;
  * defaultRequestTimeout.
  */
 export const WEBHOOK_TIMEOUT_MS = 30_000;
-/** Answers of that webhook that are kept; the oldest goes when full. */
+/** Maximum number of cached webhook responses. The oldest is evicted first. */
 export const WEBHOOK_TOKENS = 4096;

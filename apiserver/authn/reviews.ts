@@ -17,8 +17,8 @@ export function userInfoJson(user: UserInfo): ApiUserInfo {
 }
 
 /**
- * TokenReview: finds the user of a token. The answer contains the token, as kube-apiserver's does. Errors: 400 without
- * a token.
+ * TokenReview: finds the user of a token. The response contains the token, as kube-apiserver's does. Errors: 400
+ * without a token.
  */
 export async function reviewToken(
   review: TokenReview,

@@ -6,7 +6,7 @@ import { MAX_TOKEN_BYTES, TOKEN_CACHE_ENTRIES, TOKEN_CACHE_TTL_MS } from './limi
 import type { VerifyingKey } from './token-keys.ts';
 import { serviceAccountUserName } from './users.ts';
 
-/** An object a token lives and dies with. */
+/** An object to which a token's validity is bound. */
 export interface BoundObject {
   readonly name: string;
   readonly uid: string;
@@ -32,7 +32,9 @@ export interface TokenClaims {
   readonly legacy: boolean;
 }
 
-/** Why a token is not ours or not good; goes to the log and to TokenReview, and never holds the token. */
+/**
+ * Thrown for a foreign or invalid token. The message goes to the log and to TokenReview, and never contains the token.
+ */
 export class TokenError extends Error {
   override readonly name = 'TokenError';
   /** False: not a service-account token of this issuer at all. */
@@ -60,7 +62,7 @@ export interface TokenSpec {
   readonly expirationSeconds: number;
 }
 
-/** Signs a bound token. Answers when it ends. Source: KEP-1205, KEP-4193 (jti, node). */
+/** Signs a bound token, and returns it with its expiry. Source: KEP-1205, KEP-4193 (jti, node). */
 export async function issueToken(
   spec: TokenSpec,
   signer: { readonly key: VerifyingKey; readonly issuer: string; readonly random: Random },
@@ -89,7 +91,7 @@ export async function issueToken(
   return { token, expiresMs: expiry * 1000 };
 }
 
-/** Signs the token of a Secret. It has no expiry: it lives as long as the Secret and the ServiceAccount. */
+/** Signs the token of a Secret. It has no expiry: it is valid while the Secret and the ServiceAccount exist. */
 export const issueLegacyToken = (
   {
     namespace,
@@ -109,7 +111,7 @@ export const issueLegacyToken = (
     .setSubject(serviceAccountUserName(namespace, account.name))
     .sign(key);
 
-/** Verifies signatures and reads claims; keeps what it verified for a few seconds. */
+/** Verifies signatures and reads claims, caching the results for a few seconds. */
 export class TokenVerifier {
   readonly #keys: readonly VerifyingKey[];
   readonly #issuers: readonly string[];

@@ -16,8 +16,8 @@ const digestOf = (token: string): Buffer => hash('sha256', token, 'buffer');
 
 /**
  * Static tokens: lines of `token,user,uid,"group1,group2"` (CSV as kube-apiserver's --token-auth-file). Only digests
- * are kept, and every one is compared, in constant time: neither the time nor the memory of the process tells a token.
- * A static token is good for `apiAudiences` and for no other (absent: for any). Errors: TokenFileError.
+ * are kept, and every one is compared, in constant time: neither timing nor the process's memory reveals a token. A
+ * static token is valid only for `apiAudiences`, or for any audience if that is absent. Errors: TokenFileError.
  */
 export function tokenFileAuthenticator(csv: string, path: string, apiAudiences?: readonly string[]): Authenticator {
   const entries = parseTokenFile(csv, path);
@@ -86,7 +86,10 @@ function parseCsv(text: string, path: string): readonly CsvRecord[] {
   return records;
 }
 
-/** Spreadsheets write other separators where a comma stands in numbers; commas may then stand between groups alone. */
+/**
+ * Detects the other separators that spreadsheets use in locales with a decimal comma. Commas then appear only between
+ * groups.
+ */
 function wrongSeparator(line: string): string | undefined {
   const [first = ''] = line.replace(/"(?:[^"]|"")*"/g, '').split(',');
   if (first.split(';').length > 2) return 'semicolons';

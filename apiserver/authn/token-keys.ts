@@ -16,14 +16,14 @@ export function verifyingKey(pem: string): VerifyingKey | undefined {
   return algorithm === undefined ? undefined : { keyId: keyIdOf(key), algorithm, key };
 }
 
-/** The private key that signs, with what its public half is called. */
+/** Parses a private signing key, and returns it with the ID of its public key. */
 export function signingKey(pem: string): VerifyingKey | undefined {
   const key = createPrivateKey(pem);
   const algorithm = algorithmOf(key);
   return algorithm === undefined ? undefined : { keyId: keyIdOf(createPublicKey(key)), algorithm, key };
 }
 
-/** The one algorithm that goes with a key: never what a token's header says. */
+/** Returns the only algorithm allowed for a key. A token's header never selects it. */
 function algorithmOf(key: KeyObject): SigningAlgorithm | undefined {
   if (key.asymmetricKeyType === 'rsa') return 'RS256';
   if (key.asymmetricKeyType !== 'ec') return undefined;

@@ -14,7 +14,7 @@ export interface TokenIssuer {
   readonly key: VerifyingKey;
   readonly issuer: string;
   readonly apiAudiences: readonly string[];
-  /** A longer life that is asked for is cut to this; 0: no limit. */
+  /** A longer requested lifetime is reduced to this; 0 means no limit. */
   readonly maxExpirationSeconds: number;
   readonly lookup: ObjectLookup;
   readonly clock: Clock;
@@ -24,8 +24,8 @@ export interface TokenIssuer {
 const TOKEN_REQUEST = { group: 'authentication.k8s.io', kind: 'TokenRequest' };
 
 /**
- * Answers a TokenRequest for `account`, an existing ServiceAccount. `warn` hears when the token gets a shorter life than
- * asked for. Errors: 400, 404, 409, 422 as kube-apiserver.
+ * Serves a TokenRequest for `account`, an existing ServiceAccount. `warn` is called if the token's lifetime is shorter
+ * than requested. Errors: 400, 404, 409, 422 as kube-apiserver.
  */
 export async function createToken(
   { metadata, spec }: TokenRequest,
@@ -116,7 +116,10 @@ async function boundObject(
   return { pod: { name, uid }, ...(nodeName === '' ? {} : { node: await nodeOfPod(nodeName, lookup) }) };
 }
 
-/** Policies can keep the Pods of a DaemonSet to the objects of their node by it. Without the Node there is no UID. */
+/**
+ * Returns the Pod's node, which lets policies restrict a DaemonSet's Pods to their node's objects. It has no UID if the
+ * Node does not exist.
+ */
 async function nodeOfPod(name: string, lookup: ObjectLookup): Promise<BoundObject> {
   const node = await lookup.find('nodes', '', name);
   return { name, uid: node?.metadata?.uid ?? '' };

@@ -10,7 +10,7 @@ import { MAX_TOKEN_BYTES, WEBHOOK_TIMEOUT_MS, WEBHOOK_TOKENS } from './limits.ts
 export interface TokenWebhookOptions {
   /** The version of the TokenReview. */
   readonly version: 'v1' | 'v1beta1';
-  /** How long an answer is cached, positive or negative; 0: it is not cached. */
+  /** How long a response is cached, positive or negative; 0: it is not cached. */
   readonly cacheTtlMs: number;
   /** The audiences of a token when the webhook names none. */
   readonly apiAudiences: readonly string[];

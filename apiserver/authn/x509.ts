@@ -3,8 +3,8 @@ import type { AuthenticationResult, Authenticator, Credentials } from './authent
 
 /**
  * CN is the user, every O a group, and a certificate may name the user's UID. The certificate was verified against the
- * client CA by TLS; one without CN says nothing. Its fingerprint tells in reviews and audit logs which one was used.
- * Source: apiserver authentication/request/x509, CommonNameUserConversion.
+ * client CA by TLS; one without CN is ignored. Its fingerprint identifies it in reviews and audit logs. Source:
+ * apiserver authentication/request/x509, CommonNameUserConversion.
  */
 export const x509Authenticator: Authenticator = {
   name: 'x509',

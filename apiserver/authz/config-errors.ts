@@ -88,7 +88,7 @@ function connectionErrors(
   path: string,
 ): readonly FieldError[] {
   if (type === '') return [fieldRequired(`${path}.type`, '')];
-  // InClusterConfig is for other API servers: this one would ask itself.
+  // InClusterConfig is for other API servers: this one would call itself.
   if (type !== 'KubeConfigFile') return [fieldNotSupported(`${path}.type`, type, ['KubeConfigFile'])];
   const field = `${path}.kubeConfigFile`;
   if (kubeConfigFile === '') return [fieldRequired(field, '')];

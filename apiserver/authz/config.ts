@@ -43,6 +43,6 @@ const KIND: ConfigKind<AuthorizationConfiguration> = {
   ),
 };
 
-/** The file as it is written; `authorizerErrors` says what is wrong with its content. Errors: ConfigFileError. */
+/** Parses the file without validating it; see `authorizerErrors`. Errors: ConfigFileError. */
 export const parseAuthorizationConfiguration = (source: string): AuthorizationConfiguration =>
   readConfigFile(source, KIND);

@@ -36,7 +36,10 @@ export const mastersAuthorizer: Authorizer = {
   },
 };
 
-/** Asks each in turn: the first that allows or denies decides; when none does, all their reasons are told. */
+/**
+ * Consults each authorizer in turn. The first that allows or denies decides; if none does, all their reasons are
+ * returned.
+ */
 export function authorizerUnion(authorizers: readonly Authorizer[]): Authorizer {
   return {
     name: 'union',

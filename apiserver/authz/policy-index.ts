@@ -81,7 +81,7 @@ export class PolicyIndex {
     return [...found.values()];
   }
 
-  /** The rules of the role that a binding refers to; a text when it does not exist. */
+  /** Returns the rules of the role that a binding refers to, or an error message if the role does not exist. */
   rulesOf(binding: Pick<Binding, 'roleKind' | 'roleName' | 'namespace'>): readonly PolicyRule[] | string {
     const isCluster = binding.roleKind === 'ClusterRole';
     const cached = isCluster

@@ -4,8 +4,8 @@ import type { Binding, PolicyIndex, Subject } from './policy-index.ts';
 import { ruleAllows } from './rules.ts';
 
 /**
- * --authorization-mode=RBAC over the caches of the four RBAC kinds. Cluster-wide bindings are asked before those of the
- * namespace.
+ * --authorization-mode=RBAC over the caches of the four RBAC kinds. Cluster-wide bindings are checked before those of
+ * the namespace.
  */
 export function rbacAuthorizer(index: PolicyIndex): Authorizer {
   return {

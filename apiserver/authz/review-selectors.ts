@@ -6,9 +6,9 @@ import { labelRequirements } from '../selectors/label-selector.ts';
 import type { AccessAttributes } from './authorizer.ts';
 
 /**
- * The selectors of an access review, as a request has them. Other API servers ask with them for a list that a user
- * limits. Requirements that no request can have are left out: without them the review asks for more.
- * Source: pkg/registry/authorization/util/helpers.go.
+ * Converts an access review's selectors to request form. Other API servers send them when a user restricts a list.
+ * Requirements that a request cannot express are dropped, which makes the review cover more objects. Source:
+ * pkg/registry/authorization/util/helpers.go.
  */
 export function selectorsIn({
   fieldSelector,

@@ -28,7 +28,10 @@ function pathMatches(pattern: string, path: string): boolean {
   );
 }
 
-/** The parts of `wanted` that `held` does not cover, one verb and one resource each. Source: rbac/validation Covers. */
+/**
+ * Returns the parts of `wanted` that `held` does not cover, one verb and one resource each. Source: rbac/validation
+ * Covers.
+ */
 export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): readonly PolicyRule[] {
   return wanted.flatMap(breakDown).filter((part) => !held.some((rule) => coversWhole(rule, part)));
 }

@@ -16,19 +16,19 @@ export interface AuthorizationWebhookOptions {
   readonly name: string;
   /** The version of the SubjectAccessReview. */
   readonly version: 'v1' | 'v1beta1';
-  /** How long answers are good; 0: they are not kept. */
+  /** How long responses are cached; 0 disables caching. */
   readonly authorizedTtlMs: number;
   readonly unauthorizedTtlMs: number;
   readonly timeoutMs: number;
   /** The decision when the webhook does not answer. */
   readonly onFailure: 'no-opinion' | 'deny';
-  /** CEL on `request`, which has been found to be right: the webhook is asked when all hold. */
+  /** Validated CEL conditions on `request`. The webhook is called if all of them are true. */
   readonly matchConditions: readonly string[];
   readonly onError: (what: string, error: unknown) => void;
 }
 
 const LIMITS = {
-  /** Answers that are kept. Source: apiserver plugin/pkg/authorizer/webhook. */
+  /** Maximum number of cached responses. Source: apiserver plugin/pkg/authorizer/webhook. */
   answers: 8_192,
   /** The longest part of a cached request that clients can choose. */
   keptChars: 10_000,
@@ -120,8 +120,8 @@ function specOf(attributes: AccessAttributes, kept: (fields: JsonObject) => Json
 }
 
 /**
- * Conditions also see what is empty: one on the namespace must have an answer for a request without a namespace.
- * Source: apiserver authorization/cel/compile.go, convertObjectToUnstructured.
+ * Fills in empty fields, so that a condition on the namespace can be evaluated for a request without one. Source:
+ * apiserver authorization/cel/compile.go, convertObjectToUnstructured.
  */
 const everything = (fields: JsonObject): JsonObject => fields;
 
@@ -134,7 +134,7 @@ const isEmpty = (value: Json | undefined): boolean =>
 
 const OPERATORS = { in: 'In', notin: 'NotIn', exists: 'Exists', '!': 'DoesNotExist' } as const;
 
-/** The selectors that limit a request. An invalid selector limits nothing, and is refused later. */
+/** Returns the selectors that limit a request. An invalid selector limits nothing, and is rejected later. */
 function selectorsOf({ fieldSelector = '', labelSelector = '' }: AccessAttributes): JsonObject {
   const fields = parsed(() => parseFieldSelector(fieldSelector)).map(({ field: key, equal, value }) => ({
     key,
@@ -142,7 +142,7 @@ function selectorsOf({ fieldSelector = '', labelSelector = '' }: AccessAttribute
     values: [value],
   }));
   const labels = parsed(() => labelRequirements(labelSelector)).flatMap(({ key, operator, values }) =>
-    // Comparisons have no place in a SubjectAccessReview: without them it asks for more.
+    // A SubjectAccessReview cannot express comparisons. Dropping them makes it cover more objects.
     operator === 'gt' || operator === 'lt'
       ? []
       : [{ key, operator: OPERATORS[operator], ...(values.length === 0 ? {} : { values: [...values] }) }],

@@ -40,7 +40,7 @@ export class Entry implements CachedObject {
     return decoded;
   }
 
-  /** The same state under a later resourceVersion: what a DELETED event carries. */
+  /** Returns the same state with a later resourceVersion, as a DELETED event carries it. */
   at(resourceVersion: number): Entry {
     return new Entry(this, resourceVersion, replaceResourceVersion(this.bytes, resourceVersion));
   }

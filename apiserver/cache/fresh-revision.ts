@@ -1,7 +1,6 @@
 /**
- * Answers "what is the store's revision now" for many callers with few reads. A caller may only be answered by a read
- * that began after it asked (else the answer is not linearizable), so callers that arrive during a read share the next
- * one.
+ * Provides the store's current revision to many callers with few reads. For linearizability, a caller must get the
+ * result of a read that began after its call, so callers that arrive during a read share the next one.
  */
 export class FreshRevision {
   readonly #read: () => Promise<number>;

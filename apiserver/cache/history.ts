@@ -13,7 +13,7 @@ export class History {
   #bytes = 0;
   #start: number;
 
-  /** `start`: nothing is known of what happened up to and including this revision. */
+  /** Events up to and including the revision `start` are unknown. */
   constructor(start: number) {
     this.#start = start;
   }

@@ -12,20 +12,23 @@ export const CACHE_LIMITS = {
    */
   maxHistoryEvents: 100_000,
   maxHistoryBytes: 128 * 1024 * 1024,
-  /** Events read from the store's history for one watcher that starts before the window; more and it is told 410. */
+  /**
+   * Maximum number of events read from the store's history for a watcher that starts before the window. Beyond it, the
+   * watcher gets 410.
+   */
   maxStoreHistoryEvents: 20_000,
   storeHistoryTimeoutMs: 15_000,
-  /** How long a read waits for the cache to come up to the store. */
+  /** How long a read waits for the cache to catch up with the store. */
   freshTimeoutMs: 3_000,
   /** Between requests for progress while a reader waits. */
   progressIntervalMs: 100,
   /**
-   * A watch of the store that says nothing for so long although it is asked is left for one on another member; each
-   * time that does not help it gets twice as long.
+   * A store watch that ignores progress requests for this long is moved to another member. The timeout doubles each
+   * time that this does not help.
    */
   silenceMs: 1_000,
   maxSilenceMs: 30_000,
-  /** Pauses before the store is asked again after a failure; doubled up to the second. */
+  /** The minimum and maximum delay before a failed store call is retried. The delay doubles each time. */
   minBackoffMs: 50,
   maxBackoffMs: 2_000,
   /** How long a read waits for a cache that is being filled. */

@@ -7,7 +7,7 @@ import { pagesUnder } from '../store/pages.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import { type Place, placeOfKey, type StoreSource } from './store-source.ts';
 
-/** What a cache knows about the store at one revision. */
+/** A cache's view of the store at one revision. */
 export interface KnownState {
   readonly revision: number;
   readonly keyCount: number;

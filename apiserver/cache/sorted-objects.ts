@@ -48,8 +48,8 @@ export class SortedObjects<T> {
   }
 
   /**
-   * At most `limit` items from `start` on whose key starts with `prefix`, and how many such come after them. `start`
-   * starts with `prefix`.
+   * Returns at most `limit` items from `start` on whose key starts with `prefix`, and the number of such items that
+   * remain. `start` starts with `prefix`.
    */
   page(prefix: string, start: string, limit: number): { readonly items: T[]; readonly remaining: number } {
     const items: T[] = [];

@@ -53,14 +53,14 @@ export class StoreFeed {
   readonly #stop = new AbortController();
   #stream: WatchStream | undefined;
   #progressWanted = false;
-  /** The store's answers on progress can be trusted. */
+  /** Whether the store's progress notifications can be trusted. */
   #isOrdered = true;
   #isComparing = false;
   /** When the store confirmed the watch that runs. */
   #createdMs = Number.POSITIVE_INFINITY;
   /** The last failure since all was well. */
   #told = '';
-  /** What must happen before the next watch. */
+  /** The step that is required before the next watch. */
   #next: 'fill' | 'compare' | 'start-over' = 'fill';
   #isSynchronized = false;
   #lastWrite: LastWrite | undefined;
@@ -98,7 +98,7 @@ export class StoreFeed {
     });
   }
 
-  /** Progress comes when the watch has passed everything that is committed now. */
+  /** Requests a progress notification, which arrives once the watch has delivered everything committed so far. */
   requestProgress(): void {
     this.#progressWanted = true;
     if (this.#isOrdered) this.#stream?.requestProgress();
@@ -106,8 +106,8 @@ export class StoreFeed {
   }
 
   /**
-   * In place of progress: when the store has no later write and no other number of keys than the target, there is
-   * nothing that the watch has yet to tell, but for keys that came and went again.
+   * Replaces a progress request. If the store has no later write and the same number of keys as the target, the watch
+   * has no pending events, except for keys that were created and deleted again.
    */
   async #compare(): Promise<void> {
     if (this.#isComparing) return;
@@ -119,7 +119,7 @@ export class StoreFeed {
       this.#progressWanted = false;
       target.progress(revision);
     } catch {
-      // Whoever waits asks again.
+      // Waiting callers retry.
     } finally {
       this.#isComparing = false;
     }
@@ -153,15 +153,16 @@ export class StoreFeed {
         if (this.#stop.signal.aborted) return;
         if (error instanceof TransformError) {
           this.#target.stall(error);
-          // The value may have been deleted or rewritten by now, but its old event would come again.
+          // The value may have been deleted or rewritten by now, but its old event would be delivered again.
           if (this.#next === 'compare') this.#next = 'fill';
         }
-        // An object that cannot be converted comes again with the next watch.
+        // An object that cannot be converted is delivered again by the next watch.
         if (error instanceof ApiError) this.#target.stall(error);
         failure = error;
       }
       this.#isSynchronized = false;
-      // A watch that told something, or nothing for long, was well, however it ended: the next one may begin at once.
+      // A watch that delivered something or ran for a long time was healthy, however it ended, so the next one may
+      // start immediately.
       const wasWell =
         this.#target.revision > before || this.#clock.nowMs() - this.#createdMs > CACHE_LIMITS.maxBackoffMs;
       if (wasWell) {
@@ -169,7 +170,7 @@ export class StoreFeed {
         this.#told = '';
       }
       if (failure !== undefined) this.#tellOnce(failure);
-      // Half of the pause is chance, so that the caches of a server do not come back all at once.
+      // Half of the delay is jitter, so that a server's caches do not all reconnect together.
       const pauseMs = backoffMs * (0.5 + this.#random.unit() / 2);
       await sleep(this.#clock, pauseMs, this.#stop.signal);
       backoffMs = Math.min(backoffMs * 2, CACHE_LIMITS.maxBackoffMs);

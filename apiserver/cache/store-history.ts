@@ -30,7 +30,7 @@ export async function readStoreHistory(
     close();
   });
   signal.addEventListener('abort', close, { once: true });
-  // A watch that is still catching up answers no request for progress: ask until it does.
+  // A watch that is still catching up ignores progress requests, so repeat them until it responds.
   const stopAsking = every(clock, CACHE_LIMITS.progressIntervalMs, () => stream.requestProgress());
   const events: CacheEvent[] = [];
   let created = false;

@@ -6,7 +6,7 @@ import { rangeOf } from '../store/object-store.ts';
 
 /** The number and the revisions of the keys under a prefix. */
 export interface Newest {
-  /** The store's, when it was asked. */
+  /** The store's revision at the time of the read. */
   readonly revision: number;
   /** The revision of the latest write whose key is still there; 0 without keys. */
   readonly lastWrite: number;
@@ -14,8 +14,8 @@ export interface Newest {
 }
 
 /**
- * Whether a watch that is asked for its progress answers after all events up to the revision that it names. Before
- * 3.4.31 and 3.5.13 etcd could answer earlier. Source: kube-apiserver, storage/feature/feature_support_checker.go.
+ * Reports whether this store version sends a progress notification only after all events up to its revision. Before
+ * 3.4.31 and 3.5.13 etcd could send it earlier. Source: kube-apiserver, storage/feature/feature_support_checker.go.
  */
 export function answersInOrder(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(/[.-]/).map(Number);
@@ -32,7 +32,7 @@ export async function knowsProgress(kv: KvClient, signal: AbortSignal): Promise<
   return answersInOrder(version);
 }
 
-/** A linearizable look at a prefix. Errors: StoreError. */
+/** Reads the state of a prefix linearizably. Errors: StoreError. */
 export async function newestUnder(kv: KvClient, prefix: string, signal: AbortSignal): Promise<Newest> {
   const request = rangeOf({
     key: prefix,

@@ -2,8 +2,7 @@ import type { ApiError } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 
 /**
- * One object as it is served: its JSON bytes (in the storage version, resourceVersion spliced in), decoded only when
- * asked.
+ * One object as it is served: its JSON bytes (in the storage version, resourceVersion spliced in), decoded on demand.
  */
 export interface CachedObject {
   readonly namespace: string;
@@ -32,8 +31,8 @@ export interface ObjectsPage {
 }
 
 /**
- * The watch cache of one stored resource (all its versions). Fed by one watch on the store; never behind what it says
- * in `revision`.
+ * The watch cache of one stored resource (all its versions). Fed by one watch on the store; its contents are never
+ * older than `revision`.
  */
 export interface ResourceCache {
   /** Resolves when first filled. Errors: ApiError when it cannot be filled in time. */
@@ -54,8 +53,8 @@ export interface ResourceCache {
    */
   listReadable(namespace?: string): readonly CachedObject[];
   /**
-   * Like `list`: `limit` objects from the path `start` on (below the namespace, or with it when it is ''), and how many come
-   * after.
+   * Like `list`, but returns `limit` objects from the path `start` on, and the number that remain. `start` is relative
+   * to the namespace, or includes it if `namespace` is ''.
    */
   page(namespace: string, start: string, limit: number): ObjectsPage;
   /** Waits until `revision` is in. Errors: ApiError Timeout "Too large resource version" after `timeoutMs`. */
@@ -75,9 +74,9 @@ export interface ResourceCache {
   /**
    * `onEvents` is called in revision order, synchronously, after the cache holds the change. When the store has
    * compacted the changes in between, only the differences can be reported: changes are missing in them, and an object
-   * that was deleted and created anew looks modified. Subscribers that only follow the state get these differences.
-   * Subscribers that pass on every change give `onGap`, which is called instead, and must end. It is also called when
-   * an object becomes unreadable or readable. It gets a reason if the subscriber's revisions are no longer valid.
+   * that was deleted and recreated looks modified. Subscribers that only follow the state get these differences.
+   * Subscribers that pass on every change provide `onGap`, which is called instead, and must end. It is also called
+   * when an object becomes unreadable or readable. It gets a reason if the subscriber's revisions are no longer valid.
    */
   subscribe(onEvents: (events: readonly CacheEvent[]) => void, onGap?: (reason?: ApiError) => void): () => void;
   /** Aborted by close(): the resource is gone or has changed its shape, and watchers must end. */

@@ -29,7 +29,7 @@ export interface WatchCacheOptions {
   readonly kind: string;
   readonly clock: Clock;
   readonly random: Random;
-  /** Told of failures of the feed and of subscribers; the cache goes on. */
+  /** Called for failures of the feed and of subscribers. The cache keeps running. */
   readonly onError: (what: string, error: unknown) => void;
 }
 
@@ -62,10 +62,10 @@ export class WatchCache implements ResourceCache, FeedTarget {
   #progressTimer: (() => void) | undefined;
   #answered = true;
   #askAgain = false;
-  /** Since when the feed has been asked and has said nothing. */
+  /** The time of the oldest unanswered progress request. */
   #silentSinceMs: number | undefined;
   #patienceMs: number = CACHE_LIMITS.silenceMs;
-  /** Why the cache does not hold what the store does. */
+  /** The reason why the cache is out of sync with the store. */
   #refusal: ApiError | undefined;
   readonly #closed = new AbortController();
 
@@ -200,7 +200,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#heard();
   }
 
-  /** FeedTarget: what happened, in revision order. */
+  /** Applies changes in revision order (see FeedTarget). */
   apply(changes: readonly Change[]): void {
     const events: CacheEvent[] = [];
     let isGap = false;
@@ -212,7 +212,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     }
     const revision = changes.at(-1)?.revision ?? this.#revision;
     if (isGap) {
-      // An unreadable state cannot be passed on, so the events around it are no complete history.
+      // An unreadable state cannot be passed on, so the events around it are not a complete history.
       this.#history = new History(revision);
       this.#tell(({ onEvents, onGap }) => (onGap === undefined ? onEvents(events) : onGap()));
     } else this.#emit(events);
@@ -275,7 +275,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     for (const waiter of reached) waiter.done();
   }
 
-  /** True when the revision came in time. */
+  /** Waits for a revision, and reports whether it arrived in time. */
   #wait(revision: number, timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const end = (reached: boolean): void => {
@@ -296,9 +296,9 @@ export class WatchCache implements ResourceCache, FeedTarget {
   }
 
   /**
-   * Asks the store how far its watch is, one request at a time: callers that arrive while one is open are covered by
-   * the next, which follows at once. A store whose watch is catching up does not answer, and a caller may wait for a
-   * revision that is not there yet: such requests are repeated after a while.
+   * Requests the progress of the store's watch, one request at a time. Callers that arrive during a request are covered
+   * by the next, which follows immediately. Requests are repeated after a delay, because a watch that is catching up
+   * ignores them and a caller may be waiting for a future revision.
    */
   #askProgress(): void {
     if (this.#progressTimer !== undefined && !this.#answered) {
@@ -321,7 +321,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#feed.requestProgress();
   }
 
-  /** A member may stand still on a connection that looks well; its watch then tells nothing at all. */
+  /** Detects a silent watch: a member can hang while its connection appears healthy. */
   #doubt(): void {
     const now = this.#options.clock.nowMs();
     if (this.#silentSinceMs === undefined || now - this.#silentSinceMs < this.#patienceMs) return;

@@ -55,7 +55,7 @@ const compares =
   ([a, b]) =>
     1 + Math.floor(sizeOf(a) * sizeOf(b) * times);
 
-/** Addresses are compared byte by byte; a text is parsed first. */
+/** Addresses are compared byte by byte; a string is parsed first. */
 const contains =
   (times: number, more: number): Cost =>
   ([network, other]) => {
@@ -74,7 +74,7 @@ const COSTS: ReadonlyMap<string, Cost> = new Map([
   ...byNames('replace split ip.isCanonical', ([text]) => read(text, 2)),
   ...byNames('join', (_args, _form, result) => read(result, 2)),
   ...byNames('find findAll', ([text, pattern]) => search(text, sizeOf(pattern))),
-  // Only the form that is called on a text has a cost of its own.
+  // Only the form that is called on a string has a cost of its own.
   ...byNames('matches', ([text, pattern], { member }) => (member ? search(text, sizeOf(pattern)) : 1)),
   ...byNames('contains', ([text, part]) => read(text) * read(part)),
   ...byNames('@in', ([, list]) => (list instanceof List ? sizeOf(list) : 1)),
@@ -101,7 +101,7 @@ const COSTS: ReadonlyMap<string, Cost> = new Map([
   ...byNames('check', () => AUTHORIZATION_CHECK),
 ]);
 
-/** At least 1 for anything that is no plain comparison. */
+/** Returns the cost of a call, which is at least 1 for anything but a plain comparison. */
 export function callCost(form: Overload, args: readonly Value[], result: Value): number {
   return COSTS.get(form.name)?.(args, form, result) ?? 1;
 }

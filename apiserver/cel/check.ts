@@ -65,7 +65,7 @@ class Checker {
   readonly overloads = new Map<Node, readonly Overload[]>();
   readonly uses = new Set<string>();
   readonly problems: Problem[] = [];
-  /** Calls whose last argument, or text to call on, is written out. */
+  /** Calls whose last argument or string receiver is a literal. */
   readonly literals: CallNode[] = [];
   /** Lists and maps that are written out, but for arguments of `format`, which may have many types. */
   readonly collections: CollectionNode[] = [];
@@ -168,7 +168,7 @@ class Checker {
     if (node.name === '_?_:_') return this.#conditional(node);
     const scope = qualifiedName(node.target);
     const isSpace = scope !== undefined && !this.#isVariable(scope.split('.')[0] ?? '');
-    // Paths of patches are only made where patches are.
+    // Patch path functions are available only where patches can be created.
     const isKnown = scope !== 'jsonpatch' || this.#environment.objects !== undefined;
     const fullName = `${scope}.${node.name}`;
     const full = isSpace && isKnown ? overloadsOf(fullName) : undefined;
@@ -278,7 +278,7 @@ class Checker {
     }
   }
 
-  /** Filters become conditions of a `?:` whose branches are what the macro collects. */
+  /** Filters become conditions of a `?:` whose branches are the values that the macro collects. */
   #notBool({ macro, filter, at }: Node & { kind: 'fold' }, found: Type, item: Type): void {
     if (macro === 'all' || macro === 'exists') {
       this.#wrong(filter?.at ?? at, `expected type 'bool' but found '${typeText(found)}'`);

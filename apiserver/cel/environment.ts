@@ -76,6 +76,6 @@ export const TYPE_NAMES: ReadonlyMap<string, Type> = new Map([
 /** The variables that an expression may use, and the types that it may create. */
 export interface Environment {
   readonly variables: Readonly<Record<string, Type>>;
-  /** Types that can be made with braces: `JSONPatch{op: …}`. A type without fields takes any. */
+  /** Types that can be constructed with braces: `JSONPatch{op: …}`. A type without fields accepts any field. */
   readonly objects?: (name: string) => Type | undefined;
 }

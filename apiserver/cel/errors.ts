@@ -3,7 +3,7 @@ export class EvaluationError extends Error {
   override readonly name = 'EvaluationError';
 }
 
-/** The expression has used up what it may cost; nothing makes up for that. */
+/** Thrown when an expression exceeds its cost limit. No operator can absorb this error. */
 export class CostExceeded extends Error {
   override readonly name = 'CostExceeded';
   constructor() {
@@ -14,7 +14,7 @@ export class CostExceeded extends Error {
 /** An expression that cannot be used, with all that is wrong with it, as cel-go words it. */
 export class ExpressionError extends Error {
   override readonly name = 'ExpressionError';
-  /** What failed: `compilation`, or the preparation of a program from an expression that compiles. */
+  /** The stage that failed: compilation, or the instantiation of a program from a compiled expression. */
   readonly stage: 'compilation' | 'program instantiation';
 
   constructor(message: string, stage: 'compilation' | 'program instantiation' = 'compilation') {
@@ -22,7 +22,7 @@ export class ExpressionError extends Error {
     this.stage = stage;
   }
 
-  /** The message with what failed, as kube-apiserver shows it. */
+  /** The message, prefixed with the failed stage as in kube-apiserver. */
   get explanation(): string {
     return `${this.stage} failed: ${this.message}`;
   }
@@ -42,7 +42,7 @@ export function problemText(source: string, { at, message }: Problem): string {
   const column = at - start;
   const text = source.slice(start).split('\n')[0] ?? '';
   if (source === '') return `ERROR: <input>:1:0: ${message}`;
-  // Characters beyond ASCII are marked by wide ones, so that the marks stand below them.
+  // Non-ASCII characters get wide markers, so that the markers line up below them.
   const isWide = (character: string | undefined): boolean => character !== undefined && character > '\u007f';
   const dots = [...text.slice(0, column)].map((character) => (isWide(character) ? '\uff0e' : '.'));
   const mark = isWide(text[column]) ? '\uff3e' : '^';

@@ -4,11 +4,11 @@ import type { Overload } from './functions.ts';
 import { DYN, type Type } from './types.ts';
 import type { Value } from './values.ts';
 
-/** What is known of an argument before an expression runs. */
+/** The static information about an argument. */
 export interface Argument {
   readonly type: Type;
   readonly size: Range;
-  /** The expression itself tells the size; it is not only declared. */
+  /** Whether the size follows from the expression itself, rather than from a declaration. */
   readonly isSizeKnown: boolean;
   /** Of a list, as declared. */
   readonly itemSize: Range;
@@ -119,7 +119,7 @@ const replaces: Estimate = ({ target, args: [old, by] }) =>
 const finds: Estimate = ({ target, args: [pattern] }) =>
   target && pattern && { cost: search(target.size, pattern.size), size: { min: 0, max: target.size.max } };
 
-/** Comparing addresses of 4 to 16 bytes; a text is parsed first. */
+/** Comparing addresses of 4 to 16 bytes; a string is parsed first. */
 const contains =
   (base: Range): Estimate =>
   ({ args: [other] }, params) =>
@@ -153,7 +153,7 @@ const ESTIMATES: Readonly<Record<string, Estimate>> = {
   join: joins,
   find: finds,
   findAll: finds,
-  // Only the form that is called on a text has a cost of its own.
+  // Only the form that is called on a string has a cost of its own.
   matches: ({ target, args: [pattern] }) => target && pattern && { cost: search(target.size, pattern.size) },
   contains: ({ target, args: [part] }) => target && part && { cost: times(text(target.size), text(part.size)) },
   startsWith: parses,

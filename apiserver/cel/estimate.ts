@@ -35,7 +35,7 @@ class Estimator {
   readonly #declared: Type;
   readonly #sizes = new Map<Node, Range>();
   readonly #entries = new Map<Node, Entries>();
-  /** Where in the declared data the value of a node lies. */
+  /** The path of each node's value in the declared data. */
   readonly #paths = new Map<Node, readonly string[]>();
   readonly #locals = new Map<string, Local[]>();
 
@@ -105,7 +105,10 @@ class Estimator {
     return this.#paths.get(node) ?? NOTHING;
   }
 
-  /** By what the expression itself says, else by what is declared of the data at its path; undefined when unknown. */
+  /**
+   * Returns a node's size from the expression itself, or else from the declaration at its path. Returns undefined if it
+   * is unknown.
+   */
   #size(node: Node): Range | undefined {
     const known = this.#sizes.get(node) ?? literalSize(node) ?? this.#declaredSize(this.#path(node));
     if (known !== undefined) return known;
@@ -207,7 +210,7 @@ class Estimator {
       if (node.macro === 'optFlatMap' && node.result !== undefined) {
         this.#sizes.set(node, union(this.#size(node.result) ?? UNKNOWN, UNKNOWN));
       }
-      // Asks for the value, takes it in an empty loop, and maps it; or there is none.
+      // The expansion tests for a value, binds it in an empty loop and maps it, or else yields none.
       const mapped = add(range, fixed(LIST + (node.macro === 'optMap' ? 2 : 1)), inner);
       return add(range, fixed(1), union(mapped, fixed(1)));
     }
@@ -222,7 +225,7 @@ class Estimator {
     return add(range, fixed(once), times(count, perItem));
   }
 
-  /** Costs of the parts that a loop repeats, and the sizes of what it collects. */
+  /** Returns the costs of a loop's repeated parts, and the sizes of the values that it collects. */
   #inLoop(node: Node & { kind: 'fold' }): { readonly filter: Range; readonly result: Range } {
     const [name = '', other] = node.names;
     const entries = this.#entriesOf(node.range);

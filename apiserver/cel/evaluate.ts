@@ -24,7 +24,7 @@ const CONVERSIONS = new Set('bool bytes double dyn duration int string timestamp
 class Compiler {
   readonly #checked: Checked;
   readonly #locals: string[] = [];
-  /** What is known before an expression runs costs nothing. */
+  /** Constants cost nothing at run time. */
   readonly #constants = new Map<Node, Value>();
 
   constructor(checked: Checked) {
@@ -250,7 +250,7 @@ const TYPE_TEXTS: Readonly<Record<string, string>> = {
   type: 'type',
 };
 
-/** An object that an expression made: `Object{spec: …}`. */
+/** An object that an expression constructed: `Object{spec: …}`. */
 export class Made implements Opaque {
   readonly typeName: string;
   readonly fields: ReadonlyMap<string, Value>;
@@ -327,7 +327,7 @@ function placeOf(key: Value = null): Value {
   return typeof key === 'number' && Number.isInteger(key) ? BigInt(key) : key;
 }
 
-/** What cannot be indexed has no such key. */
+/** Indexing a value that is not indexable is a missing-key error. */
 function notFound([from = null, key = null]: readonly Value[]): string {
   if (from instanceof List)
     return typeof key === 'number'
@@ -336,7 +336,7 @@ function notFound([from = null, key = null]: readonly Value[]): string {
   return `no such key: ${key instanceof Uint ? key.value : String(key)}`;
 }
 
-/** A variable, its fields, or what an index finds in them. */
+/** Reports whether the node is a variable, or a field or index of one. */
 const isAttribute = (node: Node | undefined): boolean =>
   node?.kind === 'name' ||
   (node?.kind === 'select' && node.mode !== 'test') ||

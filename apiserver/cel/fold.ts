@@ -21,8 +21,8 @@ export interface Fold {
 }
 
 /**
- * Runs a macro. It costs what the loop costs that cel-go makes of it: the steps beside the filter and the result are
- * those of the variable that collects the outcome.
+ * Runs a macro, at the cost of the loop that cel-go expands it to. The steps other than the filter and the result are
+ * those of the accumulator variable.
  */
 export function runFold(fold: Fold, frame: Frame): Value {
   const { macro } = fold;
@@ -134,7 +134,7 @@ function inserted(entries: readonly (readonly [Value, Value])[]): Table {
   return new Table(entries);
 }
 
-/** The loop asks the optional value whether it is there, and then for the value: it is read twice. */
+/** The loop reads the optional twice: to test for a value, and to get it. */
 function mapOptional({ macro, range, slot, result }: Fold, frame: Frame): Value {
   const before = frame.cost;
   const over = range(frame);
@@ -151,7 +151,7 @@ function mapOptional({ macro, range, slot, result }: Fold, frame: Frame): Value 
   return macro === 'optMap' ? new Optional(mapped) : mapped;
 }
 
-/** Conditions are no numbers or texts: anything but a boolean is an error. */
+/** Returns a condition's value. Anything but a boolean is an error. */
 export function truth(value: Value): boolean {
   if (typeof value !== 'boolean') throw new EvaluationError('no such overload');
   return value;

@@ -1,7 +1,7 @@
 import { CostExceeded } from './errors.ts';
 import type { Value } from './values.ts';
 
-/** One evaluation: its variables, and what it has cost. */
+/** The variables and the accumulated cost of one evaluation. */
 export interface Frame {
   readonly variables: Readonly<Record<string, Value | undefined>>;
   readonly locals: Value[];

@@ -19,7 +19,7 @@ import {
 } from './types.ts';
 import { isDictionary, List, type Opaque, Optional, TypeValue, typeNameOf, Uint, type Value } from './values.ts';
 
-/** One form of a function: what it takes, what it answers, and how. */
+/** One overload of a function: its parameter types, result type and implementation. */
 export interface Overload {
   readonly name: string;
   /** Called as `target.name(…)`; the target is the first parameter. */

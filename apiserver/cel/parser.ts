@@ -57,19 +57,19 @@ class Parser {
     return true;
   }
 
-  /** `others`: further symbols that could stand here. */
+  /** `others` lists further symbols that are valid here. */
   #expect(symbol: string, ...others: readonly string[]): Token {
     const token = this.#peek();
     if (this.#skip(symbol)) return token;
     const wanted = [symbol, ...others].map((one) => `'${one}'`);
     if (others.length > 0) throw this.#unexpected(token, `{${wanted.join(', ')}}`, [symbol, ...others]);
-    // A single missing symbol is named, when what follows could stand behind it.
+    // Report a single missing symbol if the next token could follow it.
     const isNext = this.#tokens[this.#next + 1]?.text === symbol;
     if (isNext) throw this.#unexpected(token, `'${symbol}'`, [symbol]);
     throw new SyntaxProblem(token.at, `missing '${symbol}' at '${token.text}'`);
   }
 
-  /** `following`: what could come next; when it does, the token in between is too much. */
+  /** `following` lists the tokens that could come next. If one does, the token before it is reported as extraneous. */
   #unexpected({ at, text }: Token, wanted: string, following: readonly string[] = []): SyntaxProblem {
     const next = this.#tokens.find((token) => token.at > at);
     const isExtra = next !== undefined && text !== '<EOF>' && following.includes(next.text);

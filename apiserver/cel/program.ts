@@ -59,7 +59,7 @@ export function compileExpression(source: string, environment: Environment): Pro
   };
 }
 
-/** Parts without variables are evaluated here; what fails in them makes the expression useless. */
+/** Evaluates the constant subexpressions. A failure in one of them invalidates the expression. */
 function prepared(root: Node, checked: Checked): Run {
   try {
     return compile(root, checked);

@@ -3,8 +3,8 @@ import { CEL_LIMITS } from './limits.ts';
 import { BOOL, BYTES, DOUBLE, DURATION, DYN, type Field, INT, STRING, TIMESTAMP, type Type } from './types.ts';
 
 /**
- * The type of the data that a schema describes; undefined: expressions cannot see it, because nothing is known of its
- * shape. `isResource`: apiVersion, kind and the names in metadata are there. Source: apiserver
+ * Returns the type of the data that a schema describes, or undefined if its shape is unknown and expressions cannot
+ * access it. With `isResource`, the type includes apiVersion, kind and the names in metadata. Source: apiserver
  * pkg/cel/common/schemas.go.
  */
 export function typeOfSchema(schema: Schema, isResource = false): Type | undefined {
@@ -59,7 +59,7 @@ function shapeOf(schema: Schema, isResource = false): Type | undefined {
   }
 }
 
-/** Built-in shapes tell it by their format, CRDs by a field of its own. */
+/** Built-in shapes mark it with their format, CRDs with a dedicated field. */
 const isIntOrString = ({ intOrString, type, format }: Schema): boolean =>
   intOrString === true || (type === undefined && format === 'int-or-string');
 

@@ -1,6 +1,6 @@
 import type { Value } from './values.ts';
 
-/** The tree of an expression. `at`: where it begins, or where its operator stands. */
+/** The syntax tree of an expression. `at` is the offset of a node's start or of its operator. */
 export type Node =
   | { readonly kind: 'literal'; readonly at: number; readonly value: Value }
   | { readonly kind: 'name'; readonly at: number; readonly name: string }

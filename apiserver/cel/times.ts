@@ -17,13 +17,13 @@ export class Duration {
 
 const SECOND = 1_000_000_000n;
 
-/** `1h30m`, `-1.5s`, as Go writes durations; undefined when the text is none. */
+/** Parses a Go duration such as `1h30m` or `-1.5s`. Returns undefined if it is invalid. */
 export function parseDuration(text: string): Duration | undefined {
   const parsed = parseGoDuration(text);
   return 'problem' in parsed ? undefined : new Duration(parsed.nanos);
 }
 
-/** RFC 3339; undefined when the text is no such time. */
+/** Parses an RFC 3339 time. Returns undefined if it is invalid. */
 export function parseTimestamp(text: string): Timestamp | undefined {
   const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9})\d*)?(Z|[+-]\d\d:\d\d)$/i.exec(text);
   if (match === null) return undefined;
@@ -36,7 +36,7 @@ export function parseTimestamp(text: string): Timestamp | undefined {
 
 const FIRST = BigInt(Date.parse('0001-01-01T00:00:00Z')) * 1_000_000n;
 const LAST = BigInt(Date.parse('9999-12-31T23:59:59Z')) * 1_000_000n + SECOND - 1n;
-/** Whether a timestamp can tell it: it lies in the years 1 to 9999. */
+/** Reports whether a time is in the range of timestamps, the years 1 to 9999. */
 export const isMoment = (nanos: bigint): boolean => nanos >= FIRST && nanos <= LAST;
 
 /** JavaScript takes the 30th of February for a day in March. */

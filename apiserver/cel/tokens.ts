@@ -4,7 +4,7 @@ import type { Problem } from './errors.ts';
 export interface Token {
   readonly kind: 'name' | 'int' | 'uint' | 'double' | 'string' | 'bytes' | 'symbol' | 'end';
   readonly at: number;
-  /** As it stands in the source. */
+  /** The token's source text. */
   readonly text: string;
   readonly value?: string | bigint | number | Uint8Array;
 }
@@ -12,7 +12,7 @@ export interface Token {
 /** Thrown by the reader and the parser; the compiler makes an ExpressionError of it. */
 export class SyntaxProblem extends Error {
   readonly problem: Problem;
-  /** `isMeaning`: the words are in order, but what they say cannot be. */
+  /** `isMeaning` marks a semantic error in a syntactically valid expression. */
   constructor(at: number, message: string, isMeaning = false) {
     super(message);
     this.problem = { at, message: isMeaning ? message : `Syntax error: ${message}` };
@@ -60,7 +60,7 @@ export function tokensOf(source: string): readonly Token[] {
           ? { kind: 'symbol' as const, at, text: symbol[0] }
           : undefined;
     if (token === undefined) {
-      // A single `=`, `&` or `|` is told with what follows it in place of its second half.
+      // A single `=`, `&` or `|` is reported with the character that follows it.
       const [odd = ''] = /^(?:[=&|].?|.)/su.exec(source.slice(at)) ?? [];
       throw new SyntaxProblem(at, `token recognition error at: '${odd}'`);
     }
@@ -116,7 +116,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '?': '?',
 };
 
-/** Texts, and in byte strings the numbers of single bytes. */
+/** Unescapes a literal into strings and, for byte strings, the values of single bytes. */
 function unescaped(text: string, bytes: boolean, start: number): readonly (string | number)[] {
   const parts: (string | number)[] = [];
   const form = /\\(?:[xX]([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([0-3][0-7]{2})|(.)|$)/gsu;

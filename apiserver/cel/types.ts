@@ -1,4 +1,4 @@
-/** Types of CEL, with what Kubernetes knows of sizes. Source: cel-spec langdef; apiserver pkg/cel/types.go. */
+/** A CEL type with Kubernetes' size information. Source: cel-spec langdef; apiserver pkg/cel/types.go. */
 export interface Type {
   readonly kind:
     | 'bool'
@@ -26,7 +26,7 @@ export interface Type {
   readonly value?: Type;
   /** For objects, by the name that expressions use. */
   readonly fields?: ReadonlyMap<string, Field>;
-  /** For declared data: the greatest length of a text in bytes, or number of items. */
+  /** For declared data: the maximum length of a string in bytes, or the maximum number of items. */
   readonly maxSize?: number;
   /** For declared data: bytes of the shortest JSON. */
   readonly minBytes?: number;
@@ -36,7 +36,7 @@ export interface Type {
 }
 
 export interface Field {
-  /** As it stands in JSON; expressions may have to escape it. */
+  /** The name in JSON. Expressions may have to escape it. */
   readonly name: string;
   readonly type: Type;
 }
@@ -52,7 +52,7 @@ export const NULL: Type = simple('null');
 export const TIMESTAMP: Type = simple('timestamp');
 export const DURATION: Type = simple('duration');
 export const DYN: Type = simple('dyn');
-/** Not known yet: the elements of an empty list, the value that is not there. Equal to any type. */
+/** An undetermined type, such as that of an empty list's elements or of an absent optional. It equals any type. */
 export const FREE: Type = { kind: 'dyn', name: 'free' };
 export const listOf = (element: Type): Type => ({ kind: 'list', element });
 export const mapOf = (key: Type, value: Type): Type => ({ kind: 'map', key, value });
@@ -88,7 +88,7 @@ export function typeText(type: Type): string {
 /** The types of the type parameters in one call. */
 export type Bindings = Map<string, Type>;
 
-/** Whether a value of `found` can be used where `wanted` is asked for; binds type parameters of `wanted`. */
+/** Reports whether `found` is assignable to `wanted`, and binds the type parameters of `wanted`. */
 export function accepts(wanted: Type, found: Type, bindings: Bindings): boolean {
   if (wanted.kind === 'param') {
     const name = wanted.name ?? '';
@@ -126,7 +126,7 @@ export function accepts(wanted: Type, found: Type, bindings: Bindings): boolean 
 const isNullable = ({ kind }: Type): boolean =>
   ['object', 'opaque', 'timestamp', 'duration', 'optional'].includes(kind);
 
-/** A result with its parameters replaced by what they were bound to. */
+/** Returns a type with its parameters replaced by their bindings. */
 export function resolved(type: Type, bindings: Bindings): Type {
   if (type.kind === 'param') return bindings.get(type.name ?? '') ?? FREE;
   const inner = (part: Type | undefined): Type => resolved(part ?? DYN, bindings);
@@ -137,7 +137,7 @@ export function resolved(type: Type, bindings: Bindings): Type {
   return type;
 }
 
-/** Whether two types are one, where what is not known yet may be anything. */
+/** Reports whether two types are the same, treating undetermined types as wildcards. */
 export function isEquivalent(a: Type, b: Type): boolean {
   if (a === FREE || b === FREE) return true;
   const inside = (one: Type | undefined, other: Type | undefined): boolean =>

@@ -89,7 +89,7 @@ export interface Dictionary {
 export const isDictionary = (value: Value): value is Dictionary =>
   value instanceof Table || value instanceof Data || value instanceof LazyMap;
 
-/** A map that an expression made. */
+/** A map that an expression constructed. */
 export class Table implements Dictionary {
   readonly #entries = new Map<string, readonly [Value, Value]>();
 
@@ -150,7 +150,7 @@ export function keyId(key: Value): string {
   throw new EvaluationError(`unsupported key type: ${typeNameOf(key)}`);
 }
 
-/** An object of the API, seen as its type says. */
+/** An API object, viewed through its type. */
 export class Data implements Dictionary {
   readonly json: JsonObject;
   readonly #type: Type;
@@ -212,7 +212,7 @@ export function lengthOf(text: string): number {
   return text.length - pairs;
 }
 
-/** A value as JSON: what mutations write into objects. */
+/** Converts a value to JSON, for mutations to write into objects. */
 export function jsonOf(value: Value): Json {
   if (value === null || typeof value === 'boolean' || typeof value === 'string' || typeof value === 'number')
     return value;

@@ -25,7 +25,7 @@ export const failureOf = (work: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => error,
   );
 
-/** Runs `work` on every item, at most `concurrency` at once; the first failure is thrown when all have ended. */
+/** Runs `work` on every item, at most `concurrency` at a time; the first failure is thrown when all have finished. */
 export async function forEachBounded<T>(
   items: readonly T[],
   concurrency: number,

@@ -22,10 +22,10 @@ export interface ControllerRecord {
   readonly gatherMs?: number;
   /** Called at each start, also when a server becomes the leader again, so that a record can reset its state. */
   readonly begin?: () => void;
-  /** Maximum number of keys that are reconciled at once. */
+  /** Maximum number of keys that are reconciled concurrently. */
   readonly concurrency?: number;
   /**
-   * Called for a key after a change, after a failure, and when `again` scheduled it; never twice at once for one key.
+   * Called for a key after a change, after a failure, and when `again` scheduled it; never concurrently for one key.
    * The caches contain all writes of the previous call for the key.
    */
   readonly reconcile: (key: Key, tools: Tools) => Promise<void>;

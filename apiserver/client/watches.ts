@@ -23,7 +23,7 @@ export function textKey(text: string): Key {
 /** Changes that wake a controller. */
 export interface Source {
   ready(): Promise<void>;
-  /** Adds the keys that there are, and those of later changes. Returns what ends it. */
+  /** Adds the existing keys and those of later changes. Returns a function that stops the watch. */
   start(add: (key: Key) => void): () => void;
 }
 
@@ -33,7 +33,10 @@ export type Watch = (caches: Informers) => Source | undefined;
 /** The objects that the controller works on. */
 export const each = <T extends Stored>(shape: Shape<T>): Watch => related(shape, (object) => [keyOf(object)]);
 
-/** Objects of another kind: `keysOf` tells which keys one of them concerns. It is asked for the state before a change and the one after it. */
+/**
+ * Watches objects of another kind. `keysOf` returns the keys that an object affects, and is called with its state
+ * before and after each change.
+ */
 export function related<T extends Stored>(
   shape: Shape<T>,
   keysOf: (object: T, caches: Informers, change: Change<T>) => Iterable<Key>,
@@ -45,7 +48,8 @@ export function related<T extends Stored>(
       ready: () => cache.cache.ready(),
       start: (add) => {
         const tell = (change: Change<T>): void => {
-          // A key starts at once when it can: one that both states name would be worked on twice.
+          // Deduplicate the keys: work on a key starts immediately, so one that both states name would be processed
+          // twice.
           const keys = new Map<string, Key>();
           for (const object of [change.before, change.now])
             if (object !== undefined) for (const key of keysOf(object, caches, change)) keys.set(keyText(key), key);
@@ -60,12 +64,12 @@ export function related<T extends Stored>(
   };
 }
 
-/** What is known of an object without decoding it. */
+/** The metadata of an object that is available without decoding it. */
 type Head = Pick<EncodedObject, 'namespace' | 'name' | 'labels'>;
 
 /**
- * Like `related`, where names and labels tell which keys an object concerns: objects are not decoded for it.
- * The keys `always` are there even when no object is.
+ * Like `related`, but derives the keys from names and labels, without decoding objects. The keys in `always` are added
+ * even if no object exists.
  */
 export function relatedByName<T extends Stored>(
   shape: Shape<T>,
@@ -93,10 +97,10 @@ export function relatedByName<T extends Stored>(
   };
 }
 
-/** The one key of a controller that looks at everything together. */
+/** The one key of a controller that reconciles everything together. */
 export const ALL: Key = { namespace: '', name: 'all' };
 
-/** No objects: `reconcile` is called once at the start, and when it asked for it. */
+/** Watches no objects. `reconcile` is called once at the start, and then only when it schedules itself. */
 export const atStart: Watch = () => ({
   ready: async () => {},
   start: (add) => {
@@ -115,7 +119,8 @@ export const ifServed =
 export const together = <T extends Stored>(shape: Shape<T>): Watch => relatedByName(shape, () => [ALL], [ALL]);
 
 /**
- * Objects that belong to those of `owner`, and those without a controller that one of them may adopt: `selectorOf` tells which it selects by their labels.
+ * Watches the objects that objects of `owner` own, and the orphans that they may adopt. `selectorOf` returns an owner's
+ * label selector.
  */
 export function ownedBy<O extends Stored, D extends Stored>(
   owner: Shape<O>,

@@ -3,7 +3,7 @@ import { addFlags } from '../flags/add-flags.ts';
 import { REBUILD_FLAGS, REPLACE_FLAGS, rebuildSettings, replaceSettings } from '../flags/cluster-flags.ts';
 import { recoverCommand, removeCommand } from './cluster-masters.ts';
 
-/** `keelson cluster`: what is done to a cluster as a whole. */
+/** `keelson cluster`: operations on a cluster as a whole. */
 export function clusterCommand(): Command {
   const command = new Command('cluster').summary('remove, replace or rebuild a member; recover from a lost majority');
   return command

@@ -12,7 +12,7 @@ import { tlsOf, userOf } from './snapshot-options.ts';
 
 const DEFAULT_ENDPOINT = 'http://127.0.0.1:2379';
 
-/** The flags of `keelson status`: names of etcdctl. */
+/** The flags of `keelson status`, with etcdctl's names. */
 export const STATUS_FLAGS: readonly Flag[] = [
   {
     name: 'endpoints',
@@ -41,8 +41,8 @@ export interface StatusSettings {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * The address of the cluster. Settings without a flag come from the variables of etcdctl; a given --data-dir takes
- * precedence over ETCDCTL_ENDPOINTS. Errors: UsageError.
+ * Reads the connection settings of the cluster. Settings without a flag come from the variables of etcdctl; a given
+ * --data-dir takes precedence over ETCDCTL_ENDPOINTS. Errors: UsageError.
  */
 export function statusSettings(given: Given, environment: Environment): StatusSettings {
   const all = new Map(given);
@@ -119,7 +119,7 @@ function localCluster(flags: FlagReader): LocalEndpoints | undefined {
   }
 }
 
-/** The files of `keelson up`: its CA, and the administrator's certificate where this user may read it. */
+/** Reads the TLS files of `keelson up`: its CA and, if this user may read it, the administrator's certificate. */
 function tlsBeside(ca: string): AskTls {
   const text = readText(ca, '--data-dir');
   try {

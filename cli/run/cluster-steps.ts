@@ -9,24 +9,27 @@ import { EXIT, ExitError } from '../usage-error.ts';
 
 /** The options of the steps that change a cluster's members. */
 export interface StepOptions {
-  /** The cluster, through any of its members. */
+  /** A client that uses any member of the cluster. */
   readonly cluster: KvClient;
-  /** One member, by one of its client URLs. */
+  /** Connects to a single member by one of its client URLs. */
   readonly connect: (url: string) => KvClient;
   /** The name of the new member. */
   readonly name: string;
   readonly peerUrl: string;
-  /** For it to start and to catch up. */
+  /** How long the new member may take to start and catch up. */
   readonly timeoutMs: number;
   readonly say: (line: string) => void;
 }
 
-/** For one call that changes or lists members. */
+/** Options of a call that changes or lists members. */
 export const CALL = { timeoutMs: 10_000 };
 const STATUS = { timeoutMs: 3_000 };
 const ASK_MS = 500;
 
-/** Every step counts on all others. Errors: ExitError when one does not answer or knows no leader. */
+/**
+ * Checks that the other members are healthy, which every step relies on. Errors: ExitError if one is unreachable or has
+ * no leader.
+ */
 export async function assertWell(options: StepOptions, others: readonly Member[]): Promise<void> {
   const views = await Promise.all(others.map((member) => leaderAsSeenBy(options, member)));
   const silent = others.filter((_, i) => views[i] === undefined);
@@ -40,7 +43,7 @@ export async function assertWell(options: StepOptions, others: readonly Member[]
   if (without.length > 0) throw refused(`${without.map(shown).join(' and ')} has no leader. Nothing was done`);
 }
 
-/** The leader that a member knows (0: none); undefined when it does not answer. */
+/** Returns the leader that a member reports (0 for none), or undefined if the member is unreachable. */
 export async function leaderAsSeenBy(
   { connect }: Pick<StepOptions, 'connect'>,
   member: Member,
@@ -51,7 +54,7 @@ export async function leaderAsSeenBy(
       const { header, leader } = await client.status(STATUS);
       if (header?.memberId === member.ID) return leader;
     } catch {
-      // the next URL may do
+      // try the next URL
     } finally {
       await client.close();
     }
@@ -59,7 +62,7 @@ export async function leaderAsSeenBy(
   return undefined;
 }
 
-/** Takes a member out. Errors: ExitError. */
+/** Removes a member. Errors: ExitError. */
 export async function remove({ cluster, say }: StepOptions, old: Member): Promise<void> {
   say(`removing ${shown(old)} ...`);
   await retried('UNHEALTHY', () => cluster.memberRemove({ ID: old.ID }, CALL), `cannot remove ${shown(old)}`);
@@ -69,13 +72,13 @@ export async function remove({ cluster, say }: StepOptions, old: Member): Promis
 export async function add({ cluster, name, peerUrl, say }: StepOptions): Promise<Member> {
   say(`adding ${name} as a learner ...`);
   const request = { peerURLs: [peerUrl], isLearner: true };
-  // Connections must have lasted for a while before members change.
+  // Members must have been connected for some time before the membership can change.
   const added = await retried('UNHEALTHY', () => cluster.memberAdd(request, CALL), `cannot add ${name}`);
   if (added.member === undefined) throw refused(`the cluster did not return an id for ${name}`);
   return added.member;
 }
 
-/** Waits until the member runs; `how` is said once when it does not yet. Errors: ExitError. */
+/** Waits until the member is running. If it is not yet, prints `how` once. Errors: ExitError. */
 export async function started(
   { cluster, name, say, timeoutMs }: StepOptions,
   { ID }: Member,
@@ -98,7 +101,7 @@ export async function started(
   }
 }
 
-/** Waits until the learner has caught up, and lets it vote. Errors: ExitError. */
+/** Waits until the learner has caught up, and promotes it. Errors: ExitError. */
 export async function promoted({ cluster, name, say, timeoutMs }: StepOptions, ID: bigint): Promise<void> {
   say(`waiting until ${name} has caught up ...`);
   for (const untilMs = Date.now() + timeoutMs; ; await pause(ASK_MS)) {
@@ -108,7 +111,7 @@ export async function promoted({ cluster, name, say, timeoutMs }: StepOptions, I
       return;
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      if (error.code === 'NOT_LEARNER') return; // of an earlier run, or of a try whose answer was lost
+      if (error.code === 'NOT_LEARNER') return; // promoted by an earlier run, or the response was lost
       const isLate = Date.now() > untilMs;
       if (error.code !== 'LEARNER_NOT_READY' && !error.code.startsWith('TIMEOUT'))
         throw refused(`cannot promote ${name}: ${statusOf(error).text}`);
@@ -117,7 +120,7 @@ export async function promoted({ cluster, name, say, timeoutMs }: StepOptions, I
   }
 }
 
-/** Tries again, for twenty seconds, while the refusal is one that passes by itself. */
+/** Retries the call for up to twenty seconds while it fails with the transient error `code`. */
 async function retried<T>(code: StoreError['code'], call: () => Promise<T>, what: string): Promise<T> {
   for (const untilMs = Date.now() + 20_000; ; await pause(ASK_MS)) {
     try {
@@ -129,7 +132,7 @@ async function retried<T>(code: StoreError['code'], call: () => Promise<T>, what
   }
 }
 
-/** The work, with an error of the cluster in words. */
+/** Awaits `work`, and converts a store error to a readable message. */
 export async function inWords<T>(work: Promise<T>, what: string): Promise<T> {
   return work.catch((error: unknown) => {
     throw wrapped(error, what);
@@ -149,10 +152,7 @@ const WITHOUT_QUORUM: ReadonlySet<StoreError['code']> = new Set([
   'DEADLINE_EXCEEDED',
 ]);
 
-/**
- * Why a call failed: the cluster has no quorum, it said no, or there was no connection, and then whose fault that may
- * be.
- */
+/** Explains a failed call: no quorum, a rejection, or a connection failure with its likely cause. */
 function reasonOf(error: StoreError): string {
   const { text } = statusOf(error);
   const problem = problemIn(error.message);
@@ -161,19 +161,19 @@ function reasonOf(error: StoreError): string {
   return WITHOUT_QUORUM.has(error.code) ? `${text}. Without a quorum nothing can be changed` : text;
 }
 
-/** The value of --initial-cluster with which a member that was just added starts: exactly the cluster's members. */
+/** Returns the --initial-cluster value for a newly added member, which must list exactly the cluster's members. */
 export function initialCluster(members: readonly Member[], ID: bigint, name: string): string {
   return members
     .flatMap((member) => member.peerURLs.map((url) => `${member.ID === ID ? name : member.name}=${url}`))
     .join();
 }
 
-/** Ends the command with this line. */
+/** Returns an error that ends the command with this message. */
 export function refused(text: string): ExitError {
   return new ExitError(EXIT.failure, text);
 }
 
-/** A member in words. */
+/** Formats a member for messages. */
 export function shown({ ID, name }: Member): string {
   return name === '' ? ID.toString(16) : `${name} (${ID.toString(16)})`;
 }

@@ -12,7 +12,7 @@ import { sizeText } from './size-text.ts';
 
 /** The output of `keelson status --json`. */
 export interface ClusterStatus {
-  /** Hexadecimal, as all ids here. */
+  /** Hexadecimal, like all IDs here. */
   readonly clusterId: string;
   /** The name of the leader; null when the members know none. */
   readonly leader: string | null;
@@ -44,8 +44,8 @@ export interface MemberStatus {
 }
 
 /**
- * Asks every member and API server. A server that does not answer is part of the result. Errors: ExitError when no
- * member answers.
+ * Queries every member and API server. Unreachable servers are included in the result. Errors: ExitError if no member
+ * is reachable.
  */
 export async function clusterStatus(settings: StatusSettings): Promise<ClusterStatus> {
   const { connection, timeoutMs } = settings;
@@ -85,7 +85,7 @@ async function withClient<T>(options: KvClientOptions, work: (client: KvClient) 
   }
 }
 
-/** The list of the first member that answers: it need not have a leader. */
+/** Returns the member list from the first member that responds, which works without a leader. */
 async function listMembers({
   connection,
   timeoutMs,
@@ -103,13 +103,13 @@ async function listMembers({
     const { header, members } = await Promise.any(tries);
     return { clusterId: (header?.clusterId ?? 0n).toString(16), members };
   } catch {
-    throw new ExitError(EXIT.failure, `no member answers (${failures.join('; ')})`);
+    throw new ExitError(EXIT.failure, `no member is reachable (${failures.join('; ')})`);
   }
 }
 
 /**
- * The answer, or why there is none. A member that has not taken part in its cluster yet has told nobody its client URL:
- * it may answer at one of the given endpoints.
+ * Returns a member's status or the reason for a failure. A member that has not joined yet has not published its client
+ * URL, but may be reachable at one of the given endpoints.
  */
 async function askMember(
   connection: KvClientOptions,
@@ -118,7 +118,7 @@ async function askMember(
 ): Promise<StatusResponse | string> {
   const isKnown = member.clientURLs.length > 0;
   if (!isKnown && member.name === '') return 'it was added and has not started yet';
-  let why = isKnown ? '' : 'it has not taken part in the cluster yet, and no given endpoint is its own';
+  let why = isKnown ? '' : 'it has not joined the cluster yet, and none of the given endpoints belongs to it';
   for (const url of isKnown ? member.clientURLs : connection.endpoints) {
     try {
       const answer = await withClient({ ...connection, endpoints: [url] }, (client) => client.status({ timeoutMs }));
@@ -148,7 +148,7 @@ function statusOfMember(member: Member, answer: StatusResponse | string | undefi
   };
 }
 
-/** None when no member can say. */
+/** Returns the active alarms, or none if no member can report them. */
 async function alarmsOf(
   connection: KvClientOptions,
   members: readonly Member[],
@@ -166,7 +166,7 @@ async function alarmsOf(
       alarm: Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0] ?? String(alarm),
     }));
   } catch {
-    return []; // without a leader; the line above says so
+    return []; // no leader, which the summary already reports
   }
 }
 
@@ -183,7 +183,7 @@ function askApiServers({
   );
 }
 
-/** The failed checks in a list of health checks. */
+/** Extracts the failed checks from a health check response. */
 function failedChecks(answer: string): string {
   const failed = answer.split('\n').flatMap((line) => /\[-\](\S+) failed/.exec(line)?.[1] ?? []);
   return failed.length === 0 ? answer.replaceAll('\n', ' ') : `failed checks: ${failed.join(', ')}`;
@@ -191,12 +191,12 @@ function failedChecks(answer: string): string {
 
 const shown = ({ ID, name }: Member): string => (name === '' ? ID.toString(16) : name);
 
-/** The status on one screen. */
+/** Formats the status to fit one screen. */
 export function statusText(status: ClusterStatus): string {
   const { members, alarms, apiServers } = status;
   const up = members.filter(({ role }) => role !== 'down').length;
   const parts = [
-    `${up} of ${members.length} members answer, ${status.leader === null ? 'there is no leader' : `${status.leader} leads`}, revision ${status.revision}.`,
+    `${up} of ${members.length} members are reachable, ${status.leader === null ? 'there is no leader' : `${status.leader} is the leader`}, revision ${status.revision}.`,
     columns([
       ['MEMBER', 'ID', 'CLIENT URL', 'ROLE', 'VERSION', 'REVISION', 'RAFT INDEX', 'SIZE', 'IN USE'],
       ...members.map(memberRow),

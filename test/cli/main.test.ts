@@ -53,7 +53,7 @@ describe('what is wrong is one line, exit code 2, and nothing is written', () =>
     [['up', '--token-auth-file', '/nope'], /cannot read \/nope: ENOENT: no such file or directory\n$/],
     [['up', 'extra'], /too many arguments/],
     [['up', '--port', '0', '--data-dir', ''], /--data-dir must not be empty/],
-    [['apiserver', '--etcd-servers', 'http://127.0.0.1:1', '--cert-dir', ''], /--cert-dir is empty/],
+    [['apiserver', '--etcd-servers', 'http://127.0.0.1:1', '--cert-dir', ''], /--cert-dir must not be empty/],
     [['up', '--member', '3'], /unknown option '--member' \(Did you mean --members\?\)/],
     [['up', '--port', '0', '--host', '192.0.2.1'], /--host: .*192\.0\.2\.1 is not an address of this machine/],
     [['up', '--client-port', '6433'], /--client-port 6433 and --api-port 6443 give port 6443 to two servers/],

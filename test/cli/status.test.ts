@@ -33,8 +33,8 @@ test('status of a cluster whose founders have not all started yet', { timeout: 6
       },
       { timeoutMs: 30_000 },
     );
-    assert.match(stdout, /^1 of 2 members answer, there is no leader/);
-    assert.match(stdout, /^m2 .* down: it has not taken part in the cluster yet/m);
+    assert.match(stdout, /^1 of 2 members are reachable, there is no leader/);
+    assert.match(stdout, /^m2 .* down: it has not joined the cluster yet/m);
 
     const wrongScheme = await status('--endpoints', url.replace('http:', 'https:'), '--timeout', '1s');
     assert.equal(wrongScheme.code, 1);

@@ -5,8 +5,8 @@ import { ConfigurationError } from './error.ts';
 import type { Credentials, WebhookAccess, WebhookCredentials } from './settings.ts';
 
 /**
- * Where a webhook is and how to prove who asks, from a kubeconfig's current context. Plugins and helpers that it would
- * run are not run. Errors: ConfigurationError. Source: apiserver pkg/util/webhook LoadKubeconfig.
+ * Reads a webhook's address and client credentials from a kubeconfig's current context. Credential plugins and helpers
+ * are not run. Errors: ConfigurationError. Source: apiserver pkg/util/webhook LoadKubeconfig.
  */
 export function webhookAccess(path: string, readFile: (path: string) => string): WebhookAccess {
   const fault = (why: string): ConfigurationError => new ConfigurationError(`${path}: ${why}`);
@@ -33,8 +33,8 @@ export function webhookAccess(path: string, readFile: (path: string) => string):
 }
 
 /**
- * All users of a kubeconfig: their names say for which webhooks they are. Errors: ConfigurationError. Source: apiserver
- * pkg/util/webhook NewDefaultAuthenticationInfoResolver.
+ * Reads all users of a kubeconfig. Their names select the webhooks that they apply to. Errors: ConfigurationError.
+ * Source: apiserver pkg/util/webhook NewDefaultAuthenticationInfoResolver.
  */
 export function webhookCredentials(path: string, readFile: (path: string) => string): WebhookCredentials {
   const config = parse(path, readFile);
@@ -86,6 +86,6 @@ function pemAt(of: Json, name: string, { path, readFile }: Files): string {
   return file === '' ? '' : readFile(resolve(dirname(path), file));
 }
 
-/** Without the texts that are empty. */
+/** Drops the empty strings. */
 const given = <T extends Readonly<Record<string, string>>>(texts: T): Partial<T> =>
   Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== '')) as Partial<T>;

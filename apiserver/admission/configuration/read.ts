@@ -24,7 +24,7 @@ import {
   webhookAdmissionConfiguration,
 } from './shapes.ts';
 
-/** How files are read; what cannot be read is the caller's error. */
+/** Reads a file. The caller decides which error an unreadable file raises. */
 export type ReadFile = (path: string) => string;
 
 interface Given {
@@ -91,7 +91,7 @@ function parse(path: string, readFile: ReadFile): JsonObject {
 
 const oneLine = (text: string): string => text.replace(/\s*\n\s*/g, ' ');
 
-/** `kind`: what apiVersion and kind must say; files without a version have neither. */
+/** `kind` is the required apiVersion and kind. Unversioned files have neither. */
 function decode<T>(
   { value, path }: Given,
   shape: Shape<T>,

@@ -4,7 +4,7 @@ import type { EventLimit, LimitedResource, PodSecurityConfiguration } from './sh
 /** The webhook that decides about images, and how long its decisions are kept. */
 export interface ImagePolicy {
   readonly webhook: WebhookAccess;
-  /** How long answers are remembered. */
+  /** How long responses are cached. */
   readonly allowMs: number;
   readonly denyMs: number;
   readonly retryMs: number;
@@ -20,7 +20,7 @@ export interface WebhookAccess extends Credentials {
   readonly isUnverified?: boolean;
 }
 
-/** How this server proves itself to a webhook; PEM texts. */
+/** The PEM-encoded credentials with which this server authenticates to a webhook. */
 export interface Credentials {
   readonly cert?: string;
   readonly key?: string;
@@ -28,7 +28,7 @@ export interface Credentials {
   readonly authorization?: string;
 }
 
-/** The users of a kubeconfig by their names, which say for which webhooks they are. */
+/** The users of a kubeconfig by name. The names select the webhooks that they apply to. */
 export interface WebhookCredentials {
   readonly users: Readonly<Record<string, Credentials>>;
   /** The user of the current context, for all others. */

@@ -31,8 +31,8 @@ export function withConfiguration(schema: Schema, object: KubeObject, configurat
 }
 
 /**
- * Values that can only be replaced as a whole: a configuration has no way to tell what it leaves out from what it
- * removes.
+ * Finds the values that can only be replaced as a whole. For these, a configuration cannot distinguish omitting a part
+ * from removing it.
  */
 function atomicParts(schema: Schema, value: Json | undefined, path: string): readonly string[] {
   const form = formOf(value);

@@ -36,7 +36,7 @@ export function requestVariables(request: AdmissionRequest, fields: KubeObject, 
   };
 }
 
-/** Keeps decisions, because an expression is run again when one has come. */
+/** Returns an authorizer that caches decisions, because an expression is evaluated again when a decision arrives. */
 function authorizerOf({ context }: AdmissionRequest, authorizer: Authorizer): CheckBuilder {
   const decisions = new Map<string, AccessDecision>();
   return new CheckBuilder((access) => {

@@ -1,8 +1,8 @@
-/** Bounds of what extends admission. */
+/** Limits of admission webhooks and policies. */
 export const EXTENSION_LIMITS = {
-  /** Bytes of a webhook's answer. */
+  /** Maximum size of a webhook's response. */
   answerBytes: 8 * 1024 * 1024,
-  /** Characters of a failed answer that are shown. */
+  /** Maximum number of characters of a failed response that are shown. */
   shownAnswer: 1024,
   /** Seconds that a webhook has when its configuration sets no timeout; the most that it can set is 30. */
   timeoutSeconds: 10,

@@ -12,7 +12,7 @@ import type { AdmissionRequest } from '../plugin.ts';
 import { type ClusterObjects, requireObject } from '../services.ts';
 
 /**
- * Which requests webhooks and policies are asked about. Source: apiserver
+ * Matches requests against webhooks and policies. Source: apiserver
  * pkg/admission/plugin/{webhook/predicates,policy/matching}.
  */
 

@@ -36,7 +36,7 @@ export interface Misconfiguration<P, B> {
 }
 
 /**
- * Returns what applies to a request, ordered by the names of the bindings. Source: apiserver
+ * Returns the policies and bindings that apply to a request, ordered by the names of the bindings. Source: apiserver
  * pkg/admission/plugin/policy/generic.
  */
 export async function policyCases<P extends Policy, B extends Binding>(

@@ -20,7 +20,7 @@ const admissionResponse = shape('io.k8s.api.admission.v1.AdmissionResponse', 'Th
 export type AdmissionResponse = Infer<typeof admissionResponse>;
 
 /**
- * Decodes and verifies the answer to an AdmissionReview. Errors: WebhookFailure. Source: apiserver
+ * Decodes and verifies the response to an AdmissionReview. Errors: WebhookFailure. Source: apiserver
  * pkg/admission/plugin/webhook/request/admissionreview.go.
  */
 export function readResponse(

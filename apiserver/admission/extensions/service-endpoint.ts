@@ -2,7 +2,7 @@ import type { Service } from '../../api/core/service.ts';
 import type { EndpointSlice } from '../../api/discovery/endpoint-slice.ts';
 import type { ClusterObjects } from '../services.ts';
 
-/** Why no server can be named that stands behind a Service. */
+/** Thrown when a Service cannot be resolved to a server. */
 export class UnknownEndpoint extends Error {
   override readonly name = 'UnknownEndpoint';
 }

@@ -9,7 +9,7 @@ import { EXTENSION_LIMITS } from './limits.ts';
 import { endpointOf, UnknownEndpoint } from './service-endpoint.ts';
 import { credentialsFor } from './webhook-credentials.ts';
 
-/** Why a webhook gave no usable answer. */
+/** Thrown when a webhook returns no usable response. */
 export class WebhookFailure extends Error {
   override readonly name = 'WebhookFailure';
   /** The failure may be temporary. */
@@ -21,8 +21,8 @@ export class WebhookFailure extends Error {
 }
 
 /**
- * Posts a review to the webhook that an API object names, and returns the parsed answer. Errors: WebhookFailure. Source:
- * apiserver pkg/util/webhook/client.go.
+ * Posts a review to the webhook that an API object names, and returns the parsed response. Errors: WebhookFailure.
+ * Source: apiserver pkg/util/webhook/client.go.
  */
 export async function callWebhook(
   { url: written, service, caBundle }: WebhookClientConfig,
@@ -61,7 +61,7 @@ export interface ReviewTarget extends Peer {
   readonly authorization?: string | undefined;
 }
 
-/** Posts a review and returns the parsed answer. Errors: WebhookFailure. */
+/** Posts a review and returns the parsed response. Errors: WebhookFailure. */
 export async function postReview(target: ReviewTarget, review: JsonObject, timeoutMs: number): Promise<JsonObject> {
   const { url, shown = url.href, authorization } = target;
   const headers = {

@@ -1,9 +1,9 @@
 import type { Credentials, WebhookCredentials } from '../configuration/settings.ts';
 
 /**
- * What a webhook is shown. The users of the configuration are named after servers, as `host:port`, `host` (port 443),
- * `*.domain` or `*`; the user of the current context is for all others. `target`: `host:port`. Source: apiserver
- * pkg/util/webhook defaultAuthenticationInfoResolver.
+ * Returns the credentials to present to a webhook. The users of the configuration are named after servers, as
+ * `host:port`, `host` (port 443), `*.domain` or `*`; the user of the current context is the fallback. `target` is
+ * `host:port`. Source: apiserver pkg/util/webhook defaultAuthenticationInfoResolver.
  */
 export function credentialsFor({ users, current }: WebhookCredentials, target: string): Credentials {
   const host = target.endsWith(':443') ? [target.slice(0, -':443'.length)] : [];

@@ -3,7 +3,7 @@ import { refused } from '../refusal.ts';
 
 export const alwaysAdmit: AdmissionPlugin = { name: 'AlwaysAdmit' };
 
-/** Refuses every request; for tests of clients. */
+/** Rejects every request; for tests of clients. */
 export const alwaysDeny: AdmissionPlugin = {
   name: 'AlwaysDeny',
   async mutate(request: AdmissionRequest): Promise<void> {

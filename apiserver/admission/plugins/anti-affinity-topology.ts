@@ -6,7 +6,7 @@ import { refused } from '../refusal.ts';
 const HOST = 'kubernetes.io/hostname';
 
 /**
- * Refuses required anti-affinity over more than one node, such as a zone. Source: plugin/pkg/admission/antiaffinity.
+ * Rejects required anti-affinity over more than one node, such as a zone. Source: plugin/pkg/admission/antiaffinity.
  */
 export const limitPodHardAntiAffinityTopology: AdmissionPlugin = {
   name: 'LimitPodHardAntiAffinityTopology',

@@ -51,7 +51,7 @@ async function demand(authorizer: Authorizer, request: AdmissionRequest, verb: '
 
 const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client';
 
-/** Refuses requests for client certificates of the group system:masters, which may do everything. */
+/** Rejects requests for client certificates of the group system:masters, which may do everything. */
 export const certificateSubjectRestriction: AdmissionPlugin = {
   name: 'CertificateSubjectRestriction',
   async validate(request) {

@@ -5,7 +5,7 @@ import type { AdmissionPlugin } from '../plugin.ts';
 import { refused } from '../refusal.ts';
 
 /**
- * Refuses new external IPs, because a user who may create Services could take over the traffic of any address. Existing
+ * Rejects new external IPs, because a user who may create Services could take over the traffic of any address. Existing
  * ones may stay. Source: plugin/pkg/admission/network/denyserviceexternalips.
  */
 export const denyServiceExternalIps: AdmissionPlugin = {

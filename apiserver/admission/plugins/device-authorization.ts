@@ -13,8 +13,8 @@ const LABEL = `resource.kubernetes.io/admin-access`;
 type Needs = Pick<AdmissionServices, 'namespaces' | 'authorizer'>;
 
 /**
- * Decides which users may use devices of others, allocate devices to claims, and report their status. It is no plugin
- * of kube-apiserver, which checks this while it validates claims, and it cannot be switched off. Source:
+ * Decides which users may use devices of others, allocate devices to claims, and report their status. kube-apiserver
+ * has no such plugin and checks this while it validates claims, so it cannot be switched off. Source:
  * pkg/registry/resource/utils.go.
  */
 export function deviceAuthorization(services: Needs): AdmissionPlugin {

@@ -4,7 +4,7 @@ import { changeOf } from '../object-of.ts';
 import type { AdmissionPlugin } from '../plugin.ts';
 
 /**
- * Nodes with a scarce device are tainted with its name; Pods that ask for the device are let on them. Source:
+ * Nodes with a scarce device are tainted with its name; Pods that request the device get a matching toleration. Source:
  * plugin/pkg/admission/extendedresourcetoleration.
  */
 export const extendedResourceToleration: AdmissionPlugin = {

@@ -76,7 +76,7 @@ export function imagePolicyWebhook({
   };
 }
 
-/** Errors: WebhookFailure when no attempt brings an answer. */
+/** Calls the webhook, with retries. Errors: WebhookFailure if all attempts fail. */
 async function ask({ webhook, retryMs }: ImagePolicy, spec: Json, clock: Clock): Promise<Verdict> {
   const target = { ...webhook, url: new URL(webhook.url), isInsecure: webhook.isUnverified };
   const review = { kind: 'ImageReview', apiVersion: 'imagepolicy.k8s.io/v1alpha1', metadata: {}, spec, status: {} };

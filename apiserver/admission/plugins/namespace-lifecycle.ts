@@ -13,15 +13,14 @@ export interface Namespaces {
   live(name: string): Promise<KubeObject>;
 }
 
-/** Nobody can delete these namespaces. */
+/** These namespaces cannot be deleted. */
 export const IMMORTAL_NAMESPACES: readonly string[] = ['default', 'kube-system', 'kube-public'];
 
 /**
- * Refuses new objects in namespaces that do not exist or are being deleted, and the deletion of some namespaces. When
- * the cache does not know a namespace, the store is read, so that creating a namespace and then an object in it never
- * fails. The cache can also be out of date: the write only succeeds while the namespace is as it was seen. So no object
- * can get into a namespace that is being deleted, which kube-apiserver cannot rule out. Source: apiserver
- * plugin/namespace/lifecycle.
+ * Rejects new objects in namespaces that do not exist or are being deleted, and the deletion of some namespaces. When
+ * the cache lacks a namespace, the store is read, so that creating a namespace and then an object in it never fails.
+ * The cache can also be stale, so the write is conditional on the namespace being unchanged. No object can therefore
+ * enter a terminating namespace, which kube-apiserver cannot rule out. Source: apiserver plugin/namespace/lifecycle.
  */
 export function namespaceLifecycle({ namespaces }: { readonly namespaces: Namespaces }): AdmissionPlugin {
   return {

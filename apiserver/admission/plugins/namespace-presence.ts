@@ -4,7 +4,7 @@ import type { Namespaces } from './namespace-lifecycle.ts';
 
 const concerns = ({ namespace, operation }: AdmissionRequest): boolean => namespace !== '' && operation !== 'CONNECT';
 
-/** Refuses writes in a namespace that does not exist. */
+/** Rejects writes in a namespace that does not exist. */
 export function namespaceExists({ namespaces }: { readonly namespaces: Namespaces }): AdmissionPlugin {
   return {
     name: 'NamespaceExists',

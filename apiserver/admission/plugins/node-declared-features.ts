@@ -22,7 +22,10 @@ const NEEDED: readonly (readonly [feature: string, by: (next: Pod, old: Pod) => 
   ],
 ];
 
-/** Changes that a Pod's node does not know are refused. Source: plugin/pkg/admission/nodedeclaredfeatures. */
+/**
+ * Rejects Pod changes that need a feature which the Pod's node has not declared. Source:
+ * plugin/pkg/admission/nodedeclaredfeatures.
+ */
 export function nodeDeclaredFeatures({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'NodeDeclaredFeatureValidator',

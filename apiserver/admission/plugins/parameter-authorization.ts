@@ -79,7 +79,7 @@ async function storedPolicy(
 
 type Resource = Pick<AccessAttributes, 'group' | 'version' | 'resource'>;
 
-/** What is unknown now may later be any resource, so it needs a wildcard permission. */
+/** An unknown kind may later resolve to any resource, so it needs a wildcard permission. */
 function resourceOf(paramKind: ParamKind | undefined, { catalog }: Services): Resource {
   if (paramKind === undefined) return { group: '*', version: '*', resource: '*' };
   const [version = '', group = ''] = (paramKind.apiVersion ?? '').split('/').reverse();

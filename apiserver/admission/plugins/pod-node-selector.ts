@@ -49,7 +49,7 @@ export function podNodeSelector({
 }
 
 /**
- * `disk=ssd,zone=a` as labels. Errors: ApiError 500, for it is no fault of the client. Source: apimachinery
+ * Parses `disk=ssd,zone=a` into labels. Errors: ApiError 500, because the client is not at fault. Source: apimachinery
  * ConvertSelectorToLabelsMap.
  */
 function labelsOf(text = ''): Labels {

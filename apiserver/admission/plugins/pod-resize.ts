@@ -33,7 +33,7 @@ export function podResizeValidator({ objects }: Pick<AdmissionServices, 'objects
   };
 }
 
-/** Errors: ApiError 403 when there is no such node. */
+/** Returns the Pod's node. Errors: ApiError 403 if it does not exist. */
 export async function nodeOf(
   request: AdmissionRequest,
   name: string,

@@ -41,7 +41,7 @@ export function podTolerationRestriction({
     if (known.length === 0 || tolerations.every((one) => known.some((wide) => covers(wide, one)))) return;
     const where = own === undefined ? 'cluster' : 'namespace';
     const what = 'pod tolerations (possibly merged with namespace default tolerations)';
-    // kube-apiserver has no Status for this refusal.
+    // kube-apiserver has no Status for this rejection.
     throw new ApiError(500, '', `${what} conflict with its ${where} whitelist`);
   };
   return {

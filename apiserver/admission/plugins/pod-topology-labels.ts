@@ -6,10 +6,7 @@ import { concerns } from '../object-of.ts';
 import type { AdmissionPlugin } from '../plugin.ts';
 import type { AdmissionServices } from '../services.ts';
 
-/**
- * A Pod that is given to a node gets the labels that say where the node is. Source:
- * plugin/pkg/admission/podtopologylabels.
- */
+/** Copies a node's topology labels to the Pods that are bound to it. Source: plugin/pkg/admission/podtopologylabels. */
 export function podTopologyLabels({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'PodTopologyLabels',

@@ -27,8 +27,8 @@ const ENFORCE_SECRETS = 'kubernetes.io/enforce-mountable-secrets';
 const TOKEN_SECONDS = 3607;
 
 /**
- * Gives every Pod an identity: the account `default` when it names none, a token of it where containers look for one,
- * and the account's secrets for pulling images. Source: plugin/pkg/admission/serviceaccount.
+ * Gives every Pod an identity: the account `default` if it names none, a mounted token for the account, and the
+ * account's image pull secrets. Source: plugin/pkg/admission/serviceaccount.
  */
 export function serviceAccount({
   objects,
@@ -88,7 +88,7 @@ const isTrue = (text: string | undefined): boolean => ['1', 't', 'T', 'true', 'T
 
 const PATIENCE = { attempts: 10, pauseMs: 150 };
 
-/** The account `default` is made by a controller after its namespace, so a Pod that comes first waits for it. */
+/** A controller creates the account `default` after its namespace, so a Pod that arrives earlier waits for it. */
 async function findPatiently(
   { objects, clock }: Pick<AdmissionServices, 'objects' | 'clock'>,
   namespace: string,
@@ -139,7 +139,7 @@ function mirrorError(pod: Pod): string | undefined {
     : undefined;
 }
 
-/** The secrets that a container's environment comes from, each with its name in messages. */
+/** Returns the Secrets that a container's environment refers to, each with its label for messages. */
 const secretsOf = ({ env = [], envFrom = [] }: Container): readonly (readonly [string, secret: string])[] => [
   ...env.flatMap(({ name, valueFrom }) => {
     const secret = valueFrom?.secretKeyRef;

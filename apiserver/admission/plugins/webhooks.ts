@@ -26,7 +26,7 @@ interface Configuration<T> {
   readonly webhooks?: readonly T[];
 }
 
-/** All webhooks, in the order in which kube-apiserver asks them: by the names of their configurations. */
+/** Returns all webhooks in kube-apiserver's call order: by the names of their configurations. */
 async function webhooksOf<T extends { readonly name: string }>(
   services: AdmissionServices,
   plural: string,
@@ -39,7 +39,7 @@ async function webhooksOf<T extends { readonly name: string }>(
     .map((one, index) => ({ ...one, index }));
 }
 
-/** The version that a webhook is sent; undefined: it is not asked. Errors: ApiError. */
+/** Returns the version to send to a webhook, or undefined if the webhook does not match. Errors: ApiError. */
 async function versionFor(
   webhook: Webhook,
   request: AdmissionRequest,
@@ -151,7 +151,7 @@ function patched(object: KubeObject, patch: Json[]): Json {
   }
 }
 
-/** Calls the validating webhooks, all at once. Source: apiserver pkg/admission/plugin/webhook/validating. */
+/** Calls the validating webhooks concurrently. Source: apiserver pkg/admission/plugin/webhook/validating. */
 export const validatingWebhooks = (services: AdmissionServices): AdmissionPlugin => ({
   name: 'ValidatingAdmissionWebhook',
   async validate(request) {

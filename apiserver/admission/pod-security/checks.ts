@@ -27,7 +27,10 @@ const containersThat = (spec: PodSpec, isBad: (container: Container) => boolean)
     .filter(isBad)
     .map(({ name }) => name);
 
-/** The Pod and the containers whose own settings are bad, as a text: `pod and container "a"`; undefined: none. */
+/**
+ * Describes the Pod and containers with forbidden settings, as in `pod and container "a"`. Returns undefined if there
+ * are none.
+ */
 function settersOf(
   spec: PodSpec,
   isBad: (context: PodSecurityContext | SecurityContext) => boolean,
@@ -187,7 +190,7 @@ export const procMount: Check = (_, spec) => {
 const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
 const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
 
-/** Before 1.19 annotations said it. */
+/** Before 1.19, the seccomp profile was set by annotations. */
 export const seccompAnnotations: Check = ({ annotations = {} }, spec) => {
   const keys = [SECCOMP_POD, ...allContainers(spec).map(({ name }) => SECCOMP_CONTAINER + name)];
   const bad = unique(
@@ -218,7 +221,7 @@ export const seccomp: Check = (_, spec) => {
   };
 };
 
-/** Containers that say nothing are covered by the Pod's own profile. */
+/** Containers without a profile inherit the Pod's. */
 export const seccompRequired: Check = (metadata, spec) => {
   const wrong = seccomp(metadata, spec);
   if (wrong !== undefined || spec.securityContext?.seccompProfile !== undefined) return wrong;

@@ -3,11 +3,11 @@ import type { Level, Standard } from './standards.ts';
 
 /** The security standards that a namespace sets for its Pods. */
 export interface Policy {
-  /** Pods that break it are refused. */
+  /** Pods that violate it are rejected. */
   readonly enforce: Standard;
   /** Pods that break it are noted in the audit log. */
   readonly audit: Standard;
-  /** A user who creates Pods that break it gets a warning. */
+  /** A user who creates Pods that violate it gets a warning. */
   readonly warn: Standard;
 }
 
@@ -27,7 +27,7 @@ interface ReadPolicy {
   readonly errors: readonly FieldError[];
 }
 
-/** The policy of namespaces that say nothing, from the `defaults` of a PodSecurityConfiguration. */
+/** Returns the policy of namespaces without labels, from the `defaults` of a PodSecurityConfiguration. */
 export function defaultPolicyOf(defaults: Readonly<Record<string, string | undefined>>): ReadPolicy {
   const given = Object.entries(defaults).filter(([, value]) => value);
   const all = { enforce: 'privileged', audit: 'privileged', warn: 'privileged', ...Object.fromEntries(given) };
@@ -38,8 +38,8 @@ export function defaultPolicyOf(defaults: Readonly<Record<string, string | undef
 }
 
 /**
- * Reads the labels of a namespace. A level that is none counts as `restricted` where Pods are refused, and as
- * `privileged` elsewhere. Source: pod-security-admission/api PolicyToEvaluate.
+ * Reads the labels of a namespace. An invalid level counts as `restricted` for enforcement, and as `privileged`
+ * otherwise. Source: pod-security-admission/api PolicyToEvaluate.
  */
 export function policyOf(labels: Readonly<Record<string, string>> = {}, defaults: Policy = NO_POLICY): ReadPolicy {
   const errors: FieldError[] = [];

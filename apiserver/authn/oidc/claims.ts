@@ -7,12 +7,12 @@ import { userInfoJson } from '../reviews.ts';
 import { ABOUT_CLAIMS, ABOUT_USER, CLAIMS, USER } from './claim-expressions.ts';
 import type { JwtAuthenticator } from './config.ts';
 
-/** A token whose signature is good, and that is refused for what it says. The message holds no token. */
+/** Thrown for a token with a valid signature and unacceptable claims. The message never contains the token. */
 export class ClaimsError extends Error {
   override readonly name = 'ClaimsError';
 }
 
-/** Whom the claims of a verified token stand for. Errors: ClaimsError. */
+/** Maps the claims of a verified token to a user. Errors: ClaimsError. */
 export type UserOf = (claims: JsonObject) => UserInfo;
 
 /**
@@ -56,7 +56,7 @@ function textClaim(claims: JsonObject, claim: string, what: string): string {
   return value;
 }
 
-/** The message of Go's decoder for a value that is no text. */
+/** Returns the message of Go's decoder for a value that is not a string. */
 const unfit = (value: Json): string => {
   const type = isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value;
   return `json: cannot unmarshal ${type} into Go value of type string`;
@@ -92,7 +92,7 @@ const claimedGroups =
     return groups.map((group) => `${prefix}${group}`);
   };
 
-/** Claims that lie at another address: without them the user would have fewer groups than the issuer says. */
+/** Rejects distributed claims, because ignoring them would give the user fewer groups than the issuer intends. */
 function refuseDistributed(claims: JsonObject, claim: string): void {
   const names = claims['_claim_names'];
   if (typeof names === 'object' && names !== null && claim in names)
@@ -113,7 +113,7 @@ function textBy(expression: string, what: string): (claims: JsonObject) => strin
   };
 }
 
-/** A text or a list of texts; empty ones are nothing. */
+/** Compiles an expression that yields a string or a list of strings. Empty strings are dropped. */
 function textsBy(expression: string, what: string): (claims: JsonObject) => readonly string[] {
   const program = compileExpression(expression, ABOUT_CLAIMS);
   const shown = what === 'extra' ? `${expression}: ` : '';

@@ -81,6 +81,6 @@ const KIND: ConfigKind<AuthenticationConfiguration> = {
   ),
 };
 
-/** The file as it is written; `configurationErrors` says what is wrong with its content. Errors: ConfigFileError. */
+/** Parses the file without validating it; see `configurationErrors`. Errors: ConfigFileError. */
 export const parseAuthenticationConfiguration = (source: string): AuthenticationConfiguration =>
   readConfigFile(source, KIND);

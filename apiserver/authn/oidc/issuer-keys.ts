@@ -14,7 +14,7 @@ export interface IssuerOptions {
   readonly onError: (what: string, error: unknown) => void;
 }
 
-/** The keys of an issuer, read from where its discovery document says, and again when they have changed. */
+/** An issuer's keys, fetched from the URL in its discovery document and refetched when they change. */
 export class IssuerKeys {
   readonly #options: IssuerOptions;
   readonly #discovered: Promise<void>;
@@ -23,7 +23,7 @@ export class IssuerKeys {
   #readAtMs = Number.NEGATIVE_INFINITY;
   #reading: Promise<void> | undefined;
 
-  /** Begins to look for the issuer, which may come later than this server. */
+  /** Starts discovering the issuer, which may start later than this server. */
   constructor(options: IssuerOptions) {
     this.#options = options;
     this.#discovered = this.#discover();
@@ -104,7 +104,7 @@ export class IssuerKeys {
   }
 }
 
-/** Redirects are not followed: the keys come from where the configuration and the issuer say. */
+/** Redirects are not followed: keys must come from the URLs that the configuration and the issuer specify. */
 async function getText(url: string, { ca, signal }: Pick<IssuerOptions, 'ca' | 'signal'>): Promise<string> {
   const failure = (why: string): Error => new Error(`Get ${JSON.stringify(url)}: ${why}`);
   const bounds = { timeoutMs: OIDC_LIMITS.timeoutMs, maxAnswerBytes: OIDC_LIMITS.documentBytes, signal };

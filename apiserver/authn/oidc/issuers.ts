@@ -13,7 +13,7 @@ export class Issuers implements Authenticator {
     this.#current = this.#start(jwt);
   }
 
-  /** A token is its issuer's alone: the others are not asked. */
+  /** Passes a token only to its own issuer's authenticator. */
   async authenticate(...request: Parameters<Authenticator['authenticate']>): Promise<AuthenticationResult> {
     for (const issuer of this.#current.issuers) {
       const result = await issuer.authenticate(...request);

@@ -2,11 +2,9 @@
 export const OIDC_LIMITS = {
   /** The limit of one request to an issuer. */
   timeoutMs: 10_000,
-  /** The largest answer of an issuer. */
+  /** Maximum size of an issuer's response. */
   documentBytes: 1024 * 1024,
-  /**
-   * How long until an issuer that did not answer is asked again. Source: apiserver plugin/pkg/authenticator/token/oidc.
-   */
+  /** Delay before an unreachable issuer is retried. Source: apiserver plugin/pkg/authenticator/token/oidc. */
   retryMs: 10_000,
   /**
    * Keys are read again for a token that none of them has signed, but not more often than this: any client can send
@@ -14,11 +12,11 @@ export const OIDC_LIMITS = {
    */
   refreshMs: 1_000,
   /**
-   * A token that was good is good for so long without a look at its signature. Source: kubeapiserver/options
+   * How long a valid token is accepted without verifying its signature again. Source: kubeapiserver/options
    * TokenSuccessCacheTTL.
    */
   rememberedMs: 10_000,
   remembered: 4_096,
-  /** Clocks may differ by so much where a token says when it begins. Source: go-oidc. */
+  /** Allowed clock skew for a token's not-before time. Source: go-oidc. */
   notBeforeLeewayMs: 300_000,
 } as const;

@@ -13,7 +13,7 @@ import type { ClaimMappings, JwtAuthenticator } from './config.ts';
 
 type Rules = NonNullable<JwtAuthenticator['claimValidationRules']>;
 
-/** `mustHold`: it must be true or false; of other expressions the value is judged when it is there. */
+/** With `mustHold`, the expression must be boolean. The values of other expressions are checked at run time. */
 function expressionErrors(
   source: string,
   field: string,
@@ -140,7 +140,10 @@ export function userRuleErrors(
   });
 }
 
-/** Whether an expression looks at `claims.NAME`; one that cannot be read does not, and is told of elsewhere. */
+/**
+ * Reports whether an expression reads `claims.NAME`. An invalid expression counts as not reading it, and is reported
+ * elsewhere.
+ */
 function usesClaim(source: string, name: string): boolean {
   try {
     return source !== '' && selects(parse(source), name);

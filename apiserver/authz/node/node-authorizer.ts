@@ -60,7 +60,7 @@ export function nodeAuthorizer(index: NodeIndex): Authorizer {
 
 const PREFIX = 'system:node:';
 
-/** The node of a kubelet's user; undefined: the user is no kubelet. */
+/** Returns the node name of a kubelet's user, or undefined if the user is not a kubelet. */
 export const nodeOf = ({ name, groups }: UserInfo): string | undefined =>
   name.startsWith(PREFIX) && groups.includes('system:nodes') ? name.slice(PREFIX.length) : undefined;
 
@@ -175,7 +175,7 @@ function selectsNode({ node, request }: NodeRequest): boolean {
   try {
     return requiredValue(parseFieldSelector(request.fieldSelector ?? ''), 'spec.nodeName') === node;
   } catch {
-    // The handler refuses a selector that cannot be parsed.
+    // The handler rejects a selector that cannot be parsed.
     return false;
   }
 }

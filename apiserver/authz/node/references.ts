@@ -6,7 +6,7 @@ import type { Volume } from '../../api/core/pod-spec/volumes.ts';
 export const referenceTo = (resource: string, namespace: string, name: string): string =>
   `${resource} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
-/** Marks a Pod that a node has made itself, to show a static one. */
+/** Marks a mirror Pod, which a node creates to represent a static Pod. */
 export const MIRROR_ANNOTATION = 'kubernetes.io/config.mirror';
 
 /**

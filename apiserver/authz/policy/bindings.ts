@@ -55,7 +55,7 @@ export const ROLE_BINDINGS: Readonly<Record<string, { readonly role: string; rea
     },
   };
 
-/** Roles made of all roles that carry the label, and the labels each carries itself. */
+/** Roles that aggregate all roles with a label, and the labels that each of them carries itself. */
 export const AGGREGATED_ROLES: readonly { readonly name: string; readonly from: string; readonly into?: string }[] = [
   { name: 'admin', from: 'aggregate-to-admin' },
   { name: 'edit', from: 'aggregate-to-edit', into: 'aggregate-to-admin' },

@@ -5,9 +5,9 @@ const EDIT = ['create', 'delete', 'deletecollection', 'patch', 'update'];
 const VERBS: Readonly<Record<string, readonly string[]>> = { read: READ, edit: EDIT, all: [...READ, ...EDIT] };
 
 /**
- * A rule from its line. `verbs | groups | resources [| names]` or, when the second part begins with `/` or is all there
- * is, `verbs | paths`. Words are divided by blanks; `core` is the core group; `read`, `edit` and `all` stand for the
- * usual verbs. Verbs come out sorted.
+ * Parses a rule from `verbs | groups | resources [| names]` or, if the second part begins with `/` or is the last one,
+ * `verbs | paths`. Words are separated by spaces; `core` is the core group; `read`, `edit` and `all` stand for the
+ * usual verbs. The verbs are sorted.
  */
 export function ruleOf(line: string): PolicyRule & { verbs: string[] } {
   const [verbs = [], second = [], resources, names] = line.split(' | ').map((part) => part.split(' '));

@@ -1,6 +1,6 @@
 import { goQuoted } from '../../errors.ts';
 
-/** The bytes of an address, or why a text is none. */
+/** The bytes of an address, or the reason why a string is not one. */
 export type Parsed = { readonly bytes: readonly number[]; readonly zone: string } | { readonly problem: string };
 
 /** Reads addresses of both families as Go's netip.ParseAddr does, whose messages clients see. */
@@ -50,7 +50,7 @@ function sixteenBytes(text: string): Attempt {
   if (percent >= 0 && zone === '') return { why: 'zone must be a non-empty string' };
   let rest = percent < 0 ? text : text.slice(0, percent);
   const bytes: number[] = [];
-  /** Where `::` stands. */
+  /** The position of `::`. */
   let gap = -1;
   if (rest.startsWith('::')) {
     gap = 0;

@@ -46,7 +46,7 @@ interface Clause {
 }
 
 const PARSING = 'could not parse formatting clause: ';
-/** A text with more digits behind the point than any number has would only cost memory. */
+/** More decimal places than any number has would only waste memory. */
 const MOST_DIGITS = 1000;
 
 function interpolated(form: string, size: number, show: (clause: Clause, i: number) => string): string {
@@ -142,7 +142,7 @@ const CLAUSES: Readonly<Record<string, ClauseKind>> = {
   X: HEX,
 };
 
-/** As English texts have it: groups of three digits. */
+/** Formats a number in English style, with groups of three digits. */
 function fixedPoint(value: Value, { precision }: Clause): string {
   const number = Number(value);
   if (!Number.isFinite(number)) return unusual(number);

@@ -114,8 +114,7 @@ const filled = (list: List): Value =>
   new List(list.values().flatMap((one) => (one instanceof Optional && one.value !== undefined ? [one.value] : [])));
 
 /**
- * Values that may be missing. Source: cel-go OptionalTypes. `or` and `orValue` look at their argument only when they
- * need it: evaluate.ts.
+ * Optional values. Source: cel-go OptionalTypes. `or` and `orValue` evaluate their argument lazily; see evaluate.ts.
  */
 export const OPTIONALS: readonly WrittenOverload[] = [
   overload('optional.of(A): optional<A>', (value: Value) => new Optional(value)),

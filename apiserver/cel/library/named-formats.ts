@@ -13,7 +13,7 @@ import { parseTimestamp } from '../times.ts';
 import { List, type Opaque, Optional } from '../values.ts';
 import { urlProblem } from './urls.ts';
 
-/** Formats that texts are validated by. Source: apiserver pkg/cel/library/format.go. */
+/** A named format for validating strings. Source: apiserver pkg/cel/library/format.go. */
 export class Format implements Opaque {
   readonly typeName = 'kubernetes.NamedFormat';
   readonly name: string;

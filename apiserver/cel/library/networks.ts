@@ -80,7 +80,7 @@ function network(text: string): Network {
   return found;
 }
 
-/** A text that is no address is a wrong argument. */
+/** A string that is not an address is an invalid argument. */
 function argument<T>(found: T | string): T {
   if (typeof found === 'string') throw new EvaluationError('no such overload');
   return found;

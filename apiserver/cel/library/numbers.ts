@@ -1,4 +1,6 @@
-/** The shortest text of a double, as Go's strconv.FormatFloat writes it with 'g': with an exponent from a million on. */
+/**
+ * Returns the shortest form of a double, like Go's strconv.FormatFloat with 'g': with an exponent from a million on.
+ */
 export function numberText(value: number): string {
   if (!Number.isFinite(value)) return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf';
   if (Object.is(value, -0)) return '-0';

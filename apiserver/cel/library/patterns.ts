@@ -1,13 +1,13 @@
 import { patternError, matches as patternMatches, patternParts } from '../../scheme/patterns.ts';
 import { EvaluationError } from '../errors.ts';
 
-/** RE2 in linear time; what a search costs is counted before it runs. */
+/** Matches with RE2 in linear time. The cost of a search is charged before it runs. */
 export function matchesPattern(text: string, pattern: string): boolean {
   refuseBad(pattern);
   return patternMatches(pattern, text);
 }
 
-/** The parts of a text that match, in order, at most `limit` of them. */
+/** Returns up to `limit` matching substrings, in order. */
 export function partsMatching(text: string, pattern: string, limit = Number.POSITIVE_INFINITY): readonly string[] {
   refuseBad(pattern);
   return patternParts(pattern, text, limit);

@@ -58,8 +58,8 @@ const arithmetic: readonly WrittenOverload[] = [
 ];
 
 /**
- * Lists of an object that are sets take in only what they lack; in those that are maps, an item replaces the one with
- * its key. Source: apiserver pkg/cel/common/valuesunstructured.go.
+ * Concatenates lists. A set-typed list gains only the items that it lacks; in a map-typed list, an item replaces the
+ * one with its key. Source: apiserver pkg/cel/common/valuesunstructured.go.
  */
 function joined(a: List, b: List): Value {
   const { type } = a;

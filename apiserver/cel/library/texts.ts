@@ -4,7 +4,7 @@ import { List, lengthOf } from '../values.ts';
 import { formatText } from './formatting.ts';
 import { partsMatching } from './patterns.ts';
 
-/** Texts by code points, as the functions count them; plain ASCII needs no copy. */
+/** The functions index strings by code point. Plain ASCII needs no conversion. */
 const isPlain = (text: string): boolean => lengthOf(text) === text.length;
 
 function slice(text: string, start: bigint, end = BigInt(lengthOf(text))): string {
@@ -22,7 +22,7 @@ function part(text: string, start: bigint, end: bigint): string {
   return slice(text, start, end);
 }
 
-/** The empty text is found wherever the search begins; nothing is found behind the end. */
+/** The empty string matches at the start position. Nothing matches beyond the end. */
 function indexOf(text: string, sought: string, from = 0n): bigint {
   if (sought === '') return from;
   if (from < 0n) throw new EvaluationError(`index out of range: ${from}`);
@@ -39,7 +39,7 @@ function lastIndexOf(text: string, sought: string, from = BigInt(Math.max(0, len
   return found < 0 ? -1n : BigInt(lengthOf(text.slice(0, found)));
 }
 
-/** An empty text is replaced before each character and at the end. */
+/** An empty search string matches before each character and at the end. */
 function replace(text: string, old: string, by: string, times = -1n): string {
   if (times < 0n) return text.replaceAll(old, () => by);
   if (old !== '') return split(text, old, times + 1n).join(by);
@@ -70,7 +70,7 @@ const QUOTED: Readonly<Record<string, string>> = {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is escaped.
 const quoted = (text: string): string => `"${text.replace(/[\x07\b\f\n\r\t\v\\"]/g, (one) => QUOTED[one] ?? one)}"`;
 
-/** What Unicode calls white space; JavaScript's class differs from it. */
+/** Unicode's white space, which differs from JavaScript's class. */
 const SPACE = '[\\t-\\r \\u0085\\u00a0\\u1680\\u2000-\\u200a\\u2028\\u2029\\u202f\\u205f\\u3000]+';
 const SPACES = new RegExp(`^${SPACE}|${SPACE}$`, 'g');
 

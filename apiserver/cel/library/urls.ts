@@ -4,7 +4,7 @@ import { overload, type WrittenOverload } from '../functions.ts';
 import { List, type Opaque, Table, type Value } from '../values.ts';
 import { parseAddress } from './addresses.ts';
 
-/** Source: apiserver pkg/cel/library/urls.go, which reads texts with Go's net/url. */
+/** Source: apiserver pkg/cel/library/urls.go, which parses strings with Go's net/url. */
 class Url implements Opaque {
   readonly typeName = 'kubernetes.URL';
   readonly scheme: string;
@@ -22,7 +22,7 @@ class Url implements Opaque {
   }
 }
 
-/** Why the text is neither an absolute URI nor an absolute path; undefined when it is one. */
+/** Returns the reason why the string is neither an absolute URI nor an absolute path, or undefined if it is valid. */
 export function urlProblem(text: string): string | undefined {
   const found = parse(text);
   return typeof found === 'string' ? `parse ${goQuoted(text)}: ${found}` : undefined;
@@ -36,7 +36,7 @@ function parse(text: string): Url | string {
   const [, name = '', rest = ''] = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(.*)$/s.exec(text) ?? [];
   const scheme = name.toLowerCase();
   const [, place = '', query = ''] = /^([^?]*)(?:\?(.*))?$/s.exec(rest) ?? [];
-  // What follows such a scheme has no parts: `mailto:a@b.c`.
+  // The rest of such a URL is opaque: `mailto:a@b.c`.
   if (!place.startsWith('/')) return scheme === '' ? 'invalid URI for request' : new Url(scheme, '', '', query);
   const [, authority, path = ''] = (scheme === '' ? undefined : /^\/\/([^/]*)(.*)$/s.exec(place)) ?? [
     '',
@@ -86,7 +86,7 @@ function url(text: string): Url {
   return found;
 }
 
-/** Characters that may not stand in a path are escaped; the others stay as they are. */
+/** Escapes the characters that are not allowed in a path. */
 const escapedPath = (path: string): string =>
   path.replace(/[^A-Za-z0-9\-_.~$&+,/:;=@%!'()*[\]]/gu, (one) => encodeURIComponent(one));
 
