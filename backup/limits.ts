@@ -52,6 +52,8 @@ export const S3_LIMITS = {
   /** A connection that transfers nothing for this long fails. */
   idleMs: 10_000,
   attempts: 4,
+  /** Keys per page of a listing, which is S3's maximum. */
+  pageKeys: 1000,
   firstRetryMs: 100,
   /** The largest listing or error document that is read. */
   documentBytes: 8 * MIB,

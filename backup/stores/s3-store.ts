@@ -10,10 +10,15 @@ import type { S3Settings } from './s3-settings.ts';
 export class S3Store implements ObjectStore {
   readonly #client: S3Client;
   readonly #prefix: string;
+  readonly #pageKeys: string;
   #hasConditions = true;
 
-  constructor(settings: S3Settings, io: { readonly clock: Clock; readonly random: Random }) {
-    this.#client = new S3Client(settings, io);
+  constructor(
+    settings: S3Settings,
+    options: { readonly clock: Clock; readonly random: Random; readonly pageKeys?: number },
+  ) {
+    this.#client = new S3Client(settings, options);
+    this.#pageKeys = String(options.pageKeys ?? S3_LIMITS.pageKeys);
     this.#prefix = settings.prefix;
   }
 
@@ -82,7 +87,7 @@ export class S3Store implements ObjectStore {
     const found: StoredObject[] = [];
     let position: Readonly<Record<string, string>> = after === undefined ? {} : { 'start-after': this.#prefix + after };
     for (;;) {
-      const query = { 'list-type': '2', prefix: this.#prefix + prefix, ...position };
+      const query = { 'list-type': '2', 'max-keys': this.#pageKeys, prefix: this.#prefix + prefix, ...position };
       const { document } = await this.#client.call({ method: 'GET', key: '', query });
       if (!document.includes('<ListBucketResult')) throw new ArchiveError('UNAVAILABLE', 'the endpoint is not S3');
       for (const object of elementsOf(document, 'Contents')) {

@@ -1,3 +1,4 @@
+import { ARCHIVE_MUTATIONS } from './archive.ts';
 import { CONSENSUS_MUTATIONS } from './consensus.ts';
 import { DURABILITY_MUTATIONS } from './durability.ts';
 import { LEASE_MUTATIONS } from './leases.ts';
@@ -12,6 +13,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...STORE_MUTATIONS,
   ...WATCH_MUTATIONS,
   ...LEASE_MUTATIONS,
+  ...ARCHIVE_MUTATIONS,
 ];
 
 /** The mutations of which the name contains one of `names`; all when there are none. */

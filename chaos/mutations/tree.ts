@@ -15,6 +15,7 @@ const MODULES = [
   'watch',
   'client',
   'member',
+  'backup',
   'apiserver',
   'chaos',
 ];

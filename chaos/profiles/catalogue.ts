@@ -1,5 +1,6 @@
 import { alone } from './alone.ts';
 import { apiServers } from './api-servers.ts';
+import { archive, archiveLeaders } from './archive.ts';
 import { blackouts } from './blackouts.ts';
 import { deposed } from './deposed.ts';
 import { emptiedDisks } from './emptied-disks.ts';
@@ -23,6 +24,8 @@ export const PROFILES = {
   mixed: { story: 'whatever chance brings', plan: {} },
   alone,
   'api-servers': apiServers,
+  archive,
+  'archive-leaders': archiveLeaders,
   blackouts,
   deposed,
   'emptied-disks': emptiedDisks,

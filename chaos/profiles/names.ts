@@ -18,6 +18,8 @@ export const PROFILE_NAMES = [
   'snapshots',
   'unattended',
   'failover',
+  'archive',
+  'archive-leaders',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

@@ -1,0 +1,40 @@
+import { type Mutation, planted } from './mutation.ts';
+
+/** Planted bugs of continuous backup. */
+export const ARCHIVE_MUTATIONS: readonly Mutation[] = [
+  planted('archive-followers-keep-nothing', {
+    story: 'followers drop entries that are not archived yet, so a new leader cannot continue the log',
+    profile: 'archive-leaders',
+    file: 'backup/write/archiver.js',
+    find: 'this.#isSuperseded = false;\n        for (',
+    replace: 'this.#tail.reset(this.#tail.last);\n        for (',
+  }),
+  planted('archive-failed-upload-counts', {
+    story: 'a segment counts as archived although its upload failed',
+    profile: 'archive-leaders',
+    file: 'backup/write/archiver.js',
+    find: '[encodeRecord(mark), ...chunks]);',
+    replace: '[encodeRecord(mark), ...chunks]).catch(() => undefined);',
+  }),
+  planted('archive-base-without-leases', {
+    story: 'a base omits the leases, as a backup by a watch does',
+    profile: 'archive-leaders',
+    file: 'backup/write/member-state.js',
+    find: 'of RESTORE_ORDER)',
+    replace: "of RESTORE_ORDER.filter((each) => each !== 'lease'))",
+  }),
+  planted('archive-restores-one-too-many', {
+    story: 'a restore to a revision includes the next one',
+    profile: 'archive-leaders',
+    file: 'backup/read/restore.js',
+    find: 'current.revision >= target.revision',
+    replace: 'current.revision > target.revision',
+  }),
+  planted('archive-gap-without-base', {
+    story: 'the log continues after a gap, and no new base makes it usable',
+    profile: 'archive',
+    file: 'backup/write/archiver.js',
+    find: '(hasGap || this.#needsBase(position))',
+    replace: '(position.base === undefined)',
+  }),
+];

@@ -1,0 +1,39 @@
+import { Archivers } from '../sim/archive/guest.ts';
+import type { Profile } from './profile.ts';
+import { isolate, mend } from './steps.ts';
+
+const PLAN = { members: 3, tickMs: 20, durationMs: 6000, clients: 3, thinkMs: 80, faultPauseMs: 600 } as const;
+
+/** Continuous backup while everything fails. */
+export const archive: Profile = {
+  story: 'continuous backup under crashes, partitions, failed and lost uploads, full buffers and pruning',
+  plan: { ...PLAN, faults: ['network', 'process', 'power'] },
+  guest: (world, prng) => new Archivers(world, prng, { isHarsh: true }),
+};
+
+/** No member crashes or needs a snapshot, so none loses an entry before it is archived. */
+export const archiveLeaders: Profile = {
+  story: 'continuous backup leaves no gap while leaders change and uploads fail',
+  plan: {
+    ...PLAN,
+    faults: ['network'],
+    limits: {
+      compactEveryEntries: 100_000,
+      catchUpEntries: 5000,
+      followerLogBytes: 0,
+      walSegmentBytes: 32 * 1024,
+      walAllocateStepBytes: 8 * 1024,
+      checkpointKeys: 1,
+    },
+  },
+  aim: async (world, prng) => {
+    while (!world.isOver) {
+      await world.clock.sleep(300 + prng.unit() * 600);
+      const { leader } = world;
+      if (leader !== undefined) isolate(world, leader);
+      await world.clock.sleep(300 + prng.unit() * 400);
+      mend(world);
+    }
+  },
+  guest: (world, prng) => new Archivers(world, prng, { isHarsh: false }),
+};

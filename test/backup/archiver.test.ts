@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { cp, rm } from 'node:fs/promises';
+import { type TestContext, test } from 'node:test';
+import { ArchiveError } from '../../backup/archive-error.ts';
+import { chainsOf } from '../../backup/chains.ts';
+import type { ArchiverLimits } from '../../backup/limits.ts';
+import type { Pieces } from '../../backup/object-store.ts';
+import { planPruning, prune } from '../../backup/prune.ts';
+import { listArchive } from '../../backup/read/plan.ts';
+import { stateAt } from '../../backup/read/restore.ts';
+import { verifyArchive } from '../../backup/read/verify.ts';
+import { MemoryStore } from '../../backup/stores/memory-store.ts';
+import { Archiver } from '../../backup/write/archiver.ts';
+import { STATE_HASH_FORMAT } from '../../storage/machine/commands/cluster-format.ts';
+import { putOf } from '../kit/writers.ts';
+import { type RealCluster, runningCluster, until } from '../member/kit.ts';
+import { archiveOn, keysOf } from './kit.ts';
+
+const QUICK = { tickMs: 5, segmentMs: 5, retryMs: 5, baseRetryMs: 5, auditMs: 50, blockBytes: 1024 };
+const quiet = (): void => undefined;
+
+class FlakyStore extends MemoryStore {
+  isDown = false;
+
+  override async put(name: string, content: Pieces): Promise<void> {
+    if (this.isDown) throw new ArchiveError('UNAVAILABLE', 'down');
+    await super.put(name, content);
+  }
+}
+
+/** Archives the only member of a cluster. `put` writes a key, and `archived` waits until all writes are restorable. */
+function follow(t: TestContext, cluster: RealCluster, store: MemoryStore, limits: Partial<ArchiverLimits> = {}) {
+  const member = cluster.member('m1');
+  const logger = { info: quiet, warn: quiet, error: quiet };
+  const archiver = new Archiver(member, { archive: archiveOn(store), logger, limits: { ...QUICK, ...limits } });
+  t.after(() => archiver.close());
+  return {
+    archiver,
+    put: (key: string, value: string) => cluster.client('m1').put(putOf(key, value)),
+    archived: () => until(() => archiver.status().revision === member.machine.revision),
+  };
+}
+
+const latest = async (store: MemoryStore, timeline?: number): Promise<string> =>
+  keysOf((await stateAt(archiveOn(store), { type: 'latest' }, timeline)).machine);
+
+test('an outage leaves no gap while the tail suffices; then memory stays bounded and a base follows', async (t) => {
+  const store = new FlakyStore();
+  const { archiver, put, archived } = follow(t, await runningCluster(1), store, { tailBytes: 8192 });
+  await archived();
+  store.isDown = true;
+  await put('a', '1');
+  await until(() => archiver.status().isFailing && archiver.status().lagMs > 0);
+  store.isDown = false;
+  await archived();
+  assert.equal(archiver.status().gaps, 0);
+
+  store.isDown = true;
+  for (let i = 0; i < 30; i++) await put('a', 'x'.repeat(900));
+  await put('a', '2');
+  assert.ok(archiver.status().tailBytes <= 8192);
+  store.isDown = false;
+  await archived();
+  assert.equal(archiver.status().gaps, 1);
+  assert.equal(await latest(store), 'a=2');
+  await assert.rejects(stateAt(archiveOn(store), { type: 'revision', revision: 4 }), { code: 'OUT_OF_RANGE' });
+  assert.deepEqual((await verifyArchive(archiveOn(store))).problems, []);
+});
+
+test('a second cluster at the same URL writes nothing, and an emptied archive is filled again', async (t) => {
+  const store = new MemoryStore();
+  const first = follow(t, await runningCluster(1), store);
+  await first.put('owner', 'first');
+  await first.archived();
+  const second = follow(t, await runningCluster(1), store);
+  await second.put('owner', 'second');
+  await until(() => second.archiver.status().isConflict);
+  await second.archiver.close();
+  assert.equal((await listArchive(archiveOn(store))).length, 1);
+  assert.equal(await latest(store), 'owner=first');
+
+  store.objects.clear();
+  assert.equal(await until(() => latest(store).catch(() => undefined)), 'owner=first');
+});
+
+test('a cluster whose disk was rolled back starts a new timeline, and the old one stays restorable', async (t) => {
+  const store = new MemoryStore();
+  const cluster = await runningCluster(1);
+  const { dataDir } = cluster.config('m1');
+  await until(() => cluster.member('m1').machine.clusterFormat >= STATE_HASH_FORMAT);
+  await cluster.member('m1').stop();
+  await cp(dataDir, `${dataDir}-copy`, { recursive: true });
+  await cluster.start();
+  const before = follow(t, cluster, store);
+  await before.archived();
+  await before.put('a', 'lost');
+  await cluster.member('m1').stop();
+  await before.archiver.close();
+
+  await rm(dataDir, { recursive: true });
+  await cp(`${dataDir}-copy`, dataDir, { recursive: true });
+  await cluster.start();
+  const after = follow(t, cluster, store);
+  await after.put('a', 'new');
+  await after.archived();
+  assert.equal(after.archiver.status().timeline, 2);
+  assert.deepEqual([await latest(store, 1), await latest(store, 2)], ['a=lost', 'a=new']);
+});
+
+test('a restore avoids a damaged base, and pruning keeps an intact base for every retained point', async (t) => {
+  const store = new MemoryStore();
+  const archive = archiveOn(store);
+  const { archiver, put, archived } = follow(t, await runningCluster(1), store, { leastLogBytes: 0 });
+  await archived();
+  for (const value of ['1', '2', '3', '4']) {
+    await put('a', value);
+    await until(async () => (await listArchive(archive))[0]?.bases.at(-1)?.revision === Number(value) + 1);
+  }
+  await archiver.close();
+  for (const name of store.objects.keys()) if (/\/base\/.*-5$/.test(name)) store.objects.set(name, Buffer.alloc(0));
+  assert.equal(await latest(store), 'a=4');
+
+  assert.deepEqual(await planPruning(archive, { allSinceMs: 0, daily: 0, monthly: 0 }), []);
+  for (const pruning of await planPruning(archive, { allSinceMs: Date.now(), daily: 0, monthly: 0 }))
+    await prune(archive, pruning);
+  const ranges = (await listArchive(archive)).flatMap(chainsOf).map(({ start, end }) => [start.revision, end.revision]);
+  assert.deepEqual(ranges, [[4, 5]]);
+  assert.equal(await latest(store), 'a=4');
+  for (const problem of (await verifyArchive(archive)).problems) assert.match(problem, /\/base\/.*-5 is truncated/);
+});

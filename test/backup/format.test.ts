@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { test } from 'node:test';
+import { ArchiveError } from '../../backup/archive-error.ts';
+import { type Address, seal, unseal } from '../../backup/format/envelope.ts';
+import { type ArchiveKey, archiveKey, parseKeyFile } from '../../backup/format/keys.ts';
+import { parseTime } from '../../backup/parse-time.ts';
+import { crc32 } from '../../base/crc32.ts';
+import { Prng } from '../../base/prng.ts';
+
+const ADDRESS = { name: '00000001/log/x', owner: '0123456789abcdef' };
+const CHUNKS = ['first secret', '', 'last'];
+const [KEY, OTHER] = [archiveKey(Buffer.alloc(32, 1)), archiveKey(Buffer.alloc(32, 2))];
+
+async function sealed(key: ArchiveKey | undefined): Promise<Buffer> {
+  const pieces: Uint8Array[] = [];
+  const chunks = CHUNKS.map((text) => Buffer.from(text));
+  for await (const piece of seal(ADDRESS, chunks, { key, random: new Prng(1) })) pieces.push(piece);
+  return Buffer.concat(pieces);
+}
+
+async function opened(pieces: readonly Buffer[], keys: readonly ArchiveKey[], address: Address = ADDRESS) {
+  const chunks: string[] = [];
+  for await (const chunk of unseal(address, Readable.from(pieces), keys)) chunks.push(chunk.toString());
+  return chunks;
+}
+
+for (const keys of [[], [KEY]]) {
+  const kind = keys.length === 0 ? 'a plain object' : 'an encrypted object';
+
+  test(`${kind} opens from pieces of any size`, async () => {
+    const object = await sealed(keys[0]);
+    assert.equal(object.includes('secret'), keys.length === 0);
+    for (const size of [1, 3, 7, 64, 1000]) {
+      const count = Math.ceil(object.length / size);
+      const pieces = Array.from({ length: count }, (_, i) => object.subarray(i * size, (i + 1) * size));
+      assert.deepEqual(await opened(pieces, keys), CHUNKS);
+    }
+  });
+
+  test(`${kind} is rejected after any change, truncation, extension or move`, async () => {
+    const object = await sealed(keys[0]);
+    for (let at = 0; at < object.length; at++) {
+      const changed = Buffer.from(object);
+      changed.writeUInt8(object.readUInt8(at) ^ (1 << (at % 8)), at);
+      await assert.rejects(opened([changed], keys), ArchiveError, `a change at ${at}`);
+      await assert.rejects(opened([object.subarray(0, at)], keys), /00000001\/log\/x is truncated/);
+    }
+    await assert.rejects(opened([object, Buffer.of(0)], keys), /data after its end/);
+    await assert.rejects(opened([object], keys, { ...ADDRESS, name: 'other' }), /was renamed/);
+    await assert.rejects(opened([object], keys, { ...ADDRESS, owner: 'f'.repeat(16) }), /is foreign/);
+  });
+}
+
+test('any listed key decrypts, and an encrypted archive accepts no plain object', async () => {
+  assert.deepEqual(await opened([await sealed(KEY)], [OTHER, KEY]), CHUNKS);
+  await assert.rejects(opened([await sealed(KEY)], [OTHER]), /a key that is not in the key file/);
+  await assert.rejects(opened([await sealed(KEY)], []), /give --backup-key-file/);
+  await assert.rejects(opened([await sealed(undefined)], [KEY]), /is not encrypted/);
+});
+
+test('a later format asks for an upgrade', async () => {
+  const object = await sealed(undefined);
+  object.writeUInt16LE(2, 8);
+  object.writeUInt32LE(crc32(object.subarray(0, 60)), 60);
+  await assert.rejects(opened([object], []), { code: 'NEWER' });
+});
+
+test('key files as people save them give the same key', () => {
+  const secret = Buffer.alloc(32, 0xfb);
+  const text = secret.toString('base64');
+  const files = [
+    secret,
+    Buffer.from(`${text}\n`),
+    Buffer.from(`\ufeff# the key\r\n\r\n ${text} \r\n`),
+    Buffer.from(`\ufeff${text}\r\n`, 'utf16le'),
+    Buffer.from(secret.toString('base64url')),
+    Buffer.from(secret.toString('hex').toUpperCase()),
+  ];
+  for (const file of files) assert.deepEqual(parseKeyFile(file), { keys: [archiveKey(secret)] });
+  for (const bad of ['', 'hunter2', 'a'.repeat(32), `${text}\nhunter2`]) {
+    const parsed = parseKeyFile(Buffer.from(bad));
+    assert.ok('fault' in parsed && !parsed.fault.includes('hunter2'), bad);
+  }
+});
+
+test('times as people type them', () => {
+  const nowMs = Date.parse('2026-03-01T12:00:00Z');
+  const cases: readonly (readonly [string, string | undefined])[] = [
+    ['2026-03-01T10:30:00Z', '2026-03-01T10:30:00Z'],
+    ['2026-03-01t10:30:00.123456789z', '2026-03-01T10:30:00.123Z'],
+    [' 2026-03-01 10:30:00+02:00 ', '2026-03-01T08:30:00Z'],
+    ['2026-03-01 10:30:00 -0500 EST', '2026-03-01T15:30:00Z'],
+    ['2026-03-01 9:30 UTC', '2026-03-01T09:30:00Z'],
+    ['2026-03-01 10:30', '2026-03-01T10:30:00'],
+    ['2026-03-01', '2026-03-01T00:00:00'],
+    ['10m ago', '2026-03-01T11:50:00Z'],
+    ['1h30m ago', '2026-03-01T10:30:00Z'],
+    ['2 Days  3 hours ago', '2026-02-27T09:00:00Z'],
+    ['@1772366400', '2026-03-01T12:00:00Z'],
+    ...['', '10m', 'ago', '10 ago', '5 parsecs ago', '2026-02-30', '2026-03-01 24:61', '03/01/2026', '1'].map(
+      (text) => [text, undefined] as const,
+    ),
+  ];
+  for (const [text, time] of cases) assert.equal(parseTime(text, nowMs), time && Date.parse(time), text);
+});

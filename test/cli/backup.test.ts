@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { FileStore } from '../../backup/stores/file-store.ts';
+import { backupRestoreSettings } from '../../cli/flags/backup-command-options.ts';
+import { ARCHIVE_FLAGS, BACKUP_RESTORE_FLAGS } from '../../cli/flags/backup-flags.ts';
+import { archiveSettings } from '../../cli/flags/backup-options.ts';
+import { FlagReader } from '../../cli/flags/flag.ts';
+import { snapshotStatus } from '../../cli/run/snapshot-status.ts';
+import { UsageError } from '../../cli/usage-error.ts';
+import { FIXTURE_KEY, fixtureStore } from '../backup/kit.ts';
+import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
+import { run } from '../kit/process.ts';
+
+const folder = await temporaryFolder();
+after(() => folder.remove());
+
+test('a wrong URL or key is a usage error that quotes no credential', () => {
+  const cases: readonly (readonly [Record<string, string>, RegExp])[] = [
+    [{ 'backup-url': '' }, /expected file:\/\/\/DIR or s3/],
+    [{ 'backup-url': 'https://user:hunter2@host/b' }, /expected file:\/\/\/DIR or s3/],
+    [{ 'backup-url': 'file://backup' }, /ABSOLUTE/],
+    [{ 'backup-url': 's3://id:hunter2@b/x' }, /credentials belong in/],
+    [{ 'backup-url': 's3://b/x' }, /no S3 credentials/],
+    [{ 'backup-key-file': 'key' }, /needs --backup-url/],
+    [{ 'backup-url': 'file:///a', 'backup-key-file': join(folder.path, 'absent') }, /cannot read/],
+  ];
+  for (const [given, message] of cases) {
+    assert.throws(
+      () => archiveSettings(new FlagReader(ARCHIVE_FLAGS, new Map(Object.entries(given))), { HOME: folder.path }),
+      (error) => error instanceof UsageError && message.test(error.message) && !error.message.includes('hunter2'),
+      JSON.stringify(given),
+    );
+  }
+});
+
+test('a restore needs one point and one destination', () => {
+  const cases: readonly (readonly [Record<string, string>, RegExp])[] = [
+    [{}, /exactly one of/],
+    [{ latest: 'true', 'to-revision': '3' }, /exactly one of/],
+    [{ 'to-time': 'teatime' }, /invalid value "teatime" for --to-time/],
+    [{ latest: 'true', 'snapshot-file': 'a', 'data-dir': 'b' }, /cannot be combined/],
+  ];
+  for (const [flags, message] of cases) {
+    const given = new Map(Object.entries(flags));
+    assert.throws(() => backupRestoreSettings(new FlagReader(BACKUP_RESTORE_FLAGS, given), given, 0), message);
+  }
+});
+
+test('restore writes a snapshot file, and nothing for a point outside the archive', async () => {
+  const store = new FileStore(join(folder.path, 'archive'));
+  for (const [name, object] of fixtureStore('format-1-encrypted').objects) await store.put(name, [object]);
+  await writeFile(join(folder.path, 'key'), FIXTURE_KEY);
+  const restore = (...args: readonly string[]) =>
+    run(
+      process.execPath,
+      [KEELSON, 'backup', 'restore', '--backup-url=file://./archive', '--backup-key-file=key', ...args],
+      { cwd: folder.path },
+    );
+  const [outside, done] = await Promise.all([
+    restore('--to-revision=8', '--data-dir=data'),
+    restore('--to-revision=5', '--snapshot-file=five.db', '-o', 'json'),
+  ]);
+  assert.equal(outside.code, 2);
+  assert.match(
+    outside.stderr,
+    /^keelson: revision 8 is not in the archive, which has revision 1 .* to revision 7 .*\n$/,
+  );
+  assert.equal(done.stderr, '');
+  const { revision, newRevision, keys, leases } = JSON.parse(done.stdout) as Record<string, unknown>;
+  assert.deepEqual([revision, newRevision, keys, leases], [5, 2_000_000_000, 2, 1]);
+  assert.equal((await snapshotStatus(join(folder.path, 'five.db'))).revision, 2_000_000_000);
+  assert.deepEqual((await readdir(folder.path)).sort(), ['archive', 'five.db', 'key']);
+});
