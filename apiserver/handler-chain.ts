@@ -20,7 +20,7 @@ import { errorsAsStatus } from './filters/errors.ts';
 import { chain, type Endpoint, Exchange, type Filter, type Handler } from './filters/exchange.ts';
 import { impersonation } from './filters/impersonation.ts';
 import { requestCounts } from './filters/request-counts.ts';
-import { responseHeaders } from './filters/response-headers.ts';
+import { responseHeaders, strictTransport } from './filters/response-headers.ts';
 import type { Routes } from './filters/route.ts';
 import type { ApiRequest } from './handlers/api-request.ts';
 import { create } from './handlers/create.ts';
@@ -40,6 +40,7 @@ import type { OpenApi } from './openapi/open-api.ts';
 export function handlerChain(server: ChainParts): (request: ApiRequest) => Promise<Reply> {
   const handle = chain(
     [
+      ...(server.hsts === undefined ? [] : [strictTransport(server.hsts)]),
       responseHeaders,
       requestCounts(server),
       auditedAnswers(server),
@@ -107,6 +108,8 @@ export type ChainParts = AuthenticationParts &
   Parameters<typeof resources>[0] & {
     /** Bounds how many requests are under way. */
     readonly limit: Filter;
+    readonly requestTimeoutMs?: number;
+    readonly hsts?: string;
     readonly health: HealthChecks;
     /** The document at /version. */
     readonly version: Parameters<typeof version>[0];

@@ -39,7 +39,7 @@ export interface ApiServer {
   readonly useIssuers: ServerCore['useIssuers'];
   /** Asks other authorizers from now on. Errors: Error when one needs a restart; nothing has changed then. */
   readonly useAuthorizers: ServerCore['useAuthorizers'];
-  /** Drains and stops. */
+  /** Fails /readyz, keeps serving for the shutdown delay, then drains and stops. */
   close(): Promise<void>;
 }
 
@@ -52,6 +52,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const core = buildServerCore({ ...options, clientCaPem: tls.clientCa });
   options.collectProcess?.(core.metrics);
   const socket = await serveApi({
+    ...options.tuning,
     handler: ownRoutes === undefined ? core.handle : (request) => ownRoutes(request) ?? core.handle(request),
     host: bindAddress,
     port,
@@ -69,6 +70,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     useIssuers: core.useIssuers,
     useAuthorizers: core.useAuthorizers,
     close: async () => {
+      core.retire();
       await socket.close();
       await core.close();
     },

@@ -2,11 +2,13 @@ import { Command } from 'commander';
 import { runCommandLine } from './command-line.ts';
 import { apiServerCommand } from './commands/apiserver.ts';
 import { backupCommand } from './commands/backup.ts';
+import { balanceCommand } from './commands/balance.ts';
 import { certsCommand } from './commands/certs.ts';
 import { checkStoreCommand } from './commands/check-store.ts';
 import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
 import { consoleCommand } from './commands/console.ts';
+import { downCommand } from './commands/down.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { memberHelp } from './commands/member-help.ts';
 import { serverCommand } from './commands/server.ts';
@@ -34,10 +36,12 @@ Examples:
   keelson status                    who is up, who leads, how large the data is`,
   );
   for (const command of [
-    upCommand(),
+    upCommand(exit),
+    downCommand(),
     memberCommand(),
     apiServerCommand(exit),
     serverCommand(exit),
+    balanceCommand(exit),
     consoleCommand(exit),
     statusCommand(),
     snapshotCommand(),
@@ -62,6 +66,8 @@ Examples:
 /** Headings of the commands in --help. */
 const GROUPS: Readonly<Record<string, string>> = {
   up: 'Run:',
+  down: 'Run:',
+  balance: 'Run:',
   member: 'Run:',
   apiserver: 'Run:',
   server: 'Run:',

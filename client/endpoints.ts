@@ -49,6 +49,12 @@ export class Endpoints {
     return this.#endpoints[best] as Endpoint;
   }
 
+  /** Returns the first endpoint if it is connected and not suspect. */
+  first(): Endpoint | undefined {
+    const [first] = this.#endpoints;
+    return first !== undefined && rankOf(first, 'other') === 0 ? first : undefined;
+  }
+
   close(): void {
     for (const { channel } of this.#endpoints) channel.close();
   }

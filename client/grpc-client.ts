@@ -62,6 +62,11 @@ export interface KvClientOptions {
   /** `http://host:port`, `https://host:port` or `host:port`; at least one. */
   readonly endpoints: readonly string[];
   readonly tls?: ClientTls;
+  /**
+   * Sends writes to the first endpoint while it works. The failure of another server then leaves no write's outcome
+   * unknown.
+   */
+  readonly prefersFirst?: boolean;
   /** For clusters with authentication. */
   readonly user?: { readonly username: string; readonly password: string };
 }
@@ -81,10 +86,12 @@ class GrpcKvClient implements KvClient {
   readonly #endpoints: Endpoints;
   readonly #credentials: Credentials;
   readonly #streams = new Set<GrpcWatchStream>();
+  readonly #prefersFirst: boolean;
   #closed = false;
 
   constructor(options: KvClientOptions) {
     this.#endpoints = new Endpoints(options.endpoints, options.tls);
+    this.#prefersFirst = options.prefersFirst === true;
     this.#credentials = new Credentials(options.user);
   }
 
@@ -250,7 +257,9 @@ class GrpcKvClient implements KvClient {
       if (this.#closed) throw new StoreError('STOPPED', 'the client is closed');
       if (signal?.aborted) throw new StoreError('REQUEST_CANCELED');
       const attemptEndMs = repeatable === 'read' ? this.#attemptDeadlineMs(attempt, options) : undefined;
-      const endpoint = this.#endpoints.pick(attemptEndMs === undefined ? 'other' : 'trial');
+      const preferred =
+        this.#prefersFirst && repeatable === 'write' && attempt === 1 ? this.#endpoints.first() : undefined;
+      const endpoint = preferred ?? this.#endpoints.pick(attemptEndMs === undefined ? 'other' : 'trial');
       const limits = { deadlineMs: Math.min(deadlineMs, attemptEndMs ?? deadlineMs), signal };
       try {
         const known = this.#credentials.metadata(endpoint.channel, options?.credentials, limits);

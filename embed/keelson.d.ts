@@ -9,6 +9,8 @@ export interface Cluster extends AsyncDisposable, Disposable {
   readonly kubeconfig: string;
   /** The first API server: `https://127.0.0.1:…`. */
   readonly url: string;
+  /** The address in the kubeconfigs, which leads to any running API server. With one member it equals `url`. */
+  readonly balancerUrl: string;
   /** Every API server. */
   readonly urls: readonly string[];
   /** Where each member serves the etcd v3 API: `http://127.0.0.1:…`. */

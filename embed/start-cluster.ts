@@ -5,6 +5,8 @@ import { issueClient } from '../apiserver/pki/certificate.ts';
 import { createFrontProxy } from '../apiserver/pki/front-proxy.ts';
 import { writeKubeconfig } from '../apiserver/pki/kubeconfig.ts';
 import { createPki, type Pki } from '../apiserver/pki/store.ts';
+import { type Balancer, startBalancer } from '../cli/balance/balancer.ts';
+import { Servers } from '../cli/balance/servers.ts';
 import type { Logger } from '../cli/log.ts';
 import { type ClusterKeys, keysIn } from '../cli/run/apiserver.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
@@ -85,6 +87,8 @@ class EmbeddedCluster implements Cluster {
   readonly #directory: WorkDirectory;
   readonly #world: World;
   #machines: readonly EmbeddedMachine[] = [];
+  readonly #servers = new Servers([]);
+  #balancer: Balancer | undefined;
   #pki: Pki | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -106,6 +110,10 @@ class EmbeddedCluster implements Cluster {
 
   get url(): string {
     return this.urls[0] ?? '';
+  }
+
+  get balancerUrl(): string {
+    return this.#balancer?.url ?? this.url;
   }
 
   get urls(): readonly string[] {
@@ -150,8 +158,10 @@ class EmbeddedCluster implements Cluster {
           },
         }),
     );
-    const writing = writeKubeconfig(this.kubeconfig, this.url, pki.ca.certificatePem, pki.admin);
-    const starting = this.#world.clock.during(Promise.all(this.#machines.map((machine) => machine.start())));
+    this.#servers.replace(this.urls);
+    if (count > 1) this.#balancer = await startBalancer(this.#servers, { host: HOST, port: 0 });
+    const writing = writeKubeconfig(this.kubeconfig, this.balancerUrl, pki.ca.certificatePem, pki.admin);
+    const starting = this.#world.clock.during(Promise.all(this.#machines.map((machine) => this.#start(machine))));
     // A start that fails removes the directory: nothing may be written there any more.
     await Promise.allSettled([writing, starting]);
     await Promise.all([writing, starting]);
@@ -161,7 +171,7 @@ class EmbeddedCluster implements Cluster {
     const pki = this.#running();
     const client = issueClient(pki.ca, { commonName: name, organizations: groups }, Date.now());
     const path = join(this.#directory.path, `kubeconfig-${encodeURIComponent(name)}`);
-    await writeKubeconfig(path, this.url, pki.ca.certificatePem, client);
+    await writeKubeconfig(path, this.balancerUrl, pki.ca.certificatePem, client);
     return path;
   }
 
@@ -191,11 +201,18 @@ class EmbeddedCluster implements Cluster {
   }
 
   stopMember(index: number): Promise<void> {
-    return this.#machine(index).stop();
+    const machine = this.#machine(index);
+    this.#servers.setReady(machine.url, false);
+    return machine.stop();
   }
 
   startMember(index: number): Promise<void> {
-    return this.#machine(index).start();
+    return this.#start(this.#machine(index));
+  }
+
+  async #start(machine: EmbeddedMachine): Promise<void> {
+    await machine.start();
+    this.#servers.setReady(machine.url, machine.isRunning);
   }
 
   stop(): Promise<void> {
@@ -214,6 +231,7 @@ class EmbeddedCluster implements Cluster {
 
   async #stop(): Promise<void> {
     await Promise.all(this.#machines.map((machine) => machine.stop()));
+    await this.#balancer?.close();
     if (!this.#directory.isKept) await rm(this.#directory.path, { recursive: true, force: true });
   }
 

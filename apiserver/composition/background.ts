@@ -11,6 +11,7 @@ import type { Fairness } from '../filters/fairness/fairness.ts';
 import { followFlowControl } from '../filters/fairness/follow.ts';
 import { keepCompacting } from '../store/compactor.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
+import { isStoreFull } from '../store/store-failure.ts';
 import { keepReporting } from '../store/unreadable-report.ts';
 import { type Aggregation, followApiServices } from './aggregation.ts';
 import type { Authorization } from './authorization.ts';
@@ -33,6 +34,8 @@ export interface BackgroundParts {
 export interface Background {
   /** Resolves when the caches are filled and the default objects are there. */
   readonly ready: Promise<void>;
+  /** Removes this server from the endpoints of the Service `kubernetes`. */
+  leave(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -67,8 +70,24 @@ export function startBackground(
     isLeader: () => leadership.isLeader,
     signal,
   };
-  const defaults = once(() => persist('making the default objects', () => bootstrap(services, wanted)));
-  const service = once(() => defaults().then(() => (signal.aborted ? undefined : ownService.start())));
+  // A full store is freed by deletions, so the server becomes ready and writes the default objects afterwards.
+  const defaults = once(
+    () =>
+      new Promise((resolve) => {
+        const attempt = (): Promise<void> =>
+          bootstrap(services, wanted).catch((error: unknown) => {
+            if (isStoreFull(error)) resolve();
+            throw error;
+          });
+        void persist('making the default objects', attempt).then(resolve);
+      }),
+  );
+  let hasLeft = false;
+  const leave = once(() => {
+    hasLeft = true;
+    return ownService.close();
+  });
+  const service = once(() => defaults().then(() => (signal.aborted || hasLeft ? undefined : ownService.start())));
   // Controllers find the default objects there: they look at them together, and not at one after the other.
   const lead = async (): Promise<() => Promise<void>> => {
     await defaults();
@@ -104,8 +123,9 @@ export function startBackground(
   });
   return {
     ready: start(),
+    leave,
     close: async () => {
-      await ownService.close();
+      await leave();
       aggregation.apis.close();
       await leadership.close();
       await Promise.all(stops.map((stop) => stop()));

@@ -1,6 +1,8 @@
 import type { KvClient } from '../../client/kv-client.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import type { HealthCheck, HealthChecks } from '../endpoints/health.ts';
-import { rangeOf } from '../store/object-store.ts';
+import { rangeOf } from '../store/range-request.ts';
+import type { Tuning } from './options.ts';
 
 /** Time limit for the read that checks the store. Source: kube-apiserver's --etcd-healthcheck-timeout. */
 const STORE_TIMEOUT_MS = 2_000;
@@ -22,26 +24,33 @@ const START_UP = [
 interface HealthParts {
   readonly kv: KvClient;
   readonly storePrefix: string;
+  readonly clock: Clock;
+  readonly tuning?: Tuning;
+  /** Aborted when the shutdown begins, before its delay. */
   readonly stopping: AbortSignal;
   /** Returns why the server should not be given requests; undefined when it should. */
   readonly problem: () => string | undefined;
 }
 
 /** Returns the health checks of an API server, with kube-apiserver's names. */
-export function healthChecks({ kv, storePrefix, stopping, problem }: HealthParts): HealthChecks {
+export function healthChecks({ kv, storePrefix, clock, tuning = {}, stopping, problem }: HealthParts): HealthChecks {
   const answers: HealthCheck['check'] = async () => undefined;
   const started: HealthCheck['check'] = async () => (stopping.aborted ? undefined : problem());
-  const store = storeCheck(kv, `${storePrefix}/health`);
+  const graceEndMs = clock.nowMs() + (tuning.livezGraceMs ?? 0);
+  const startedInTime: HealthCheck['check'] = async () => (clock.nowMs() < graceEndMs ? undefined : started());
+  const key = `${storePrefix}/health`;
+  const { storeHealthMs = STORE_TIMEOUT_MS, storeReadyMs = STORE_TIMEOUT_MS } = tuning;
+  const store = storeCheck(kv, key, storeHealthMs);
   return {
     live: [
       { name: 'ping', check: answers },
       // Logging is synchronous, so a server that answers is not stuck in it.
       { name: 'log', check: answers },
       { name: 'etcd', check: store },
-      ...START_UP.map((name) => ({ name, check: started })),
+      ...START_UP.map((name) => ({ name, check: startedInTime })),
     ],
     ready: [
-      { name: 'etcd-readiness', check: store },
+      { name: 'etcd-readiness', check: storeReadyMs === storeHealthMs ? store : storeCheck(kv, key, storeReadyMs) },
       { name: 'informer-sync', check: started },
       { name: 'shutdown', check: async () => (stopping.aborted ? 'process is shutting down' : undefined) },
     ],
@@ -49,11 +58,11 @@ export function healthChecks({ kv, storePrefix, stopping, problem }: HealthParts
 }
 
 /** A linearizable read, which needs a quorum. Anonymous users may ask for health, so concurrent checks share one. */
-function storeCheck(kv: KvClient, key: string): HealthCheck['check'] {
+function storeCheck(kv: KvClient, key: string, timeoutMs: number): HealthCheck['check'] {
   let reading: Promise<undefined> | undefined;
   return () =>
     (reading ??= kv
-      .range(rangeOf({ key, countOnly: true }), { timeoutMs: STORE_TIMEOUT_MS })
+      .range(rangeOf({ key, countOnly: true }), { timeoutMs })
       .then(() => undefined)
       .finally(() => {
         reading = undefined;

@@ -17,6 +17,23 @@ import type { TransformerOf } from '../store/encryption/encryption.ts';
 import type { AuthorizationMode, AuthorizationWebhook } from './authorization.ts';
 import type { RemoteIdentitySettings } from './remote-identity.ts';
 
+/** Limits and timeouts that flags change. Each absent one has kube-apiserver's default. */
+export interface Tuning {
+  readonly requestTimeoutMs?: number;
+  readonly minWatchSeconds?: number;
+  /** 0: Events do not expire. */
+  readonly eventTtlSeconds?: number;
+  readonly shutdownDelayMs?: number;
+  readonly maxStreams?: number;
+  readonly disablesHttp2?: boolean;
+  /** The value of the Strict-Transport-Security header. */
+  readonly hsts?: string;
+  readonly storeHealthMs?: number;
+  readonly storeReadyMs?: number;
+  /** How long after the start /livez passes although the server is still starting. */
+  readonly livezGraceMs?: number;
+}
+
 /** The settings of one API server, except those of its socket. */
 export interface ServerSettings {
   readonly clock: Clock;
@@ -91,5 +108,6 @@ export interface ServerSettings {
   readonly controllers: readonly string[];
   /** Additional controllers and kinds: the workloads. */
   readonly extension?: Extension;
+  readonly tuning?: Tuning;
   readonly logger: Logger;
 }

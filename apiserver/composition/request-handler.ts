@@ -30,6 +30,8 @@ interface HandlerParts {
   readonly audit: AuditLog | undefined;
   /** Aborted when the server begins to stop: watches end. */
   readonly stopping: AbortSignal;
+  /** Aborted earlier by the shutdown delay: /readyz fails. */
+  readonly retiring: AbortSignal;
   /** Why the server should not be given requests; undefined when it should. */
   readonly problem: () => string | undefined;
   /** Undefined: the server was told to do without. */
@@ -47,17 +49,19 @@ export function buildRequestHandler(
     metrics: register,
     audit,
     stopping,
+    retiring,
     problem,
     fairness,
   }: HandlerParts,
 ): (request: ApiRequest) => Promise<Reply> {
-  const { clock, random, kv, kubelets, logger, serviceAccounts, requestHeaders, trustsFrontProxies } = settings;
+  const { clock, random, kubelets, logger, serviceAccounts, requestHeaders, trustsFrontProxies } = settings;
   const { catalog, registry, caches } = storage;
   const exposed = exposedKinds(catalog, settings.runtimeConfig);
   const version = versionDocument();
   const { limit, underWay: inFlight } = buildRequestLimit(settings, { storage, fairness, metrics: register });
   const metrics = buildRequestMetrics(register, { inFlight, caches, version });
   return handlerChain({
+    ...settings.tuning,
     catalog,
     exposed,
     registry,
@@ -75,7 +79,7 @@ export function buildRequestHandler(
     authorizer,
     limit,
     metrics,
-    health: healthChecks({ kv, storePrefix: settings.storePrefix, stopping, problem }),
+    health: healthChecks({ ...settings, stopping: retiring, problem }),
     version,
     aggregation,
     discovery: new Discovery(exposed, aggregation.apis),

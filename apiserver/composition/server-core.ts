@@ -26,6 +26,7 @@ import { SharedCaches } from '../controllers/shared-cache.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { clusterLookup, clusterNamespaces, clusterObjects, secretLabels, systemSecrets } from '../lookup.ts';
+import type { ResourceDefinition } from '../registry/definition.ts';
 import { buildAggregation } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
 import type { ServerSettings } from './options.ts';
@@ -51,6 +52,8 @@ export interface ServerCore {
   useIssuers: RemoteIdentity['useIssuers'];
   /** Asks other authorizers from now on. Errors: Error when one needs a restart; nothing has changed then. */
   useAuthorizers: (modes: ServerSettings['authorizationModes']) => void;
+  /** Begins a shutdown: the server is no longer ready, but keeps serving. */
+  retire(): void;
   /** Ends the watches. Requests under way are still answered. */
   stop(): void;
   /** Ends the work in the background and frees the caches. */
@@ -119,7 +122,13 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     tokenKey: serviceAccounts.signing,
   });
   const addedKinds = settings.extension?.kinds(client) ?? [];
-  catalog.replace([], [...servedVersions(kinds, settings.runtimeConfig ?? new Map()), ...addedKinds]);
+  catalog.replace(
+    [],
+    [
+      ...servedVersions(withEventTtl(kinds, settings.tuning?.eventTtlSeconds), settings.runtimeConfig ?? new Map()),
+      ...addedKinds,
+    ],
+  );
 
   const authorization = buildAuthorization(settings.authorizationModes, storage, onError);
   const useAuthorizers: ServerCore['useAuthorizers'] = (modes) =>
@@ -147,6 +156,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     authorizer,
     metrics,
     stopping: stopping.signal,
+    retiring: life.retiring,
     problem: () => life.problem,
     fairness,
   });
@@ -160,11 +170,24 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     metrics,
     handle,
     start: (port, presence) => life.start(port, presence),
+    retire: () => life.retire(),
     stop: () => life.stop(),
     close,
     useIssuers: remote.useIssuers,
     useAuthorizers,
   };
+}
+
+/** Events are the only kinds that expire. */
+function withEventTtl(
+  kinds: readonly ResourceDefinition[],
+  seconds: number | undefined,
+): readonly ResourceDefinition[] {
+  return kinds.map((kind) =>
+    seconds === undefined || kind.strategy.ttlSeconds === undefined
+      ? kind
+      : { ...kind, strategy: { ...kind.strategy, ttlSeconds: () => seconds } },
+  );
 }
 
 function admissionPlugins(

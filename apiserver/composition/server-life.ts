@@ -5,6 +5,7 @@ import { type Background, type BackgroundParts, startBackground } from './backgr
 export class ServerLife {
   readonly #parts: BackgroundParts;
   readonly #stopping: AbortController;
+  readonly #retiring = new AbortController();
   #background: Background | undefined;
   #problem: string | undefined = 'still starting';
 
@@ -34,7 +35,19 @@ export class ServerLife {
     logger.info({}, 'ready');
   }
 
+  /** Aborted when the shutdown begins. */
+  get retiring(): AbortSignal {
+    return this.#retiring.signal;
+  }
+
+  /** Fails /readyz and leaves the Service `kubernetes`, so that new clients go elsewhere. */
+  retire(): void {
+    this.#retiring.abort();
+    void this.#background?.leave();
+  }
+
   stop(): void {
+    this.#retiring.abort();
     this.#problem = 'stopping';
     this.#stopping.abort();
   }

@@ -6,27 +6,27 @@ import type { Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';
 
 /**
- * Gives every request that is not long-running a minute, or less when its `timeout=` says so. Errors: ApiError 400,
+ * Gives every request that is not long-running --request-timeout, or less when its `timeout=` says so. Errors: ApiError 400,
  * 504.
  */
 export const deadline =
-  ({ clock }: { readonly clock: Clock }): Filter =>
+  ({ clock, requestTimeoutMs }: { readonly clock: Clock; readonly requestTimeoutMs?: number }): Filter =>
   (exchange, next) => {
     if (exchange.isLongRunning) return next(exchange);
-    return underDeadline(clock, timeoutOf(exchange.query), exchange.signal, (signal) => {
+    return underDeadline(clock, timeoutOf(exchange.query, requestTimeoutMs), exchange.signal, (signal) => {
       exchange.signal = signal;
       return next(exchange);
     });
   };
 
-/** How long a request may take: a minute, or less when `timeout=` says so. Errors: ApiError 400. */
-export function timeoutOf(query: URLSearchParams): number {
+/** How long a request may take: `maxMs`, or less when `timeout=` says so. Errors: ApiError 400. */
+export function timeoutOf(query: URLSearchParams, maxMs: number = FILTER_LIMITS.requestTimeoutMs): number {
   const text = query.get('timeout');
-  if (text === null || text === '') return FILTER_LIMITS.requestTimeoutMs;
+  if (text === null || text === '') return maxMs;
   const ms = goDurationMs(text);
   if (ms === undefined) throw badRequest('invalid timeout specified in the request URL');
-  if (ms === 0) return FILTER_LIMITS.requestTimeoutMs;
-  return Math.min(FILTER_LIMITS.requestTimeoutMs, Math.max(FILTER_LIMITS.minTimeoutMs, ms));
+  if (ms === 0) return maxMs;
+  return Math.min(maxMs, Math.max(FILTER_LIMITS.minTimeoutMs, ms));
 }
 
 /**

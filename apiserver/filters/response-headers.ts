@@ -16,3 +16,11 @@ export const responseHeaders: Filter = async (exchange, next) => {
   };
   return { ...reply, headers };
 };
+
+/** Adds the Strict-Transport-Security header. */
+export const strictTransport =
+  (directives: string): Filter =>
+  async (exchange, next) => {
+    const reply = await next(exchange);
+    return { ...reply, headers: { ...reply.headers, 'strict-transport-security': directives } };
+  };

@@ -20,7 +20,7 @@ import { flag } from './query.ts';
 import type { Reply } from './reply.ts';
 import { outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { viewOf } from './view.ts';
-import { writeOptions } from './write-options.ts';
+import { hasResourceVersion, writeOptions } from './write-options.ts';
 
 /** PATCH with a server-side apply. An object that does not exist is created. */
 export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
@@ -56,6 +56,7 @@ export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
     allowCreate: subresource === undefined,
     isApplied: true,
     ownsObject: true,
+    isIdempotent: !hasResourceVersion(patch),
   });
   return objectReply({ ...call, definition: shown.definition }, created ? 201 : 200, shown.read(object), output);
 }

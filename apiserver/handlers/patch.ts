@@ -11,7 +11,7 @@ import { JSON_PATCH, MERGE_PATCH, type Patch, readPatch, STRATEGIC } from './pat
 import type { Reply } from './reply.ts';
 import { outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { viewOf } from './view.ts';
-import { writeOptions } from './write-options.ts';
+import { hasResourceVersion, writeOptions } from './write-options.ts';
 
 /**
  * PATCH on an object or one of its subresources. On a conflict the patch is applied to the newer object, unless it
@@ -42,7 +42,12 @@ export async function patch(call: ResourceCall): Promise<Reply> {
       checkPlace(definition, next, { namespace, name });
       return view.write(current, next);
     },
-    { ...options, ...(subresource === undefined ? {} : { subresource: subresource.name }), ownsObject: true },
+    {
+      ...options,
+      ...(subresource === undefined ? {} : { subresource: subresource.name }),
+      ownsObject: true,
+      isIdempotent: type !== JSON_PATCH && !hasResourceVersion(parsed.value),
+    },
   );
   return objectReply({ ...call, definition: kind }, 200, view.read(object), output);
 }

@@ -32,6 +32,8 @@ export interface HandlerDeps {
   readonly random: Random;
   /** Aborted when the server begins to stop: watches end. */
   readonly stopping: AbortSignal;
+  /** The value of --min-request-timeout. */
+  readonly minWatchSeconds?: number;
   /** How the parts of the control plane are that this server knows of. */
   readonly components?: () => Promise<readonly Component[]>;
   /** How kubelets are asked. */

@@ -4,7 +4,7 @@ import { objectReply, writeForms } from './object-reply.ts';
 import type { Reply } from './reply.ts';
 import { outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { viewOf } from './view.ts';
-import { writeOptions } from './write-options.ts';
+import { hasResourceVersion, writeOptions } from './write-options.ts';
 
 /** PUT on an object or one of its subresources. */
 export async function update(call: ResourceCall): Promise<Reply> {
@@ -25,6 +25,7 @@ export async function update(call: ResourceCall): Promise<Reply> {
     },
     {
       ...options,
+      isIdempotent: !hasResourceVersion(body),
       ...(subresource === undefined ? {} : { subresource: subresource.name }),
       allowCreate: subresource === undefined && definition.strategy.allowCreateOnUpdate === true,
     },

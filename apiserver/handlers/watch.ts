@@ -1,4 +1,3 @@
-import type { Random } from '../../base/random.ts';
 import { badRequest } from '../errors.ts';
 import { parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
 import { formFor, tableForm } from './forms.ts';
@@ -7,7 +6,7 @@ import { freshen } from './list.ts';
 import { parseListOptions, validateListOptions, watchStart } from './list-options.ts';
 import { PROTOBUF, protobufEvents } from './protobuf.ts';
 import type { Reply } from './reply.ts';
-import { outputOf, placeOf, type ResourceCall, schemaOf } from './resource-call.ts';
+import { type HandlerDeps, outputOf, placeOf, type ResourceCall, schemaOf } from './resource-call.ts';
 import { select } from './selection.ts';
 import { includeObjectOf, tableHead } from './table.ts';
 import { withColumnsOnce } from './table-watch.ts';
@@ -46,7 +45,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
           form,
           start,
           bookmarks: options.allowWatchBookmarks,
-          timeoutMs: watchSeconds(options.timeoutSeconds, deps.random) * 1000,
+          timeoutMs: watchSeconds(options.timeoutSeconds, deps) * 1000,
           signal: deps.stopping,
           ...(onBegun === undefined ? {} : { onBegun }),
           onSent: (events) => deps.countWatchEvents(definition, events),
@@ -66,10 +65,13 @@ function withName(selector: string, name: string): string {
 }
 
 /**
- * Without a wish a watch ends after half an hour to an hour, at random: clients of a restarted server must not come
+ * By default a watch ends after one to two times --min-request-timeout, at random: clients of a restarted server must not come
  * back in step.
  */
-function watchSeconds(wanted: number | undefined, random: Random): number {
+function watchSeconds(
+  wanted: number | undefined,
+  { random, minWatchSeconds = HANDLER_LIMITS.minWatchSeconds }: HandlerDeps,
+): number {
   if (wanted !== undefined && wanted > 0) return Math.min(wanted, 2 ** 31 / 1000 - 1);
-  return HANDLER_LIMITS.minWatchSeconds * (1 + random.unit());
+  return minWatchSeconds * (1 + random.unit());
 }

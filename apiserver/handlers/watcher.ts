@@ -65,6 +65,7 @@ export class Watcher {
     }
     const deadlineMs = clock.nowMs() + timeoutMs;
     const cancel = clock.after(timeoutMs, this.#finish);
+    const isLate = signal.aborted;
     let unsubscribe: (() => void) | undefined;
     try {
       await this.#begin(stop);
@@ -75,6 +76,7 @@ export class Watcher {
       );
       await this.#catchUp(stop);
       await this.#bookmarks(stop, deadlineMs);
+      if (signal.aborted) this.#finalBookmark(isLate ? this.#options.start.after : undefined);
     } catch (error) {
       if (!stop.aborted) this.#sink.write(errorLine(this.#options.form, asStatus(error).toStatus()));
     } finally {
@@ -178,6 +180,17 @@ export class Watcher {
     if (!this.#live || this.#sink.closed.aborted) return;
     this.#position = Math.max(this.#position, cache.revision);
     if (!this.#sink.write(bookmarkLine(form, this.#position))) this.#pause();
+  }
+
+  /**
+   * Gives the client of a stopping server a recent revision to resume from. Without any event, client-go takes a short
+   * watch for a failure and lists again. `unmoved` is the start of a watch that has written nothing.
+   */
+  #finalBookmark(unmoved: number | undefined): void {
+    const { bookmarks, cache, form } = this.#options;
+    const revision = this.#live ? Math.max(this.#position, cache.revision) : unmoved;
+    if (bookmarks && revision !== undefined && !this.#sink.closed.aborted)
+      this.#sink.write(bookmarkLine(form, revision));
   }
 
   async #writeEvents(events: readonly CacheEvent[], stop: AbortSignal): Promise<void> {

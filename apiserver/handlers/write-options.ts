@@ -2,7 +2,7 @@ import { ApiError, type FieldError, fieldForbidden, fieldNotSupported, fieldRequ
 import type { DeleteOptions, WriteOptions } from '../registry/registry.ts';
 import { decodeBody, type FieldValidation, fieldValidationOf, judgeFaults, parseBody } from '../scheme/decode.ts';
 import { decodeEnvelope } from '../scheme/envelope.ts';
-import { textAt } from '../scheme/json.ts';
+import { type Json, textAt } from '../scheme/json.ts';
 import { deleteOptions as deleteOptionsSchema } from '../scheme/meta-v1.ts';
 import { validateFieldManager } from '../scheme/metadata.ts';
 import { ProtobufError } from '../scheme/protobuf-error.ts';
@@ -118,3 +118,6 @@ const whereSet = ({
   ...(uid === undefined ? {} : { uid }),
   ...(resourceVersion === undefined ? {} : { resourceVersion }),
 });
+
+/** Reports whether a body or patch makes its write conditional on a resourceVersion. */
+export const hasResourceVersion = (body: Json): boolean => textAt(body, 'metadata', 'resourceVersion') !== '';

@@ -1,24 +1,35 @@
-import type { ServerResponse } from 'node:http';
+import { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
+interface Connection {
+  /** The responses in progress; the socket itself stands for a request that took over the connection. */
+  readonly busy: Set<ServerResponse | Socket>;
+  idleSinceMs: number;
+}
+
 /**
- * The connections of HTTP/1.1 and those whose handshake is under way: a stopping server lets each finish what is under
- * way on it. Node closes connections for us only once they have served a request.
+ * The HTTP/1.1 connections, and those in their TLS handshake. HTTP/1.1 cannot announce the end of an idle connection,
+ * so a request sent at that moment would fail. A stopping server therefore ends connections with `Connection: close`,
+ * and closes by itself only those that have been idle for `graceMs`.
  */
 export class Connections {
-  /** Sockets and how many requests are under way on each. */
-  readonly #busy = new Map<Socket, number>();
-  /** TCP connections whose TLS handshake is not done. */
+  readonly #open = new Map<Socket, Connection>();
   readonly #handshaking = new Set<Socket>();
+  readonly #graceMs: number;
+  #keepsAlive = true;
   #draining = false;
 
-  /** A connection whose handshake begins. */
+  constructor(graceMs: number) {
+    this.#graceMs = graceMs;
+  }
+
+  /** Adds a connection whose handshake begins. */
   handshake(socket: Socket): void {
     this.#handshaking.add(socket);
     socket.on('close', () => this.#handshaking.delete(socket));
   }
 
-  /** Its handshake is done. */
+  /** Called when the handshake is done. */
   secured(socket: Socket): void {
     // The TLS socket does not name the TCP socket below it; the peer's port does.
     for (const raw of this.#handshaking) {
@@ -27,33 +38,54 @@ export class Connections {
     }
   }
 
-  /** A connection of HTTP/1.1. */
+  /** Adds an HTTP/1.1 connection. */
   add(socket: Socket): void {
-    this.#busy.set(socket, 0);
-    socket.on('close', () => this.#busy.delete(socket));
+    const connection: Connection = { busy: new Set(), idleSinceMs: performance.now() };
+    this.#open.set(socket, connection);
+    socket.on('close', () => this.#open.delete(socket));
+    if (this.#draining) this.#closeWhenIdle(socket, connection);
   }
 
-  /**
-   * A request is under way until its response is closed; that of a request which takes over the connection is the
-   * socket.
-   */
+  /** Counts a request until its response is closed. */
   count(socket: Socket, response: ServerResponse | Socket): void {
-    this.#busy.set(socket, (this.#busy.get(socket) ?? 0) + 1);
+    const connection = this.#open.get(socket);
+    if (connection === undefined) return;
+    connection.busy.add(response);
+    if (!this.#keepsAlive) closeAfter(response);
     response.on('close', () => {
-      const left = (this.#busy.get(socket) ?? 1) - 1;
-      if (this.#busy.has(socket)) this.#busy.set(socket, left);
-      if (this.#draining && left === 0) socket.end();
+      connection.busy.delete(response);
+      connection.idleSinceMs = performance.now();
+      if (this.#draining) this.#closeWhenIdle(socket, connection);
     });
   }
 
-  /** Idle connections go now, the others as soon as they are idle. */
+  /** From now on, every response ends its connection. */
+  stopKeepingAlive(): void {
+    this.#keepsAlive = false;
+    for (const { busy } of this.#open.values()) busy.forEach(closeAfter);
+  }
+
   drain(): void {
     this.#draining = true;
-    for (const socket of this.#handshaking) socket.destroy();
-    for (const [socket, requests] of this.#busy) if (requests === 0) socket.destroy();
+    this.stopKeepingAlive();
+    setTimeout(() => {
+      for (const socket of this.#handshaking) socket.destroy();
+    }, this.#graceMs).unref();
+    for (const [socket, connection] of this.#open) this.#closeWhenIdle(socket, connection);
   }
 
   destroy(): void {
-    for (const socket of [...this.#busy.keys(), ...this.#handshaking]) socket.destroy();
+    for (const socket of [...this.#open.keys(), ...this.#handshaking]) socket.destroy();
   }
+
+  #closeWhenIdle(socket: Socket, connection: Connection): void {
+    if (connection.busy.size > 0 || socket.destroyed) return;
+    const leftMs = connection.idleSinceMs + this.#graceMs - performance.now();
+    if (leftMs <= 0) socket.destroySoon();
+    else setTimeout(() => this.#closeWhenIdle(socket, connection), leftMs).unref();
+  }
+}
+
+function closeAfter(response: ServerResponse | Socket): void {
+  if (response instanceof ServerResponse && !response.headersSent) response.shouldKeepAlive = false;
 }

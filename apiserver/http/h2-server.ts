@@ -18,6 +18,8 @@ import { type ResponseWriter, writeReply } from './write-reply.ts';
 export interface H2ServerOptions {
   readonly handler: (request: ApiRequest) => Promise<Reply>;
   readonly logger: Logger;
+  /** Streams of one connection. Default: HTTP_LIMITS.maxConcurrentStreams. */
+  readonly maxStreams?: number | undefined;
 }
 
 /**
@@ -26,6 +28,7 @@ export interface H2ServerOptions {
 export class H2Server {
   readonly #options: H2ServerOptions;
   readonly #sessions = new Sessions();
+  #isDraining = false;
   #onEmpty: (() => void) | undefined;
 
   constructor(options: H2ServerOptions) {
@@ -43,7 +46,7 @@ export class H2Server {
       socket,
       {
         role: 'server',
-        maxStreams: HTTP_LIMITS.maxConcurrentStreams,
+        maxStreams: this.#options.maxStreams ?? HTTP_LIMITS.maxConcurrentStreams,
         streamWindowBytes: HTTP_LIMITS.initialWindowBytes,
         maxHeaderBytes: HTTP_LIMITS.maxHeaderBytes,
         keepalive: { timeMs: HTTP_LIMITS.pingIntervalMs, timeoutMs: HTTP_LIMITS.pingTimeoutMs, onlyInUse: false },
@@ -56,11 +59,12 @@ export class H2Server {
       this.#sessions,
     );
     this.#sessions.add(session);
-    if (this.#onEmpty !== undefined) session.drain();
+    if (this.#isDraining) session.drain();
   }
 
   /** Tells the clients to go elsewhere; resolves when the last connection is gone. */
   drain(): Promise<void> {
+    this.#isDraining = true;
     for (const session of this.#sessions) session.drain();
     if (this.#sessions.size === 0) return Promise.resolve();
     return new Promise((resolve) => {

@@ -32,6 +32,10 @@ export const HTTP_LIMITS = {
   writeHighWaterBytes: 1024 * 1024,
   /** How long a stopping server waits for requests under way. */
   drainTimeoutMs: 10_000,
+  /** How long it leaves an idle HTTP/1.1 connection open for a request that may be on its way. */
+  idleGraceMs: 250,
+  /** The same with --shutdown-delay-duration, where no failed request matters more than a quick exit. */
+  delayedIdleGraceMs: 2_000,
 } as const;
 
 assert(HTTP_LIMITS.maxReservedBodyBytes > HTTP_LIMITS.maxBodyBytes, 'every body gets its turn');

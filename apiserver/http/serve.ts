@@ -5,6 +5,7 @@ import {
   type ServerResponse,
 } from 'node:http';
 import type { AddressInfo, Server, Socket } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { takesOnly } from '../../http2/upgrade-offers.ts';
@@ -17,7 +18,7 @@ import { H2Server } from './h2-server.ts';
 import { Http1Response } from './http1-response.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import { bodyReader } from './read-body.ts';
-import { applyTls, type ServingTls } from './serving-tls.ts';
+import { applyTls, contextFor, type ServingTls } from './serving-tls.ts';
 import { acceptUpgrades, wantsUpgrade } from './websocket/upgrade.ts';
 import { writeReply } from './write-reply.ts';
 
@@ -31,6 +32,14 @@ export interface ServeOptions {
   readonly logger: Logger;
   /** How long HTTP/1.1 request headers may take; default HTTP_LIMITS.headersTimeoutMs. */
   readonly headersTimeoutMs?: number;
+  /** How long close() keeps serving before it drains. Default: 0. */
+  readonly shutdownDelayMs?: number | undefined;
+  /** Streams of one HTTP/2 connection. Default: HTTP_LIMITS.maxConcurrentStreams. */
+  readonly maxStreams?: number | undefined;
+  /** Offers only HTTP/1.1. */
+  readonly disablesHttp2?: boolean | undefined;
+  /** How long an HTTP/1.1 request may take to arrive, if that is above HTTP_LIMITS.requestTimeoutMs. */
+  readonly requestTimeoutMs?: number | undefined;
   /** Ends the watches; called by close() before anything is drained. */
   readonly stop: () => void;
 }
@@ -53,10 +62,12 @@ export interface ApiServer {
  * Opens the socket of an API server: HTTP/2 and HTTP/1.1 by ALPN over TLS. Errors: what listen() gives (EADDRINUSE …).
  */
 export async function serveApi(options: ServeOptions): Promise<ApiServer> {
-  const connections = new Connections();
+  const { shutdownDelayMs = 0 } = options;
+  const connections = new Connections(shutdownDelayMs > 0 ? HTTP_LIMITS.delayedIdleGraceMs : HTTP_LIMITS.idleGraceMs);
+  const protocols = options.disablesHttp2 === true ? ['http/1.1'] : ['h2', 'http/1.1'];
   const h2 = new H2Server(options);
   const http1 = http1Server(options, connections);
-  const secure = options.tls === undefined ? undefined : tlsServer(options.tls, { connections, h2, http1 });
+  const secure = options.tls === undefined ? undefined : tlsServer(options.tls, { connections, h2, http1, protocols });
   const server: Server = secure ?? http1;
   server.on('connection', (socket: Socket) => {
     socket.setKeepAlive(true, HTTP_LIMITS.tcpKeepAliveMs);
@@ -68,6 +79,8 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
   const { port } = server.address() as AddressInfo;
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
+    connections.stopKeepingAlive();
+    if (shutdownDelayMs > 0) await pause(shutdownDelayMs);
     options.stop();
     const closed = new Promise<void>((resolve) => server.close(() => resolve()));
     connections.drain();
@@ -105,7 +118,7 @@ function http1Server(options: ServeOptions, connections: Connections): HttpServe
     maxHeaderSize: HTTP_LIMITS.maxHeaderBytes,
     headersTimeout,
     connectionsCheckingInterval: Math.min(HTTP_LIMITS.connectionsCheckMs, headersTimeout),
-    requestTimeout: HTTP_LIMITS.requestTimeoutMs,
+    requestTimeout: Math.max(HTTP_LIMITS.requestTimeoutMs, Math.ceil(options.requestTimeoutMs ?? 0)),
     keepAliveTimeout: HTTP_LIMITS.keepAliveTimeoutMs,
   };
   const server = createHttpServer(limits, (request, response) => {
@@ -119,14 +132,20 @@ function http1Server(options: ServeOptions, connections: Connections): HttpServe
 
 function tlsServer(
   tls: ServingTls,
-  to: { readonly connections: Connections; readonly h2: H2Server; readonly http1: HttpServer },
+  to: {
+    readonly connections: Connections;
+    readonly h2: H2Server;
+    readonly http1: HttpServer;
+    readonly protocols: string[];
+  },
 ): TlsServer {
-  const server = createTlsServer(
+  const server: TlsServer = createTlsServer(
     {
       // Asked for but not demanded: tokens are as good, and a bad certificate is answered with 401 rather than a broken
       // handshake.
       ...(tls.clientCa === undefined ? {} : { requestCert: true, rejectUnauthorized: false }),
-      ALPNProtocols: ['h2', 'http/1.1'],
+      ALPNProtocols: to.protocols,
+      SNICallback: (name, use) => use(null, contextFor(server, name)),
       handshakeTimeout: HTTP_LIMITS.tlsHandshakeTimeoutMs,
     },
     (socket: TLSSocket) => {

@@ -1,5 +1,5 @@
 import { constants } from 'node:crypto';
-import { createSecureContext, DEFAULT_CIPHERS, type SecureVersion, type Server } from 'node:tls';
+import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type SecureVersion, type Server } from 'node:tls';
 
 /** How an API server speaks TLS. PEM texts. */
 export interface ServingTls {
@@ -11,6 +11,17 @@ export interface ServingTls {
   readonly minVersion?: SecureVersion;
   /** The ciphers of TLS 1.2 and 1.3, by OpenSSL's names, the preferred ones first; Node's defaults unless given. */
   readonly ciphers?: string;
+  /** Certificates for clients that ask for one of these lower-case names, which may begin with `*.`. The first wins. */
+  readonly named?: readonly { readonly key: string; readonly cert: string; readonly names: readonly string[] }[];
+}
+
+const namedContexts = new WeakMap<Server, ReadonlyMap<string, SecureContext>>();
+
+/** Returns the context for a client's server name; undefined for the default one. */
+export function contextFor(server: Server, serverName: string): SecureContext | undefined {
+  const name = serverName.toLowerCase().replace(/\.$/, '');
+  const contexts = namedContexts.get(server);
+  return contexts?.get(name) ?? contexts?.get(name.replace(/^[^.]+/, '*'));
 }
 
 /**
@@ -25,7 +36,7 @@ const CIPHERS = DEFAULT_CIPHERS.split(':')
  * Has `server` use these certificates from now on. Errors: those of `createSecureContext`, and then nothing has
  * changed.
  */
-export function applyTls(server: Server, { key, cert, clientCa, minVersion, ciphers }: ServingTls): void {
+export function applyTls(server: Server, { key, cert, clientCa, minVersion, ciphers, named = [] }: ServingTls): void {
   const context = {
     key,
     cert,
@@ -36,6 +47,11 @@ export function applyTls(server: Server, { key, cert, clientCa, minVersion, ciph
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   };
   createSecureContext(context);
+  const contexts = named.toReversed().flatMap(({ names, ...pair }) => {
+    const own = createSecureContext({ ...context, ...pair, allowPartialTrustChain: true });
+    return names.map((name) => [name, own] as const);
+  });
+  namedContexts.set(server, new Map(contexts));
   server.setSecureContext(context);
   trustPartialChains(server);
 }

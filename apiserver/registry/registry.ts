@@ -17,6 +17,8 @@ export interface WriteOptions {
   readonly namespacePrecondition?: NamespacePrecondition;
   /** The registry may change the object that it is given, as no other code keeps it. Default: it changes a copy. */
   readonly ownsObject?: boolean;
+  /** The update has no precondition and means the same when it is repeated. See `StoreCall`. */
+  readonly isIdempotent?: boolean;
 }
 
 export interface DeleteOptions extends WriteOptions {

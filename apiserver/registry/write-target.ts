@@ -54,6 +54,7 @@ export const subresourceOf = ({ definition, subresource }: WriteTarget): Subreso
 export const storeCallOf = ({ definition, options }: WriteTarget): StoreCall => ({
   resource: groupResource(definition),
   signal: options.context?.signal,
+  isIdempotent: options.isIdempotent === true,
 });
 
 /** How the managers of a resource's fields are recorded. */

@@ -2,6 +2,9 @@
 export const STORE_LIMITS = {
   /** A read or write that takes longer is given up: the outcome of a write is then unknown. */
   callTimeoutMs: 30_000,
+  /** How long a write is retried after a failover interrupted it, and the first pause, which doubles. */
+  settleMs: 5_000,
+  settlePauseMs: 25,
   /** A member that does not answer a read of one key by then is left for another one: it may stand still. */
   attemptTimeoutMs: 1_000,
   /** Objects fetched in one Range when a whole resource is read. Memory per page is bounded by it. */

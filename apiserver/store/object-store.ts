@@ -7,7 +7,6 @@ import {
   CompareTarget,
   decodeKeyValue,
   type KeyValue,
-  type RangeRequest,
   type RangeResponse,
   type TxnRequest,
   type TxnResponse,
@@ -17,7 +16,9 @@ import { type TransformerOf, unencrypted } from './encryption/encryption.ts';
 import { TransformError } from './encryption/transformer.ts';
 import { LeasePool } from './lease-pool.ts';
 import { STORE_LIMITS } from './limits.ts';
+import { rangeOf } from './range-request.ts';
 import { type Attempt, storeFailure } from './store-failure.ts';
+import { type ConditionalWrite, writeThroughFailover } from './write-retry.ts';
 
 /** One value and the revision that wrote it, which is its resourceVersion. */
 export interface StoredValue {
@@ -49,6 +50,8 @@ export type WriteResult =
 export interface StoreCall {
   readonly resource: GroupResource;
   readonly signal?: CancelSignal | undefined;
+  /** The request has no precondition and means the same when it is repeated, as a merge patch does. */
+  readonly isIdempotent?: boolean;
 }
 
 /** Told of each request to the store. */
@@ -66,6 +69,8 @@ export class ObjectStore {
   readonly #clock: Clock;
   readonly #answered: StoreObserver | undefined;
   readonly #transformerOf: TransformerOf;
+  /** The revision in the latest response. Every later write has a higher one. */
+  #seenRevision = 0;
 
   constructor(
     kv: KvClient,
@@ -123,20 +128,18 @@ export class ObjectStore {
     return this.#put('update', key, value, { expected, ttlSeconds }, call);
   }
 
-  async delete(key: string, expected: number, call: StoreCall): Promise<WriteResult> {
-    const response = await this.#guard('delete', true, call, (o) =>
-      this.kv.txn(
-        {
-          compare: [isAt(key, expected)],
-          success: [
-            { request: { case: 'requestDeleteRange', requestDeleteRange: { key, rangeEnd: '', prevKv: false } } },
-          ],
-          failure: [{ request: { case: 'requestRange', requestRange: rangeOf({ key }) } }],
-        },
-        o,
-      ),
+  delete(key: string, expected: number, call: StoreCall): Promise<WriteResult> {
+    const request: TxnRequest = {
+      compare: [isAt(key, expected)],
+      success: [{ request: { case: 'requestDeleteRange', requestDeleteRange: { key, rangeEnd: '', prevKv: false } } }],
+      failure: [{ request: { case: 'requestRange', requestRange: rangeOf({ key }) } }],
+    };
+    const send = (timeoutMs: number) => this.kv.txn(request, { timeoutMs });
+    return this.#write(
+      'delete',
+      { key, expected, value: undefined, acceptsTwin: true, floor: this.#seenRevision, send },
+      call,
     );
-    return this.#resultOf(response, call);
   }
 
   /**
@@ -200,13 +203,18 @@ export class ObjectStore {
         failure: [{ request: { case: 'requestRange', requestRange: rangeOf({ key }) } }],
       };
     };
-    const response = await this.#guard(verb, true, call, (o) =>
-      this.#leases.under(ttlSeconds, (lease) => this.kv.txn(txnWith(lease), o)),
-    );
-    return this.#resultOf(response, call);
+    const send = (timeoutMs: number) =>
+      this.#leases.under(ttlSeconds, (lease) => this.kv.txn(txnWith(lease), { timeoutMs }));
+    // A new object has its own UID. But two clients that increment one counter send the same bytes, and only one of
+    // them may succeed.
+    const acceptsTwin = expected === 0 || call.isIdempotent === true;
+    return this.#write(verb, { key, expected, value: stored, acceptsTwin, floor: this.#seenRevision, send }, call);
   }
 
-  #resultOf(response: TxnResponse, call: StoreCall): WriteResult {
+  async #write(verb: string, write: ConditionalWrite, call: StoreCall): Promise<WriteResult> {
+    const store = { kv: this.kv, clock: this.#clock };
+    const response = await this.#guard(verb, true, call, () => writeThroughFailover(store, write));
+    if (typeof response === 'number') return { done: true, revision: response };
     if (response.succeeded) return { done: true, revision: revisionOf(response) };
     const first = response.responses[0]?.response;
     const kvs = first?.case === 'responseRange' ? first.responseRange.kvs : [];
@@ -224,7 +232,7 @@ export class ObjectStore {
     }
   }
 
-  async #guard<T>(
+  async #guard<T extends RangeResponse | TxnResponse | number>(
     verb: string,
     write: boolean,
     call: StoreCall,
@@ -236,7 +244,9 @@ export class ObjectStore {
     try {
       // A write that was sent is not cancelled when its client goes away: its outcome would be unknown.
       const signal = write ? undefined : call.signal;
-      return await run({ timeoutMs: STORE_LIMITS.callTimeoutMs, ...(signal ? { signal } : {}) });
+      const response = await run({ timeoutMs: STORE_LIMITS.callTimeoutMs, ...(signal ? { signal } : {}) });
+      this.#seenRevision = typeof response === 'number' ? response : revisionOf(response);
+      return response;
     } catch (error) {
       hasFailed = true;
       throw storeFailure(error, attempt);
@@ -249,25 +259,7 @@ export class ObjectStore {
 /** Such a read is as quick to repeat as it was to ask. */
 const ONE_KEY: CallOptions = { attemptTimeoutMs: STORE_LIMITS.attemptTimeoutMs };
 
-/** A Range with everything that is not named left at zero. */
-export function rangeOf(wanted: Partial<RangeRequest> & { readonly key: string }): RangeRequest {
-  return { ...EMPTY_RANGE, ...wanted };
-}
-const EMPTY_RANGE: RangeRequest = {
-  key: '',
-  rangeEnd: '',
-  limit: 0,
-  revision: 0,
-  sortOrder: 0,
-  sortTarget: 0,
-  serializable: false,
-  keysOnly: false,
-  countOnly: false,
-  minModRevision: 0,
-  maxModRevision: 0,
-  minCreateRevision: 0,
-  maxCreateRevision: 0,
-};
+export { rangeOf };
 
 const isAt = (key: string, modRevision: number) => ({
   result: CompareResult.EQUAL,

@@ -1,5 +1,5 @@
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
-import { statusOf } from '../../client/status.ts';
+import { STATUS_TABLE, statusOf } from '../../client/status.ts';
 import { ApiError, expired, type GroupResource, internalError, timeout } from '../errors.ts';
 
 /** The attempted operation, for the text. */
@@ -107,6 +107,10 @@ export function storeFailure(error: unknown, attempt: Attempt): unknown {
       return internalError(message);
   }
 }
+
+/** Reports whether a write failed because the store is over its quota. */
+export const isStoreFull = (error: unknown): boolean =>
+  error instanceof ApiError && error.message.endsWith(STATUS_TABLE.NO_SPACE.text);
 
 /** 500 ServerTimeout, which clients try again after a pause. */
 export function serverTimeout({ verb, resource }: Pick<Attempt, 'verb' | 'resource'>): ApiError {

@@ -57,6 +57,6 @@ Examples:
       await server.close();
       await kv.close();
     };
-    exit(await runUntilStopped(stop, { logger }));
+    exit(await runUntilStopped(stop, { logger, delayMs: settings.tuning.shutdownDelayMs }));
   });
 }

@@ -71,7 +71,14 @@ Examples:
       await server.close();
       await member.close();
     };
-    exit(await runUntilStopped(stop, { logger, ended: member.ended, ready: member.ready }));
+    exit(
+      await runUntilStopped(stop, {
+        logger,
+        ended: member.ended,
+        ready: member.ready,
+        delayMs: settings.tuning.shutdownDelayMs,
+      }),
+    );
   });
 }
 

@@ -1,3 +1,4 @@
+import { appendFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { isatty } from 'node:tty';
@@ -16,7 +17,9 @@ import { GRPC_TRANSPORT_FLAG, grpcTransportOf } from '../flags/grpc-transport.ts
 import { logLevelOf } from '../flags/log-level.ts';
 import { assertCanListen, checkDirectory } from '../run/preflight.ts';
 import type { LocalCluster } from '../up/cluster.ts';
+import { DETACHED, detach, detachedLine } from '../up/detach.ts';
 import { environmentOfChildren } from '../up/environment.ts';
+import { SERVICE_RANGE } from '../up/limits.ts';
 import { welcome } from '../up/welcome.ts';
 import { UsageError } from '../usage-error.ts';
 import { CONSOLE_PORT } from './console.ts';
@@ -44,6 +47,11 @@ const UP_FLAGS: readonly Flag[] = [
     help: 'simulated nodes: Pods on them go through their states, and nothing runs; 0: none',
     default: '3',
   },
+  {
+    name: 'detach',
+    help: 'return when the cluster is ready, and leave it running until `keelson down`',
+    default: 'false',
+  },
   { name: 'host', value: 'ADDRESS', help: 'address to listen on', default: '127.0.0.1' },
   { name: 'console', help: 'serve the console, a web page on 127.0.0.1', default: 'true' },
   {
@@ -58,12 +66,26 @@ const UP_FLAGS: readonly Flag[] = [
 
 /** Flags of the API servers that `up` sets itself. */
 const OWN = ['bind-address', 'secure-port', 'cert-dir', 'admin-kubeconfig', 'log-level', 'simulated-nodes'];
-const PASSED: readonly Flag[] = grouped(APISERVER_FLAGS.filter(({ name }) => !OWN.includes(name))).map(
+const CONTROLLERS = `*,${WORKLOADS}`;
+const DEFAULTS: Readonly<Record<string, string>> = {
+  controllers: CONTROLLERS,
+  'service-cluster-ip-range': SERVICE_RANGE,
+};
+const withDefault = (flag: Flag): Flag => {
+  const usual = DEFAULTS[flag.name];
+  return usual === undefined ? flag : { ...flag, default: usual };
+};
+const PASSED: readonly Flag[] = grouped(APISERVER_FLAGS.filter(({ name }) => !OWN.includes(name)).map(withDefault)).map(
   ({ group, ...flag }) => (group === undefined ? flag : { ...flag, group: `Passed to the API servers: ${group}` }),
 );
 
+const MAIN = fileURLToPath(new URL('../main.js', import.meta.url));
+const isDetached = process.env[DETACHED] !== undefined;
+/** Where a detached cluster reports once its terminal is gone. */
+let logPath: string | undefined;
+
 /** `keelson up`: a local cluster. */
-export function upCommand(): Command {
+export function upCommand(exit: (code: number) => void): Command {
   const command = new Command('up')
     .summary('a local highly available cluster')
     .description(
@@ -75,11 +97,13 @@ export function upCommand(): Command {
     `
 Examples:
   keelson up
+  keelson up --detach
   keelson up --members 1 --port 0 --data-dir /tmp/demo
   kubectl --kubeconfig keelson-data/kubeconfig get namespaces
   etcdctl --endpoints 127.0.0.1:2379,127.0.0.1:2389,127.0.0.1:2399 endpoint status`,
   );
   return command.allowExcessArguments(false).action(async () => {
+    if (new FlagReader(UP_FLAGS, given).bool('detach') && !isDetached) return exit(await detach(MAIN));
     const isOnTerminal = [0, 1, 2].some((fd) => isatty(fd));
     const signal = await up(given);
     // Node crashes in an ordinary exit when the terminal is gone: it cannot set the modes of the terminal back.
@@ -138,11 +162,11 @@ async function up(given: Given): Promise<NodeJS.Signals> {
       dataDir,
       plan,
       storePki,
-      script: fileURLToPath(new URL('../main.js', import.meta.url)),
+      script: MAIN,
       memberArgs,
       apiServerArgs: [
         `--simulated-nodes=${nodes}`,
-        ...(given.has('controllers') ? [] : [`--controllers=*,${WORKLOADS}`]),
+        ...(given.has('controllers') ? [] : [`--controllers=${CONTROLLERS}`]),
         ...PASSED.flatMap(({ name }) =>
           given.has(name) ? [`--${name}=${absolute(name, given.get(name) ?? '')}`] : [],
         ),
@@ -168,6 +192,11 @@ async function checkPassed(given: Given): Promise<void> {
 
 function say(line: string): void {
   process.stderr.write(`keelson: ${line}\n`);
+  try {
+    if (logPath !== undefined) appendFileSync(logPath, `${new Date().toISOString()} ${line}\n`, { mode: 0o600 });
+  } catch {
+    // A full disk must not stop the supervisor.
+  }
 }
 
 /** Undefined: no console is wanted. */
@@ -202,12 +231,17 @@ async function run(cluster: LocalCluster, dataDir: string, consolePort: number |
     const startedMs = Date.now();
     const outcome = await Promise.race([asked, cluster.start()]);
     if (outcome === undefined) {
-      process.stdout.write(welcome(cluster.endpoints(), dataDir, (Date.now() - startedMs) / 1000));
+      process.stdout.write(welcome(cluster.endpoints(), dataDir, (Date.now() - startedMs) / 1000, { isDetached }));
       // Only now: the start of a cluster does not wait for its console.
       if (consolePort !== undefined)
         opening = import('../up/console.ts').then(({ openConsole }) =>
           openConsole({ port: consolePort, cluster, dataDir, say }),
         );
+      if (isDetached) {
+        await opening;
+        logPath = join(dataDir, 'logs', 'up.log');
+        process.stdout.write(detachedLine(dataDir));
+      }
       await asked;
     }
     say('stopping ...');

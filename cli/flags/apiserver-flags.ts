@@ -2,10 +2,12 @@ import { DEFAULT_NODE_PORTS, DEFAULT_SERVICE_RANGE } from '../../apiserver/alloc
 import { ADDRESS_TYPES } from '../../apiserver/api/core/node-address.ts';
 import { API_CONTROLLERS } from '../../apiserver/controllers/names.ts';
 import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
+import { APISERVER_FLAGS_WITHOUT_EFFECT } from './apiserver-flags-without-effect.ts';
 import { AUDIT_FLAGS } from './audit-flags.ts';
 import type { Flag } from './flag.ts';
 import { FRONT_PROXY_FLAGS } from './front-proxy-options.ts';
 import { IDENTITY_FLAGS } from './identity-flags.ts';
+import { TUNING_FLAGS } from './tuning-flags.ts';
 
 /** The flags of `keelson apiserver`: kube-apiserver's names. */
 export const APISERVER_FLAGS: readonly Flag[] = [
@@ -196,6 +198,7 @@ export const APISERVER_FLAGS: readonly Flag[] = [
     help: 'reload --encryption-provider-config when it changes',
     default: 'false',
   },
+  ...TUNING_FLAGS,
   ...IDENTITY_FLAGS,
   ...AUDIT_FLAGS,
   {
@@ -204,18 +207,17 @@ export const APISERVER_FLAGS: readonly Flag[] = [
     help: 'minimum log level: debug, info, warn, error, panic or fatal',
     default: 'info',
   },
-  only('storage-backend', 'etcd3'),
-  only('insecure-port', '0'),
-  only('authorization-policy-file'),
-  only('egress-selector-config-file'),
-  only('service-account-signing-endpoint'),
-
-  ...idleFlags(),
+  ...APISERVER_FLAGS_WITHOUT_EFFECT,
 ];
 
 /** Where the store is; `keelson server` has its own. */
 export const STORE_FLAGS: readonly Flag[] = [
   { name: 'etcd-servers', value: 'URLS', help: 'client URLs of the Keelson or etcd members (required)' },
+  {
+    name: 'etcd-prefer-first',
+    help: 'send writes to the first of --etcd-servers while it works: the member on this machine',
+    default: 'false',
+  },
   { name: 'etcd-cafile', value: 'FILE', help: "CA bundle that verifies the store's certificates" },
   { name: 'etcd-certfile', value: 'FILE', help: 'client certificate for connections to the store' },
   { name: 'etcd-keyfile', value: 'FILE', help: 'private key for --etcd-certfile' },
@@ -226,37 +228,3 @@ export const PREFIX_FLAG: Flag = {
   help: 'prefix of all keys in the store',
   default: '/registry',
 };
-
-function only(name: string, ...values: readonly string[]): Flag {
-  return { name, help: '', only: values, value: 'VALUE' };
-}
-
-/** Flags that manifests and test environments of kube-apiserver carry, about what is not served here. */
-function idleFlags(): readonly Flag[] {
-  const switches = [
-    'enable-aggregator-routing',
-    'profiling',
-    'logtostderr',
-    'alsologtostderr',
-    'enable-garbage-collector',
-    'contention-profiling',
-  ];
-  const valued = [
-    'apiserver-count',
-    'feature-gates',
-    'insecure-bind-address',
-    'storage-media-type',
-    'default-watch-cache-size',
-    'watch-cache-sizes',
-    'v',
-    'vmodule',
-    'tracing-config-file',
-    'goaway-chance',
-    'kubernetes-service-node-port',
-    'etcd-count-metric-poll-period',
-  ];
-  return [
-    ...switches.map((name) => ({ name, help: '', idle: true })),
-    ...valued.map((name) => ({ name, help: '', idle: true, value: 'VALUE' })),
-  ];
-}

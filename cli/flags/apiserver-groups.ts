@@ -5,7 +5,8 @@ import { type Flag, isForCompatibility } from './flag.ts';
  */
 const GROUPS: readonly (readonly [title: string, names: RegExp])[] = [
   ['Store', /^(?:etcd|encryption)-/],
-  ['Serving', /^(?:bind-address|secure-port|advertise-address|external-hostname|cert-dir|tls-)/],
+  ['Serving', /^(?:bind-address|secure-port|advertise-address|external-hostname|cert-dir|tls-|strict-|.*http2-)/],
+  ['Timeouts and shutdown', /^(?:(?:min-)?request-timeout|shutdown-|livez-|event-ttl)/],
   [
     'Authentication',
     /^(?:client-ca-file|token-auth-file|anonymous-auth|enable-bootstrap-|requestheader-|proxy-client-|oidc-|authentication-)/,

@@ -13,6 +13,7 @@ import { parseIp } from '../../apiserver/api/meta/ip.ts';
 import { endpointIp } from '../../apiserver/api/meta/ip-rules.ts';
 import { parseRuntimeConfig, type RuntimeConfig } from '../../apiserver/api/runtime-config.ts';
 import { TokenFileError, tokenFileAuthenticator } from '../../apiserver/authn/token-file.ts';
+import type { Tuning } from '../../apiserver/composition/options.ts';
 import { API_CONTROLLERS, FORMER_NAMES } from '../../apiserver/controllers/names.ts';
 import type { KubeletAccess } from '../../apiserver/handlers/resource-call.ts';
 import type { KeyPair } from '../../apiserver/pki/certificate.ts';
@@ -35,6 +36,7 @@ import { type Flag, FlagReader, type Given } from './flag.ts';
 import { type FrontProxySettings, frontProxySettings } from './front-proxy-options.ts';
 import { type LogLevel, logLevelOf } from './log-level.ts';
 import { suggestion } from './suggest.ts';
+import { namedCertificates, tuningOf } from './tuning-options.ts';
 
 /** An API server as the command line wants it; every file was read and every value checked, nothing was written. */
 export interface ApiServerSettings {
@@ -49,8 +51,9 @@ export interface ApiServerSettings {
   readonly serving?: KeyPair;
   readonly clientCaPem?: string;
   readonly rootCaPem?: string;
-  /** Reads the files of these two again. Errors: UsageError. */
-  readonly rereadCertificates: () => Pick<ApiServerSettings, 'serving' | 'clientCaPem'>;
+  readonly named: ReturnType<typeof namedCertificates>;
+  /** Reads the files of these again. Errors: UsageError. */
+  readonly rereadCertificates: () => Pick<ApiServerSettings, 'serving' | 'clientCaPem' | 'named'>;
   readonly tlsVersion: 'TLSv1.2' | 'TLSv1.3';
   /** In OpenSSL's words. */
   readonly ciphers?: string;
@@ -85,9 +88,10 @@ export interface ApiServerSettings {
   /** Absent: nothing is recorded. */
   readonly audit?: AuditOptions;
   readonly logLevel: LogLevel;
-  /** Flags that were given and have no effect, for a line in the log. */
   /** PEM texts. */
   readonly kubelets: KubeletAccess;
+  readonly tuning: Tuning;
+  /** Flags that were given and have no effect, for a line in the log. */
   readonly idle: readonly string[];
 }
 
@@ -95,6 +99,7 @@ export interface ApiServerSettings {
 export interface StoreSettings {
   readonly endpoints: readonly string[];
   readonly tls?: ClientTls;
+  readonly prefersFirst?: boolean;
 }
 
 /** The controllers that --controllers can switch on and off. */
@@ -105,8 +110,12 @@ const ALL_FLAGS: readonly Flag[] = [...APISERVER_FLAGS, ...STORE_FLAGS, PREFIX_F
 /** Reads and checks the settings of an API server. Errors: UsageError, one line that names the flag. */
 export function apiServerSettings(given: Given): ApiServerSettings {
   const flags = new FlagReader(ALL_FLAGS, given);
-  const certificates = (): Pick<ApiServerSettings, 'serving' | 'clientCaPem'> =>
-    asUsageErrors(() => ({ ...serving(flags), ...pemFile(flags, 'client-ca-file', 'clientCaPem', certificatesOf) }));
+  const certificates = (): Pick<ApiServerSettings, 'serving' | 'clientCaPem' | 'named'> =>
+    asUsageErrors(() => ({
+      ...serving(flags),
+      named: namedCertificates(flags),
+      ...pemFile(flags, 'client-ca-file', 'clientCaPem', certificatesOf),
+    }));
   return asUsageErrors(() => ({
     bindAddress: bindAddress(flags),
     port: flags.port('secure-port'),
@@ -142,6 +151,7 @@ export function apiServerSettings(given: Given): ApiServerSettings {
     ...encryptionSettings(flags),
     ...auditOptions(flags),
     logLevel: logLevelOf(flags.text('log-level')),
+    tuning: tuningOf(flags),
     idle: flags.idle(),
   }));
 }
@@ -172,7 +182,11 @@ export function storeSettings(given: Given): StoreSettings {
   if (flags.has('etcd-certfile') !== flags.has('etcd-keyfile'))
     throw new UsageError('--etcd-certfile and --etcd-keyfile must be specified together');
   const tls: ClientTls = readClientTls(flags, { ca: 'etcd-cafile', cert: 'etcd-certfile', key: 'etcd-keyfile' });
-  return { endpoints, ...(Object.keys(tls).length === 0 ? {} : { tls }) };
+  return {
+    endpoints,
+    ...(flags.bool('etcd-prefer-first') && { prefersFirst: true }),
+    ...(Object.keys(tls).length === 0 ? {} : { tls }),
+  };
 }
 
 function bindAddress(flags: FlagReader): string {

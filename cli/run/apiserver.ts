@@ -102,7 +102,7 @@ export async function runApiServer(
     presence: (port) => presenceOf(settings, port),
     collectProcess: collectProcessMetrics,
     compactionIntervalMs: settings.compactionIntervalMs,
-    ...(settings.clientCaPem === undefined ? { signingCa: pki.ca } : {}),
+    ...(trustsOwnCa(settings, pki) ? { signingCa: pki.ca } : {}),
     rootCaPem: rootCa.pem,
     isRootCaFallback: rootCa.isFallback,
     anonymous: settings.authentication.anonymous,
@@ -123,12 +123,14 @@ export async function runApiServer(
     endpoint: settings.endpoint,
     runtimeConfig: settings.runtimeConfig,
     allowPrivileged: settings.allowPrivileged,
+    identityHeaders: settings.frontProxy.identityHeaders,
     maxReads: settings.maxReads,
     maxWrites: settings.maxWrites,
     priorityAndFairness: settings.priorityAndFairness,
     controllers: settings.controllers,
     extension: workloads(settings),
     kubelets: settings.kubelets,
+    tuning: settings.tuning,
     ...(await frontProxyOf(settings, keys)),
     logger,
   });
@@ -165,6 +167,10 @@ export async function runApiServer(
     },
   };
 }
+
+/** Reports whether client certificates that this server's own CA signs are accepted. */
+const trustsOwnCa = ({ clientCaPem }: ApiServerSettings, { ca }: Pki): boolean =>
+  clientCaPem === undefined || clientCaPem.includes(ca.certificatePem.trim());
 
 /** The keys in a directory, made when they are not there. */
 export async function keysIn(certDir: string): Promise<ClusterKeys> {
@@ -231,11 +237,11 @@ function servingTls(settings: ApiServerSettings, pki: Pki): () => ServingTls & {
     return made.pair;
   };
   return () => {
-    const { serving, clientCaPem } = settings.rereadCertificates();
+    const { serving, clientCaPem, named } = settings.rereadCertificates();
     const { certificatePem: cert, keyPem: key } = serving ?? servingFromCertDir(settings) ?? own();
     const { tlsVersion: minVersion, ciphers } = settings;
     const clientCa = clientCaPem ?? pki.ca.certificatePem;
-    return { cert, key, clientCa, minVersion, ...(ciphers === undefined ? {} : { ciphers }) };
+    return { cert, key, named, clientCa, minVersion, ...(ciphers === undefined ? {} : { ciphers }) };
   };
 }
 

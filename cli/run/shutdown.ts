@@ -18,7 +18,13 @@ export interface Ending {
  */
 export async function runUntilStopped(
   stop: () => Promise<void>,
-  options: { readonly logger: Logger; readonly ended?: Promise<Ending>; readonly ready?: Promise<void> },
+  options: {
+    readonly logger: Logger;
+    readonly ended?: Promise<Ending>;
+    readonly ready?: Promise<void>;
+    /** The part of `stop` that is a deliberate wait. */
+    readonly delayMs?: number | undefined;
+  },
 ): Promise<number> {
   const { logger } = options;
   const systemd = serviceManager(process.env[SUPERVISED] === undefined ? process.env : {}, logger);
@@ -28,10 +34,11 @@ export async function runUntilStopped(
   const log = why.code === 0 ? logger.info.bind(logger) : logger.error.bind(logger);
   log({ reason: why.reason }, 'stopping');
   systemd.stopping();
+  const afterMs = STOP_MS + (options.delayMs ?? 0);
   const timer = setTimeout(() => {
-    logger.error({ afterMs: STOP_MS }, 'could not stop in time');
+    logger.error({ afterMs }, 'could not stop in time');
     process.exit(1);
-  }, STOP_MS);
+  }, afterMs);
   await stop();
   clearTimeout(timer);
   log(why.code === 0 ? {} : { reason: why.reason }, 'stopped'); // the last line is what an operator sees first

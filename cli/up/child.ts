@@ -20,7 +20,7 @@ export interface ChildOptions {
    * It ended without being told to; it is started again after `againMs`, undefined: not at all, since that would not
    * help.
    */
-  readonly onDied: (how: string, againMs: number | undefined) => void;
+  readonly onDied: (how: string, againMs: number | undefined, code: number | null) => void;
   /** It refused its flags or its surroundings, and will do so again. */
   readonly onRefused: (why: string) => void;
 }
@@ -99,13 +99,13 @@ export class SupervisedChild {
     this.#child = undefined;
     if (this.#stopping) return;
     if (code === EXIT.removed) {
-      this.#options.onDied('it was removed from the cluster', undefined);
+      this.#options.onDied('it was removed from the cluster', undefined, code);
       return;
     }
     if (code === EXIT.usage) this.#options.onRefused(lastWords(this.#options.logPath));
     if (Date.now() - this.#startedMs > UP_LIMITS.calmMs) this.#restarts = 0;
     const againMs = Math.min(UP_LIMITS.firstRestartMs * 2 ** this.#restarts++, UP_LIMITS.longestRestartMs);
-    this.#options.onDied(how, againMs);
+    this.#options.onDied(how, againMs, code);
     this.#timer = setTimeout(() => this.start(), againMs);
   }
 }

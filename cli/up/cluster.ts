@@ -1,17 +1,21 @@
+import { statfsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import { ensurePki, type Pki } from '../../apiserver/pki/store.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
+import type { ApiAccess } from '../balance/monitor.ts';
 import { readPair } from '../certs/leaves.ts';
 import { keepRenewed } from '../certs/renewal.ts';
 import { browserGuardFlags } from '../flags/exposure.ts';
 import { variableOf } from '../flags/member-sources.ts';
-import { UsageError } from '../usage-error.ts';
+import { EXIT, ExitError, UsageError } from '../usage-error.ts';
+import { balanceLocally } from './address.ts';
 import { SupervisedChild } from './child.ts';
+import { clientCaArgs, writeClientCas } from './client-ca.ts';
 import { type Endpoints, writeEndpoints } from './endpoints.ts';
-import { UP_LIMITS } from './limits.ts';
+import { SERVICE_RANGE, UP_LIMITS } from './limits.ts';
 import type { ClusterPlan, PlannedMember } from './plan.ts';
 import { untilReady } from './ready.ts';
 import { localLeaves, type StorePki } from './store-pki.ts';
@@ -41,6 +45,10 @@ export class LocalCluster {
   readonly #apiServers: readonly SupervisedChild[];
   #ids: ReadonlyMap<string, string> = new Map();
   #isReady = false;
+  #isStopping = false;
+  #balancer: Promise<{ close(): Promise<void> }> | undefined;
+  /** The administrator's credentials, as in the kubeconfig. */
+  #access: ApiAccess = {};
   /** Rejects when a process refuses to start before all are ready. */
   readonly #refused: Promise<never>;
   #refuse: (error: Error) => void = () => {};
@@ -79,9 +87,12 @@ export class LocalCluster {
     for (const member of this.#members) member.start();
     const { ca, admin } = await pki;
     const tls = { ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem };
+    await writeClientCas(this.#options, ca.certificatePem);
     for (const apiServer of this.#apiServers) apiServer.start();
     const signal = AbortSignal.timeout(UP_LIMITS.readyMs);
-    await Promise.all(plan.members.map((member) => untilReady(`${this.#clientUrl(member)}/health`, signal)));
+    await Promise.all(
+      plan.members.map((member) => untilReady(`${this.#clientUrl(member)}/health?exclude=NOSPACE`, signal)),
+    );
     say('the store is ready; starting API servers ...');
     const [ids] = await Promise.all([
       this.#memberIds(signal),
@@ -89,6 +100,11 @@ export class LocalCluster {
     ]);
     this.#ids = ids;
     await this.#writeKubeconfig(await pki);
+    if (plan.balancerPort !== undefined && !this.#isStopping) {
+      const listen = { host: plan.host, port: plan.balancerPort, access: () => this.#access };
+      this.#balancer = balanceLocally(plan.members.map(this.#apiUrl), listen);
+      await this.#balancer;
+    }
     this.#stopRenewing = this.#keepRenewed(await pki);
     this.#isReady = true;
     await this.#write();
@@ -97,6 +113,8 @@ export class LocalCluster {
   /** API servers first, so that they find their store to the end. */
   async stop(): Promise<void> {
     this.#isReady = false;
+    this.#isStopping = true;
+    await (await this.#balancer?.catch(() => undefined))?.close();
     await this.#stopRenewing?.();
     await this.#writing;
     await Promise.all(this.#apiServers.map((child) => child.stop()));
@@ -136,6 +154,7 @@ export class LocalCluster {
         peer: this.#peerUrl(member),
       })),
       apiservers: plan.members.map((member, i) => ({ pid: this.#apiServers[i]?.pid ?? 0, url: this.#apiUrl(member) })),
+      server: this.#serverUrl(),
       ca: join(dataDir, 'pki', 'ca.crt'),
       kubeconfig: this.kubeconfig,
     };
@@ -158,7 +177,11 @@ export class LocalCluster {
       onRefused: (why) => {
         if (!this.#isReady) this.#refuse(new UsageError(`${name} failed to start: ${why}`));
       },
-      onDied: (how, againMs) => {
+      onDied: (how, againMs, code) => {
+        if (!this.#isReady && (code === EXIT.diskFull || isFull(dataDir))) {
+          this.#refuse(new ExitError(EXIT.diskFull, `the disk is full: ${name} cannot write to ${dataDir}`));
+          return;
+        }
         const next = againMs === undefined ? 'it will not be restarted' : `restarting it in ${againMs} ms`;
         say(
           how === last
@@ -194,6 +217,7 @@ export class LocalCluster {
     const others = plan.members.filter((other) => other !== member);
     return [
       ...['apiserver', '--etcd-servers', [member, ...others].map((each) => this.#secureUrl(each)).join(',')],
+      '--etcd-prefer-first',
       ...['--etcd-cafile', storePki.ca, '--etcd-certfile', storePki.root.cert, '--etcd-keyfile', storePki.root.key],
       ...[
         '--bind-address',
@@ -205,7 +229,8 @@ export class LocalCluster {
         '--admin-kubeconfig',
         'none',
       ],
-      ...['--service-cluster-ip-range', '10.96.0.0/16', '--log-level', logLevel, ...apiServerArgs],
+      ...['--service-cluster-ip-range', SERVICE_RANGE, '--log-level', logLevel, ...apiServerArgs],
+      ...clientCaArgs(this.#options),
     ];
   }
 
@@ -239,8 +264,13 @@ export class LocalCluster {
   }
 
   async #writeKubeconfig({ ca, admin }: Pki): Promise<void> {
-    const [first] = this.#options.plan.members;
-    if (first !== undefined) await writeKubeconfig(this.kubeconfig, this.#apiUrl(first), ca.certificatePem, admin);
+    this.#access = { ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem };
+    await writeKubeconfig(this.kubeconfig, this.#serverUrl(), ca.certificatePem, admin);
+  }
+
+  #serverUrl(): string {
+    const { balancerPort, members } = this.#options.plan;
+    return this.#url('https', balancerPort ?? members[0]?.apiPort ?? 0);
   }
 
   /** One write at a time, each with what is so then. */
@@ -261,4 +291,14 @@ export class LocalCluster {
   #secureUrl = (member: PlannedMember): string => this.#url('https', member.securePort);
   #peerUrl = (member: PlannedMember): string => this.#url('http', member.peerPort);
   #apiUrl = (member: PlannedMember): string => this.#url('https', member.apiPort);
+}
+
+/** A process on a full disk may be unable to log why it exits. */
+function isFull(directory: string): boolean {
+  try {
+    const { bavail, bsize } = statfsSync(directory);
+    return bavail * bsize < UP_LIMITS.minFreeBytes;
+  } catch {
+    return false;
+  }
 }

@@ -12,6 +12,8 @@ export interface Endpoints {
     readonly peer: string;
   }[];
   readonly apiservers: readonly { readonly pid: number; readonly url: string }[];
+  /** The address in the kubeconfig: the balancer's, or that of the only API server. */
+  readonly server: string;
   /** The CA of the API servers' certificates. */
   readonly ca: string | null;
   readonly kubeconfig: string;

@@ -17,6 +17,13 @@ export const UP_LIMITS = {
   portsMs: 15_000,
   /** How long a process may take to stop before it is killed. */
   stopMs: 25_000,
+  /** How long `keelson down` waits: API servers and members stop one after the other. */
+  downMs: 60_000,
+  /** With less free space, a process that exits during the start has found the disk full. */
+  minFreeBytes: 1024 * 1024,
   /** A log file larger than this is put aside (one old one is kept) when a process starts. */
   maxLogBytes: 16 * 1024 * 1024,
 } as const;
+
+/** The default of --service-cluster-ip-range in a local cluster. */
+export const SERVICE_RANGE = '10.96.0.0/16';

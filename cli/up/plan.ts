@@ -28,6 +28,8 @@ export interface ClusterPlan {
   readonly host: string;
   readonly token: string;
   readonly members: readonly PlannedMember[];
+  /** The port of the balancer in front of the API servers. A cluster of one member has none. */
+  readonly balancerPort?: number;
 }
 
 export interface PlanRequest {
@@ -58,7 +60,7 @@ export async function planCluster(
     if (request.members !== undefined && request.members !== count) {
       throw new UsageError(`--members ${request.members}: ${request.dataDir} holds a cluster of ${count}`);
     }
-    return { plan: existing, isNew: false };
+    return { plan: await withBalancer(existing), isNew: false };
   }
   const count = request.members ?? 3;
   const ports = request.freePorts ? await freePorts(count * 4, request.host) : [];
@@ -71,10 +73,20 @@ export async function planCluster(
     apiPort: port(4 * i + 3, request.apiPort + i),
   }));
   assertDifferent(members, request);
-  return {
-    plan: { formatVersion: 1, host: request.host, token: randomBytes(8).toString('hex'), members },
-    isNew: true,
-  };
+  const plan = { formatVersion: 1, host: request.host, token: randomBytes(8).toString('hex'), members } as const;
+  return { plan: await withBalancer(plan), isNew: true };
+}
+
+/** Adds the balancer's port where it is missing: the one below the first API server's if that is free, or any other. */
+async function withBalancer(plan: ClusterPlan): Promise<ClusterPlan> {
+  const [first, second] = plan.members;
+  if (first === undefined || second === undefined || plan.balancerPort !== undefined) return plan;
+  const planned = plan.members.flatMap(portsOf).map(([, port]) => port);
+  const below = first.apiPort - 1;
+  if (below > 0 && !planned.includes(below) && (await bindOnce(plan.host, below)) === undefined)
+    return { ...plan, balancerPort: below };
+  const free = await freePorts(planned.length + 1, plan.host);
+  return { ...plan, balancerPort: free.find((port) => !planned.includes(port)) ?? 0 };
 }
 
 const planPath = (dataDir: string): string => join(dataDir, 'cluster.json');
@@ -158,8 +170,9 @@ interface TakenPort {
   readonly code: string;
 }
 
-async function takenPort({ members, host }: ClusterPlan): Promise<TakenPort | undefined> {
-  const tries = members.flatMap(portsOf).map(async ([use, port]) => {
+async function takenPort({ members, host, balancerPort }: ClusterPlan): Promise<TakenPort | undefined> {
+  const balancer = balancerPort === undefined ? [] : [['balancer of the API servers', balancerPort] as const];
+  const tries = [...members.flatMap(portsOf), ...balancer].map(async ([use, port]) => {
     const code = await bindOnce(host, port);
     return code === undefined ? undefined : { use, port, code };
   });

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Endpoints } from './endpoints.ts';
 
 /** The URLs of the cluster, and the next commands: the same variables as in the README. */
-export function welcome(endpoints: Endpoints, dataDir: string, seconds: number): string {
+export function welcome(endpoints: Endpoints, dataDir: string, seconds: number, { isDetached = false } = {}): string {
   const members = endpoints.members.map(({ name, client, id }) => `  ${name}  ${client}  (id ${id})\n`).join('');
   const servers = endpoints.apiservers.map(({ url }) => `  ${url}\n`).join('');
   return `
@@ -10,7 +10,7 @@ Keelson is ready after ${seconds.toFixed(1)} s.
 
 Members (etcd API):
 ${members}API servers (Kubernetes API):
-${servers}
+${servers}${endpoints.apiservers.length > 1 ? `One address for all of them (in the kubeconfig):\n  ${endpoints.server}\n` : ''}
 Where everything is:  ${join(dataDir, 'endpoints.json')}
 Logs:                 ${join(dataDir, 'logs')}
 
@@ -21,8 +21,7 @@ Try, in another terminal:
   kubectl create deployment web --image=nginx --replicas=3
   kubectl get pods
 
-Ctrl-C stops it.
-`;
+${isDetached ? '' : 'Ctrl-C stops it.\n'}`;
 }
 
 /** The text as one word of a shell. */

@@ -47,6 +47,12 @@ export async function lockByFile(
   return { release: () => release(path, owner.token) };
 }
 
+/** Returns the pid of the running process that holds `directory`, if it is visible from here. */
+export async function lockHolder(directory: string): Promise<number | undefined> {
+  const holder = await ownerIn(join(directory, LOCK_FILE));
+  return typeof holder === 'object' && (await isAlive(holder)) ? holder.pid : undefined;
+}
+
 async function take(path: string, mine: string, hasSocket: boolean): Promise<void> {
   for (let attempt = 0; attempt < 4; attempt++) {
     if (await linked(mine, path)) return;

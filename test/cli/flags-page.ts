@@ -19,13 +19,13 @@ ${groups.map((group) => `## ${group}\n\n${table(served.filter((flag) => flag.gro
 
 These flags are accepted with any value, so that existing command lines work. The log names the given ones.
 
-${names(others.filter(({ idle }) => idle === true))}
+${reasons(others.filter(({ idle }) => idle === true))}
 
 ## Not supported
 
-These flags are refused, except with a value that turns the function off.
+These flags are rejected, except with a value that turns the function off.
 
-${names(others.filter(({ only }) => only !== undefined))}
+${reasons(others.filter(({ only }) => only !== undefined))}
 `;
 }
 
@@ -36,6 +36,14 @@ function table(flags: readonly Flag[]): string {
       `| \`--${name}${value === undefined ? '' : ` ${cell(value)}`}\` | ${usual === undefined ? '' : `\`${cell(usual)}\``} | ${cell(help)} |`,
   );
   return ['| flag | default | does |', '|---|---|---|', ...rows].join('\n');
+}
+
+function reasons(flags: readonly Flag[]): string {
+  const reasonOf = ({ why, only = [] }: Flag): string => why ?? `only ${only.join(', ')} is supported`;
+  const rows = [...new Set(flags.map(reasonOf))].map(
+    (reason) => `| ${names(flags.filter((flag) => reasonOf(flag) === reason))} | ${reason} |`,
+  );
+  return ['| flags | why |', '|---|---|', ...rows].join('\n');
 }
 
 const names = (flags: readonly Flag[]): string => flags.map(({ name }) => `\`--${name}\``).join(', ');

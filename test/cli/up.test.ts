@@ -5,11 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { createCa } from '../../apiserver/pki/certificate.ts';
 import type { Endpoints } from '../../cli/up/endpoints.ts';
 import { environmentOfChildren } from '../../cli/up/environment.ts';
 import { shellWord } from '../../cli/up/welcome.ts';
 import type { Pulse } from '../../console/page/contract.ts';
 import { Page } from '../console/browser-requests.ts';
+import { ask } from '../embed/ask.ts';
 import { eventually, type Running, run, start } from '../kit/process.ts';
 
 const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url));
@@ -163,6 +165,40 @@ it('ends by the signal, not by a crash, when its terminal is closed', { timeout:
     timeoutMs: 30_000,
   });
   assert.equal(code, '129\n', 'SIGHUP is signal 1; a crash has another number');
+});
+
+it('--detach and down; with --client-ca-file, over the quota, through the balancer', {
+  timeout: 240_000,
+}, async (t) => {
+  const [scratch, caFile] = [join(folder, 'detached'), join(folder, 'other-ca.crt')];
+  const where = ['--data-dir', scratch];
+  const args = [MAIN, 'up', '--detach', '--members=2', '--nodes=0', '--port=0', '--console=false', ...where];
+  const read = async () => JSON.parse(await readFile(join(scratch, 'endpoints.json'), 'utf8')) as Endpoints;
+  t.after(() => keelson('down', ...where));
+  const first = await run(process.execPath, args, { timeoutMs: 90_000 });
+  assert.equal(first.code, 0, first.stderr);
+  const found = await read();
+  assert.ok(!found.apiservers.some(({ url }) => url === found.server));
+  assert.ok((await readFile(found.kubeconfig, 'utf8')).includes(`server: ${found.server}\n`));
+  assert.equal((await run(process.execPath, args)).code, 2, 'the directory is in use');
+  const alarm = JSON.stringify({
+    action: 'ACTIVATE',
+    alarm: 'NOSPACE',
+    memberID: String(BigInt(`0x${found.members[0]?.id}`)),
+  });
+  assert.equal(
+    (await fetch(`${found.members[0]?.client}/v3/maintenance/alarm`, { method: 'POST', body: alarm })).status,
+    200,
+  );
+  assert.equal((await keelson('down', ...where)).stdout, 'Stopped.\n');
+  assert.deepEqual(pidsOf(found).filter(isAlive), []);
+  assert.equal((await keelson('down', ...where)).stdout, 'The cluster is not running.\n');
+
+  await writeFile(caFile, createCa('other', Date.now()).certificatePem);
+  const second = await run(process.execPath, [...args, '--client-ca-file', caFile], { timeoutMs: 90_000 });
+  assert.equal(second.code, 0, second.stderr);
+  assert.equal((await read()).server, found.server);
+  assert.equal((await ask(found.kubeconfig, 'GET', '/api/v1/namespaces')).status, 200);
 });
 
 it('variables about what `up` decides do not reach its members; others do', () => {

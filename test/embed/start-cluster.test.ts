@@ -101,9 +101,15 @@ test('one of three members goes down and comes back, with what was written meanw
   const cluster = await started(t, { members: 3, nodes: 0 });
   assert.equal(new Set(cluster.urls).size, 3);
   await cluster.stopMember(0);
+  assert.equal((await ask(cluster.kubeconfig, 'GET', '/api/v1/namespaces')).status, 200);
   await cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { a: '1' } });
   await cluster.startMember(0);
-  const { status, body } = await ask(cluster.kubeconfig, 'GET', '/api/v1/namespaces/default/configmaps/kept');
+  const { status, body } = await ask(
+    cluster.kubeconfig,
+    'GET',
+    '/api/v1/namespaces/default/configmaps/kept',
+    cluster.url,
+  );
   assert.equal(status, 200);
   assert.deepEqual(body['data'], { a: '1' });
 });

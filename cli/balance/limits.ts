@@ -1,0 +1,25 @@
+/** Limits of the balancer. Times are in milliseconds. */
+export const BALANCE_LIMITS = {
+  /** Further clients are disconnected at once. */
+  maxConnections: 10_000,
+  /** Further learned servers are ignored. */
+  maxServers: 64,
+  /** The next server is tried when one has not accepted a connection in this time. */
+  connectMs: 1_000,
+  /** The same for a server that has not answered the client's first bytes. The last server gets `handshakeMs`. */
+  firstAnswerMs: 3_000,
+  /** A client whose handshake has not been answered in this time is disconnected. */
+  handshakeMs: 15_000,
+  /** The client's first bytes are kept for another server up to this size, which exceeds any TLS ClientHello. */
+  maxReplayBytes: 64 * 1024,
+  /** After one end has closed, the other is closed when it makes no progress for this long. */
+  lingerMs: 30_000,
+  keepAliveMs: 30_000,
+  checkIntervalMs: 500,
+  /** Longer than the API server's own check of the store, so that a server without a quorum still answers. */
+  checkTimeoutMs: 3_000,
+  /** Unanswered checks in a row after which a server's connections are closed, provided another server is ready. */
+  silentChecks: 3,
+  learnIntervalMs: 5_000,
+  maxAnswerBytes: 1024 * 1024,
+} as const;

@@ -1,0 +1,148 @@
+import { Agent, request } from 'node:https';
+import { isIP } from 'node:net';
+import { trustOptions } from '../../client/trust.ts';
+import { BALANCE_LIMITS } from './limits.ts';
+import type { Backend, Servers } from './servers.ts';
+
+/** How the balancer itself calls the API servers. Certificates and keys are PEM. */
+export interface ApiAccess {
+  /** Undefined: the system's authorities. */
+  readonly ca?: string | undefined;
+  readonly serverName?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly token?: string | undefined;
+}
+
+export interface MonitorOptions {
+  /**
+   * Returns the current credentials. Without them the checks are anonymous and do not verify certificates: they send
+   * nothing secret, and clients verify the servers themselves.
+   */
+  readonly access?: () => ApiAccess;
+  /** Adds the endpoints of the Service `kubernetes` to the given servers. Needs `access`. */
+  readonly learns?: boolean;
+  /** Called when a server becomes ready (`problem` is undefined) or has a new problem. */
+  readonly onChange?: (url: string, problem: string | undefined) => void;
+  /** Called when learning fails for a new reason. */
+  readonly onLearnFailure?: (problem: string) => void;
+}
+
+/** Keeps the list of servers and their readiness up to date. */
+export class Monitor {
+  readonly #servers: Servers;
+  readonly #options: MonitorOptions;
+  readonly #given: readonly string[];
+  readonly #agent = new Agent({ keepAlive: true });
+  readonly #states = new WeakMap<Backend, { isChecking: boolean; silent: number; problem: string | undefined }>();
+  readonly #timer = setInterval(() => this.#tick(), BALANCE_LIMITS.checkIntervalMs);
+  #learnAtMs = 0;
+  #learnProblem: string | undefined;
+  #isClosed = false;
+
+  constructor(servers: Servers, options: MonitorOptions) {
+    this.#servers = servers;
+    this.#options = options;
+    this.#given = servers.all.map(({ url }) => url);
+    this.#tick();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+    this.#agent.destroy();
+  }
+
+  #tick(): void {
+    for (const backend of this.#servers.all) void this.#check(backend);
+    const source = this.#servers.all.find(({ isReady }) => isReady);
+    if (this.#options.learns !== true || source === undefined || performance.now() < this.#learnAtMs) return;
+    this.#learnAtMs = performance.now() + BALANCE_LIMITS.learnIntervalMs;
+    void this.#learn(source);
+  }
+
+  async #check(backend: Backend): Promise<void> {
+    const state = this.#states.get(backend) ?? { isChecking: false, silent: 0, problem: 'not checked yet' };
+    this.#states.set(backend, state);
+    if (state.isChecking) return;
+    state.isChecking = true;
+    let problem: string | undefined;
+    try {
+      const { status } = await this.#get(backend, '/readyz');
+      state.silent = 0;
+      // A server that hides its readiness from the balancer is used as long as it answers.
+      if (![200, 401, 403].includes(status)) problem = `/readyz returned ${status}`;
+    } catch (error) {
+      // A refused connection is not silence: a server that is shutting down still finishes its requests.
+      state.silent = error instanceof Error && error.name === 'AbortError' ? state.silent + 1 : 0;
+      problem = state.silent > 0 ? 'no answer' : textOf(error);
+    }
+    state.isChecking = false;
+    if (this.#isClosed) return;
+    backend.isReady = problem === undefined;
+    if (problem !== state.problem) this.#options.onChange?.(backend.url, problem);
+    state.problem = problem;
+    // Watches on a frozen or unplugged server would otherwise stay silent until their clients give up.
+    if (state.silent >= BALANCE_LIMITS.silentChecks && this.#servers.all.some(({ isReady }) => isReady))
+      for (const socket of backend.sockets) socket.destroy();
+  }
+
+  async #learn(source: Backend): Promise<void> {
+    try {
+      const { status, body } = await this.#get(
+        source,
+        '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes',
+      );
+      if (status !== 200) throw new Error(`reading the EndpointSlice default/kubernetes returned ${status}`);
+      const learned = serversIn(JSON.parse(body) as Slice).slice(0, BALANCE_LIMITS.maxServers);
+      if (learned.length > 0) this.#servers.replace([...this.#given, ...learned]);
+      this.#learnProblem = undefined;
+    } catch (error) {
+      if (!this.#isClosed && textOf(error) !== this.#learnProblem) this.#options.onLearnFailure?.(textOf(error));
+      this.#learnProblem = textOf(error);
+    }
+  }
+
+  #get({ url }: Backend, path: string): Promise<{ readonly status: number; readonly body: string }> {
+    return new Promise((resolve, reject) => {
+      const access = this.#options.access?.();
+      const options = {
+        agent: this.#agent,
+        signal: AbortSignal.timeout(BALANCE_LIMITS.checkTimeoutMs),
+        ...(access === undefined ? { rejectUnauthorized: false } : requestOptions(access)),
+      };
+      const call = request(url + path, options, (response) => {
+        let body = '';
+        response.setEncoding('utf8').on('data', (text: string) => {
+          body += text;
+          if (body.length > BALANCE_LIMITS.maxAnswerBytes) call.destroy(new Error('the answer is too long'));
+        });
+        response.on('end', () => resolve({ status: response.statusCode ?? 0, body })).on('error', reject);
+      });
+      call.on('error', reject).end();
+    });
+  }
+}
+
+function requestOptions({ ca, serverName, cert, key, token }: ApiAccess): object {
+  return {
+    ...trustOptions(ca),
+    ...(serverName !== undefined && { servername: serverName }),
+    ...(cert !== undefined && { cert, key }),
+    ...(token !== undefined && { headers: { authorization: `Bearer ${token}` } }),
+  };
+}
+
+interface Slice {
+  readonly ports?: readonly { readonly port?: number }[] | null;
+  readonly endpoints?: readonly { readonly addresses?: readonly string[] }[] | null;
+}
+
+function serversIn({ ports, endpoints }: Slice): readonly string[] {
+  const port = ports?.[0]?.port;
+  if (!Number.isInteger(port)) return [];
+  const addresses = (endpoints ?? []).flatMap((endpoint) => endpoint.addresses ?? []).filter((ip) => isIP(ip) !== 0);
+  return addresses.map((ip) => `https://${ip.includes(':') ? `[${ip}]` : ip}:${port}`);
+}
+
+const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -1,0 +1,120 @@
+import { isIP } from 'node:net';
+import { Command } from 'commander';
+import type { ApiAccess } from '../balance/monitor.ts';
+import { addFlags } from '../flags/add-flags.ts';
+import { type Flag, FlagReader } from '../flags/flag.ts';
+import type { KubeContext } from '../flags/kubeconfig.ts';
+import { logLevelOf } from '../flags/log-level.ts';
+import { assertCanListen } from '../run/preflight.ts';
+import { UsageError } from '../usage-error.ts';
+
+const BALANCE_FLAGS: readonly Flag[] = [
+  {
+    name: 'listen',
+    value: 'ADDRESS:PORT',
+    help: 'address to listen on; port 0 picks a free one',
+    default: '127.0.0.1:6443',
+  },
+  { name: 'servers', value: 'URLS', help: 'API servers, separated by commas (required)', repeatable: true },
+  {
+    name: 'kubeconfig',
+    value: 'FILE',
+    help: 'CA and credentials with which the balancer checks the servers and learns of further ones (default: anonymous checks of --servers only)',
+  },
+  { name: 'log-level', value: 'LEVEL', help: 'debug, info, warn or error', default: 'info' },
+];
+
+/** `keelson balance`: one address for all API servers. */
+export function balanceCommand(exit: (code: number) => void): Command {
+  const command = new Command('balance')
+    .summary('one address for all API servers')
+    .description('Forwards each connection to a ready API server. TLS passes through unchanged.');
+  const given = addFlags(command, BALANCE_FLAGS);
+  command.addHelpText(
+    'after',
+    `
+Examples:
+  keelson balance --servers https://10.0.0.1:6443,https://10.0.0.2:6443,https://10.0.0.3:6443
+  keelson balance --listen 127.0.0.1:7443 --servers https://10.0.0.1:6443 --kubeconfig admin.kubeconfig`,
+  );
+  return command.allowExcessArguments(false).action(async () => {
+    const flags = new FlagReader(BALANCE_FLAGS, given);
+    const level = logLevelOf(flags.text('log-level'));
+    const listen = listenAddress(flags.text('listen'));
+    const urls = serverUrls(flags, listen);
+    const [
+      { startBalancer },
+      { Monitor },
+      { Servers },
+      { createLogger },
+      { runUntilStopped },
+      { readKubeconfig },
+      { reread },
+    ] = await Promise.all([
+      import('../balance/balancer.ts'),
+      import('../balance/monitor.ts'),
+      import('../balance/servers.ts'),
+      import('../log.ts'),
+      import('../run/shutdown.ts'),
+      import('../flags/kubeconfig.ts'),
+      import('../run/reread.ts'),
+    ]);
+    const read = (): ApiAccess => (flags.has('kubeconfig') ? accessOf(readKubeconfig(flags.text('kubeconfig'))) : {});
+    let access = read();
+    await assertCanListen([{ flag: 'listen', ...listen }]);
+    const servers = new Servers(urls);
+    const balancer = await startBalancer(servers, listen);
+    const logger = createLogger({ level, format: 'json', outputs: ['stderr'] }, {});
+    logger.info({ url: balancer.url }, 'balancing');
+    const use = (changed: ApiAccess): void => {
+      access = changed;
+    };
+    const stopRereading = reread(read, use, { logger, what: 'the kubeconfig' });
+    const monitor = new Monitor(servers, {
+      ...(flags.has('kubeconfig') && { access: () => access, learns: true }),
+      onChange: (server, problem) =>
+        problem === undefined
+          ? logger.info({ server }, 'API server is ready')
+          : logger.warn({ server, problem }, 'API server is not ready'),
+      onLearnFailure: (problem) => logger.warn({ problem }, 'cannot learn the API servers'),
+    });
+    const stop = (): Promise<void> => {
+      stopRereading();
+      monitor.close();
+      return balancer.close();
+    };
+    exit(await runUntilStopped(stop, { logger }));
+  });
+}
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+function listenAddress(text: string): Address {
+  const [, bracketed, plain, port] = /^(?:\[(.+)\]|([^:]*)):(\d{1,5})$/.exec(text) ?? [];
+  const host = bracketed ?? (plain === '' ? '0.0.0.0' : plain === 'localhost' ? '127.0.0.1' : plain) ?? '';
+  if (isIP(host) === 0 || Number(port) > 65_535)
+    throw new UsageError(
+      `invalid value "${text}" for --listen: must be an IP address and a port, such as 127.0.0.1:6443`,
+    );
+  return { host, port: Number(port) };
+}
+
+function serverUrls(flags: FlagReader, listen: Address): readonly string[] {
+  const isWildcard = ['0.0.0.0', '::'].includes(listen.host);
+  const own = isWildcard || listen.host === '127.0.0.1' ? [listen.host, '127.0.0.1', 'localhost'] : [listen.host];
+  return flags.urls('servers').map((url) => {
+    const { protocol, hostname, port } = new URL(url);
+    if (protocol !== 'https:')
+      throw new UsageError(`invalid value "${url}" for --servers: URL must begin with https://`);
+    if (Number(port || 443) === listen.port && own.includes(hostname.replace(/^\[|\]$/g, '')))
+      throw new UsageError(`invalid value "${url}" for --servers: it is the balancer's own address`);
+    return url;
+  });
+}
+
+function accessOf({ apiServers: { ca, serverName }, identity }: KubeContext): ApiAccess {
+  return { ca, serverName, token: identity.token, ...identity.certificate };
+}

@@ -1,0 +1,19 @@
+import { startBalancer } from '../balance/balancer.ts';
+import { type ApiAccess, Monitor } from '../balance/monitor.ts';
+import { Servers } from '../balance/servers.ts';
+
+/** Starts the balancer of a local cluster, in the supervisor's process. Errors: those of listen. */
+export async function balanceLocally(
+  urls: readonly string[],
+  { host, port, access }: { readonly host: string; readonly port: number; readonly access: () => ApiAccess },
+): Promise<{ close(): Promise<void> }> {
+  const servers = new Servers(urls);
+  const balancer = await startBalancer(servers, { host, port });
+  const monitor = new Monitor(servers, { access });
+  return {
+    close: () => {
+      monitor.close();
+      return balancer.close();
+    },
+  };
+}

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { it } from 'node:test';
+import { createCa, issueServing } from '../../apiserver/pki/certificate.ts';
+import { rangeOf } from '../../apiserver/store/range-request.ts';
+import { apiServerSettings } from '../../cli/flags/apiserver-options.ts';
+import { connectKvClient } from '../../client/grpc-client.ts';
+import { startCluster } from '../../embed/start-cluster.ts';
+import { decodeKeyValue } from '../../proto/gen/etcd.ts';
+import { temporaryFolder } from '../kit/cluster.ts';
+
+it("kube-apiserver's flags for timeouts, Events and serving take effect", { timeout: 120_000 }, async (t) => {
+  const folder = await temporaryFolder();
+  const authority = createCa('other', Date.now());
+  const named = issueServing(authority, { commonName: 'named' }, ['*.example.test'], Date.now());
+  const files = [join(folder.path, 'sni.crt'), join(folder.path, 'sni.key')] as const;
+  await Promise.all([writeFile(files[0], named.certificatePem), writeFile(files[1], named.keyPem)]);
+  const cluster = await startCluster({
+    nodes: 0,
+    flags: {
+      controllers: '',
+      'tls-sni-cert-key': files.join(),
+      'strict-transport-security-directives': 'max-age=60,preload',
+      'event-ttl': '100h',
+      'min-request-timeout': 1,
+      'request-timeout': '10m',
+    },
+  });
+  const kv = connectKvClient({ endpoints: cluster.etcdEndpoints });
+  t.after(() => Promise.all([kv.close(), cluster.stop(), folder.remove()]));
+  const config = await readFile(cluster.kubeconfig, 'utf8');
+  const [cert, key] = ['certificate', 'key'].map((name) =>
+    Buffer.from(new RegExp(`client-${name}-data: (\\S+)`).exec(config)?.[1] ?? '', 'base64'),
+  );
+  const open = (path: string, options: object = {}) =>
+    request(cluster.url + path, { ca: cluster.ca, cert, key, agent: false, ...options });
+  const answer = async (sent: ReturnType<typeof open>) => ((await once(sent, 'response')) as [IncomingMessage])[0];
+
+  const bySni = await answer(
+    open('/api/v1/nodes', { servername: 'API.example.test', ca: authority.certificatePem }).end(),
+  );
+  assert.equal(bySni.resume().statusCode, 200, 'client certificates work with the named certificate');
+  assert.equal(bySni.headers['strict-transport-security'], 'max-age=60; preload');
+
+  const events = '/api/v1/namespaces/default/events';
+  const post = { method: 'POST', headers: { 'content-type': 'application/json' } };
+  const event = JSON.stringify({ metadata: { name: 'e' }, involvedObject: { namespace: 'default' } });
+  assert.equal((await answer(open(events, post).end(event))).resume().statusCode, 201);
+  const [stored = new Uint8Array()] = (await kv.range(rangeOf({ key: '/registry/events/default/e' }))).kvs;
+  assert.equal((await kv.leaseTimeToLive({ ID: decodeKeyValue(stored).lease, keys: false })).grantedTTL, 360_060);
+
+  assert.match(await text(await answer(open(`${events}?watch=true`).end())), /"ADDED"/, 'the watch ends by itself');
+});
+
+it('flags of kube-apiserver that cannot work are rejected with the reason', () => {
+  const rows = [
+    ['request-timeout', '-1s', /--request-timeout/],
+    ['tls-sni-cert-key', 'only.crt', /must be CERT,KEY/],
+    ['strict-transport-security-directives', 'max-age=x', /must be max-age=SECONDS/],
+    ['etcd-servers-overrides', '/events#http://127.0.0.1:1', /all resources are in one store/],
+    ['admission-control', 'NodeRestriction', /use --enable-admission-plugins/],
+    ['tls-curve-preferences', '23', /is not supported/],
+  ] as const;
+  for (const [name, value, message] of rows) assert.throws(() => apiServerSettings(new Map([[name, value]])), message);
+  assert.deepEqual(apiServerSettings(new Map([['watch-cache', 'true']])).idle, ['watch-cache']);
+});

@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { Agent, get } from 'node:https';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { keysIn } from '../../cli/run/apiserver.ts';
+import { freePorts } from '../../io/node/free-ports.ts';
+import { sendTo } from '../apiserver/kit/server.ts';
+import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
+import { eventually, type Running, start } from '../kit/process.ts';
+
+const MAPS = '/api/v1/namespaces/default/configmaps';
+const MASTERS = [0, 1, 2];
+const WAIT = { timeoutMs: 60_000 };
+
+describe('three masters behind keelson balance', { timeout: 300_000 }, () => {
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let ports: readonly number[] = [];
+  let agent: Agent;
+  let balancer: Running;
+  const masters: Running[] = [];
+  const apiUrl = (i: number): string => `https://127.0.0.1:${ports[i]}`;
+  const peerUrl = (i: number): string => `http://127.0.0.1:${ports[4 + i]}`;
+  const balancerUrl = (): string => apiUrl(3);
+  const send = (url: string, method: string, path: string, body?: unknown) =>
+    sendTo(url, agent, { method, path, body, headers: undefined });
+  const untilReady = (url: string): Promise<true> =>
+    eventually(`${url} is ready`, async () => (await send(url, 'GET', '/readyz')).code === 200 || undefined, WAIT);
+
+  function startMaster(i: number): Promise<true> {
+    const client = `http://127.0.0.1:${ports[7 + i]}`;
+    masters[i] = start(process.execPath, [
+      ...[KEELSON, 'server', `--name=m${i}`, `--data-dir=${join(folder.path, `m${i}`)}`, `--cert-dir=${folder.path}`],
+      ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
+      ...[`--listen-peer-urls=${peerUrl(i)}`, `--initial-advertise-peer-urls=${peerUrl(i)}`],
+      `--initial-cluster=${MASTERS.map((m) => `m${m}=${peerUrl(m)}`).join()}`,
+      ...['--bind-address=127.0.0.1', `--secure-port=${ports[i]}`, '--admin-kubeconfig=none'],
+      '--shutdown-delay-duration=1s',
+    ]);
+    return untilReady(apiUrl(i));
+  }
+
+  /** Creates and then updates objects at each URL, without any retry, while `during` runs. Returns their names. */
+  async function underLoad(prefix: string, urls: readonly string[], during: () => Promise<void>): Promise<string[]> {
+    const names: string[] = [];
+    const failures: string[] = [];
+    let isDone = false;
+    const write = async (url: string, name: string): Promise<void> => {
+      const created = await send(url, 'POST', MAPS, { metadata: { name } });
+      assert.equal(created.code, 201, JSON.stringify(created.body));
+      names.push(name);
+      const updated = await send(url, 'PUT', `${MAPS}/${name}`, { ...created.body, data: { a: 'b' } });
+      assert.equal(updated.code, 200, JSON.stringify(updated.body));
+    };
+    const writers = urls.map(async (url, writer) => {
+      for (let i = 0; !isDone; i++) {
+        await write(url, `${prefix}-${writer}-${i}`).catch((error: unknown) => failures.push(String(error)));
+        await pause(10);
+      }
+    });
+    const progress = (): Promise<true> => {
+      const wanted = names.length + 10;
+      return eventually('writes succeed', () => names.length >= wanted || undefined, {
+        ...WAIT,
+        about: () => `${failures[0]}`,
+      });
+    };
+    try {
+      await progress();
+      await during();
+      await progress();
+    } finally {
+      isDone = true;
+      await Promise.all(writers);
+    }
+    assert.deepEqual(failures, []);
+    return names;
+  }
+
+  /** Returns the events of one watch. */
+  async function* events(url: string, from: string) {
+    const path = `${MAPS}?watch=true&allowWatchBookmarks=true&resourceVersion=${from}`;
+    const [response] = (await once(get(url + path, { agent }), 'response')) as [IncomingMessage];
+    let rest = '';
+    for await (const text of response.setEncoding('utf8')) {
+      const lines = `${rest}${text}`.split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines)
+        yield JSON.parse(line) as { type: string; object: { metadata: { name?: string; resourceVersion: string } } };
+    }
+  }
+
+  before(async () => {
+    folder = await temporaryFolder();
+    ports = await freePorts(10);
+    const { ca, admin } = (await keysIn(folder.path)).pki;
+    agent = new Agent({ keepAlive: true, ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem });
+    const servers = `--servers=${MASTERS.map(apiUrl).join()}`;
+    balancer = start(process.execPath, [KEELSON, 'balance', `--listen=127.0.0.1:${ports[3]}`, servers]);
+    await Promise.all(MASTERS.map(startMaster));
+    await balancer.waitFor(/(?:API server is ready[\s\S]*){3}/, WAIT.timeoutMs);
+  });
+  after(async () => {
+    agent?.destroy();
+    await Promise.all([balancer, ...masters].map((each) => each?.stop('SIGKILL')));
+    await folder?.remove();
+  });
+
+  it('a rolling restart fails no request, and a watch resumes from its final bookmarks', async () => {
+    let from: string = (await send(balancerUrl(), 'GET', MAPS)).body.metadata.resourceVersion;
+    const added: string[] = [];
+    const endings: string[] = [];
+    const watching = (async () => {
+      for (;;) {
+        let last = 'nothing';
+        for await (const { type, object } of events(balancerUrl(), from)) {
+          assert.match(type, /^(?:ADDED|MODIFIED|BOOKMARK)$/, JSON.stringify(object));
+          const { name = '', resourceVersion } = object.metadata;
+          if (name === 'end') return;
+          if (type === 'ADDED' && name.startsWith('rolling')) added.push(name);
+          [last, from] = [type, resourceVersion];
+        }
+        endings.push(last);
+      }
+    })();
+    watching.catch(() => undefined); // awaited below
+    const names = await underLoad('rolling', Array(4).fill(balancerUrl()), async () => {
+      for (const i of MASTERS) {
+        assert.equal(await masters[i]?.stop(), 0, masters[i]?.errors());
+        await startMaster(i);
+      }
+    });
+    await send(balancerUrl(), 'POST', MAPS, { metadata: { name: 'end' } });
+    await watching;
+    assert.deepEqual(added.sort(), names.sort());
+    assert.deepEqual([...new Set(endings)], ['BOOKMARK']);
+  });
+
+  it('clients of the other masters see no error when each master is killed in turn', async () => {
+    for (const i of MASTERS) {
+      const others = MASTERS.filter((other) => other !== i).map(apiUrl);
+      await underLoad(`killed-${i}`, [...others, ...others], async () => void (await masters[i]?.stop('SIGKILL')));
+      await startMaster(i);
+    }
+  });
+});
