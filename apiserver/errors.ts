@@ -42,13 +42,13 @@ export interface StatusDetails {
   readonly retryAfterSeconds?: number;
 }
 
-/** A resource as Status texts name it: `deployments.apps "x"`. */
+/** A resource as Status messages name it: `deployments.apps "x"`. */
 export interface GroupResource {
   readonly group: string;
   readonly resource: string;
 }
 
-/** A refusal that a client sees as a Status; the only error that handlers, registry and admission throw on purpose. */
+/** An error that a client sees as a Status; the only error that handlers, registry and admission throw on purpose. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly code: number;
@@ -147,8 +147,8 @@ export interface FieldError {
 }
 
 /**
- * Texts of the large values that were quoted since the last Status was built. Validation may show one list in an error
- * for each of its items, and must not encode it each time.
+ * Encodings of the large values that were quoted since the last Status was built. Validation may show one list in an
+ * error for each of its items, and must not encode it each time.
  */
 const largeQuotes = new Map<unknown, string>();
 const LARGE_QUOTES = { minCharacters: 1024, maxEntries: 8 } as const;
@@ -164,11 +164,11 @@ function quote(value: unknown): string {
   return text;
 }
 
-/** JSON as Go's encoder writes it, which escapes what HTML would read. */
+/** Encodes JSON like Go's encoder, which escapes HTML special characters. */
 export const goJson = (value: unknown): string =>
   writeJson(value).replace(/[<>&\u2028\u2029]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
-/** A text in quotes as Go's %q has it: `\a`, `\x1b`, `\u200b` for what cannot be printed. */
+/** Quotes a string like Go's %q, with `\a`, `\x1b` or `\u200b` for unprintable characters. */
 export const goQuoted = (text: string): string =>
   JSON.stringify(text)
     .replace(/\\u00([01][0-9a-f])/g, (_, code: string) =>
@@ -240,7 +240,7 @@ export function invalid(
 ): ApiError {
   largeQuotes.clear();
   const errors = firstThatFit(found, ({ field, message }) => field.length + message.length);
-  // Each text appears once, however many causes have it (field.ErrorList.ToAggregate).
+  // Each message appears once, however many causes have it (field.ErrorList.ToAggregate).
   const texts = [...new Set(errors.map((e) => `${e.field}: ${e.message}`))];
   if (errors.length < found.length) texts.push(`and ${found.length - errors.length} more errors`);
   const list = texts.length === 1 ? texts[0] : `[${texts.join(', ')}]`;
@@ -269,8 +269,9 @@ export function firstThatFit<T>(errors: Iterable<T>, lengthOf: (error: T) => num
 }
 
 /**
- * 422 for a patch that cannot be applied. The real server keeps `why` to itself, and kubectl would print a cause in
- * place of the message, so it only goes along as the error's `cause`. Source: apimachinery NewGenericServerResponse.
+ * Returns the 422 for a patch that cannot be applied. kube-apiserver does not reveal `why`, and kubectl would print a
+ * cause in place of the message, so it is attached only as the error's `cause`. Source: apimachinery
+ * NewGenericServerResponse.
  */
 export function patchDoesNotFit(why: string): ApiError {
   const error = new ApiError(422, 'Invalid', 'the server rejected our request due to an error in our request', {});

@@ -11,7 +11,9 @@ import type { ResourceDefinition } from './registry/definition.ts';
 import type { Registry } from './registry/registry.ts';
 import type { KubeObject } from './scheme/json.ts';
 
-/** Objects that tokens are bound to: from the cache, and from the store before one is said to be gone. */
+/**
+ * Looks up the objects that tokens are bound to. It uses the cache, and confirms with the store that an object is gone.
+ */
 export function clusterLookup(catalog: Catalog, registry: Registry): ObjectLookup {
   return {
     async find(resource, namespace, name): Promise<KubeObject | undefined> {
@@ -39,7 +41,10 @@ export function secretLabels(catalog: Catalog, registry: Registry): LabelWriter 
   };
 }
 
-/** Finds Secrets of kube-system in the cache alone: anybody may ask for any, and the store must not feel it. */
+/**
+ * Looks up Secrets of kube-system only in the cache, because unauthenticated requests can trigger lookups and must not
+ * load the store.
+ */
 export function systemSecrets(catalog: Catalog, registry: Registry): (name: string) => Promise<Secret | undefined> {
   return async (name) => {
     const definition = catalog.lookup('', 'v1', 'secrets');

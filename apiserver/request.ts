@@ -35,9 +35,9 @@ export interface RequestInfo {
 
 /** The facts that a request collects for the audit log. */
 export interface AuditTrail {
-  /** Bodies are recorded; what shows a part of them must not be noted otherwise. */
+  /** Whether bodies are recorded. If not, annotations must not reveal parts of them. */
   readonly recordsBodies: boolean;
-  /** Adds an annotation to the events that are still to come; the first value of a name stays. */
+  /** Adds an annotation to all later events. The first value for a name wins. */
   annotate(name: string, value: string): void;
   /** The object in the body, or the patch, before anything changes it. */
   requestObject(object: Json): void;
@@ -50,7 +50,7 @@ export interface RequestContext {
   readonly query: URLSearchParams;
   readonly userAgent: string;
   readonly auditId: string;
-  /** Aborted when the client goes away or the deadline passes. */
+  /** Aborted when the client disconnects or the deadline passes. */
   readonly signal: CancelSignal;
   /** Adds a `Warning: 299 - "text"` header; duplicates are dropped. */
   warn(text: string): void;

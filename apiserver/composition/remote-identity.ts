@@ -8,7 +8,7 @@ import { WebhookServer } from '../webhooks/webhook-server.ts';
 
 /** Services outside this server that know which user a token belongs to. */
 export interface RemoteIdentitySettings {
-  /** Issuers of tokens; absent: none, and none can come later. */
+  /** Token issuers. If absent, none can be added later either. */
   readonly jwt?: AuthenticationConfiguration['jwt'];
   /** Default: all that are good. */
   readonly signingAlgorithms?: readonly string[];
@@ -20,7 +20,7 @@ export interface RemoteIdentitySettings {
 }
 
 export interface RemoteIdentity {
-  /** In the order in which they are asked, after those that know by themselves. */
+  /** Tried in order, after the local authenticators. */
   readonly authenticators: readonly Authenticator[];
   /** Takes the tokens of other issuers from when these have been found. */
   useIssuers(jwt: AuthenticationConfiguration['jwt']): Promise<void>;

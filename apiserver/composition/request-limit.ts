@@ -12,7 +12,7 @@ export function buildFairness({ clock, maxReads, maxWrites, priorityAndFairness:
   return isOn && maxReads > 0 && maxWrites > 0 ? new Fairness({ seats: maxReads + maxWrites, clock }) : undefined;
 }
 
-/** The filter that bounds how many requests are under way, and what it counts. */
+/** Builds the filter that limits the requests in flight, and its counters. */
 export function buildRequestLimit(
   settings: ServerSettings,
   {

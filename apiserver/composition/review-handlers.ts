@@ -10,13 +10,13 @@ import { crdStrategy } from '../crd/strategy.ts';
 import type { ServerSettings } from './options.ts';
 
 interface ReviewParts {
-  /** Knows the tokens that a TokenReview may ask about. */
+  /** Authenticates the tokens of TokenReviews. */
   readonly tokens: Authenticator;
   readonly authorizer: Authorizer;
   readonly lookup: ObjectLookup;
 }
 
-/** The functions behind the kinds that are not stored but answered: reviews and token requests. */
+/** Returns the handlers of the kinds that are computed rather than stored: reviews and token requests. */
 export function reviewHandlers(
   { clock, random, serviceAccounts }: ServerSettings,
   { tokens, authorizer, lookup }: ReviewParts,

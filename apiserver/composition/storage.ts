@@ -46,7 +46,7 @@ export function buildStorage(parts: StorageParts): Storage {
   return { catalog, store, caches, registry: new StoreRegistry({ store, caches, admission, clock, random }) };
 }
 
-/** The store's size, for metrics; undefined when it does not answer. */
+/** Returns the store's size for metrics, or undefined if the store is unreachable. */
 async function sizeOf(kv: KvClient): Promise<{ readonly bytes: number; readonly clusterId: string } | undefined> {
   const status = await kv.status({ timeoutMs: 2_000 }).catch(() => undefined);
   return status === undefined

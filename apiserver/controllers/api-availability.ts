@@ -14,9 +14,8 @@ import { timestamp } from '../registry/object-meta.ts';
 const SERVICE_LABEL = 'kubernetes.io/service-name';
 
 /**
- * Tells in the condition Available of each APIService whether the server behind its Service answers. Requests are sent
- * on only while it does.
- * Source: kube-aggregator pkg/controllers/status/remote.
+ * Reports in each APIService's Available condition whether the server behind its Service responds. Requests are
+ * forwarded only while it does. Source: kube-aggregator pkg/controllers/status/remote.
  */
 export const apiAvailability = ({
   client,
@@ -88,7 +87,7 @@ const isReady = ({ endpoints, ports }: EndpointSlice, portName: string): boolean
   (endpoints ?? []).some(({ conditions }) => conditions?.ready !== false) &&
   (ports ?? []).some(({ name, port }) => (name ?? '') === portName && port !== undefined);
 
-/** Undefined: the server answers. */
+/** Returns the reason why the server is unavailable, or undefined if it responds. */
 async function problemOf(api: APIService, client: RemoteClient): Promise<string | undefined> {
   const path = `/apis/${api.spec.group}/${api.spec.version}`;
   try {

@@ -8,8 +8,9 @@ import { CONTROLLER_LIMITS } from './limits.ts';
 const CALL: StoreCall = { resource: { group: '', resource: 'apiServerIPInfo' } };
 
 /**
- * The addresses of the API servers that run, each a key that goes away when its server stops renewing it. A kube-apiserver on the same store keeps its
- * address here too. Source: Kubernetes controlplane/reconcilers/lease.go.
+ * The addresses of the API servers that are running, each stored in a key that expires when its server stops renewing
+ * it. A kube-apiserver on the same store keeps its address here too. Source: Kubernetes
+ * controlplane/reconcilers/lease.go.
  */
 export class ApiServerLeases {
   readonly #store: ObjectStore;

@@ -10,8 +10,8 @@ import { CONTROLLER_LIMITS } from './limits.ts';
 const MANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 
 /**
- * Keeps a local APIService for every group and version that is served. One that somebody else made, or took the label from, is left alone.
- * Source: kube-aggregator pkg/controllers/autoregister.
+ * Keeps a local APIService for every group and version that is served. APIServices that others created, or whose label
+ * was removed, are left alone. Source: kube-aggregator pkg/controllers/autoregister.
  */
 export const apiServiceRegistration = (catalog: Catalog): ControllerRecord =>
   defineController({
@@ -38,7 +38,7 @@ export const apiServiceRegistration = (catalog: Catalog): ControllerRecord =>
     },
   });
 
-/** What the server serves, where it serves APIServices. */
+/** Returns the served versions, if the server serves APIServices. */
 const servedVersions =
   (catalog: Catalog): Watch =>
   (caches) => {

@@ -7,7 +7,7 @@ const NAMESPACE = 'kube-system';
 const NAME = 'extension-apiserver-authentication';
 
 /**
- * Publishes how clients and proxies prove who they are, where controllers and aggregated API servers look for it:
+ * Publishes the client and proxy authentication settings that controllers and aggregated API servers read from
  * kube-system/extension-apiserver-authentication. Source: controlplane controller/clusterauthenticationtrust.
  */
 export async function publishAuthentication(

@@ -6,21 +6,23 @@ import type { Registry } from '../registry/registry.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { QueueMetrics } from './queue-metrics.ts';
 
-/** Something that keeps the cluster as it should be. `start` resolves when it works; what it returns stops it. */
+/**
+ * A loop that drives the cluster to its desired state. `start` resolves once it runs, with a function that stops it.
+ */
 export interface Controller {
   readonly name: string;
   start(): Promise<() => Promise<void>>;
 }
 
-/** What every controller needs. */
+/** The services that every controller needs. */
 export interface ControllerServices {
   readonly registry: Registry;
   readonly catalog: Catalog;
   readonly clock: Clock;
   readonly random: Random;
-  /** Told of failures; the work is tried again by itself. */
+  /** Called for failures. The work is retried automatically. */
   readonly onError: (what: string, error: unknown) => void;
-  /** Counts what the queues do; absent in tests. */
+  /** Work queue metrics; absent in tests. */
   readonly queues?: QueueMetrics;
 }
 

@@ -63,7 +63,7 @@ export function crdLifecycle({
       return settleNames(draft, othersOf(draft, tools), now) || reported;
     };
     if (!give(copyJson(crd as JsonObject) as CustomResourceDefinition)) return;
-    // The cache may be behind our own last write; names must be settled on what is stored.
+    // The cache may be behind our own last write; names must be settled on the stored state.
     await tools.fresh(customResourceDefinition);
     await changeStatus(crd, tools, give);
   }

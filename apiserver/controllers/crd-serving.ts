@@ -12,22 +12,25 @@ import type { Schema } from '../scheme/schema.ts';
 import { builtIn, type Controller, type ControllerServices } from './controller.ts';
 
 interface Served {
-  /** Everything the definitions depend on; the same text means the same definitions. */
+  /** A serialization of everything that the definitions depend on. Equal strings mean equal definitions. */
   readonly facts: string;
   readonly definitions: readonly ResourceDefinition[];
-  /** Schemas by version with the text they were made of: a change of names or conditions must not restart the watch cache of the objects. */
+  /**
+   * Schemas by version with their source text, because a change of names or conditions must not restart the watch cache
+   * of the objects.
+   */
   readonly schemas: ReadonlyMap<string, { readonly text: string; readonly schema: Schema }>;
-  /** What the converter was made of. The same converter keeps the watch caches of the versions. */
+  /** The converter's source settings. Reusing the converter preserves the watch caches of the versions. */
   readonly conversion: string;
   readonly converter: RemoteConverter | undefined;
 }
 
 /**
- * Follows the CRDs and keeps the catalog as they say. Runs on every API server. `start` resolves when all CRDs known
- * now are served. `objects`: where the Services of conversion webhooks are found.
+ * Keeps the catalog in sync with the CRDs. Runs on every API server. `start` resolves when all currently known CRDs are
+ * served. `objects` is used to find the Services of conversion webhooks.
  *
- * It is no record of `defineController`: it writes no objects and has nothing to retry. It brings the memory of one
- * server up to date in the same moment as the watch cache, so that whoever sees a CRD established can use its kind.
+ * It does not use `defineController`, because it writes no objects and has nothing to retry. It updates this server's
+ * memory together with the watch cache, so that a client that sees a CRD established can use its kind.
  */
 export function crdServing(services: ControllerServices, objects: ClusterObjects): Controller {
   const served = new Map<string, Served>();
@@ -100,7 +103,7 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
   }
 }
 
-/** Of each version, what its schema is made of: the schema itself and the names that label it. */
+/** Returns the inputs of each version's schema: the schema itself and the names that label it. */
 function schemaTexts(crd: CustomResourceDefinition): ReadonlyMap<string, string> {
   const { kind } = acceptedNames(crd);
   return new Map(

@@ -19,7 +19,9 @@ export class EventCorrelator {
   readonly #similar = new Map<string, Similar>();
   readonly #budgets = new Map<string, Budget>();
 
-  /** `group` names what similar events share. Returns the text to write, and the key of the event that it repeats. */
+  /**
+   * `group` is the key that similar events share. Returns the text to write, and the key of the event that it repeats.
+   */
   combine(group: string, message: string, nowMs: number): { readonly key: string; readonly message: string } {
     const { similarEvents, similarMs } = CONTROLLER_LIMITS;
     let similar = this.#similar.get(group);

@@ -6,7 +6,7 @@ import { apiVersionOf } from '../scheme/decode.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { builtIn, type ControllerServices } from './controller.ts';
 
-/** What a controller has to say about an object. */
+/** An event that a controller reports about an object. */
 export interface Report {
   readonly about: {
     readonly definition: ResourceDefinition;

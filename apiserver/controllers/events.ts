@@ -17,7 +17,7 @@ export class EventRecorder {
   readonly #catalog: Catalog;
   readonly #clock: Clock;
   readonly #correlator = new EventCorrelator();
-  /** Names and counts of the events written last, by what they say. */
+  /** The names and counts of recently written events, by their content. */
   readonly #written = new Map<string, { readonly name: string; count: number }>();
   readonly #waiting: (() => Promise<unknown>)[] = [];
   #running = 0;
@@ -41,7 +41,7 @@ export class EventRecorder {
       const work = this.#waiting.shift();
       if (work === undefined) return;
       this.#running++;
-      // An event that cannot be written is no failure of the work that it reports.
+      // A failure to write an event does not fail the work that it reports.
       void work()
         .catch(() => undefined)
         .finally(() => {

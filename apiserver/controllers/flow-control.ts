@@ -19,8 +19,9 @@ const AUTO_UPDATE = 'apf.kubernetes.io/autoupdate-spec';
 type Kept = FlowSchema | PriorityLevelConfiguration;
 
 /**
- * Keeps the FlowSchemas and priority levels that every cluster has, and tells of each FlowSchema whether its priority level exists. A suggested
- * object whose annotation says that it is kept by hand stays as it is. Source: registry/flowcontrol/{ensurer,rest}, util/flowcontrol.
+ * Maintains the default FlowSchemas and priority levels, and reports in each FlowSchema whether its priority level
+ * exists. A suggested object that is annotated as manually managed is left unchanged. Source:
+ * registry/flowcontrol/{ensurer,rest}, util/flowcontrol.
  */
 export const flowControl = defineController({
   name: 'flow-control',

@@ -22,7 +22,7 @@ const NAMESPACE = 'default';
 
 export interface KubernetesServiceOptions {
   readonly store: ObjectStore;
-  /** Says when the lease of the address is renewed. */
+  /** Schedules the renewal of the address's lease. */
   readonly clock: Clock;
   readonly network: ServiceNetwork;
   /** Where Pods reach this server; undefined: nowhere, so it is not among the endpoints. */
@@ -49,13 +49,13 @@ export class KubernetesService {
     this.#leases = new ApiServerLeases(options.store);
   }
 
-  /** Resolves after the first attempt, whatever came of it; others follow until `close`. */
+  /** Resolves after the first attempt, whatever its outcome. Attempts continue until `close`. */
   start(): Promise<void> {
     this.#stop = every(this.#options.clock, CONTROLLER_LIMITS.apiServerLeaseRenewMs, () => void this.#run());
     return this.#run();
   }
 
-  /** One attempt at a time: with a store that does not answer, it takes longer than the time between two. */
+  /** Runs one attempt at a time, because with an unreachable store an attempt outlasts the interval. */
   #run(): Promise<void> {
     this.#running ??= this.#reconcile()
       .catch((error: unknown) => this.#services.onError('keeping the Service kubernetes', error))
@@ -165,7 +165,7 @@ export class KubernetesService {
     } as unknown as KubeObject);
   }
 
-  /** Creates the object, or gives one that is there this content; the registry writes nothing when it has it. */
+  /** Creates the object, or updates it to this content. The registry skips the write if nothing changes. */
   async #write(definition: ResourceDefinition, wanted: KubeObject): Promise<void> {
     const change = (current: KubeObject | undefined): KubeObject => {
       const labels = { ...(current?.metadata?.['labels'] as object), ...(wanted.metadata?.['labels'] as object) };

@@ -32,7 +32,7 @@ export class Leadership {
   readonly #identity: string;
   readonly #onError: (what: string, error: unknown) => void;
   #lead: (() => Promise<() => Promise<void>>) | undefined;
-  /** Settles when the work has begun; with what ends it. */
+  /** Settles once the work has started, with the function that stops it. */
   #leading: Promise<(() => Promise<void>) | undefined> = Promise.resolve(undefined);
   #lease = 0n;
   #renewedMs = 0;
@@ -42,7 +42,7 @@ export class Leadership {
   readonly #presence: Presence | undefined;
   /** The leader that this standby is watching. */
   #watched: { readonly lease: bigint; readonly stop: AbortController } | undefined;
-  /** The last failure since the store answered. */
+  /** The last failure since the store last responded. */
   #reported = '';
 
   constructor(options: {
@@ -66,8 +66,8 @@ export class Leadership {
   }
 
   /**
-   * Asks for the leadership once; `lead` is run now or when it comes, and what it returns is called when it goes. Resolves when another server leads, or
-   * when `lead` has: the lease is renewed meanwhile.
+   * Campaigns once. `lead` runs when leadership is acquired, and the function that it returns is called when leadership
+   * is lost. Resolves when another server leads, or when `lead` has resolved; the lease is renewed in the meantime.
    */
   async start(lead: () => Promise<() => Promise<void>>): Promise<void> {
     this.#lead = lead;
@@ -186,7 +186,7 @@ export class Leadership {
   }
 }
 
-/** A member that stands still is left for another one in time for the lease. */
+/** Fail over from a hung member before the lease expires. */
 const CALL: CallOptions = { timeoutMs: 2_000, attemptTimeoutMs: 800 };
 
 /** Puts the key under the lease if it does not exist. */

@@ -5,8 +5,9 @@ const NAMESPACE = 'kube-system';
 const NAME = 'kube-apiserver-legacy-service-account-token-tracking';
 
 /**
- * Tells since which day the use of tokens kept in Secrets is known. The cleaner of such tokens in kube-controller-manager reads the day and does not
- * work without it. Source: pkg/controlplane/controller/legacytokentracking.
+ * Records the date since which the use of Secret-based tokens has been tracked. The cleaner of such tokens in
+ * kube-controller-manager reads the date and does not work without it. Source:
+ * pkg/controlplane/controller/legacytokentracking.
  */
 export async function trackLegacyTokens({ catalog, registry, clock }: ControllerServices): Promise<void> {
   const configMaps = builtIn(catalog, '', 'v1', 'configmaps');

@@ -2,15 +2,18 @@ import { assert } from '../../base/assert.ts';
 
 /** Bounds of the controllers. */
 export const CONTROLLER_LIMITS = {
-  /** Keys worked on at once by one controller. */
+  /** Number of keys that one controller processes concurrently. */
   concurrency: 8,
-  /** Writes under way at once while the default objects of a new cluster are made. */
+  /** Number of concurrent writes while the default objects of a new cluster are created. */
   bootstrapConcurrency: 32,
-  /** Objects deleted at once in a namespace, or of a CRD, that goes. */
+  /** Number of concurrent deletions when a namespace or CRD is deleted. */
   deletionConcurrency: 16,
   /** Objects that the garbage collector reads in one go while it starts. */
   objectsPerTurn: 500,
-  /** Owners remembered to be gone, so that their dependents need not look for them again. Source: garbagecollector absentOwnerCache. */
+  /**
+   * Number of absent owners to remember, to avoid repeated lookups for their dependents. Source: garbagecollector
+   * absentOwnerCache.
+   */
   absentOwners: 10_000,
   /** An object that changed while it was looked at is looked at again after this. */
   changedRetryMs: 100,
@@ -23,9 +26,9 @@ export const CONTROLLER_LIMITS = {
   longestRetryMs: 15_000,
   /** ClusterRoles that change within this time are aggregated together. */
   rolesTogetherMs: 50,
-  /** Everything is looked at again this often, for what a lost event or a failed call left behind. */
+  /** The interval of a full resync, which recovers from lost events and failed calls. */
   resyncMs: 300_000,
-  /** How long the leadership among API servers outlives a server that stopped without a word, and how often others ask. */
+  /** How long leadership outlives an API server that crashed, and how often the others campaign. */
   leadershipTtlSeconds: 6,
   leadershipRenewMs: 2_000,
   leadershipAskMs: 1_000,
@@ -40,7 +43,7 @@ export const CONTROLLER_LIMITS = {
   leaseAttempts: 5,
   /** A server that is not the leader waits this long for the leader to make the default objects before it does so itself. */
   bootstrapPatienceMs: 5_000,
-  /** A controller waits this long for its own writes to come back in the caches. */
+  /** A controller waits this long for its own writes to appear in the caches. */
   ownWritesMs: 10_000,
   /** Events that wait to be written; more are left out. */
   waitingEvents: 2_000,
@@ -50,7 +53,9 @@ export const CONTROLLER_LIMITS = {
   /** So many similar events about an object within this time become one. Source: client-go tools/record. */
   similarEvents: 10,
   similarMs: 600_000,
-  /** Events that a controller may write about an object at once, and the time after which it may write one more. */
+  /**
+   * The burst of events that a controller may write about an object, and the interval at which it may write one more.
+   */
   eventBurst: 25,
   eventRefillMs: 300_000,
 } as const;

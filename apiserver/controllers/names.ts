@@ -1,6 +1,6 @@
 /** The controllers that `--controllers` knows. */
 
-/** What the API itself needs: on unless switched off. */
+/** The controllers that the API itself needs. They are enabled by default. */
 export const API_CONTROLLERS = [
   'garbage-collection',
   'namespace-deletion',
@@ -8,5 +8,5 @@ export const API_CONTROLLERS = [
   'role-aggregation',
 ] as const;
 
-/** Names that `--controllers` still takes, and what they are called today. */
+/** Deprecated names that `--controllers` accepts, and their replacements. */
 export const FORMER_NAMES: Readonly<Record<string, string>> = { 'namespace-furniture': 'namespace-defaults' };

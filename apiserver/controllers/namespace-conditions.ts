@@ -1,7 +1,7 @@
 import type { NamespaceCondition } from '../api/core/namespace.ts';
 import { timestamp } from '../registry/object-meta.ts';
 
-/** What is left of a resource in a namespace after its objects were told to go. */
+/** The objects of a resource that remain in a namespace after they were deleted. */
 export interface Remains {
   /** `plural.group` */
   readonly resource: string;
@@ -10,10 +10,10 @@ export interface Remains {
   readonly error: unknown;
 }
 
-/** What keeps a namespace from going. */
+/** The obstacles to removing a namespace. */
 export interface Obstacles {
   readonly left: readonly Remains[];
-  /** Each `group/version` whose aggregated server cannot be asked: it may have objects in the namespace. */
+  /** Each `group/version` whose aggregated server is unreachable, and may have objects in the namespace. */
   readonly stale: readonly string[];
 }
 

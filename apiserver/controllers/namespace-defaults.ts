@@ -15,8 +15,8 @@ const ROOT_CA_TEXT =
   'Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.';
 
 /**
- * Puts into each namespace what clients expect there: the ServiceAccount `default` and, when a CA is given, the ConfigMap kube-root-ca.crt.
- * Source: KCM serviceaccount and root-ca-certificate-publisher controllers.
+ * Creates the objects that clients expect in each namespace: the ServiceAccount `default` and, when a CA is given, the
+ * ConfigMap kube-root-ca.crt. Source: KCM serviceaccount and root-ca-certificate-publisher controllers.
  */
 export function namespaceDefaults(
   { onError }: Pick<ControllerServices, 'onError'>,
@@ -87,12 +87,13 @@ async function ensureRootCa(
 }
 
 /**
- * Counts how often another controller writes other data into the same object, as a kube-controller-manager with another root CA does when it runs without a
- * leader lease. After a few turns its data stays, since otherwise the two would write in turns for ever.
+ * Counts how often another controller writes other data into the same object, as a kube-controller-manager with another
+ * root CA does when it runs without a leader lease. After a few turns its data stays, because the two would otherwise
+ * overwrite each other forever.
  */
 class Rivals {
   readonly #onError: (what: string, error: unknown) => void;
-  /** By namespace: what was found in place of our data, and how often. */
+  /** By namespace: the data that replaced ours, and how often it did. */
   readonly #found = new Map<string, { readonly text: string; readonly turns: number }>();
 
   constructor(onError: (what: string, error: unknown) => void) {

@@ -6,7 +6,7 @@ type Label = (typeof LABELS)[number];
 /** Source: component-base/metrics/prometheus/workqueue, ExponentialBuckets(10e-9, 10, 10). */
 const BUCKETS = [1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 1e-3, 0.01, 0.1, 1, 10];
 
-/** What the queues of the controllers count. Names as client-go's workqueue has them. */
+/** The metrics of the controllers' queues, with the names of client-go's workqueue. */
 export class QueueMetrics {
   readonly #clock: Clock;
   readonly #queues = new Map<string, QueueCounts>();
@@ -44,11 +44,11 @@ export class QueueMetrics {
     );
   }
 
-  /** Of the queue called `name`; a controller that starts again goes on with the same. */
+  /** Returns the metrics of the queue `name`. A restarted controller continues with the same ones. */
   of(name: string): QueueCounts {
     let counts = this.#queues.get(name);
     if (counts === undefined) {
-      this.#retries.inc({ name }, 0); // A queue that never failed says so.
+      this.#retries.inc({ name }, 0); // Export zero for a queue that has never retried.
       counts = new QueueCounts(this.#clock, {
         adds: this.#adds.labels(name),
         retries: this.#retries.labels(name),
@@ -68,7 +68,7 @@ interface Counted {
   readonly worked: Histogram.Internal<Label>;
 }
 
-/** What one queue tells. */
+/** The metrics of one queue. */
 export class QueueCounts {
   readonly #clock: Clock;
   readonly #to: Counted;

@@ -25,9 +25,9 @@ interface Wanted {
 }
 
 /**
- * Brings the default roles and bindings about: makes the missing ones, and adds to the others the rules, subjects, labels and annotations they
- * lack; takes nothing away. An object whose autoupdate annotation is "false" is left alone. Safe to run on several servers at once.
- * Source: kubernetes rbac/reconciliation.
+ * Reconciles the default roles and bindings: creates the missing ones, and adds missing rules, subjects, labels and
+ * annotations to the others. It never removes anything. An object whose autoupdate annotation is "false" is left alone.
+ * Safe to run on several servers concurrently. Source: kubernetes rbac/reconciliation.
  */
 export async function reconcilePolicy(services: ControllerServices): Promise<void> {
   await forEachBounded(await policyToWrite(services), CONTROLLER_LIMITS.bootstrapConcurrency, (wanted) =>
@@ -37,7 +37,8 @@ export async function reconcilePolicy(services: ControllerServices): Promise<voi
 }
 
 /**
- * Answers, as often as it is called, whether every default role and binding is there. It does not look at what they say, so it costs little.
+ * Returns a function that reports whether all default roles and bindings exist. It is cheap, because it ignores their
+ * contents.
  */
 export async function policyPresence(services: ControllerServices): Promise<() => boolean> {
   const wanted = await wantedPolicy(services);
@@ -48,7 +49,7 @@ export async function policyPresence(services: ControllerServices): Promise<() =
     });
 }
 
-/** What is missing or incomplete now. */
+/** Returns the objects that are missing or incomplete. */
 export async function policyToWrite(services: ControllerServices): Promise<readonly Wanted[]> {
   return (await wantedPolicy(services)).filter(({ definition, object }) => {
     const { name = '', namespace = '' } = object.metadata;
@@ -57,7 +58,7 @@ export async function policyToWrite(services: ControllerServices): Promise<reado
   });
 }
 
-/** Resolves when the caches can tell what there is of it. */
+/** Returns the default policy, once the caches of its kinds are ready. */
 async function wantedPolicy(services: ControllerServices): Promise<readonly Wanted[]> {
   const { clusterRoles, clusterRoleBindings, roles, roleBindings } = bootstrapPolicy();
   const all = [
@@ -73,8 +74,8 @@ async function wantedPolicy(services: ControllerServices): Promise<readonly Want
 }
 
 /**
- * Roles that aggregate others begin with the rules that they will have, so that they can be used at once. They aggregate each other, too: after as many
- * rounds as there are of them, nothing more is added.
+ * Gives aggregating roles their final rules, so that they are usable immediately. They also aggregate each other, so
+ * this takes up to as many rounds as there are such roles.
  */
 function withAggregatedRules(roles: readonly ClusterRole[]): readonly ClusterRole[] {
   const isAggregated = ({ aggregationRule }: ClusterRole): boolean => aggregationRule !== undefined;
@@ -98,7 +99,7 @@ async function write({ registry }: ControllerServices, { definition, object }: W
   const current = await unless(registry.get(definition, namespace, name), isNotFound);
   if (current === undefined) return;
   if (isBinding(object) && roleChanged(current as RoleBinding, object)) {
-    // roleRef cannot change: the binding is made anew.
+    // roleRef is immutable, so recreate the binding.
     await unless(registry.delete(definition, namespace, name), isNotFound);
     await unless(registry.create(definition, namespace, object), isAlreadyThere);
     return;
@@ -114,7 +115,7 @@ const isBinding = (object: RbacObject): object is ClusterRoleBinding | RoleBindi
 const roleChanged = ({ roleRef: now }: RoleBinding, { roleRef: wanted }: RoleBinding): boolean =>
   now.kind !== wanted.kind || now.name !== wanted.name;
 
-/** Adds to `current` what it lacks of `wanted`. False when it lacks nothing or must not be touched. */
+/** Adds the missing parts of `wanted` to `current`. Returns false if nothing is missing or it must not be changed. */
 function complete(current: RbacObject, wanted: RbacObject): boolean {
   if (current.metadata.annotations?.[AUTOUPDATE_ANNOTATION] === 'false') return false;
   const changes = [

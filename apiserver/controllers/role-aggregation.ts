@@ -10,7 +10,7 @@ import { CONTROLLER_LIMITS } from './limits.ts';
 export const roleAggregation = defineController({
   name: 'role-aggregation',
   watches: [together(clusterRole)],
-  // A new cluster gets dozens of roles at once: they are aggregated together.
+  // A new cluster gets dozens of roles at the same time, so aggregate them together.
   gatherMs: CONTROLLER_LIMITS.rolesTogetherMs,
   async reconcile(_key, tools) {
     const all = tools.list(clusterRole);

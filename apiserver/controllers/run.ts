@@ -3,7 +3,10 @@ import { sleep } from '../../io/timers.ts';
 import type { Controller } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
-/** Starts controllers one beside the other; what it returns stops all of them. One that cannot start stops the others. */
+/**
+ * Starts controllers concurrently, and returns a function that stops them all. If one fails to start, the others are
+ * stopped.
+ */
 export async function startControllers(controllers: readonly Controller[]): Promise<() => Promise<void>> {
   const started = await Promise.allSettled(controllers.map((controller) => controller.start()));
   const stops = started.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
@@ -16,7 +19,10 @@ export async function startControllers(controllers: readonly Controller[]): Prom
   throw failed.reason;
 }
 
-/** Does `work` again and again, with growing pauses, until it succeeds or `signal` aborts: a store that is away when a server starts comes back. */
+/**
+ * Retries `work` with backoff until it succeeds or `signal` aborts, because the store may be unavailable while a server
+ * starts.
+ */
 export async function untilDone(
   work: () => Promise<unknown>,
   options: { readonly clock: Clock; readonly signal: AbortSignal; readonly onFailure: (error: unknown) => void },

@@ -18,13 +18,13 @@ import type { SharedCache, SharedCaches } from './shared-cache.ts';
 import { systemContext } from './system-context.ts';
 import { WorkQueue } from './work-queue.ts';
 
-/** What every record runs with. */
+/** The services that every controller record runs with. */
 export interface RecordServices extends ControllerServices {
   readonly caches: SharedCaches;
   readonly events: EventRecorder;
 }
 
-/** A record as a controller that can run. It rests where a kind that it watches is not served. */
+/** Turns a record into a runnable controller. It stays idle if a kind that it watches is not served. */
 export function controllerOf(record: ControllerRecord, services: RecordServices): Controller {
   return {
     name: record.name,
@@ -67,7 +67,7 @@ async function reconcileOnce(
   }
 }
 
-/** The tools of one call. It remembers what was written, so that the caches can catch up before the next call. */
+/** The tools of one call. It remembers its writes, so that the caches can catch up before the next call. */
 class Workbench implements Tools {
   readonly again: (delayMs: number) => void;
   readonly #record: ControllerRecord;
@@ -192,7 +192,7 @@ class Workbench implements Tools {
       if (deleted.gone) this.#written.set(cache as unknown as SharedCache<Stored>, Number.POSITIVE_INFINITY);
       else this.#wrote(cache, deleted.object as unknown as T);
     } catch (error) {
-      // Another object with the same name answers with a conflict: the one that was meant is gone.
+      // A conflict means that another object has the name now, so the intended one is gone.
       if (!isNotFound(error) && !isConflict(error)) throw error;
     }
   }
@@ -201,7 +201,7 @@ class Workbench implements Tools {
     this.#services.events.record(about, this.#record.component ?? this.#record.name, facts);
   }
 
-  /** Waits until the caches hold what was written. */
+  /** Waits until the caches contain the writes. */
   async settle(): Promise<void> {
     await Promise.all(
       [...this.#written].map(([{ cache }, revision]) =>
@@ -216,7 +216,7 @@ class Workbench implements Tools {
     return this.#copies ? decoded(object, definition) : object;
   }
 
-  /** Whether what is sent is a copy, which nothing else keeps. */
+  /** Whether the object that is sent is a private copy. */
   get #copies(): boolean {
     return this.#record.component !== undefined;
   }
@@ -241,7 +241,10 @@ class Workbench implements Tools {
   }
 }
 
-/** The object as if a client had sent it: fields that are set to nothing are left out, and those that are always written are there. */
+/**
+ * Normalizes the object as if a client had sent it: unset fields are dropped, and fields that are always serialized are
+ * added.
+ */
 const decoded = (object: KubeObject, definition: ResourceDefinition): KubeObject =>
   conform(withoutUndefined(object), definition).object;
 

@@ -15,9 +15,9 @@ import type { ControllerServices } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
 /**
- * Mends what a writer left behind that ended between taking an address or port and writing the Service, or between deleting the Service and giving them
- * back; and takes what Services hold from before there was a record. Source: Kubernetes registry/core/service ipallocator/controller and
- * portallocator/controller.
+ * Repairs allocations after a writer crashed between allocating an address or port and writing the Service, or between
+ * deleting the Service and releasing them. It also records the allocations of Services that have no record. Source:
+ * Kubernetes registry/core/service ipallocator/controller and portallocator/controller.
  */
 export class ServiceRepair {
   readonly #services: Pick<ControllerServices, 'registry' | 'onError'>;
@@ -37,7 +37,7 @@ export class ServiceRepair {
     this.#clock = pools.clock;
   }
 
-  /** One look at everything. Errors: ApiError of the store. */
+  /** Runs one full pass. Errors: ApiError from the store. */
   async run(): Promise<void> {
     const { registry } = this.#services;
     const [held, taken] = [registry.cache(serviceKind), registry.cache(ipAddresses)];
@@ -93,7 +93,7 @@ export class ServiceRepair {
   }
 }
 
-/** Runs the repair at once and then every few minutes. */
+/** Runs the repair immediately and then every few minutes. */
 export const serviceRepair = (
   repair: Pick<ServiceRepair, 'run'>,
   { onError }: Pick<ControllerServices, 'onError'>,
@@ -103,7 +103,7 @@ export const serviceRepair = (
     watches: [atStart],
     async reconcile(_key, tools) {
       tools.again(CONTROLLER_LIMITS.serviceRepairMs);
-      // A failed run waits for its next turn: runs count towards freeing a port only when minutes lie between them.
+      // A failed run is not retried early: runs count towards freeing a port only if they are minutes apart.
       await repair.run().catch((error: unknown) => onError('repairing the addresses and ports of Services', error));
     },
   });

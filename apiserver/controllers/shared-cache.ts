@@ -11,14 +11,14 @@ export class SharedCache<T extends Stored> implements Informer<T> {
   readonly cache: ResourceCache;
   /** Objects by the uid of their controlling owner, '' for those without one; then by path. */
   readonly #byOwner = new Map<string, Map<string, CachedObject>>();
-  /** The first state of a cache comes without events: the index is made of it when it is first needed, or when the first event comes. */
+  /** A cache's initial state produces no events, so the index is built from it on first use or on the first event. */
   #isIndexed = false;
   readonly #listeners = new Set<(change: Change<T>) => void>();
 
   constructor(definition: ResourceDefinition, cache: ResourceCache) {
     this.definition = definition;
     this.cache = cache;
-    // The index follows the cache before any listener is told, so that a controller never sees the one without the other.
+    // Update the index before notifying listeners, so that controllers always see it consistent with the cache.
     cache.subscribe((events) => {
       if (!this.#index())
         for (const { type, object, previous } of events) {
@@ -56,13 +56,13 @@ export class SharedCache<T extends Stored> implements Informer<T> {
     return all.filter((object) => object.namespace === namespace).map((object) => as<T>(object));
   }
 
-  /** `tell` is called after the cache holds a change. Returns what ends it. */
+  /** Calls the listener after each change is in the cache. Returns a function that unsubscribes. */
   listen(tell: (change: Change<T>) => void): () => void {
     this.#listeners.add(tell);
     return () => this.#listeners.delete(tell);
   }
 
-  /** Makes the index once, of a cache that has been filled. Answers whether it did. */
+  /** Builds the index once, from a filled cache. Reports whether it did. */
   #index(): boolean {
     if (this.#isIndexed || this.cache.revision === 0) return false;
     this.#isIndexed = true;
@@ -88,7 +88,7 @@ export class SharedCache<T extends Stored> implements Informer<T> {
   }
 }
 
-/** Built-in kinds are decoded by their shape before they are stored: here the compiler is told so. */
+/** Built-in kinds are decoded by their shape before they are stored, so the cast is safe. */
 const as = <T>(object: CachedObject): T => object.object() as unknown as T;
 
 const CONTROLLER_MARK = Buffer.from('"controller":true');

@@ -6,8 +6,9 @@ import { CONTROLLER_LIMITS } from './limits.ts';
 const NAMESPACE = 'kube-system';
 
 /**
- * Runs a controller only while no kube-controller-manager (or kube-scheduler: `holder` names the lease) does the same work: it rests as long as one renews its lease. As client-go does, it judges a
- * lease by when it was last seen to change, so the clocks need not agree. Two that run for a moment do no harm.
+ * Runs a controller only while no kube-controller-manager (or kube-scheduler: `holder` names the lease) does the same
+ * work: it pauses while one renews its lease. As client-go does, it judges a lease by when it was last seen to change,
+ * so the clocks need not agree. A brief overlap of the two is harmless.
  */
 export function standIn(
   services: ControllerServices,

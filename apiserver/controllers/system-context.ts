@@ -1,12 +1,12 @@
 import { Cancellation } from '../../base/cancel.ts';
 import type { RequestContext } from '../request.ts';
 
-/** Under which name the writes of a component stand in managedFields, where that is another than the controller manager's. */
+/** The field manager names of the components that do not use the controller manager's. */
 const PROGRAMS: Readonly<Record<string, string>> = { 'default-scheduler': 'kube-scheduler', kubelet: 'kubelet' };
 
 /**
- * The request that a controller makes: under its own service account, so that admission judges it as it judges a kube-controller-manager's.
- * Authorization is the HTTP server's, and does not stand in its way.
+ * Returns the request context of a controller. It uses the controller's own service account, so that admission treats
+ * it like kube-controller-manager. Authorization belongs to the HTTP server and does not apply.
  */
 export function systemContext(component: string): RequestContext {
   const namespace = 'kube-system';

@@ -3,8 +3,9 @@ import { CONTROLLER_LIMITS } from './limits.ts';
 import type { QueueCounts } from './queue-metrics.ts';
 
 /**
- * Keys to be looked at. A key waits once however often it is added, is never worked on twice at the same time, is looked at again when it was added
- * meanwhile, and is retried with growing pauses when its work fails. Bounded by the number of distinct keys.
+ * A queue of keys to reconcile. A key is queued once however often it is added, is never processed concurrently, is
+ * processed again if it was added during processing, and is retried with backoff on failure. Its size is bounded by the
+ * number of distinct keys.
  */
 export class WorkQueue {
   readonly #work: (key: string) => Promise<void>;
@@ -58,7 +59,7 @@ export class WorkQueue {
     this.#timers.set(key, { dueMs, cancel });
   }
 
-  /** Takes no more and resolves when what is under way has ended. */
+  /** Stops accepting keys, and resolves when the work in progress has finished. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#waiting.clear();

@@ -22,13 +22,16 @@ export function definitionsOf(
 ): readonly ResourceDefinition[] {
   if (!isServed(crd)) return [];
   const served = (crd.spec.versions ?? []).filter((version) => version.served);
-  // The stored one comes first: what works on any version of an object takes that, and needs no conversion.
+  // Put the storage version first: version-independent code uses the first one, and then needs no conversion.
   return served
     .sort((a, b) => Number(b.storage) - Number(a.storage))
     .map((version) => definitionOf(crd, version, converter));
 }
 
-/** The storage version, served or not: by it the objects of a CRD are found when the CRD goes. */
+/**
+ * Returns the definition of the storage version, served or not. It is used to find a CRD's objects when the CRD is
+ * deleted.
+ */
 export function storageDefinitionOf(crd: CustomResourceDefinition): ResourceDefinition | undefined {
   const version = storageVersionOf(crd);
   return version && definitionOf(crd, version);

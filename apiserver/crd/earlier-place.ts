@@ -11,15 +11,16 @@ const PRESENT: Stored = { storagePath: CRD_STORAGE_PATH, scope: 'Cluster' };
 const CALL: StoreCall = { resource: { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions' } };
 
 /**
- * Copies the CustomResourceDefinitions that an earlier version has made to their present place, each one once: so one
- * that is deleted later does not come back. They also stay where they were, because API servers of that version may
- * still run, or run again. Any number of servers may do this at one time. `onUnreadable` is told of those that cannot be
- * decrypted: they are left out. Errors: ApiError, StoreError.
+ * Copies the CustomResourceDefinitions that an earlier version stored under another prefix to the current one. Each is
+ * copied once, so that a later deletion is not undone. The originals stay, because API servers of that version may
+ * still run, or run again. Safe to run on several servers concurrently. Those that cannot be decrypted are skipped and
+ * reported to `onUnreadable`. Errors: ApiError, StoreError.
  */
 export async function copyEarlierCrds(store: ObjectStore, onUnreadable: (error: unknown) => void): Promise<void> {
   const from = resourcePrefix(store.prefix, EARLIER);
   const to = resourcePrefix(store.prefix, PRESENT);
-  // A copied one is noted by its name, with the revision that made it. Notes are not encrypted: they outlive keys.
+  // Each copy is recorded by name, with the revision that created it. The records are not encrypted, because they
+  // outlive keys.
   const notes = `/keelson${store.prefix}/copied-crds/`;
   const copied = new Map<string, string>();
   for await (const { key, value } of valuesBelow(store, notes))
@@ -35,14 +36,14 @@ export async function copyEarlierCrds(store: ObjectStore, onUnreadable: (error: 
       onUnreadable(error);
       continue;
     }
-    // One that is there already was copied by another server, or made anew.
+    // If it already exists, another server copied it or it was recreated.
     await store.create(to + name, value, 0, CALL);
     const note = { ...EMPTY_PUT_REQUEST, key: notes + name, value: Buffer.from(origin) };
     await store.kv.put(note, { timeoutMs: STORE_LIMITS.callTimeoutMs });
   }
 }
 
-/** As they lie in the store, a page at a time. */
+/** Yields the raw stored values, a page at a time. */
 async function* valuesBelow({ kv }: ObjectStore, prefix: string): AsyncGenerator<KeyValue> {
   for (let key = prefix; ; ) {
     const request = rangeOf({ key, rangeEnd: prefixEnd(prefix), limit: STORE_LIMITS.pageObjects });

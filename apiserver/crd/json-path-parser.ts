@@ -34,7 +34,7 @@ export interface Filter {
 /** Returns the steps of a path, without its braces. Errors: JsonPathError. */
 export function parsePath(text: string): Path {
   const steps: Step[] = [];
-  // A closing brace ends the expression; what follows it is plain text.
+  // A closing brace ends the expression; the rest is plain text.
   for (let at = 0; at < text.length && text[at] !== '}'; ) {
     const { length, found } = nextSteps(text, at);
     if (found[0]?.type === 'descendants' && steps.at(-1)?.type === 'descendants')

@@ -10,9 +10,9 @@ export const MAX_SELECTABLE_FIELDS = 8;
 export const MAX_JSON_PATH_LENGTH = 1024;
 /** Values that a JSONPath may visit in one object; beyond that it selects nothing. */
 export const MAX_JSON_PATH_VALUES = 100_000;
-/** CRDs that are named, established or cleaned up at once, each of another group. */
+/** Number of CRDs, each of a different group, that are named, established or cleaned up concurrently. */
 export const SETTLE_CONCURRENCY = 8;
-/** Objects deleted at once when a CRD goes. */
+/** Number of concurrent object deletions when a CRD is deleted. */
 export const CLEANUP_CONCURRENCY = 16;
-/** The time limit for the answer of a conversion webhook. Source: apiserver pkg/util/webhook/authentication.go. */
+/** The timeout of a conversion webhook. Source: apiserver pkg/util/webhook/authentication.go. */
 export const CONVERSION_TIMEOUT_MS = 30_000;

@@ -26,7 +26,7 @@ export const acceptedNames = ({ status }: CustomResourceDefinition): Names => co
 
 /**
  * Sets the accepted names of a CRD in place: the names in its spec that no other CRD of the group has. Sets
- * NamesAccepted and Established; a CRD once established stays so. `others`: the other CRDs of the group. Answers
+ * NamesAccepted and Established; a CRD once established stays so. `others`: the other CRDs of the group. Reports
  * whether anything changed. Source: apiextensions naming controller.
  */
 export function settleNames(

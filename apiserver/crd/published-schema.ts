@@ -49,7 +49,7 @@ function unfolded(schema: JSONSchemaProps): JSONSchemaProps {
   return anyOf.length === 0 ? { ...schema, ...pair } : { ...schema, allOf: [pair, ...allOf] };
 }
 
-/** Returns a copy without what v2 cannot express, and without what would make kubectl reject a valid object. */
+/** Returns a copy without the parts that v2 cannot express or that would make kubectl reject a valid object. */
 function forV2(declared: JSONSchemaProps): JSONSchemaProps {
   const { allOf: _all, anyOf: _any, oneOf: _one, not: _not, default: _default, nullable, ...schema } = declared;
   if (nullable || schema['x-kubernetes-preserve-unknown-fields']) {

@@ -65,7 +65,7 @@ function visit(node: RuleNode, place: Place, run: Evaluation): void {
   for (const [key, item] of Object.entries(value)) below(node.values, item, ownOf(before, key), `${path}[${key}]`);
 }
 
-/** Every item of a list asks whether the list has changed, so the answer is kept. */
+/** Memoizes the result, because every item of a list checks whether the list has changed. */
 function once(compute: () => boolean): () => boolean {
   let known: boolean | undefined;
   return () => (known ??= compute());

@@ -12,13 +12,13 @@ export interface Rule {
   readonly source: ValidationRule;
   readonly program: Program | undefined;
   readonly message: Program | undefined;
-  /** Why there is no program. */
+  /** The reason why the rule did not compile. */
   readonly problem?: string;
   readonly messageProblem?: string;
   readonly fieldPath?: string;
 }
 
-/** The rules of a schema and of what lies below it, in the shape of the data. */
+/** The rules of a schema and of its subschemas, in the shape of the data. */
 export interface RuleNode {
   readonly schema: Schema;
   readonly type: Type;
@@ -28,7 +28,7 @@ export interface RuleNode {
   readonly values: RuleNode | undefined;
 }
 
-/** Undefined: there is no rule. `isResource`: the schema is that of a whole object. */
+/** Returns the rule tree, or undefined if there are no rules. `isResource` marks the schema of a whole object. */
 export function ruleTree(props: JSONSchemaProps | undefined, isResource: boolean): RuleNode | undefined {
   if (props === undefined) return undefined;
   const schema = schemaOf(props);

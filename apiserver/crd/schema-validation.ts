@@ -40,7 +40,7 @@ export function waiversOf(spec: CustomResourceDefinitionSpec, old: CustomResourc
   };
 }
 
-/** What the validation of a schema depends on besides the schema. */
+/** The inputs of schema validation other than the schema. */
 export interface SchemaContext {
   readonly waivers: Waivers;
   /** A version with this schema has the status subresource. */

@@ -12,7 +12,7 @@ import { conversionErrors } from './conversion-rules.ts';
 import { versionErrors } from './version-rules.ts';
 
 /**
- * Validates a new CRD, or an update of `old`. Fields, texts and order are kube-apiserver's. Source: apiextensions
+ * Validates a new CRD, or an update of `old`. Fields, messages and order are kube-apiserver's. Source: apiextensions
  * apis/apiextensions/validation.
  */
 export function validateCrd(crd: CustomResourceDefinition, old?: CustomResourceDefinition): readonly FieldError[] {

@@ -12,7 +12,7 @@ import {
 } from './documents.ts';
 import { type ServedGroup, servedGroups } from './group-order.ts';
 
-/** An answer that is whole. */
+/** A complete response. */
 export interface DocumentResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -29,7 +29,7 @@ export interface DiscoveryRequest {
   readonly serverAddress: string;
 }
 
-/** Answers discovery from a catalog; documents are made when first asked for and kept until the catalog changes. */
+/** Serves discovery from a catalog. Documents are built on first request and cached until the catalog changes. */
 export class Discovery {
   readonly #catalog: Catalog;
   readonly #remotes: RemoteDocumentSource | undefined;
@@ -61,7 +61,7 @@ export class Discovery {
     return { status: 200, headers, body: bytesOf(document) };
   }
 
-  /** GET /: the paths there are. `others`: those that are no API groups, like /healthz. */
+  /** Serves GET /, the list of paths. `others` are the paths that are not API groups, such as /healthz. */
   rootPaths(others: readonly string[]): DocumentResponse {
     this.#refresh();
     const paths = ['/api', '/apis', '/apis/', ...others];
@@ -127,8 +127,8 @@ export function matches(ifNoneMatch: string | undefined, etag: string): boolean 
 }
 
 /**
- * The aggregated form that the client likes best, if it comes before plain JSON. Clients list what they can read, best
- * first.
+ * Returns the client's preferred aggregated form, if it precedes plain JSON. Clients list formats in order of
+ * preference.
  */
 function aggregatedVersion(accept: string | undefined): DiscoveryVersion | undefined {
   for (const clause of (accept ?? '').split(',')) {

@@ -4,7 +4,7 @@ import type { Subresource } from '../registry/subresource.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import type { ServedGroup, ServedVersion } from './group-order.ts';
 
-/** The discovery documents, made of what is served. Source: Kubernetes meta/v1 and apidiscovery.k8s.io/v2. */
+/** Builds the discovery documents from the served resources. Source: Kubernetes meta/v1 and apidiscovery.k8s.io/v2. */
 
 export const groupVersion = (group: string, version: string): string =>
   group === '' ? version : `${group}/${version}`;
@@ -87,8 +87,8 @@ const names = ({ shortNames, categories }: ResourceDefinition): JsonObject => ({
 });
 
 /**
- * Tells clients whether the stored form changed: the first eight bytes of SHA-256. Source: apiserver
- * discovery.StorageVersionHash.
+ * Returns the hash by which clients detect a change of the storage version: the first eight bytes of SHA-256. Source:
+ * apiserver discovery.StorageVersionHash.
  */
 export function storageVersionHash(definition: ResourceDefinition): string {
   const group = definition.storageGroup ?? definition.group;
@@ -137,7 +137,7 @@ function resourceDiscovery(definition: ResourceDefinition): JsonObject {
   };
 }
 
-/** Built-in kinds leave out what the place says already; custom ones say it. */
+/** Built-in kinds omit the group and version that the context implies; custom kinds include them. */
 const responseKind = ({ builtIn, group, version, kind }: ResourceDefinition): JsonObject =>
   builtIn ? { group: '', version: '', kind } : { group, version, kind };
 

@@ -30,7 +30,7 @@ export interface ServedVersion {
   readonly version: string;
   /** By name. */
   readonly resources: readonly ResourceDefinition[];
-  /** Another server answers; `resources` is empty then. */
+  /** Set if another server serves this version. `resources` is then empty. */
   readonly remote?: RemoteVersion;
 }
 

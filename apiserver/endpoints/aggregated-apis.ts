@@ -10,9 +10,8 @@ import { joined, upgradeHeaders } from '../handlers/tunnel.ts';
 import { encodePath } from '../scheme/url-path.ts';
 
 /**
- * Hands requests for the groups and versions of other API servers on to those, in the name of the user. It comes after
- * authentication and authorization.
- * Source: kube-aggregator pkg/apiserver/handler_proxy.go.
+ * Proxies requests for aggregated groups and versions to their servers, on behalf of the user. It runs after
+ * authentication and authorization. Source: kube-aggregator pkg/apiserver/handler_proxy.go.
  */
 export const aggregatedApis =
   (
@@ -23,7 +22,7 @@ export const aggregatedApis =
     if (!isAvailable(api)) return unavailable();
     const { request, user, signal, info, query } = exchange;
     const { method } = request;
-    // Encoded again from what was authorized: the other server might parse the original differently.
+    // Re-encode the authorized path and query, because the other server might parse the original differently.
     const url = `${encodePath(info.path)}${query.size === 0 ? '' : `?${query}`}`;
     const body = method === 'GET' || method === 'HEAD' ? undefined : await request.body();
     const upgrade = request.wantsUpgrade === true ? upgradeHeaders(request.headers) : {};

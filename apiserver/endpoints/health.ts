@@ -19,7 +19,7 @@ export interface HealthChecks {
 const PATHS = /^\/(healthz|livez|readyz)(?:\/(.+))?$/;
 const NO_CACHE = { 'cache-control': 'no-cache, private' };
 
-/** Answers /healthz, /livez, /readyz, each of their checks, and /metrics/slis. Source: apiserver pkg/server/healthz. */
+/** Serves /healthz, /livez, /readyz, each of their checks, and /metrics/slis. Source: apiserver pkg/server/healthz. */
 export function health({ live, ready }: HealthChecks): Endpoint {
   const { registry, observe } = indicators();
   return async ({ info: { path }, query }) => {

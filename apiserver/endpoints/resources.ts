@@ -12,7 +12,7 @@ import type { Verb } from '../request.ts';
 /** The handler of each verb. */
 export type VerbHandlers = Readonly<Record<Verb, (call: ResourceCall) => Promise<Reply>>>;
 
-/** Answers requests for objects of built-in kinds and of CRDs. Errors: ApiError. */
+/** Serves requests for objects of built-in kinds and of CRDs. Errors: ApiError. */
 export const resources =
   (
     deps: HandlerDeps & { readonly authorizer: Authorizer; readonly identityHeaders?: IdentityHeaders | undefined },

@@ -9,7 +9,7 @@ import type { UserInfo } from '../request.ts';
 import type { Exchange, Filter } from './exchange.ts';
 
 /**
- * Records the answers of requests. It stands before everything that may refuse a request. Source: apiserver
+ * Records responses in the audit log. It precedes every filter that can reject a request. Source: apiserver
  * endpoints/filters/audit.go.
  */
 export const auditedAnswers =
@@ -19,7 +19,7 @@ export const auditedAnswers =
     exchange.receivedAt = microTime();
     const reply = await next(exchange);
     if (exchange.audit !== undefined) return recorded(exchange.audit, exchange, reply);
-    // Nobody was authenticated.
+    // The request was not authenticated.
     const record = audit.begin(factsOf(exchange, undefined));
     if (record.rule.level === 'None') return reply;
     answered(record, reply);
@@ -28,8 +28,8 @@ export const auditedAnswers =
   };
 
 /**
- * Records that requests have come, and finds out how they are recorded. It stands behind authentication. Errors:
- * ApiError 500 in the mode blocking-strict.
+ * Records the arrival of requests and determines their audit level. It follows authentication. Errors: ApiError 500 in
+ * blocking-strict mode.
  */
 export const auditedRequests =
   ({ audit }: { readonly audit?: AuditLog }): Filter =>
@@ -82,7 +82,7 @@ function factsOf({ request, info, auditId, receivedAt }: Exchange, user: UserInf
 }
 
 /**
- * Where the request came from, by what proxies say and last by the connection itself. Source: apimachinery util/net
+ * Returns the source addresses: those from proxy headers, then the connection's. Source: apimachinery util/net
  * SourceIPs.
  */
 function sourceIps({ headers, clientAddress }: ApiRequest): readonly string[] {

@@ -6,10 +6,10 @@ import type { Exchange, Filter } from './exchange.ts';
 import type { RequestMetrics } from './metrics.ts';
 
 export interface AuthenticationParts {
-  /** The whole chain of authenticators: `none` and `rejected` are answered with 401. */
+  /** The whole chain of authenticators: `none` and `rejected` result in 401. */
   readonly authenticator: Authenticator;
   readonly audiences: readonly string[];
-  /** Whom a proxy in front of this server names; absent: none is believed. */
+  /** Returns the user that a front proxy names. Absent if no proxy is trusted. */
   readonly frontProxyUser?: ReturnType<typeof frontProxyUser> | undefined;
   readonly clock: Clock;
   readonly metrics: RequestMetrics;

@@ -3,7 +3,7 @@ import { denial } from '../authz/denial.ts';
 import type { AuditTrail, RequestInfo, UserInfo } from '../request.ts';
 import type { Filter } from './exchange.ts';
 
-/** Lets through what the user may do. Errors: ApiError 403. */
+/** Rejects requests that the user is not authorized to make. Errors: ApiError 403. */
 export const authorization =
   ({ authorizer }: { readonly authorizer: Authorizer }): Filter =>
   async (exchange, next) => {

@@ -5,8 +5,8 @@ import { isPretty } from '../handlers/pretty.ts';
 import type { Exchange, Filter } from './exchange.ts';
 
 /**
- * Answers with a Status when anything behind it throws: the chain itself never throws. An unexpected error is 500, and
- * a line in the log.
+ * Converts any error from the later filters to a Status, so that the chain never throws. An unexpected error is logged
+ * and becomes a 500.
  */
 export const errorsAsStatus =
   ({ logger }: { readonly logger: Logger }): Filter =>

@@ -8,17 +8,14 @@ import type { RequestInfo, UserInfo } from '../request.ts';
 import { type Route, type Routes, resolveRequest } from './route.ts';
 import { Warnings } from './warnings.ts';
 
-/** Answers a request, or throws an ApiError. */
+/** Serves a request, or throws an ApiError. */
 export type Handler = (exchange: Exchange) => Promise<Reply>;
-/**
- * One step on the way to the handler. It may refuse the request, add to the exchange, and change the answer that `next`
- * gives.
- */
+/** One step before the handler. It may reject the request, add to the exchange, or change the response from `next`. */
 export type Filter = (exchange: Exchange, next: Handler) => Promise<Reply>;
-/** Answers some paths; undefined for all others. */
+/** Serves some paths, and returns undefined for all others. */
 export type Endpoint = (exchange: Exchange) => Promise<Reply | undefined>;
 
-/** One request on its way through the chain, with what the filters have found out about it. */
+/** One request in the handler chain, with the information that the filters have gathered. */
 export class Exchange {
   readonly request: ApiRequest;
   /** The client's own, or a new one. */
@@ -31,11 +28,11 @@ export class Exchange {
    */
   readonly isLongRunning: boolean;
   readonly warnings = new Warnings();
-  /** When the request came, for the audit log. */
+  /** When the request arrived, for the audit log. */
   receivedAt = '';
   /** Absent until the request is known to be recorded. */
   audit: AuditRecord | undefined;
-  /** Headers that filters add to every answer. */
+  /** Headers that filters add to every response. */
   headers: Headers | undefined;
   #user: UserInfo | undefined;
   #signal: CancelSignal | undefined;
@@ -51,7 +48,7 @@ export class Exchange {
     this.isLongRunning = isLongRunning(route, info, request);
   }
 
-  /** Whom the request acts as: the authenticated user, and behind the impersonation filter the impersonated one. */
+  /** The effective user: the authenticated one or, after the impersonation filter, the impersonated one. */
   get user(): UserInfo {
     assert(this.#user !== undefined, 'authentication comes before every filter that asks for the user');
     return this.#user;
@@ -61,7 +58,7 @@ export class Exchange {
     this.#user = user;
   }
 
-  /** Aborted when the client goes away or the deadline passes. */
+  /** Aborted when the client disconnects or the deadline passes. */
   get signal(): CancelSignal {
     return this.#signal ?? this.request.signal;
   }

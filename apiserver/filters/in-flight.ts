@@ -2,9 +2,7 @@ import { ApiError } from '../errors.ts';
 import type { Exchange, Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';
 
-/**
- * Bounds how many requests are under way; system:masters are let in when all places are taken. Errors: ApiError 429.
- */
+/** Limits the requests in flight. Members of system:masters are admitted even at the limit. Errors: ApiError 429. */
 export const inFlightLimit =
   ({ inFlight }: { readonly inFlight: InFlight }): Filter =>
   async (exchange, next) => {
@@ -26,13 +24,13 @@ function enter(inFlight: InFlight, { info, user }: Exchange): () => void {
   }
 }
 
-/** How many requests are under way, watches left out. */
+/** The number of requests in flight, excluding watches. */
 export interface UnderWay {
   readonly reads: number;
   readonly writes: number;
 }
 
-/** The places for requests under way. Source: filters/maxinflight.go. */
+/** The slots for requests in flight. Source: filters/maxinflight.go. */
 export class InFlight implements UnderWay {
   readonly #maxReads: number;
   readonly #maxWrites: number;
@@ -53,7 +51,7 @@ export class InFlight implements UnderWay {
     return this.#writes;
   }
 
-  /** Takes a place; what it returns gives it back. Errors: ApiError 429. */
+  /** Takes a slot, and returns a function that releases it. Errors: ApiError 429. */
   enter(verb: string): () => void {
     if (verb === 'get' || verb === 'list') {
       if (this.#maxReads > 0 && this.#reads >= this.#maxReads) throw tooMany();

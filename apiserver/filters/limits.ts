@@ -2,17 +2,17 @@ import { assert } from '../../base/assert.ts';
 
 /** Bounds of the filter chain. Source: apiserver pkg/server/config.go. */
 export const FILTER_LIMITS = {
-  /** Requests under way that read; more are answered with 429. Watches do not count. */
+  /** Maximum number of read requests in flight, excluding watches. Further ones get 429. */
   maxReadsInFlight: 400,
   /** The same for requests that write. */
   maxWritesInFlight: 200,
   retryAfterSeconds: 1,
-  /** A request that is no watch is answered in this time. */
+  /** The timeout of requests other than watches. */
   requestTimeoutMs: 60_000,
   /** Query timeout= can only shorten it. */
   minTimeoutMs: 1,
   /**
-   * Warning headers of one answer together, in characters; when there are more each is cut. Source: filters/warning.go.
+   * Maximum total characters of a response's Warning headers. Beyond it, each is truncated. Source: filters/warning.go.
    */
   maxWarningChars: 4_096,
   warningCutChars: 256,

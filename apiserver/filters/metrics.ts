@@ -111,12 +111,12 @@ export class RequestMetrics {
     if (code === 429) this.#terminated.inc({ ...labelsOf(info), code: '429' });
   }
 
-  /** A request came with a client certificate that is good for so long. */
+  /** Records the remaining lifetime of a request's client certificate. */
   certificate(seconds: number): void {
     this.#expiry.observe(seconds);
   }
 
-  /** The counters of what has these labels: finding them by their labels costs more than counting. */
+  /** Returns the cached counters for these labels, because a lookup by labels costs more than counting. */
   #rowOf(info: RequestInfo, code: number, dryRun: boolean): Row {
     const labels = labelsOf(info);
     const dry = dryRun ? 'All' : '';
@@ -133,7 +133,7 @@ export class RequestMetrics {
     return row;
   }
 
-  /** A watch began; call what it returns when it ends. */
+  /** Records the start of a watch, and returns a function to call when it ends. */
   watching(info: RequestInfo): () => void {
     const labels = labelsOf(info);
     this.#longRunning.inc(labels);
@@ -153,7 +153,9 @@ export class RequestMetrics {
   }
 }
 
-/** Only what the server knows becomes a label: paths of clients' own making would grow without bound. */
+/**
+ * Only values that the server knows become labels, because arbitrary client paths would make them grow without bound.
+ */
 function labelsOf(info: RequestInfo): Record<(typeof LABELS)[number], string> {
   const { group, version, resource, subresource } = info;
   const scope = info.name !== '' ? 'resource' : info.namespace !== '' ? 'namespace' : 'cluster';

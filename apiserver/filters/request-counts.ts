@@ -5,7 +5,7 @@ import type { RequestInfo } from '../request.ts';
 import type { Filter } from './exchange.ts';
 import type { RequestMetrics } from './metrics.ts';
 
-/** Counts every answer and measures how long it took; a watch is counted as long as it lasts. */
+/** Counts every response and measures its latency. A watch is counted while it lasts. */
 export const requestCounts =
   ({
     catalog,

@@ -8,7 +8,7 @@ import type { RequestInfo, Verb } from '../request.ts';
 import { decodePath } from '../scheme/url-path.ts';
 import { type ParsedRequest, parseRequest } from './request-info.ts';
 
-/** What serves a request. */
+/** The destination of a request. */
 export type Route =
   /** A path outside the resources: health, discovery, OpenAPI, metrics. */
   | { readonly type: 'document' }
@@ -27,7 +27,7 @@ export type Route =
       readonly path: string;
     }
   | { readonly type: 'aggregated'; readonly api: APIService }
-  /** No route exists. Without `error` the API version is not served either, and the answer is a plain-text 404. */
+  /** No route exists. Without `error` the API version is not served either, and the response is a plain-text 404. */
   | { readonly type: 'none'; readonly error?: () => ApiError };
 
 /** The routes that exist at this moment. */

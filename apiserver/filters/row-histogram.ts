@@ -7,8 +7,8 @@ export interface HistogramRow {
 }
 
 /**
- * A histogram for what every request counts: an observation adds two numbers, where prom-client's finds its row by the
- * labels each time, at a microsecond or more. Samples are put together when they are read.
+ * A histogram for per-request metrics. An observation adds two numbers, whereas prom-client looks up its row by labels
+ * each time, which takes a microsecond or more. Samples are assembled when they are read.
  */
 export class RowHistogram<Label extends string> {
   readonly #bounds: readonly number[];

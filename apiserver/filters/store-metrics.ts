@@ -18,7 +18,7 @@ export class StoreMetrics {
   readonly #duration: RowHistogram<(typeof LABELS)[number]>;
   readonly #rows = new Map<string, Row>();
 
-  /** `size`: of the store's file, and the cluster's id; undefined when it does not answer. */
+  /** `size` returns the store's database size and the cluster ID, or undefined if the store is unreachable. */
   constructor(
     registry: MetricsRegistry,
     size: () => Promise<{ readonly bytes: number; readonly clusterId: string } | undefined>,

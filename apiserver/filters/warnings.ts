@@ -1,7 +1,7 @@
 import { FILTER_LIMITS } from './limits.ts';
 
 /**
- * The Warning headers of one answer. Source: apiserver endpoints/filters/warning.go, apimachinery util/net
+ * The Warning headers of one response. Source: apiserver endpoints/filters/warning.go, apimachinery util/net
  * NewWarningHeader.
  */
 export class Warnings {

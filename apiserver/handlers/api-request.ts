@@ -2,13 +2,13 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { CancelSignal } from '../../base/cancel.ts';
 import type { Credentials } from '../authn/authenticator.ts';
 
-/** One request as it came, over any protocol. */
+/** One raw request, independent of the protocol. */
 export interface ApiRequest {
   readonly method: string;
   /** Path and query as sent. */
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
-  /** Names and values in turn, as they came: headers may repeat. */
+  /** Alternating names and values as received. Headers may repeat. */
   readonly rawHeaders: readonly string[];
   readonly clientCertificate: Credentials['clientCertificate'];
   /** The client certificate does not verify: the request has no user unless a token names one. */
@@ -17,11 +17,11 @@ export interface ApiRequest {
   readonly certificateFault?: string | undefined;
   /** DER of the client's certificate and its issuers, whichever CA signed them: a front proxy has its own CA. */
   readonly shownChain?: readonly Uint8Array[] | undefined;
-  /** host:port the client came to. */
+  /** host:port the client connected to. */
   readonly serverAddress: string;
-  /** The IP address that the connection comes from; '' when it is not known. */
+  /** The IP address of the connection's peer, or '' if it is unknown. */
   readonly clientAddress: string;
-  /** The client asks to go on in another protocol on this connection, and can. */
+  /** Whether the client requests a protocol upgrade, and the connection supports one. */
   readonly wantsUpgrade?: boolean;
   /** Aborted when the client is gone. */
   readonly signal: CancelSignal;

@@ -10,7 +10,7 @@ import { select } from './selection.ts';
 import { includeObjectOf } from './table.ts';
 
 /**
- * GET for a kind whose objects lie nowhere, but are made when they are asked for (ComponentStatus, the metrics of
+ * Serves GET for a kind whose objects are computed on request instead of stored (ComponentStatus, the metrics of
  * simulated Pods).
  */
 export async function readComputed(

@@ -9,7 +9,7 @@ import type { Reply } from './reply.ts';
 import { placeOf, type ResourceCall } from './resource-call.ts';
 import { tunnel } from './tunnel.ts';
 
-/** Hands a request on to the server that can answer it, and its answer back. Errors: ApiError. */
+/** Proxies a request to the server that can serve it. Errors: ApiError. */
 export async function connect(call: ResourceCall, to: Connect, path: string): Promise<Reply> {
   const { context } = call;
   if (context.query.get('dryRun') !== null && to.type !== 'read') throw badRequest('dryRun is not supported');

@@ -16,8 +16,8 @@ import { includeObjectOf } from './table.ts';
 import { readDeleteOptions } from './write-options.ts';
 
 /**
- * DELETE on an object: the object when it stays for its finalizers or grace period; when it is gone a Status, or the
- * object where the kind answers so.
+ * Serves DELETE on an object. Returns the object if finalizers or a grace period keep it. Otherwise returns a Status,
+ * or the object for kinds that are defined that way.
  */
 export async function deleteOne(call: ResourceCall): Promise<Reply> {
   const { definition, deps } = call;
@@ -28,7 +28,7 @@ export async function deleteOne(call: ResourceCall): Promise<Reply> {
   const { object, gone } = await deps.registry.delete(definition, namespace, name, options);
   if (gone && definition.strategy.returnsDeleted !== true)
     return documentReply(200, JSON.stringify(deletedStatus(definition, object)), layoutOf(call, output));
-  // 202 only for clients that said that they do not wait for dependents. Source: apiserver handlers/delete.go.
+  // 202 only for clients that explicitly do not wait for dependents. Source: apiserver handlers/delete.go.
   return objectReply(call, !gone && options.orphanDependents === false ? 202 : 200, object, output);
 }
 
@@ -50,7 +50,10 @@ function deletedStatus(definition: ResourceDefinition, object: KubeObject): Json
   };
 }
 
-/** DELETE on a collection: every object that the list options choose. The answer is the list of them, as they were. */
+/**
+ * Serves DELETE on a collection: deletes every object that the list options select, and returns their previous states
+ * as a list.
+ */
 export async function deleteCollection(call: ResourceCall): Promise<Reply> {
   const { definition, deps, context } = call;
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata', 'PartialObjectMetadataList'] });

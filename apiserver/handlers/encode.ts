@@ -10,7 +10,7 @@ import type { OutputForm } from './negotiation.ts';
 import { documentInProtobuf, listInProtobuf, PROTOBUF } from './protobuf.ts';
 import { bytesReply, type Reply } from './reply.ts';
 
-/** How the text is laid out. */
+/** The formatting of the response text. */
 export interface Layout {
   readonly mediaType: OutputForm['mediaType'];
   readonly pretty: boolean;
@@ -22,7 +22,7 @@ export interface Layout {
 const YAML_OPTIONS = { aliasDuplicateObjects: false, compat: 'yaml-1.1' } as const;
 const NEWLINE = Buffer.from('\n');
 
-/** An answer of one JSON document that is at hand. */
+/** Returns a response with one complete JSON document. */
 export function documentReply(status: number, json: Buffer | string, layout: Layout): Reply {
   const body = typeof json === 'string' ? Buffer.from(json) : json;
   return { ...bytesReply(status, layout.mediaType, lay(body, layout)), document: body };
@@ -30,7 +30,7 @@ export function documentReply(status: number, json: Buffer | string, layout: Lay
 
 function lay(json: Buffer, { mediaType, pretty, schema }: Layout): Buffer {
   if (mediaType === PROTOBUF) return documentInProtobuf(json, schema);
-  // Every JSON text is a YAML text: what is too long to be laid out stays as it is.
+  // JSON is valid YAML, so a document that is too long to convert is sent unchanged.
   const isYaml = mediaType === 'application/yaml' && json.length <= HANDLER_LIMITS.maxYamlBytes;
   if (isYaml || (pretty && json.length <= HANDLER_LIMITS.maxPrettyBytes)) {
     const value = readJson(json.toString('utf8'));

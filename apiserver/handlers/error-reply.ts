@@ -24,7 +24,7 @@ function encodingFor(accept: string | undefined): OutputForm {
   try {
     return negotiateOutput(accept, { forms: [], protobuf: true });
   } catch {
-    // The error that is told matters more than that the client takes no encoding of ours.
+    // Reporting the original error matters more than the failed content negotiation.
     return PLAIN_JSON;
   }
 }

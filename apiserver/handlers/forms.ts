@@ -26,8 +26,8 @@ export interface Item {
 }
 
 /**
- * How objects of a resource look in answers: as they are, as metadata only, or as rows of a table. All from encoded
- * bytes where that is possible.
+ * The representation of a resource's objects in responses: complete, metadata only, or table rows. It is built from
+ * encoded bytes where possible.
  */
 export interface ObjectForm {
   /** Equal for forms whose bytes are equal: events are encoded once for each. */
@@ -37,7 +37,7 @@ export interface ObjectForm {
   /** The bytes before, between and after the items of a list. */
   listHead(meta: ListMeta): string;
   item(object: CachedObject): Item;
-  /** Items are made when asked for, at some cost; else they lie in the objects. */
+  /** Whether items are built on request, at some cost, rather than taken from the objects. */
   readonly makesItems: boolean;
   readonly listTail: string;
   /** A list without objects has null in their place. */
@@ -76,11 +76,11 @@ function plainForm(definition: ResourceDefinition): ObjectForm {
     key: `plain ${definition.kind}.${apiVersion}`,
     object: bytesOf,
     listHead: (meta) => {
-      // A list of custom resources tells that nothing follows, too.
+      // A list of custom resources also includes an empty `continue`.
       const metadata = definition.builtIn ? meta : { continue: '', ...meta };
       return `${head(definition.listKind, apiVersion)}"metadata":${JSON.stringify(metadata)},"items":[`;
     },
-    // Items of built-in lists are typed by the list; custom ones say what they are.
+    // Items of built-in lists take their type from the list; custom items carry their own.
     item: (object) => {
       const bytes = bytesOf(object);
       if (!definition.builtIn) return whole(bytes);

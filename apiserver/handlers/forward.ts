@@ -14,7 +14,7 @@ import type { Reply, Sink } from './reply.ts';
 import type { KubeletAccess, ResourceCall } from './resource-call.ts';
 
 /**
- * The text that another server answers, or its refusal as a Status. Source: apiserver registry/generic/rest
+ * Returns another server's text response, or its error as a Status. Source: apiserver registry/generic/rest
  * GenericHttpResponseChecker.
  */
 export async function textOf(answer: IncomingMessage): Promise<Reply> {
@@ -35,7 +35,7 @@ function refusalOf(status: number, text: string): ApiError {
   });
 }
 
-/** The answer of another server, as it is. */
+/** Passes on another server's response unchanged. */
 export function passedOn(answer: IncomingMessage): Reply {
   const headers: Record<string, string | readonly string[]> = {};
   for (const [name, value] of Object.entries(answer.headers))
@@ -49,7 +49,7 @@ async function copy(answer: IncomingMessage, sink: Sink): Promise<void> {
   try {
     for await (const chunk of answer as AsyncIterable<Buffer>) if (!sink.write(chunk)) await sink.drained();
   } catch {
-    // The other server broke off in the middle: the client must not take what it has for the whole.
+    // The other server failed mid-response. The client must not mistake the partial body for a complete one.
     sink.destroy();
   } finally {
     sink.closed.removeEventListener('abort', stop);
@@ -67,7 +67,7 @@ async function beginningOf(answer: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).subarray(0, HANDLER_LIMITS.maxForeignErrorBytes).toString('utf8');
 }
 
-/** The other server's answer, and the connection when it agreed to an upgrade. */
+/** The other server's response, and the connection if it agreed to an upgrade. */
 type Sent =
   | { readonly response: IncomingMessage }
   | { readonly response: IncomingMessage; readonly socket: Duplex; readonly head: Buffer };
@@ -141,7 +141,7 @@ class AddressNotAllowed extends Error {
   override readonly message = 'address not allowed';
 }
 
-/** Finds the address of a host, and refuses names that lead to this machine or its links. */
+/** Resolves a host name, and rejects names that resolve to this machine or to link-local addresses. */
 const lookupInNetwork: LookupFunction = (hostname, options, done) => {
   lookup(hostname, { ...options, all: true }, (error, found) => {
     if (error !== null) done(error, '');

@@ -12,7 +12,7 @@ import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.
 import { includeObjectOf } from './table.ts';
 import { viewOf } from './view.ts';
 
-/** GET on one object. Without a resourceVersion it is linearizable; with one it comes from the cache. */
+/** Serves GET on one object. Without a resourceVersion it is linearizable; with one it comes from the cache. */
 export async function get(call: ResourceCall): Promise<Reply> {
   if (flag(call.context.query, 'export') === true)
     throw badRequest('the export parameter, deprecated since v1.14, is no longer supported');
@@ -24,7 +24,7 @@ export async function get(call: ResourceCall): Promise<Reply> {
   return documentReply(200, form.object(object), layoutOf(call, output));
 }
 
-/** A subresource of another kind is made of the decoded object. */
+/** A subresource of another kind is derived from the decoded object. */
 async function getView(call: ResourceCall, view: View): Promise<Reply> {
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'] });
   const { namespace, name } = placeOf(call);

@@ -1,8 +1,11 @@
 import { assert } from '../../base/assert.ts';
 
-/** Bounds of what one request may cost. */
+/** Limits on the cost of one request. */
 export const HANDLER_LIMITS = {
-  /** Longer answers are compressed for clients that take it. Source: apiserver writers.go defaultGzipThresholdBytes. */
+  /**
+   * Longer responses are compressed for clients that accept gzip. Source: apiserver writers.go
+   * defaultGzipThresholdBytes.
+   */
   gzipThresholdBytes: 128 * 1024,
   /** Lists and bursts of events are written in pieces of this size. */
   chunkBytes: 128 * 1024,
@@ -11,15 +14,15 @@ export const HANDLER_LIMITS = {
   /** A watch without timeoutSeconds lasts between this and twice as long. Source: MinRequestTimeout. */
   minWatchSeconds: 1_800,
   bookmarkIntervalMs: 60_000,
-  /** The last bookmark comes this long before the end. */
+  /** The last bookmark is sent this long before the watch ends. */
   lastBookmarkMs: 2_000,
   /** A watcher whose socket takes nothing for this long is ended. */
   stalledWatchMs: 60_000,
-  /** Indented answers are made from decoded objects; longer ones are answered as they are stored. */
+  /** Indenting requires decoding, so longer responses are sent as they are stored. */
   maxPrettyBytes: 32 * 1024 * 1024,
   /** Items of a list in protobuf that are encoded in one go. */
   protobufItemsPerTurn: 500,
-  /** The same for YAML, which takes about a hundred times as long to lay out. */
+  /** The same limit for YAML, which takes about a hundred times as long to format. */
   maxYamlBytes: 1024 * 1024,
   /** How long one end of a tunnel may make no progress after the other has closed. */
   tunnelFlushIdleMs: 600_000,

@@ -34,8 +34,8 @@ export function parseListOptions(query: URLSearchParams, known: { readonly watch
 }
 
 /**
- * A watch from anywhere is one that tells the initial state and its end. Source: apimachinery internalversion
- * SetListOptionsDefaults.
+ * A watch without a specific resourceVersion sends the initial state and marks its end. Source: apimachinery
+ * internalversion SetListOptionsDefaults.
  */
 function withDefaults(options: ListOptions): ListOptions {
   const { resourceVersion, resourceVersionMatch, sendInitialEvents } = options;
@@ -99,7 +99,7 @@ function watchErrors({
   return errors;
 }
 
-/** From where a list is answered. */
+/** The source that a list is served from. */
 export type ListSource =
   /** The cache, after it has caught up with everything committed now. */
   | { readonly from: 'cache'; readonly atLeast: 'now'; readonly limit: number }
@@ -128,7 +128,7 @@ export function listSource({ resourceVersion, resourceVersionMatch, limit, conti
 export interface WatchStart {
   /** The state now, as ADDED events. */
   readonly initialState: boolean;
-  /** After the initial state a bookmark says that it is complete, to clients that take bookmarks. */
+  /** Whether a bookmark marks the end of the initial state, for clients that accept bookmarks. */
   readonly endBookmark: boolean;
   /** The state that the cache must have reached first: everything committed at this moment, a revision, or none. */
   readonly atLeast: 'now' | number;

@@ -55,7 +55,7 @@ export async function readPage(call: ResourceCall, options: ListOptions, selecti
   }
 }
 
-/** Errors: ApiError 504 when the cache does not come to a revision in time. */
+/** Waits for the cache to reach a revision. Errors: ApiError 504 on a timeout. */
 export async function freshen(cache: ResourceCache, atLeast: 'now' | number): Promise<void> {
   await cache.ready();
   if (atLeast === 'now') await cache.waitFresh();
@@ -102,7 +102,8 @@ async function continued(call: ResourceCall, selection: Selection, token: string
 }
 
 /**
- * A page as of a revision (0 = now): out of the cache when that can undo what has happened since, else from the store.
+ * Returns a page as of a revision (0 means now): from the cache if it can undo the later changes, otherwise from the
+ * store.
  */
 async function pageAt(call: ResourceCall, selection: Selection, place: PagePlace): Promise<Page> {
   const { definition, context, deps } = call;
@@ -216,7 +217,7 @@ async function oneOfStore(call: ResourceCall, selection: Selection, revision: nu
   return { objects, meta: { resourceVersion: String(page.revision) } };
 }
 
-/** A revision the store has not reached is told together with the one it has. */
+/** Adds the store's current revision to an error about a future revision. */
 async function explainFuture(call: ResourceCall, error: unknown, wanted: number): Promise<never> {
   const isFuture = error instanceof ApiError && error.details?.causes?.[0]?.reason === 'ResourceVersionTooLarge';
   if (!isFuture) throw error;

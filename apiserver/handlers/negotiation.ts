@@ -1,11 +1,11 @@
 import { ApiError } from '../errors.ts';
 import { ownOf } from '../scheme/json.ts';
 
-/** The format of the answer. `as`: a form of the object other than its own kind. */
+/** The response format. `as` selects a representation other than the object's own kind. */
 export interface OutputForm {
   readonly mediaType: 'application/json' | 'application/yaml' | 'application/vnd.kubernetes.protobuf';
   readonly as: 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList' | undefined;
-  /** The version of meta.k8s.io that `as` is asked in. */
+  /** The version of meta.k8s.io that `as` is requested in. */
   readonly metaVersion: 'v1' | 'v1beta1';
 }
 
@@ -13,7 +13,9 @@ export interface OutputForm {
 export interface OutputChoice {
   readonly forms: readonly ('Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList')[];
   readonly stream?: boolean;
-  /** The objects themselves can be answered in protobuf: those of built-in kinds. The metadata of all objects can. */
+  /**
+   * Whether the objects themselves can be sent as protobuf, which holds for built-in kinds. Their metadata always can.
+   */
   readonly protobuf?: boolean;
 }
 
@@ -26,8 +28,8 @@ interface Clause {
 }
 
 /**
- * The first acceptable form, by quality, then by order. Protobuf only comes when the same in JSON is less welcome:
- * objects are stored as the JSON that is served. Errors: ApiError 406. Source: apiserver handlers/negotiation.
+ * Returns the first acceptable form, by quality, then by order. Protobuf is chosen only if JSON has a lower preference,
+ * because objects are stored as the JSON that is served. Errors: ApiError 406. Source: apiserver handlers/negotiation.
  */
 export function negotiateOutput(accept: string | undefined, choice: OutputChoice): OutputForm {
   if (accept === undefined || accept.trim() === '') return PLAIN_JSON;
@@ -48,7 +50,7 @@ export function negotiateOutput(accept: string | undefined, choice: OutputChoice
 
 const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 
-/** Undefined: this clause asks for what is not offered. */
+/** Returns undefined if the clause requests a form that is not offered. */
 function formOf({ type, parameters }: Clause, choice: OutputChoice): OutputForm | undefined {
   const mediaType = mediaTypeOf(type, choice);
   if (mediaType === undefined) return undefined;

@@ -13,7 +13,7 @@ import type { Reply } from './reply.ts';
 import { layoutOf, type ResourceCall } from './resource-call.ts';
 import { includeObjectOf } from './table.ts';
 
-/** An answer with one decoded object, in the form that was negotiated. */
+/** Returns a response with one decoded object, in the negotiated form. */
 export function objectReply(call: ResourceCall, status: number, object: KubeObject, output: OutputForm): Reply {
   const layout = layoutOf(call, output);
   if (output.as === undefined) return documentReply(status, servedForm(object), layout);
@@ -34,6 +34,6 @@ export function entryOf(object: KubeObject): CachedObject {
   return new Entry({ namespace, name }, Number(resourceVersion ?? 0), encodeServed(whole));
 }
 
-/** Answers without metadata (reviews) cannot be shown as tables. */
+/** Responses without metadata (reviews) cannot be shown as tables. */
 export const writeForms = (definition: Pick<ResourceDefinition, 'stored'>): ('Table' | 'PartialObjectMetadata')[] =>
   definition.stored ? ['Table', 'PartialObjectMetadata'] : [];

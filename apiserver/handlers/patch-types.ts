@@ -17,7 +17,7 @@ export const JSON_PATCH = 'application/json-patch+json';
 export const MERGE_PATCH = 'application/merge-patch+json';
 export const STRATEGIC = 'application/strategic-merge-patch+json';
 
-/** A patch of one of the three types that are no server-side apply. */
+/** A patch of one of the three types other than server-side apply. */
 export interface Patch {
   readonly value: Json;
   /** Repeated and unknown fields of the patch itself. */

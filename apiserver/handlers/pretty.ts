@@ -1,6 +1,6 @@
 /**
- * Whether JSON is indented: when the query says so, and for browsers and tools that show it to a person. Source:
- * apiserver negotiate.go isPrettyPrint.
+ * Reports whether to indent JSON: if the query requests it, and for browsers and interactive tools. Source: apiserver
+ * negotiate.go isPrettyPrint.
  */
 export function isPretty(query: URLSearchParams, userAgent: string | undefined): boolean {
   const asked = query.get('pretty');

@@ -13,12 +13,15 @@ import type { ListMeta, ObjectForm } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import type { EventForm } from './watch-events.ts';
 
-/** Answers in Kubernetes' protobuf form, for clients that take no JSON. They are made of the JSON that is stored. */
+/**
+ * Responses in Kubernetes' protobuf format, for clients that do not accept JSON. They are converted from the stored
+ * JSON.
+ */
 
 export const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 
 const META = { group: 'meta.k8s.io', version: 'v1' };
-/** An object of which only the metadata is told. */
+/** An object reduced to its metadata. */
 export const partialObjectMetadata: Schema = kind(
   'io.k8s.apimachinery.pkg.apis.meta.v1.PartialObjectMetadata',
   { ...META, kind: 'PartialObjectMetadata' },

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { CancelSignal } from '../../base/cancel.ts';
 
-/** Where a long answer is written: a socket with flow control. */
+/** The destination of a long response: a socket with flow control. */
 export interface Sink {
   /** False: the socket is full, wait for `drained` before more. */
   write(chunk: Buffer): boolean;
@@ -17,7 +17,7 @@ export interface Sink {
 
 export type Headers = Readonly<Record<string, string | readonly string[]>>;
 
-/** An answer. `chunks` and `stream` are written past the HTTP framework. */
+/** A response. `chunks` and `stream` bypass the HTTP framework. */
 export type Reply = { readonly document?: Document | undefined } & (
   | { readonly type: 'bytes'; readonly status: number; readonly headers: Headers; readonly body: Buffer }
   | {
@@ -29,8 +29,8 @@ export type Reply = { readonly document?: Document | undefined } & (
       readonly sizeBytes: number;
     }
   /**
-   * The connection becomes another server's: only for clients that have asked for an upgrade. `early`: what they sent
-   * after the request.
+   * Hands the connection over to another server, for clients that requested an upgrade. `early` holds the bytes that
+   * they sent after the request.
    */
   | {
       readonly type: 'tunnel';
@@ -39,8 +39,8 @@ export type Reply = { readonly document?: Document | undefined } & (
       readonly open: (client: Duplex, early: Buffer) => Promise<void>;
     }
   /**
-   * Open-ended: the headers go out at once; ends when `run` resolves. `onBegun` is called when only news is left to
-   * tell.
+   * An open-ended response. The headers are sent immediately, and it ends when `run` resolves. `onBegun` is called once
+   * the initial state has been sent.
    */
   | {
       readonly type: 'stream';
@@ -51,8 +51,8 @@ export type Reply = { readonly document?: Document | undefined } & (
 );
 
 /**
- * The object of the API that is answered, as JSON text, whatever the client has asked for; a function puts it together.
- * For the audit log.
+ * The API object of the response as JSON, whatever format the client requested, for the audit log. A function builds it
+ * lazily.
  */
 type Document = Buffer | (() => Buffer);
 

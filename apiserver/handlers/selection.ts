@@ -8,7 +8,7 @@ import { parseLabelSelector } from '../selectors/label-selector.ts';
 
 /** Which objects a list or watch is about. */
 export interface Selection {
-  /** The version that is asked: what a field selector sees may differ between versions. */
+  /** The requested version. The fields that a selector sees may differ between versions. */
   readonly apiVersion: string;
   /** '' = all namespaces. */
   readonly namespace: string;
@@ -16,7 +16,7 @@ export interface Selection {
   readonly name: string | undefined;
   /** No selectors: everything of the namespace. */
   readonly everything: boolean;
-  /** The selectors as the client wrote them, for texts. */
+  /** The selectors as the client wrote them, for messages. */
   readonly label: string;
   readonly field: string;
   matches(object: CachedObject): boolean;
@@ -70,7 +70,7 @@ function checkField(definition: ResourceDefinition, field: string): void {
   );
 }
 
-/** The texts of an object's selectable fields, read once per object and definition. */
+/** The values of an object's selectable fields, read once per object and definition. */
 const known = new WeakMap<
   CachedObject,
   { readonly definition: ResourceDefinition; readonly texts: Map<string, string> }

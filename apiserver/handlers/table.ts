@@ -13,7 +13,7 @@ export interface RowOptions {
   readonly nowMs: number;
 }
 
-/** The query parameter of table answers. Errors: ApiError 400. */
+/** Parses the `includeObject` parameter of table requests. Errors: ApiError 400. */
 export function includeObjectOf(query: URLSearchParams): IncludeObject {
   const text = query.get('includeObject') ?? '';
   if (text === '') return 'Metadata';
@@ -59,7 +59,7 @@ export function partialMetadata(
   return left.length === 0 ? others : { ...others, annotations: Object.fromEntries(left) };
 }
 
-/** Dates are shown as ages, unless the column says otherwise. */
+/** Dates are shown as ages, unless the column specifies otherwise. */
 function cellOf(column: Column, object: KubeObject, nowMs: number): Json {
   const value = column.of(object, nowMs);
   const isAge = column.type === 'date' && column.isMoment !== true && typeof value === 'string';

@@ -9,9 +9,9 @@ import type { Reply } from './reply.ts';
 import type { ResourceCall } from './resource-call.ts';
 
 /**
- * Joins a client that has asked for another protocol (SPDY, WebSocket) to the server that speaks it: a kubelet for
- * `exec`, what runs in the cluster for `proxy`. Neither side's bytes are looked at. A refusal of the other server is
- * passed on. Source: apimachinery util/proxy tryUpgrade.
+ * Connects a client that requested an upgrade (SPDY, WebSocket) to the target server: a kubelet for `exec`, or a
+ * workload for `proxy`. The bytes are not inspected. An error response from the target is passed on. Source:
+ * apimachinery util/proxy tryUpgrade.
  */
 export async function tunnel(call: ResourceCall, destination: Destination): Promise<Reply> {
   const answer = await sendOn(call, destination, upgradeHeaders(call.headers));
@@ -23,7 +23,7 @@ export async function tunnel(call: ResourceCall, destination: Destination): Prom
   throw internalError(`invalid upgrade response: status code ${statusCode}`);
 }
 
-/** The answer of a server that has agreed to an upgrade: from now on the client speaks with it. */
+/** Returns the response for an accepted upgrade, after which the client talks to the other server directly. */
 export function joined(
   response: IncomingMessage,
   { socket, head }: { readonly socket: Duplex; readonly head: Buffer },
@@ -59,8 +59,8 @@ function headOf({ rawHeaders, statusMessage }: IncomingMessage): Buffer {
 }
 
 /**
- * Resolves when both are closed. Each side waits when the other is slow, and what one side sent before it closed is
- * still delivered.
+ * Resolves when both are closed. Back-pressure applies in both directions, and data that one side sent before it closed
+ * is still delivered.
  */
 async function join(client: Duplex, server: Duplex): Promise<void> {
   await Promise.all([

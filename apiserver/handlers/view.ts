@@ -7,7 +7,7 @@ import type { ResourceCall } from './resource-call.ts';
 export interface ObjectView {
   /** The kind that a body must have. */
   readonly wanted: WantedKind;
-  /** Describes the answer: its schema and columns. */
+  /** Describes the response: its schema and columns. */
   readonly definition: ResourceDefinition;
   readonly read: (stored: KubeObject) => KubeObject;
   /** Returns the object to store when `body` is sent. */

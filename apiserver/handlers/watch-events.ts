@@ -35,7 +35,10 @@ export function visible(
 
 const lastStates = new WeakMap<CacheEvent, CachedObject>();
 
-/** The previous state under the event's resourceVersion: what a watcher is told when an object leaves its selection. */
+/**
+ * Returns the previous state with the event's resourceVersion, which a watcher receives when an object leaves its
+ * selection.
+ */
 function lastMatching(event: CacheEvent): CachedObject {
   let state = lastStates.get(event);
   if (state === undefined) {
@@ -71,7 +74,7 @@ export interface Burst {
 
 const bursts = new WeakMap<readonly CacheEvent[], Map<string, Burst>>();
 
-/** The same for events that come together. `sight`: equal for watchers with the same selection and form. */
+/** The same for a batch of events. `sight` is equal for watchers with the same selection and form. */
 export function burstOf(events: readonly CacheEvent[], selection: Selection, form: EventForm, sight: string): Burst {
   let known = bursts.get(events);
   if (known === undefined) bursts.set(events, (known = new Map()));

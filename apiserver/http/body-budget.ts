@@ -9,7 +9,7 @@ export interface Reservation {
 
 /**
  * The memory for large request bodies of one HTTP/2 connection, granted in the order of arrival. A body reserves its
- * whole size at once and only while its handler reads it, so it can always be completed: bodies never wait in a cycle.
+ * whole size up front and only while its handler reads it, so it can always be completed: bodies never wait in a cycle.
  */
 export class BodyBudget {
   readonly #waiting = new Set<Reservation>();

@@ -20,7 +20,7 @@ export interface H2Client {
   readonly bodies: BodyBudget;
 }
 
-/** The part of a request that its headers say. */
+/** The part of a request that comes from its headers. */
 interface Head {
   readonly method: string;
   readonly url: string;
@@ -112,7 +112,7 @@ export class H2Request implements ApiRequest, StreamUser {
     });
   }
 
-  /** The answer is complete: nothing more of the body is wanted. */
+  /** Called when the response is complete and the rest of the body is not needed. */
   finished(): void {
     this.#drop();
   }
@@ -181,7 +181,8 @@ export class H2Request implements ApiRequest, StreamUser {
 }
 
 /**
- * Reads the first `count` fields of a request. Errors: StreamError PROTOCOL_ERROR for what RFC 9113 §8 calls malformed.
+ * Reads the first `count` fields of a request. Errors: StreamError PROTOCOL_ERROR for a malformed request (RFC 9113
+ * §8).
  */
 export function parseHead(streamId: number, fields: readonly HeaderField[], count: number): Head {
   const malformed = (what: string): StreamError => new StreamError(streamId, ErrorCode.PROTOCOL_ERROR, what);

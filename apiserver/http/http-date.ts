@@ -1,7 +1,7 @@
 let second = 0;
 let text = '';
 
-/** The time now, as the Date header has it (RFC 9110 §5.6.7); made once a second. */
+/** Returns the current time in the format of the Date header (RFC 9110 §5.6.7), computed once a second. */
 export function httpDate(): string {
   const now = Math.floor(Date.now() / 1000);
   if (now !== second) {

@@ -4,7 +4,7 @@ import type { Headers } from '../handlers/reply.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import type { ResponseWriter } from './write-reply.ts';
 
-/** An answer over HTTP/1.1. The queue in front of the socket is bounded by writers that heed `write`. */
+/** A response over HTTP/1.1. The queue in front of the socket is bounded by writers that heed `write`. */
 export class Http1Response implements ResponseWriter {
   readonly #response: ServerResponse;
   readonly closed: CancelSignal;

@@ -5,8 +5,8 @@ import { HTTP_LIMITS } from './limits.ts';
 export const TOO_LARGE = `Request entity too large: limit is ${HTTP_LIMITS.maxBodyBytes}`;
 
 /**
- * The whole body of a request, read when first asked for. Errors: ApiError 413 over the limit, 400 when the client
- * breaks off.
+ * Returns a function that reads a request's whole body on first use. Errors: ApiError 413 over the limit, 400 if the
+ * client disconnects.
  */
 export function bodyReader(stream: Readable, contentLength: string | undefined): () => Promise<Buffer> {
   let body: Promise<Buffer> | undefined;

@@ -2,12 +2,12 @@ import { createGzip, gzip } from 'node:zlib';
 import { HANDLER_LIMITS } from '../handlers/limits.ts';
 import type { Headers, Reply, Sink } from '../handlers/reply.ts';
 
-/** Where an answer is written, over any protocol. Header names are in lower case. */
+/** The destination of a response, independent of the protocol. Header names are lowercase. */
 export interface ResponseWriter extends Sink {
   readonly isGone: boolean;
   /** The status and headers of a body that follows. */
   head(status: number, headers: Headers): void;
-  /** A whole answer; undefined: it has no body. */
+  /** Writes a complete response. The body is undefined if there is none. */
   whole(status: number, headers: Headers, body: Buffer | undefined): void;
   end(): void;
 }
@@ -21,7 +21,10 @@ export interface ReplyContext {
 const GZIP = { level: 1 } as const;
 const GZIPPED: Headers = { 'content-encoding': 'gzip', vary: 'Accept-Encoding' };
 
-/** Writes an answer and ends it. The promise resolves when all is handed over; undefined: it is already. */
+/**
+ * Writes a response and ends it. Returns a promise that resolves when all data is handed over, or undefined if it
+ * already is.
+ */
 export function writeReply(response: ResponseWriter, reply: Reply, context: ReplyContext): Promise<void> | undefined {
   switch (reply.type) {
     case 'bytes':

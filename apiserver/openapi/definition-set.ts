@@ -12,7 +12,7 @@ export class DefinitionSet {
     this.#dialect = dialect;
   }
 
-  /** A reference to a named shape, which becomes part of the document; plain types stand for themselves. */
+  /** Returns a reference to a named shape, and adds the shape to the document. Plain types are inlined. */
   refer(schema: Schema): JsonObject {
     if (schema.name === undefined && schema.type !== undefined) return { type: schema.type };
     this.#add(schema);

@@ -75,7 +75,7 @@ export const wrapped =
   (inner: number, value: FieldWriter): FieldWriter =>
   (number, json, writer) =>
     inside(number, writer, () => value(inner, json, writer));
-/** One of two forms, by what the value is. */
+/** Selects one of two forms by the value's type. */
 export const either =
   (is: (json: Json) => boolean, yes: FieldWriter, no: FieldWriter): FieldWriter =>
   (number, json, writer) =>

@@ -20,7 +20,7 @@ export interface OpenApiRequest {
   readonly ifNoneMatch: string | undefined;
 }
 
-/** One document in its two encodings, each made when first asked for. */
+/** One document in its two encodings, each built on first request. */
 interface Document {
   readonly json: Buffer;
   readonly etag: string;
@@ -32,8 +32,8 @@ type Encoding = 'json' | 'protobuf';
 const YEAR_SECONDS = 365 * 24 * 3600;
 
 /**
- * OpenAPI documents of a catalog. Each group version's document is made once and again only when its definitions
- * change, so that a new CRD costs its own group's document and not all of them.
+ * OpenAPI documents of a catalog. Each group version's document is rebuilt only when its definitions change, so a new
+ * CRD affects only its own group's document.
  */
 export class OpenApi {
   readonly #catalog: Catalog;
@@ -126,7 +126,7 @@ export class OpenApi {
     const paths: JsonObject = {};
     for (const name of [...this.#sources.keys()].sort()) {
       const source = this.#sources.get(name);
-      // The documents of custom resources are made when a client reads them: there may be thousands.
+      // The documents of custom resources are built on demand, because there may be thousands.
       const etag = source !== undefined && isList(source) ? customTag(source, this.#info) : undefined;
       const document = etag === undefined ? this.#document(name) : { etag };
       if (document !== undefined) paths[name] = { serverRelativeURL: relativeUrl(name, document) };
@@ -206,7 +206,7 @@ function reply(document: Document, encoding: Encoding, type: string, request: Op
   return { status: 200, headers, body: encoding === 'json' ? document.json : (document.protobuf ?? Buffer.alloc(0)) };
 }
 
-/** In answers the @ of the media type is a dot: an @ is no token character. */
+/** Responses use a dot for the @ of the media type, because @ is not a token character. */
 const contentType = (encoding: Encoding, version: 'v2' | 'v3'): string =>
   encoding === 'json' ? 'application/json' : `application/com.github.proto-openapi.spec.${version}.v1.0+protobuf`;
 

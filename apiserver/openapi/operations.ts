@@ -35,7 +35,7 @@ export interface Operation {
   readonly codes: readonly (200 | 201 | 202)[];
   readonly stream: boolean;
   readonly builtIn: boolean;
-  /** Media types of the answer, when they are not those of objects. */
+  /** Media types of the response, if they are not those of objects. */
   readonly produces?: readonly string[];
 }
 
@@ -258,7 +258,7 @@ const TEXT: Schema = { type: 'string' };
 const STREAM_METHODS = ['get', 'post'] as const;
 const PROXY_METHODS = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch'] as const;
 
-/** Operations that another server answers. */
+/** Returns the operations that another server serves. */
 function connectOperations(
   site: Site,
   path: string,

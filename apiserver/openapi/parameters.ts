@@ -1,4 +1,4 @@
-/** Query parameters, as OpenAPI tells of them. */
+/** A query parameter as OpenAPI describes it. */
 export interface QueryParameter {
   readonly name: string;
   readonly type: 'string' | 'boolean' | 'integer';

@@ -5,7 +5,7 @@ import { unionsOf } from './unions.ts';
 
 export type Dialect = 'v2' | 'v3';
 
-/** Told of every named shape that a document refers to. */
+/** Called for every named shape that a document refers to. */
 export type Refer = (definition: Schema) => void;
 
 const PREFIX: Readonly<Record<Dialect, string>> = { v2: '#/definitions/', v3: '#/components/schemas/' };
@@ -46,7 +46,7 @@ function ownFacts(place: Schema, definition: Schema): JsonObject {
   return { ...json, ...extensions(place, definition) };
 }
 
-/** Fields that OpenAPI has under the same name. v2 knows fewer, and what it does not know is left out. */
+/** Fields that OpenAPI has under the same name. v2 supports fewer, and the others are omitted. */
 const COMMON = [
   'description',
   'type',
@@ -120,7 +120,7 @@ function forgetForV2(json: JsonObject, schema: Schema): void {
       delete json[field];
   }
   if (schema.preserveUnknownFields) delete json['required'];
-  // Quantities and numbers that may be texts: v2 has no alternatives.
+  // Quantities and numbers that may be strings: v2 has no union types.
   if (schema.name !== undefined && schema.type === undefined && schema.oneOf !== undefined) json['type'] = 'string';
 }
 
@@ -146,7 +146,7 @@ const EXTENSIONS = [
   ['patchMergeKey', 'x-kubernetes-patch-merge-key'],
 ] as const;
 
-/** The x-kubernetes-* of a schema, without those that the definition it refers to says itself. */
+/** Returns the x-kubernetes-* fields of a schema, except those that its referenced definition already has. */
 function extensions(schema: Schema, definition: Schema | undefined): JsonObject {
   const json: JsonObject = {};
   for (const [field, name] of EXTENSIONS) {

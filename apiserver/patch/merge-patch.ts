@@ -2,7 +2,7 @@ import { isArray, isObject, type Json, type JsonObject, ownOf, setOwn } from '..
 
 /**
  * Applies a JSON merge patch as evanphx/json-patch v4 does: RFC 7386, except that objects in a list of the patch lose
- * their null members too. Neither argument is changed; the result shares what the patch did not touch.
+ * their null members too. Neither argument is changed; the result shares the untouched parts.
  */
 export function applyMergePatch(target: Json | undefined, patch: Json): Json {
   if (!isObject(target)) return withoutNulls(patch);

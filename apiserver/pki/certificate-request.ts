@@ -29,20 +29,20 @@ export interface CertificateRequest {
   readonly organizations: readonly string[];
   /** The name of the user, when the certificate is used by a client. */
   readonly commonName: string;
-  /** How many other names of each kind it asks for. */
+  /** The number of requested alternative names of each kind. */
   readonly alternativeNames: Readonly<Record<AlternativeName, number>>;
   /** As they are encoded in the request, to be repeated in the certificate. */
   readonly der: {
     readonly subject: Buffer;
     readonly publicKey: Buffer;
-    /** Undefined: it asks for no other names. */
+    /** Undefined if no alternative names are requested. */
     readonly alternativeNames: Buffer | undefined;
   };
 }
 
 export type AlternativeName = 'email' | 'dns' | 'uri' | 'ip';
 
-/** A request whose signature is right, or what is wrong with it. */
+/** Returns the request if its signature is valid, and an error message otherwise. */
 export function parseCertificateRequest(pem: Uint8Array): CertificateRequest | { readonly problem: string } {
   const block = blocksOf(pem)[0];
   if (block?.type !== 'CERTIFICATE REQUEST') return { problem: 'PEM block type must be CERTIFICATE REQUEST' };
@@ -90,7 +90,7 @@ const HASHES: Readonly<Record<string, string | null>> = {
 /** Tags of a GeneralName. Source: RFC 5280 §4.2.1.6. */
 const NAME_TAGS: Readonly<Record<number, AlternativeName>> = { 129: 'email', 130: 'dns', 134: 'uri', 135: 'ip' };
 
-/** The value of the extension that holds other names of the subject, when the request asks for it. */
+/** Returns the value of the subjectAltName extension, if the request has one. */
 function alternativeNamesOf(attributes: readonly DerElement[]): Uint8Array | undefined {
   for (const attribute of attributes.flatMap(derChildren)) {
     const [type, values] = derChildren(attribute);

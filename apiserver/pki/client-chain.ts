@@ -54,7 +54,7 @@ function isGood(chain: readonly X509Certificate[]): boolean {
     if (usages !== undefined && !usages.some((usage) => CLIENT_USAGES.includes(usage))) return false;
     if (issuer !== undefined && (WEAK_SIGNATURES.includes(signature) || !isIssuedBy(certificate, issuer))) return false;
     for (const [id, { isCritical }] of extensions) if (isCritical && !UNDERSTOOD.includes(id)) return false;
-    // A root of X.509 version 1 cannot say that it is a CA.
+    // An X.509 version 1 root has no extension to mark it as a CA.
     const isCa = certificate.ca || (issuer === undefined && extensions.size === 0);
     if (i > 0 && (!isCa || i - 1 > maxPathLength(extensions.get(BASIC_CONSTRAINTS)))) return false;
     if (hasNames && extensions.has(NAME_CONSTRAINTS)) return false;

@@ -1,4 +1,4 @@
-/** The few ASN.1 shapes a certificate is made of, in DER. Source: ITU-T X.690. */
+/** The few ASN.1 shapes that certificates use, in DER. Source: ITU-T X.690. */
 
 /** One element: tag byte, length, content. */
 export function der(tag: number, ...content: readonly Uint8Array[]): Buffer {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createCa, issueClient, type KeyPair, LEAF_VALIDITY_MS } from './certificate.ts';
 import { placeDirectory } from './store.ts';
 
-/** How an API server proves to aggregated ones that it speaks for its users. PEM texts. */
+/** The PEM credentials with which an API server proves to aggregated servers that it acts for its users. */
 export interface FrontProxy {
   readonly caPem: string;
   /** The certificate to show now: another one before the last has run out. */
@@ -13,7 +13,7 @@ export interface FrontProxy {
 /** The common name of the client's certificate. */
 export const FRONT_PROXY_CLIENT = 'front-proxy-client';
 
-/** The CA of front proxies in `directory`, made when it is not there, and certificates of it. */
+/** Loads the front proxy CA in `directory`, creating it if it is missing, and issues its certificates. */
 export async function ensureFrontProxy(directory: string, nowMs: number = Date.now()): Promise<FrontProxy> {
   const read = (name: string): Promise<string> => readFile(join(directory, name), 'utf8');
   await placeDirectory(directory, 'ca.crt', () => {

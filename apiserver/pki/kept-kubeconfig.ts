@@ -9,8 +9,8 @@ interface Named {
 type Config = Readonly<Record<string, unknown>>;
 
 /**
- * The kubeconfig `old` with the clusters and users of `fresh`. Everything else stays as its user wrote it: namespaces,
- * contexts, other clusters. A file that is no YAML is replaced.
+ * Returns the kubeconfig `old` with the clusters and users of `fresh`. Everything else stays as its user wrote it:
+ * namespaces, contexts, other clusters. A file that is not YAML is replaced.
  */
 export function keptKubeconfig(old: string, fresh: string): string {
   // Loading the library takes longer than all else here, and most files are as they were written.

@@ -19,7 +19,7 @@ export function kubeconfig(
       : `
       client-certificate-data: ${base64(client.certificatePem)}
       client-key-data: ${base64(client.keyPem)}`;
-  // As text: the library for YAML takes longer to load than a server to start.
+  // Use a template, because the YAML library takes longer to load than the server takes to start.
   return `apiVersion: v1
 kind: Config
 clusters:
@@ -39,8 +39,8 @@ current-context: keelson
 }
 
 /**
- * Writes a kubeconfig with mode 0600. In one that is there, only the cluster and its user are replaced, and one that
- * still fits is left alone.
+ * Writes a kubeconfig with mode 0600. In an existing file, only the cluster and its user are replaced, and a file that
+ * is still valid is left alone.
  */
 export async function writeKubeconfig(
   path: string,

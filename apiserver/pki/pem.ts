@@ -2,12 +2,12 @@ import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import { missingPemText, pemBlocks } from '../../base/pem.ts';
 import type { KeyPair } from './certificate.ts';
 
-/** A PEM file given by a flag that cannot be used; `message` is one line for the person who gave it. */
+/** Thrown for an unusable PEM file that a flag names. `message` is one line for the user. */
 export class PemError extends Error {
   override readonly name = 'PemError';
 }
 
-/** The certificates, one or a bundle, in the text of a file. Errors: PemError. */
+/** Parses one certificate or a bundle from a file's text. Errors: PemError. */
 export function certificatesOf(text: string, path: string, flag: string): string {
   const blocks = pemBlocks(text).filter(({ label }) => label === 'CERTIFICATE');
   if (blocks.length === 0) throw new PemError(`${flag}: ${path} ${missingPemText(text, 'certificate')}`);
@@ -21,7 +21,7 @@ export function certificatesOf(text: string, path: string, flag: string): string
   return blocks.map(({ pem }) => pem).join('');
 }
 
-/** The private key in the text of a file. Errors: PemError. */
+/** Parses the private key from a file's text. Errors: PemError. */
 export function privateKeyOf(text: string, path: string, flag: string): string {
   const key = pemBlocks(text).find(({ label }) => label.endsWith('PRIVATE KEY'));
   try {

@@ -25,9 +25,9 @@ export const SERVING_HOSTS: readonly string[] = [
 ];
 
 /**
- * The PKI in `directory`, made when it is not there. Several processes may call it at once: each makes a whole set
- * beside it and renames; the first rename wins and the others read what it made, so that no half set and no mix of two
- * is ever seen.
+ * Loads the PKI in `directory`, creating it if it is missing. Safe for concurrent processes: each creates a complete
+ * set next to the directory and renames it. The first rename wins and the others read its files, so a partial or mixed
+ * set is never visible.
  */
 export async function ensurePki(directory: string, nowMs: number = Date.now()): Promise<Pki> {
   await placeDirectory(directory, 'ca.crt', () => filesOf(createPki(nowMs)));
@@ -103,7 +103,7 @@ async function renewAdmin(directory: string, pki: Pki, nowMs: number): Promise<P
   return { ...pki, admin };
 }
 
-/** A fresh serving certificate of this CA for the usual names and `hosts`; made in memory at each start. */
+/** Issues a serving certificate for the default names and `hosts`. It is created in memory at each start. */
 export function servingCertificate(pki: Pki, hosts: readonly string[], nowMs: number = Date.now()): KeyPair {
   return issueServing(pki.ca, { commonName: 'kube-apiserver' }, [...new Set([...SERVING_HOSTS, ...hosts])], nowMs);
 }

@@ -10,7 +10,7 @@ const YEAR = 365 * DAY;
  */
 export function humanDuration(ms: number): string {
   const seconds = Math.trunc(ms / SECOND);
-  // A clock that is a little behind is no fault.
+  // Tolerate a clock that is slightly behind.
   if (seconds < -1) return '<invalid>';
   if (seconds < 0) return '0s';
   if (seconds < 120) return `${seconds}s`;

@@ -5,7 +5,7 @@ import type { DeleteOptions } from './registry.ts';
 import { applyAllDefaults } from './stored-form.ts';
 import { type RegistryParts, subresourceOf, type WriteTarget } from './write-target.ts';
 
-/** The states of an object that a write goes through admission with. */
+/** The states of an object that admission sees for a write. */
 export interface AdmittedChange {
   readonly operation: 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
   /** Undefined with DELETE. */
@@ -15,7 +15,7 @@ export interface AdmittedChange {
   readonly deletion?: DeleteOptions;
 }
 
-/** Takes back what admission did for a write that does not happen after all. */
+/** Reverts the side effects of admission for a write that does not happen. */
 export type Undo = () => Promise<void>;
 export const nothingToUndo: Undo = async () => undefined;
 

@@ -19,11 +19,15 @@ interface Pooled {
   readonly cache: WatchCache;
   /** The version that the cache holds: how stored values are read. */
   readonly cached: ResourceDefinition;
-  /** The schemas of a custom resource's versions. Objects and watchers that were made with other ones lack fields. */
+  /**
+   * The schemas of a custom resource's versions. Objects and watchers that were created with other schemas lack fields.
+   */
   readonly schemas: readonly Schema[];
 }
 
-/** Stands for the schema of a storage version that is not served. That of another version would prune its fields. */
+/**
+ * A placeholder for the schema of a storage version that is not served. That of another version would prune its fields.
+ */
 const ANY_FIELDS: Schema = { type: 'object', keepsAllFields: true };
 
 /** Which cache is a definition's: all versions share one, unless another server converts between them. */
@@ -31,8 +35,8 @@ const placeOf = ({ storagePath, converter, version }: ResourceDefinition): strin
   converter === undefined ? storagePath : `${storagePath} ${version}`;
 
 /**
- * One cache per stored resource, started on first use. A resource that changes its shape gets a new one, one that goes
- * takes its cache along.
+ * One cache per stored resource, started on first use. A resource whose shape changes gets a new cache, and a removed
+ * resource's cache is closed.
  */
 export class CachePool {
   readonly #store: ObjectStore;
@@ -166,9 +170,9 @@ export class CachePool {
   }
 
   #dropChanged(): void {
-    // What is computed has no place in the store: `pods` of metrics.k8s.io says nothing about those of the core group.
+    // Computed resources are not stored: `pods` of metrics.k8s.io is unrelated to that of the core group.
     const stored = this.#catalog.all().filter((definition) => definition.stored);
-    // A CRD may add a version to a built-in kind, and lies in the same place then. The cache stays the built-in's.
+    // A CRD may add a version to a built-in kind, and then shares its storage path. The built-in kind keeps the cache.
     const inOrder = [...stored.filter(({ builtIn }) => !builtIn), ...stored.filter(({ builtIn }) => builtIn)];
     const served = new Map(inOrder.map((definition) => [placeOf(definition), definition]));
     const current = customSchemas(stored);

@@ -1,12 +1,12 @@
 import type { ResourceDefinition } from './definition.ts';
 
 /**
- * Everything that is served now. Built-ins are put in at start; CRDs come and go. `generation` grows with every change:
- * discovery and OpenAPI documents are cached by it.
+ * All resources that are currently served. Built-ins are added at startup; CRDs come and go. `generation` increases
+ * with every change, and is the cache key of the discovery and OpenAPI documents.
  */
 export class Catalog {
   #byPath = new Map<string, ResourceDefinition>();
-  /** The same by plural, which finds one without making its path: each request asks several times. */
+  /** The same definitions by plural, for lookups without building a path. Each request does several. */
   readonly #byPlural = new Map<string, readonly ResourceDefinition[]>();
   #listeners = new Set<() => void>();
   #generation = 0;
@@ -37,7 +37,7 @@ export class Catalog {
     return this.#byPlural.get(plural)?.filter((d) => d.group === group) ?? [];
   }
 
-  /** Replaces what `before` put in by `after`; one generation. */
+  /** Replaces the definitions `before` with `after`, in one generation. */
   replace(before: readonly ResourceDefinition[], after: readonly ResourceDefinition[]): void {
     for (const d of before) this.#byPath.delete(`${d.group}/${d.version}/${d.plural}`);
     for (const d of after) this.#byPath.set(`${d.group}/${d.version}/${d.plural}`, d);

@@ -13,12 +13,12 @@ export class Claim {
     this.#dryRun = options.dryRun === true;
   }
 
-  /** Fills `object` with what it was given. Errors: ApiError. */
+  /** Allocates the object's resources and writes them into `object`. Errors: ApiError. */
   async take(object: KubeObject, old: KubeObject | undefined): Promise<void> {
     this.#taken = await this.#strategy.reserve?.(object, old, { dryRun: this.#dryRun });
   }
 
-  /** Keeps what was taken when `write` succeeds, and gives it back when not. */
+  /** Keeps the allocations if `write` succeeds, and releases them otherwise. */
   async during<T>(write: () => Promise<T>, isWritten: (result: T) => boolean): Promise<T> {
     let result: T;
     try {

@@ -14,7 +14,7 @@ export interface Parent extends Pick<WriteTarget, 'definition' | 'namespace' | '
   readonly postedTo?: ResourceDefinition;
 }
 
-/** Answers a POST on a subresource (TokenRequest, Binding, Eviction). Errors: ApiError, 404 without the parent. */
+/** Serves a POST on a subresource (TokenRequest, Binding, Eviction). Errors: ApiError, 404 without the parent. */
 export async function createSubresource(
   parts: RegistryParts & { readonly registry: Registry },
   { definition, namespace, name, postedTo }: Parent,

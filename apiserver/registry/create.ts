@@ -61,7 +61,7 @@ async function createWithGeneratedName(
 ): Promise<KubeObject> {
   const { reserve } = target.definition.strategy;
   for (let attempt = 1; ; attempt++) {
-    // What an attempt has filled in is filled in anew by the next one, except what was reserved for the first.
+    // Each attempt fills in the fields again, except for the allocations of the first attempt.
     const named = reserve === undefined ? object : copyObject(object);
     metaOf(named).name = generateName(prefix, parts.random);
     const created = await tryCreate(parts, target, named, precondition);
@@ -109,7 +109,7 @@ async function writeNew(
   const { result, bytes } = await writeFitting(target, object, (value) =>
     createInNamespace(parts.store, { key, value, ttlSeconds, precondition }, storeCallOf(target)),
   ).catch(async (error: unknown) => {
-    // After a failure of the store it is unknown whether the object is there.
+    // After a store failure, it is unknown whether the object exists.
     if (error instanceof ApiError && error.code < 500) await undo();
     throw error;
   });
@@ -122,7 +122,7 @@ async function writeNew(
   return object;
 }
 
-/** Kinds that are not stored (reviews) are answered at once. */
+/** Serves a kind that is not stored, such as a review. */
 async function answerUnstored(parts: RegistryParts, target: WriteTarget, object: KubeObject): Promise<KubeObject> {
   const { definition, options } = target;
   const { context } = options;

@@ -8,9 +8,9 @@ import type { Subresource } from './subresource.ts';
 
 /** Resources that an object got from a shared pool. Neither function fails. */
 export interface Reservation {
-  /** The object is written: what it needs no more is given back. */
+  /** Called after the object is written. Releases the allocations that it no longer needs. */
   keep(): Promise<void>;
-  /** The object is not written: what was taken for it is given back. */
+  /** Called if the object is not written. Releases its new allocations. */
   undo(): Promise<void>;
 }
 
@@ -35,26 +35,23 @@ export interface Strategy {
   readonly allowCreateOnUpdate?: boolean;
   /** PUT without resourceVersion is taken (most built-ins yes, CRs no). Default true. */
   readonly allowUnconditionalUpdate?: boolean;
-  /**
-   * `metadata.generation` is kept: which parts bump it is told by `generationOf` (compared before and after). Absent:
-   * no generation.
-   */
+  /** Returns the parts whose change increments `metadata.generation`. Absent if the kind has no generation. */
   readonly generationOf?: (object: KubeObject) => Json | undefined;
   /** 0: a new object has no generation, its first change gives it one. Default 1. */
   readonly firstGeneration?: 0 | 1;
-  /** Changes the new object before validation (drops status, fills what the server owns). Mutates. */
+  /** Changes the new object before validation (drops status, fills in server-owned fields). Mutates. */
   readonly prepareForCreate?: (object: KubeObject, context: RequestContext | undefined, nowMs: number) => void;
   readonly prepareForUpdate?: (object: KubeObject, old: KubeObject, nowMs: number) => void;
   /**
-   * Takes what the object needs of shared pools (addresses and ports of Services) and fills it in, before the object is
-   * prepared and judged. A dry run takes nothing. Errors: ApiError. Source: generic registry BeginCreate, BeginUpdate.
+   * Allocates from shared pools (addresses and ports of Services) and fills in the object, before it is prepared and
+   * validated. A dry run allocates nothing. Errors: ApiError. Source: generic registry BeginCreate, BeginUpdate.
    */
   readonly reserve?: (
     object: KubeObject,
     old: KubeObject | undefined,
     options: { readonly dryRun: boolean },
   ) => Promise<Reservation>;
-  /** The object is gone: gives back what it had of shared pools. Does not fail. */
+  /** Called after the object is removed, to release its allocations. Does not fail. */
   readonly released?: (object: KubeObject) => Promise<void>;
   /** Defaults beyond the schema's `default`s. Mutates. Run on requests and on reads of stored objects. */
   readonly defaults?: (object: KubeObject) => void;
@@ -73,9 +70,9 @@ export interface Strategy {
   /** How `metadata.name` is judged; default: DNS subdomain. */
   readonly validateName?: (name: string, prefix: boolean) => readonly string[];
   readonly warnings?: (object: KubeObject, old: KubeObject | undefined) => readonly string[];
-  /** Seconds after which the object goes away by itself (events). */
+  /** Seconds after which the object expires (events). */
   readonly ttlSeconds?: (object: KubeObject) => number;
-  /** Nothing is stored: create answers what this returns (reviews, token requests). */
+  /** For kinds that are not stored (reviews, token requests): returns the response to a create. */
   readonly virtualCreate?: (object: KubeObject, context: RequestContext) => Promise<KubeObject>;
   /**
    * Called before a deletion; may change the object or throw. Returns true when the object must stay, with a
@@ -83,18 +80,18 @@ export interface Strategy {
    */
   readonly beginDeletion?: (object: KubeObject, nowMs: number) => boolean;
   /**
-   * The resource is deleted gracefully (pods): seconds from the request to removal, 0 = at once. `requested` is what
-   * the client asked for. Absent: removal is immediate. Source: rest.RESTGracefulDeleteStrategy.
+   * The resource is deleted gracefully (pods): seconds from the request to removal, 0 for immediately. `requested` is
+   * what the client asked for. Absent: removal is immediate. Source: rest.RESTGracefulDeleteStrategy.
    */
   readonly gracePeriodSeconds?: (object: KubeObject, requested: number | undefined) => number;
   /**
-   * The fate of the dependents when neither the deletion nor a finalizer says so; absent: they are deleted. `None`: the
-   * resource has no dependents, and its deletions never wait for any (events). Source:
+   * The default policy for dependents if neither the deletion nor a finalizer sets one. If absent, they are deleted.
+   * `None`: the resource has no dependents, and its deletions never wait for any (events). Source:
    * rest.GarbageCollectionDeleteStrategy.
    */
   readonly dependents?: 'Orphan' | 'None';
   /**
-   * A deletion that removes the object answers with it, not with a Status. Source: the stores of kube-apiserver with
+   * A deletion that removes the object returns it instead of a Status. Source: the stores of kube-apiserver with
    * ReturnDeletedObject.
    */
   readonly returnsDeleted?: boolean;
@@ -127,18 +124,18 @@ export interface ResourceDefinition {
   /** All versions that a custom resource's CRD names, served or not. */
   readonly knownVersions?: readonly string[];
   /**
-   * The group of the stored form when it is another one's (events.k8s.io is stored as core v1); convert() then looks at
-   * the object's apiVersion.
+   * The group of the stored form if it differs (events.k8s.io is stored as core v1); convert() then uses the object's
+   * apiVersion.
    */
   readonly storageGroup?: string;
   /** Between served versions; default: only apiVersion changes (conversion None). Mutates and returns. */
   readonly convert?: (object: KubeObject, toVersion: string) => KubeObject;
   /**
-   * Another server converts between versions. `convert` then asks it, and each version has a watch cache of its own.
+   * Another server converts between versions. `convert` then calls it, and each version has a watch cache of its own.
    */
   readonly converter?: RemoteConverter;
   /**
-   * Key below the prefix, without slashes at the ends: `configmaps`, `acme.io/widgets`. Objects lie at
+   * Key below the prefix, without slashes at the ends: `configmaps`, `acme.io/widgets`. Objects are stored at
    * <prefix>/<storagePath>/[<ns>/]<name>.
    */
   readonly storagePath: string;
@@ -148,9 +145,9 @@ export interface ResourceDefinition {
   readonly rowConditions?: (object: KubeObject) => readonly JsonObject[];
   /** Field selectors beyond metadata.name and metadata.namespace. */
   readonly fieldSelectors: Readonly<Record<string, (object: KubeObject) => string>>;
-  /** The refusal of any other field, for kinds with words of their own. */
+  /** Returns the error for any other field, for kinds with their own message. */
   readonly unknownFieldSelector?: (field: string) => string;
-  /** `metadata.namespace` is no field selector (some cluster-scoped kinds). */
+  /** `metadata.namespace` is not a selectable field (some cluster-scoped kinds). */
   readonly rejectsNamespaceSelector?: boolean;
   /**
    * Annotations that a kube-apiserver keeps in fields of its internal types: the metadata in rows of a Table lacks
@@ -163,15 +160,15 @@ export interface ResourceDefinition {
    * is set.
    */
   readonly stored: boolean;
-  /** The objects are made for each request, of how the control plane is: the `componentstatuses` of old. */
+  /** Computes the objects for each request from the state of the control plane, for the legacy `componentstatuses`. */
   readonly compute?: (components: readonly Component[]) => readonly KubeObject[] | Promise<readonly KubeObject[]>;
   /** A POST is one on a subresource of the object that the body names: the `bindings` of old. */
   readonly createdThrough?: { readonly plural: string; readonly subresource: string };
   /** True for kinds with protobuf facts in the schema. */
   readonly builtIn: boolean;
   /**
-   * Its CRD is being deleted: objects can be changed and removed, not created. `verbs` then lacks more than is refused,
-   * as discovery tells it.
+   * Its CRD is being deleted: objects can be changed and removed, not created. `verbs` then holds the verbs that
+   * discovery lists, which are fewer than those allowed.
    */
   readonly terminating?: boolean;
   /** Deprecated version: the text of the Warning header. */

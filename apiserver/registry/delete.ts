@@ -11,7 +11,7 @@ import { lossOnRewrite } from './rewrite.ts';
 import { bytesForStore } from './stored-form.ts';
 import { type Attempt, type RegistryParts, storeCallOf, type WriteTarget } from './write-target.ts';
 
-/** `gone`: the object left at once; else it stays with a deletionTimestamp. */
+/** `gone` is true if the object was removed immediately. Otherwise it stays with a deletionTimestamp. */
 export interface Deleted {
   readonly object: KubeObject;
   readonly gone: boolean;

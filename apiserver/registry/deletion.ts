@@ -14,7 +14,7 @@ const ORPHAN = 'orphan';
 const FOREGROUND = 'foregroundDeletion';
 
 export type DeletionStep =
-  /** The object goes now, and was this at last. */
+  /** The object is removed now, and this is its final state. */
   | { readonly type: 'remove'; readonly object: KubeObject }
   /** It stays in this state until its finalizers or its grace period have run out. */
   | { readonly type: 'mark'; readonly object: KubeObject }
@@ -86,7 +86,8 @@ export function validateDeleteOptions(options: DeleteOptions): void {
 }
 
 /**
- * An object that is being deleted goes with the update that takes its last finalizer. Source: ShouldDeleteDuringUpdate.
+ * Reports whether an update removes a terminating object by removing its last finalizer. Source:
+ * ShouldDeleteDuringUpdate.
  */
 export function goesWithUpdate(definition: ResourceDefinition, next: KubeObject, old: KubeObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metaOf(old);
@@ -96,7 +97,8 @@ export function goesWithUpdate(definition: ResourceDefinition, next: KubeObject,
 }
 
 /**
- * The seconds of grace that now hold, with the object marked accordingly; 'pending' when an earlier deletion stands.
+ * Marks the object and returns the effective grace period in seconds, or 'pending' if an earlier deletion remains in
+ * effect.
  */
 function shorten(
   definition: ResourceDefinition,
@@ -130,7 +132,10 @@ function shorten(
   return period;
 }
 
-/** Tells the garbage collector what to do with the dependents. Source: deletionFinalizersForGarbageCollection. */
+/**
+ * Sets the finalizers that control how the garbage collector treats the dependents. Source:
+ * deletionFinalizersForGarbageCollection.
+ */
 function setPropagationFinalizers(definition: ResourceDefinition, object: KubeObject, options: DeleteOptions): void {
   const before = finalizersOf(object);
   const wanted = propagationOf(definition, before, options);
@@ -143,7 +148,7 @@ function setPropagationFinalizers(definition: ResourceDefinition, object: KubeOb
   else if (after.length !== before.length || before.some((f) => !isAmong(after, f))) metaOf(object).finalizers = after;
 }
 
-/** The options decide, then the finalizers that are there, then the resource. */
+/** Returns the propagation policy: from the options, else the existing finalizers, else the resource's default. */
 function propagationOf(
   { strategy }: ResourceDefinition,
   finalizers: readonly string[],

@@ -1,7 +1,7 @@
 import type { Random } from '../../base/random.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 
-/** Without vowels and look-alikes, so that no words come out. Source: apimachinery util/rand. */
+/** Without vowels and look-alikes, so that it cannot spell words. Source: apimachinery util/rand. */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 const SUFFIX_LENGTH = 5;
 

@@ -42,7 +42,7 @@ export function managedKind(
     inVersion: (object, wanted) => {
       const other = wanted === apiVersion ? { schema } : versions(definition, wanted);
       if (other === undefined || object.apiVersion === wanted) return other && { object, schema: other.schema };
-      // The object says itself which version it is in.
+      // The object's apiVersion identifies its version.
       const from = versions(definition, object.apiVersion ?? '') ?? definition;
       return { object: toVersion(from, copyJson(object), wanted), schema: other.schema };
     },
@@ -71,7 +71,7 @@ export function writerOf({ fieldManager = '', context }: WriteOptions, nowMs: nu
 }
 
 const MAX_MANAGER_BYTES = 128;
-/** The text before the first slash, without characters that cannot be printed. */
+/** Returns the text before the first slash, without unprintable characters. */
 function programOf(userAgent: string): string {
   const slash = userAgent.indexOf('/');
   const first = slash < 0 ? userAgent : userAgent.slice(0, slash);
@@ -88,7 +88,8 @@ function programOf(userAgent: string): string {
 }
 
 /**
- * An object as an endpoint shows it, with the managers of what it shows; and the object after a body was written there.
+ * An object as an endpoint presents it, with the managers of the presented fields, and the object that results from a
+ * write there.
  */
 export interface ManagedView {
   readonly read: (parent: KubeObject) => KubeObject;

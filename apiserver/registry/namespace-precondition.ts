@@ -17,8 +17,8 @@ export interface NamespacePrecondition {
 }
 
 /**
- * The precondition that `namespace` stays as it is. `check` throws the refusal when nothing may be created in a
- * namespace of that state; `live` reads the namespace from the store.
+ * The precondition that `namespace` is unchanged. `check` throws if the namespace's state forbids creating objects;
+ * `live` reads the namespace from the store.
  */
 export function namespacePrecondition(
   namespace: KubeObject,

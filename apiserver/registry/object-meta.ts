@@ -46,7 +46,7 @@ export function finalizersOf(object: KubeObject): readonly string[] {
   return object.metadata?.finalizers ?? [];
 }
 
-/** The namespace of the request goes into the object. Errors: ApiError 400 when the object names another. */
+/** Sets the object's namespace from the request. Errors: ApiError 400 when the object names another. */
 export function takeNamespace(definition: ResourceDefinition, object: KubeObject, namespace: string): void {
   const metadata = metaOf(object);
   if (definition.scope === 'Cluster') {
@@ -117,7 +117,7 @@ export const staleConflict = (definition: ResourceDefinition, name: string): Api
   conflict(groupResource(definition), name, STALE);
 
 /**
- * An update must be of the object that was read. `key`: where it is stored, as the message says. Errors: ApiError 409
+ * Checks that an update is based on the stored object. `key` is its storage key, for the message. Errors: ApiError 409
  * for another uid or a stale version, 422 for a missing version, 400 for a malformed one.
  */
 export function checkPreconditions(
@@ -146,7 +146,10 @@ export function checkPreconditions(
   if (wanted !== String(revision)) throw staleConflict(definition, name);
 }
 
-/** Clears what is never stored with a new object. Errors: ApiError 500 without a reason, as in kube-apiserver. */
+/**
+ * Clears the fields that are never stored with a new object. Errors: ApiError 500 without a reason, as in
+ * kube-apiserver.
+ */
 export function prepareForFirstWrite(object: KubeObject): void {
   const metadata = metaOf(object);
   if (metadata.resourceVersion === undefined) return;
@@ -155,7 +158,7 @@ export function prepareForFirstWrite(object: KubeObject): void {
   delete metadata.resourceVersion;
 }
 
-/** Drops repeated owner references, with a warning that says whether admission has run. */
+/** Drops repeated owner references, with a warning that states whether admission has run. */
 export function dropRepeatedOwners(
   object: KubeObject,
   context: RequestContext | undefined,

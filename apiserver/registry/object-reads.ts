@@ -35,9 +35,9 @@ export class ObjectReads {
   }
 
   /**
-   * One object as it is served in the storage version, linearizably. One read at a time asks the store for the object;
-   * many at once ask for the store's revision together, which one small read answers for all of them, and take the
-   * objects from the watch cache when it has come so far. Errors: ApiError 404.
+   * Returns one object in the storage version, linearizably. A single read gets the object from the store. Many
+   * concurrent reads share one small read of the store's revision, and take their objects from the watch cache once it
+   * has reached that revision. Errors: ApiError 404.
    */
   async getBytes(
     definition: ResourceDefinition,
@@ -76,8 +76,8 @@ export class ObjectReads {
   }
 
   /**
-   * The cache of a resource, when it holds the state at `revision` and what has happened since, and the store has that
-   * revision still. Undefined: it does not. Errors: ApiError Expired when the store has compacted the revision.
+   * Returns a resource's cache if it holds the state at `revision` and all later events, and the store still has that
+   * revision; otherwise undefined. Errors: ApiError Expired if the store has compacted the revision.
    */
   async cacheAt(
     definition: ResourceDefinition,
@@ -172,9 +172,7 @@ function readable<T>(key: string, read: () => T): T {
   }
 }
 
-/**
- * True when the cache holds everything that was committed when this was asked; false when that cannot be told in time.
- */
+/** Reports whether the cache holds everything that was committed before this call. Returns false on a timeout. */
 const isFresh = (cache: ResourceCache): Promise<boolean> =>
   cache.waitFresh().then(
     () => !cache.closed.aborted,

@@ -11,9 +11,9 @@ import { metaOf } from './object-meta.ts';
 import { managedKindOf, type RegistryParts, subresourceOf, type WriteTarget } from './write-target.ts';
 
 /**
- * Records in metadata.managedFields of `next` which manager owns which fields after this write. To see what it means for
- * a manager of another version, objects are converted. When a webhook cannot do that, the managers stay as they were: the
- * write itself may not need it. Source: managedfields FieldManager.UpdateNoErrors.
+ * Records in metadata.managedFields of `next` which manager owns which fields after this write. Objects are converted
+ * to find the effect on managers of other versions. If a webhook fails to convert them, the managers stay as they were:
+ * the write itself may not need it. Source: managedfields FieldManager.UpdateNoErrors.
  */
 export async function recordManagers(
   parts: RegistryParts,
@@ -27,7 +27,7 @@ export async function recordManagers(
   const { managedFields: sent } = metadata;
   try {
     await withConversions(() => {
-      // A second run, after a conversion, begins with what was sent.
+      // A second run, after a conversion, starts from the entries that were sent.
       if (sent !== undefined) metadata.managedFields = sent;
       record(parts, target, next, old);
     });
@@ -54,7 +54,7 @@ function record(parts: RegistryParts, target: WriteTarget, next: KubeObject, old
     trackUpdate(kind, old, next, writer);
   } catch (error) {
     if (!(error instanceof ItemError)) throw error;
-    // An object with list items that cannot be told apart has no managers. Validation decides whether it is stored.
+    // An object with indistinguishable list items has no managers. Validation decides whether it is stored.
     setManagers(next, []);
   }
 }

@@ -76,7 +76,7 @@ export class StoreRegistry implements Registry {
     return deleteObject(this.#parts, { definition, namespace, name }, options);
   }
 
-  /** Answers a POST on a subresource (TokenRequest, Binding, Eviction). Errors: ApiError 404 without the parent. */
+  /** Serves a POST on a subresource (TokenRequest, Binding, Eviction). Errors: ApiError 404 without the parent. */
   createSubresource(
     parent: Parent,
     subresource: ActionSubresource,

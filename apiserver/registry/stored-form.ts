@@ -45,7 +45,7 @@ function readInVersion(definition: ResourceDefinition, storage: ResourceDefiniti
   const { group, knownVersions } = definition;
   const isKnown = knownVersions?.some((version) => stored.apiVersion === `${group}/${version}`) ?? true;
   const object = toVersion(definition, stored, apiVersionOf(definition));
-  // No schema says that the fields of a version which the CRD no longer names may go.
+  // A version that the CRD no longer lists has no schema that would allow pruning its fields.
   const pruned = isKnown ? [] : prune(object, definition.schema);
   return { object: refresh(definition, object), unknown: pruned.length === 0 ? unknown : [...unknown, ...pruned] };
 }
@@ -97,8 +97,8 @@ export function bytesForStore(definition: ResourceDefinition, object: KubeObject
 }
 
 /**
- * False for a custom resource from before its storage version changed: any update writes it anew, even one that changes
- * nothing.
+ * Returns false for a custom resource that was stored before its storage version changed. Any update then rewrites it,
+ * even a no-op.
  */
 export function isInStorageVersion(definition: ResourceDefinition, value: Buffer): boolean {
   if (definition.builtIn) return true;
@@ -107,8 +107,8 @@ export function isInStorageVersion(definition: ResourceDefinition, value: Buffer
 }
 
 /**
- * The answer to a write in `definition`'s version: the object as it will be read, with the fields that the schema of
- * the storage version drops and adds.
+ * Returns the response to a write in `definition`'s version: the object as it will be read, with the fields that the
+ * schema of the storage version drops and adds.
  */
 export async function asRead(
   definition: ResourceDefinition,
@@ -125,7 +125,8 @@ export async function asRead(
 const written = new WeakMap<KubeObject, { readonly stored: Buffer; readonly revision: number }>();
 
 /**
- * Tells the bytes that an object in `definition`'s version was stored as, so that its answer need not be encoded anew.
+ * Records the bytes that an object in `definition`'s version was stored as, so that the response need not encode it
+ * again.
  */
 export function rememberWritten(
   definition: ResourceDefinition,
@@ -157,7 +158,7 @@ const converted = new WeakMap<CachedObject, Map<string, Buffer>>();
 export const isCachedVersion = (definition: ResourceDefinition): boolean =>
   cachedApiVersion(definition) === apiVersionOf(definition);
 
-/** The bytes of a cached object in `definition`'s version; made once per object and version. */
+/** Returns the bytes of a cached object in `definition`'s version, computed once per object and version. */
 export function bytesInVersion(definition: ResourceDefinition, cached: CachedObject): Buffer {
   if (isCachedVersion(definition)) return cached.bytes;
   const wanted = apiVersionOf(definition);
@@ -180,7 +181,7 @@ export function convertBytes(
   return encodeServed(refresh(definition, toVersion(definition, object, wanted)));
 }
 
-/** The decoded form of a cached object in `definition`'s version. Frozen when the stored version is asked for. */
+/** Returns the decoded form of a cached object in `definition`'s version. Frozen if it is the storage version. */
 export function objectInVersion(definition: ResourceDefinition, cached: CachedObject): KubeObject {
   if (cachedApiVersion(definition) === apiVersionOf(definition)) return cached.object();
   return readJson(bytesInVersion(definition, cached).toString('utf8')) as KubeObject;

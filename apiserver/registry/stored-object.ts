@@ -25,8 +25,8 @@ export interface StoredObject {
 }
 
 /**
- * Decodes what Keelson or a kube-apiserver stored, in JSON or protobuf. `storage` is the definition of the storage
- * version. Errors: UnreadableValue.
+ * Decodes an object that Keelson or a kube-apiserver stored, in JSON or protobuf. `storage` is the definition of the
+ * storage version. Errors: UnreadableValue.
  */
 export function readStoredObject(storage: ResourceDefinition, value: Buffer): StoredObject {
   try {
@@ -129,7 +129,7 @@ function upgraded(storage: ResourceDefinition, version: StoredVersion, decoded: 
   const object = version.upgrade?.(decoded) ?? decoded;
   object.apiVersion = apiVersionOf(storage);
   object.kind = storage.kind;
-  // Drops what the conversion left empty, and adds the fields that the current version always has.
+  // Drops the fields that the conversion left empty, and adds the fields that the current version always has.
   if (version !== CURRENT) decodeTyped(object, storage.schema, []);
   return object;
 }

@@ -54,7 +54,7 @@ export interface ActionSubresource extends Named {
   readonly kind: SubresourceKind;
   /** Checks the body and fills in its defaults, between mutating and validating admission. Errors: ApiError. */
   readonly prepare?: (body: KubeObject, parent: KubeObject) => void;
-  /** Returns the answer. Errors: ApiError. */
+  /** Returns the response. Errors: ApiError. */
   readonly create: (body: KubeObject, parent: KubeObject, action: Action) => Promise<KubeObject>;
 }
 
@@ -63,7 +63,7 @@ export interface Action {
   readonly context: RequestContext;
   readonly dryRun: boolean;
   readonly cluster: Cluster;
-  /** Stores what `change` returns for the current parent, without strategy and admission. Errors: ApiError. */
+  /** Stores the result of `change` for the current parent, without strategy and admission. Errors: ApiError. */
   readonly changeParent: (change: (current: KubeObject) => KubeObject) => Promise<void>;
 }
 
@@ -75,7 +75,7 @@ export interface ConnectSubresource extends Named {
   readonly connect: Connect;
 }
 
-/** An object seen as one of another kind. Neither function changes what it is given. */
+/** An object seen as one of another kind. Neither function changes its arguments. */
 export interface View {
   /** Called before `read` for a GET. Errors: ApiError for a parent that can only be written through the view. */
   readonly checkReadable?: (parent: KubeObject) => void;
@@ -100,7 +100,7 @@ export interface Cluster {
   readonly read: ReadObject;
   /** The objects of a namespace; none for a resource that is not served. */
   readonly list: (resource: ResourceName, namespace: string) => Promise<readonly KubeObject[]>;
-  /** Reads, changes and writes until no other write comes between. `change` may throw. */
+  /** Reads, changes and writes, retrying on conflicts. `change` may throw. */
   readonly update: (
     resource: ResourceName,
     object: KubeObject,
@@ -111,24 +111,24 @@ export interface Cluster {
   readonly now: () => string;
 }
 
-/** The part of a request that goes on to another server. */
+/** The part of a request that is forwarded to another server. */
 export interface ConnectRequest {
   readonly namespace: string;
-  /** As the path has it: a proxy's may say more than a name (`https:web:8443`). */
+  /** The name as it appears in the path. For a proxy it may include a scheme and port (`https:web:8443`). */
   readonly name: string;
   readonly query: URLSearchParams;
   /** The rest of the path after the subresource, with its slash. */
   readonly path: string;
   readonly read: ReadObject;
-  /** Picks one of several servers that could answer. */
+  /** Picks one of several servers that could serve the request. */
   readonly random: Random;
   /** The kinds of addresses at which kubelets are reached, best first; default: kube-apiserver's. */
   readonly kubeletAddressTypes?: readonly string[] | undefined;
 }
 
-/** Where a request goes on to. */
+/** The server that a request is forwarded to. */
 export interface Destination {
-  /** `kubelet`: with the credentials that kubelets ask for; its address is found in the Node. */
+  /** For `kubelet`, the kubelet credentials are used and the address comes from the Node. */
   readonly server: 'kubelet' | 'workload';
   readonly scheme: 'http' | 'https';
   readonly host: string;
@@ -139,26 +139,26 @@ export interface Destination {
   /** The certificate of the other server is not looked at. */
   readonly isInsecure?: boolean;
   /**
-   * The client's own request goes on, with its headers: never to the API server's own machine, even if a host name
-   * leads there.
+   * Whether the client's own request is forwarded, with its headers. It never goes to the API server's machine, even if
+   * a host name resolves to it.
    */
   readonly isProxied?: boolean;
 }
 
-/** An answer that needs no other server. */
+/** A response that needs no other server. */
 export interface Written {
   readonly text: string;
 }
 
-/** A subresource that another server answers: the kubelet (logs, exec …) or what runs in the cluster (proxy). */
+/** A subresource that another server serves: the kubelet (logs, exec …) or a workload (proxy). */
 export interface Connect {
   /**
    * `stream`: both sides talk after an upgrade; `read`: a text is fetched; `proxy`: any request, with any method and
    * path.
    */
   readonly type: 'stream' | 'read' | 'proxy';
-  /** Query parameters, as OpenAPI tells them. */
+  /** Query parameters, for OpenAPI. */
   readonly parameters: Readonly<Record<string, 'string' | 'boolean' | 'integer'>>;
-  /** Undefined: there is nothing yet that could answer, and no fault in that. Errors: ApiError. */
+  /** Finds the destination. Returns undefined if there is none yet and that is not an error. Errors: ApiError. */
   readonly locate: (request: ConnectRequest) => Promise<Destination | Written | undefined>;
 }

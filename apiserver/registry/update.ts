@@ -37,13 +37,10 @@ import {
 
 export type UpdateOptions = AppliedWriteOptions & { readonly subresource?: string; readonly allowCreate?: boolean };
 
-/** Computes the wanted object from the stored one; undefined: there is none yet. */
+/** Computes the desired object from the stored one, which is undefined if none exists. */
 export type Change = (current: KubeObject | undefined) => KubeObject | Promise<KubeObject>;
 
-/**
- * Writes what `change` makes of the stored object, and computes it anew when another write came between. Errors:
- * ApiError.
- */
+/** Writes the result of applying `change` to the stored object, and retries on conflicts. Errors: ApiError. */
 export async function updateObject(
   parts: RegistryParts,
   { definition, namespace, name }: Pick<WriteTarget, 'definition' | 'namespace' | 'name'>,
@@ -85,8 +82,8 @@ async function answered(
 }
 
 /**
- * An attempt on the object as the watch cache has it, which saves a read of the store: a write is refused there when
- * the cache is behind. Any other outcome counts only when the store has the same object. Errors: ApiError.
+ * Attempts the update on the cached object, which saves a store read. The store rejects the write if the cache is
+ * stale. Any other outcome is valid only if the store has the same object. Errors: ApiError.
  */
 async function tryCached(
   parts: RegistryParts,
@@ -97,7 +94,7 @@ async function tryCached(
   try {
     return await tryUpdate(parts, target, { ...cached, isCached: true }, change);
   } catch (error) {
-    // The store may have written the object, or cannot tell.
+    // The store may have written the object; the outcome is unknown.
     if (error instanceof ApiError && error.code >= 500) throw error;
     const current = await readStored(parts, target);
     if (current?.revision === cached.revision) throw error;
@@ -170,7 +167,7 @@ async function writeChanged(
   if (options.dryRun === true && loss !== undefined && !isUnchanged(next, old)) throw loss;
   if (options.dryRun === true) return { done: true, object: next };
   if (metaOf(next).selfLink !== undefined) delete metaOf(next).selfLink;
-  // Nothing changed: no write, no event, the same resourceVersion. Controllers rely on it to come to rest.
+  // Nothing changed: no write, no event, the same resourceVersion. Controllers rely on it to converge.
   if (!isRemoved && isUnchanged(next, old)) {
     const current = stored.isCached === true ? await readStored(parts, target) : stored;
     const isNewest = current?.revision === stored.revision;
@@ -231,7 +228,7 @@ async function prepareUpdate(
   return admitValidation(parts, target, { operation: 'UPDATE', object: next, old });
 }
 
-/** Takes from the old object what this endpoint does not change. The managers are those that were recorded. */
+/** Copies from the old object the fields that this endpoint does not change. The recorded managers are kept. */
 function keepServerFields(
   { clock }: RegistryParts,
   { strategy }: ResourceDefinition,

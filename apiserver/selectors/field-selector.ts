@@ -25,7 +25,7 @@ export function requiredValue(selector: FieldSelector, field: string): string | 
   return selector.find((requirement) => requirement.equal && requirement.field === field)?.value;
 }
 
-/** `textOf` answers the text of a field; a missing one is ''. */
+/** `textOf` returns a field's value, or '' if it is missing. */
 export function matchesFields(selector: FieldSelector, textOf: (field: string) => string): boolean {
   if (selector.length <= FEW_TERMS)
     return selector.every(({ field, equal, value }) => (textOf(field) === value) === equal);

@@ -21,13 +21,13 @@ export interface LabelSelector {
 
 const EVERYTHING: LabelSelector = { everything: true, matches: () => true };
 
-/** The parts of a selector, as they stand in it. Errors: ApiError 400. */
+/** Returns a selector's requirements in their original order. Errors: ApiError 400. */
 export const labelRequirements = (text: string): readonly LabelRequirement[] =>
   text.trim() === '' ? [] : new Parser(text).requirements();
 
 /**
- * Reads `a=b,c!=d,e in (f,g),h notin (i),j,!k,l>1,m<2`. An empty text matches everything.
- * Errors: ApiError 400. Source: apimachinery pkg/labels/selector.go.
+ * Parses `a=b,c!=d,e in (f,g),h notin (i),j,!k,l>1,m<2`. An empty string matches everything. Errors: ApiError 400.
+ * Source: apimachinery pkg/labels/selector.go.
  */
 export function parseLabelSelector(text: string): LabelSelector {
   if (text.trim() === '') return EVERYTHING;

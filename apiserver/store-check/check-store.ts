@@ -87,7 +87,7 @@ function customVersions(stored: KeyValue, options: CheckOptions): readonly Resou
       )
       .filter((definition) => definition !== undefined);
   } catch {
-    // The CRD gets its own finding when its turn comes.
+    // The CRD gets its own finding when it is checked.
     return [];
   }
 }

@@ -19,7 +19,7 @@ const COMPACT_REVISION_KEY = 'compact_rev_key';
 interface CompactionState {
   /** The version of the shared key: the number of compactions so far. */
   readonly version: number;
-  /** The store's revision at the last look; 0 before the first. */
+  /** The store's revision at the last check; 0 before the first. */
   readonly revision: number;
 }
 
@@ -34,7 +34,7 @@ export interface CompactorOptions {
 /**
  * Compacts the store every interval up to the revision that it had one interval ago, until `signal` aborts. If several
  * API servers use one store, one of them compacts each time. A store is never compacted sooner than an interval after
- * the first look at it. After a failure the next attempt waits.
+ * its first check. After a failure the next attempt waits.
  */
 export async function keepCompacting({ kv, clock, intervalMs, signal, onFailure }: CompactorOptions): Promise<void> {
   let state: CompactionState = { version: 0, revision: 0 };
@@ -55,9 +55,9 @@ export async function keepCompacting({ kv, clock, intervalMs, signal, onFailure 
 const CALL = { timeoutMs: STORE_LIMITS.callTimeoutMs };
 
 /**
- * Asks for the turn to compact up to `last.revision`. The version of the shared key is the clock: the server that
- * raises it has the turn, and the others learn its time. Source of the protocol: kube-apiserver,
- * storage/etcd3/compact.go. Errors: StoreError.
+ * Competes for the right to compact up to `last.revision`. The version of the shared key is the clock: the server that
+ * increments it wins, and the others learn its time. Source of the protocol: kube-apiserver, storage/etcd3/compact.go.
+ * Errors: StoreError.
  */
 async function takeTurn(kv: KvClient, last: CompactionState): Promise<CompactionState & { readonly isOurs: boolean }> {
   const { header, succeeded, responses } = await kv.txn(moveOn(last), CALL);

@@ -41,7 +41,7 @@ function parse(text: string): { [name: string]: Json | undefined } {
     const value = JSON.parse(Buffer.from(json, 'latin1').toString('utf8')) as Json;
     if (isObject(value)) return value;
   } catch {
-    // Not JSON: refused below.
+    // Not JSON: rejected below.
   }
   const first = json.trimStart().charAt(0);
   throw refuse(

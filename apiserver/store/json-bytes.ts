@@ -1,6 +1,6 @@
 /**
- * Finding one value in JSON bytes without decoding the rest. The bytes are well-formed JSON without spaces between
- * tokens (what JSON.stringify writes); positions are byte offsets.
+ * Finds one value in JSON bytes without decoding the rest. The bytes are well-formed JSON without spaces between tokens
+ * (as JSON.stringify writes it); positions are byte offsets.
  */
 
 const QUOTE = 0x22;
@@ -30,7 +30,7 @@ export function findProperty(bytes: Buffer, start: number, name: string): Span |
   return undefined;
 }
 
-/** Whether the bytes from `start` on begin with `text`, which is ASCII. */
+/** Reports whether the bytes from `start` on begin with `text`, which is ASCII. */
 export function liesAt(bytes: Buffer, text: string, start: number): boolean {
   for (let i = 0; i < text.length; i++) if (bytes[start + i] !== text.charCodeAt(i)) return false;
   return true;

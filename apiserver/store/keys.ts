@@ -1,10 +1,10 @@
 import { byteString, bytesOf, utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 
-/** The part of a definition that says where its objects lie. */
+/** The part of a definition that determines where its objects are stored. */
 export type Stored = Pick<ResourceDefinition, 'storagePath' | 'scope'>;
 
-/** Where an object lies below its resource: `<namespace>/<name>`, or `<name>` when it has no namespace. */
+/** Returns an object's path below its resource: `<namespace>/<name>`, or `<name>` when it has no namespace. */
 export const objectPath = (namespace: string, name: string): string =>
   namespace === '' ? name : `${namespace}/${name}`;
 

@@ -10,8 +10,8 @@ interface Shared {
 }
 
 /**
- * Leases for objects with a time to live. Objects of the same time to live that come within a minute share one, so they
- * live up to a minute longer than asked, never shorter. Source: etcd3/lease_manager.go.
+ * Leases for objects with a time to live. Objects of the same time to live that are created within a minute share one,
+ * so they live up to a minute longer than requested, never shorter. Source: etcd3/lease_manager.go.
  */
 export class LeasePool {
   readonly #kv: KvClient;
@@ -65,7 +65,7 @@ export class LeasePool {
     try {
       return await shared.id;
     } catch (error) {
-      // The next object asks for a lease of its own.
+      // The next object requests a lease of its own.
       this.#forget(shared, ttlSeconds);
       throw error;
     }

@@ -5,7 +5,7 @@ import { STORE_LIMITS } from './limits.ts';
 import { rangeOf } from './object-store.ts';
 
 /**
- * Reads all keys with a prefix in order, a page at a time, as of one revision: the wanted one, or the current one.
+ * Reads all keys with a prefix in order, a page at a time, as of one revision: the requested one, or the current one.
  * Values are not decrypted. Errors: StoreError.
  */
 export async function* pagesUnder(

@@ -62,7 +62,7 @@ export function replaceApiVersion(served: Buffer, apiVersion: string): Buffer {
   ]);
 }
 
-/** Where the object goes on after kind and apiVersion: items of a typed list are `{` and what starts here. */
+/** Returns the offset after kind and apiVersion. An item of a typed list is `{` followed by the bytes from there on. */
 export function bodyStart(served: Buffer): number {
   return metadataAt(served);
 }

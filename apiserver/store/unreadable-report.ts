@@ -8,14 +8,14 @@ import { pagesUnder } from './pages.ts';
 import type { Unreadable } from './unreadable.ts';
 
 /**
- * An API server that cannot read some objects says so in the store, where `keelson status` finds it without API
+ * An API server that cannot read some objects reports that in the store, where `keelson status` finds it without API
  * credentials or encryption keys. The report exists only while there is something to report, and ends with its lease.
  */
 const REPORTS = '/keelson-unreadable/';
 
 export interface UnreadableReport {
   readonly count: number;
-  /** The first of them, with their keys as text. */
+  /** The first of them, with their keys as strings. */
   readonly objects: readonly Unreadable[];
 }
 
@@ -65,7 +65,7 @@ function reportText(all: readonly Unreadable[]): string {
   return JSON.stringify({ count: all.length, objects } satisfies UnreadableReport);
 }
 
-/** Returns what the running API servers have reported, each object once. Errors: StoreError. */
+/** Returns the objects that the running API servers have reported, each once. Errors: StoreError. */
 export async function readReports(kv: KvClient, call: CallOptions): Promise<UnreadableReport> {
   const objects = new Map<string, Unreadable>();
   let count = 0;

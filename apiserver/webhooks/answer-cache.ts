@@ -3,21 +3,24 @@ interface Known<T> {
   readonly untilMs: number;
 }
 
-/** Answers that are good for a while, each asked for once at a time. The oldest goes when there are too many. */
+/**
+ * A cache of responses with a TTL and at most one request in flight per key. The oldest entry is evicted when it is
+ * full.
+ */
 export class AnswerCache<T> {
   readonly #known = new Map<string, Known<T>>();
   readonly #asked = new Map<string, Promise<T>>();
   readonly #maxEntries: number;
   readonly #ttlMs: (value: T) => number;
 
-  /** `ttlMs`: how long an answer is good; 0: it is not kept. */
+  /** `ttlMs` returns how long a response is cached; 0 disables caching. */
   constructor(maxEntries: number, ttlMs: (value: T) => number) {
     this.#maxEntries = maxEntries;
     this.#ttlMs = ttlMs;
   }
 
   /**
-   * Returns the cached answer, or that of `ask`. All callers that wait get the error that `ask` throws; it is not
+   * Returns the cached response, or that of `ask`. All callers that wait get the error that `ask` throws; it is not
    * cached.
    */
   get(key: string, ask: () => Promise<T>): Promise<T> {

@@ -5,12 +5,12 @@ import { decodePart, parseAnswer } from './decode-answer.ts';
 import type { WebhookAnswer, WebhookServer } from './webhook-server.ts';
 
 /**
- * How a review is asked, and how often. Source: apiserver util/webhook/webhook.go; server/options
+ * The request and retry settings of a review. Source: apiserver util/webhook/webhook.go; server/options
  * DefaultAuthWebhookRetryBackoff.
  */
 export interface AskOptions {
   readonly timeoutMs: number;
-  /** The shape of the answer's `status`. */
+  /** The shape of the response's `status`. */
   readonly status: Schema;
   /** Before the second try; the pauses grow. Default: half a second. */
   readonly backoffMs?: number;
@@ -22,7 +22,7 @@ const JITTER = 0.2;
 
 /**
  * Posts a review (TokenReview, SubjectAccessReview) and returns the `status` of the response. Temporary errors are
- * retried. Errors: Error, when there is no usable answer.
+ * retried. Errors: Error, when there is no usable response.
  */
 export async function askReview(server: WebhookServer, review: JsonObject, options: AskOptions): Promise<JsonObject> {
   const body = JSON.stringify(review);

@@ -29,7 +29,8 @@ const pools = new Map<string, HttpsAgent>();
 
 /**
  * Returns the pool of TLS connections with these settings. A connection is reused only with the settings that it was
- * verified with, so a changed bundle or client certificate takes effect at once. Errors: Error for unusable settings.
+ * verified with, so a changed bundle or client certificate takes effect immediately. Errors: Error for unusable
+ * settings.
  */
 export function securePool(
   settings: TlsSettings & { readonly serverName: string },

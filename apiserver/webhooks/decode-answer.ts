@@ -5,14 +5,14 @@ import { TextError } from '../scheme/json-text.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import { parseYaml } from '../scheme/yaml-text.ts';
 
-/** An answer of a webhook that kube-apiserver could not decode either. */
+/** Thrown for a webhook response that kube-apiserver could not decode either. */
 export class UndecodableAnswer extends Error {
   override readonly name = 'UndecodableAnswer';
 }
 
 /**
- * Parses the answer to a review, which is JSON or YAML whatever its content type says. It may leave out `apiVersion` and
- * `kind`, but must not differ from the review in them. Errors: UndecodableAnswer.
+ * Parses the response to a review, which is JSON or YAML regardless of its content type. It may leave out `apiVersion`
+ * and `kind`, but must not differ from the review in them. Errors: UndecodableAnswer.
  */
 export function parseAnswer(text: string, review: JsonObject): JsonObject {
   const answer = parse(text);
@@ -39,7 +39,7 @@ function parse(text: string): Json {
 }
 
 /**
- * Decodes a part of an answer as Go does: names are case-sensitive, unknown fields are dropped, null is absent, and a
+ * Decodes a part of a response as Go does: names are case-sensitive, unknown fields are dropped, null is absent, and a
  * value of the wrong type is an error. Returns undefined for an absent part. Errors: UndecodableAnswer.
  */
 export function decodePart<T>(part: Json | undefined, shape: Shape<T>): T | undefined {

@@ -83,7 +83,7 @@ function serverOf(cluster: Json): URL {
   return new URL(server);
 }
 
-/** Contents that stand in the kubeconfig as NAME-data, or in a file that it names. */
+/** Reads contents that a kubeconfig either embeds as NAME-data or names as a file. */
 class Files {
   readonly #folder: string;
   constructor(folder: string) {
@@ -106,7 +106,7 @@ class Files {
   }
 }
 
-/** The reason might quote a key: it is not told. */
+/** Validates the TLS material. The reason for a failure is omitted, because it might quote a key. */
 function check(ca: string, cert: string, key: string): void {
   const all = [
     ['certificate-authority', () => ca === '' || new X509Certificate(ca)],

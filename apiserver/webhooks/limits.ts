@@ -6,6 +6,6 @@ export const OUTBOUND_LIMITS = {
   idleMs: 90_000,
   /** The time that a proxy has to open a tunnel. */
   tunnelMs: 30_000,
-  /** The largest answer of a webhook that a kubeconfig names. */
+  /** Maximum response size of a webhook that a kubeconfig names. */
   answerBytes: 1024 * 1024,
 } as const;

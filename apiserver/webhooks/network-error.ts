@@ -6,7 +6,7 @@ const UNKNOWN_AUTHORITY = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
-/** A failure to reach another server in the words of kube-apiserver, which tools look for. `authority`: `host:port`. */
+/** Returns kube-apiserver's message for a failed connection, which tools match on. `authority` is `host:port`. */
 export function networkErrorText(error: Error, authority: string): string {
   const code = 'code' in error ? String(error.code) : '';
   if (UNKNOWN_AUTHORITY.has(code))

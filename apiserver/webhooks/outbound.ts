@@ -48,7 +48,7 @@ export function startRequest(url: URL, peer: Peer, head: RequestHead): ClientReq
 export const isStaleConnection = ({ reusedSocket }: ClientRequest, { code }: NodeJS.ErrnoException): boolean =>
   reusedSocket && (code === 'ECONNRESET' || code === 'EPIPE');
 
-/** A request that may safely be sent twice, and whose answer is read whole. */
+/** A request that may safely be sent twice, and whose response is read completely. */
 export interface Call extends RequestHead {
   readonly body?: Buffer | string;
   readonly timeoutMs: number;
@@ -56,19 +56,19 @@ export interface Call extends RequestHead {
   readonly signal?: AbortSignal;
 }
 
-/** The answer to a call, with any status. */
+/** The response to a call, with any status. */
 export interface Answer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
 }
 
-/** Why a call got no answer, in the words of kube-apiserver. */
+/** Thrown when a call gets no response. The message is kube-apiserver's. */
 export class CallFailure extends Error {
   override readonly name = 'CallFailure';
 }
 
-/** Sends a request and reads its answer. Redirects are not followed. Errors: CallFailure. */
+/** Sends a request and reads its response. Redirects are not followed. Errors: CallFailure. */
 export async function call(url: URL, peer: Peer, options: Call): Promise<Answer> {
   const { timeoutMs, signal } = options;
   const stopped = new AbortController();

@@ -18,7 +18,7 @@ export class WebhookServer {
     this.#target = target;
   }
 
-  /** Posts JSON and returns the answer, whatever its status. Errors: CallFailure. */
+  /** Posts JSON and returns the response, whatever its status. Errors: CallFailure. */
   async post(body: Buffer | string, timeoutMs: number): Promise<WebhookAnswer> {
     const { authorization, certificate, url: server, ...peer } = this.#target;
     const url = new URL(server);

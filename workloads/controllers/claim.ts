@@ -23,8 +23,8 @@ export const isControlledBy = ({ metadata }: Stored, owner: Stored): boolean =>
   metadata.ownerReferences?.some(({ controller, uid }) => controller === true && uid === owner.metadata.uid) === true;
 
 /**
- * The dependents of `owner` that its selector selects. Those without a controller are adopted, those that are no longer selected are let go.
- * Source: pkg/controller/controller_ref_manager.go.
+ * Returns the dependents of `owner` that its selector selects. Those without a controller are adopted, those that are
+ * no longer selected are released. Source: pkg/controller/controller_ref_manager.go.
  */
 export async function claim<O extends Stored, D extends Stored>(
   tools: Tools,

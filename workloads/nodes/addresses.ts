@@ -50,7 +50,7 @@ export class Addresses {
     this.#byPod.delete(uid);
   }
 
-  /** Numbers go round, so that an address is not used again at once. */
+  /** Numbers wrap around, so that an address is not reused immediately. */
   #next(): number {
     for (let i = 0; i < NODE_LIMITS.addresses; i++) {
       this.#last = (this.#last % NODE_LIMITS.addresses) + 1;

@@ -44,7 +44,7 @@ export interface Measured {
   readonly now: () => number;
 }
 
-/** The kinds of metrics.k8s.io, whose objects are made when they are asked for. */
+/** Returns the kinds of metrics.k8s.io, whose objects are computed on request. */
 export function simulatedMetrics(measured: Measured): readonly ComputedKind[] {
   const facts = { verbs: ['get', 'list'] as const, stored: false };
   const kinds = [

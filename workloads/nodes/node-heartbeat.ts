@@ -63,7 +63,7 @@ function untilNextMs({ phaseMs }: Crew, nowMs: number): number {
   return leftMs < freshMs ? leftMs + renewMs : leftMs;
 }
 
-/** Waits for the caches that tell what there is, and wakes the crews whose nodes do not exist yet, too. */
+/** Waits for the caches of the existing objects, and also wakes the crews whose nodes do not exist yet. */
 const always =
   (crews: readonly Crew[]): Watch =>
   (caches) => {
@@ -85,7 +85,7 @@ async function keepAlive(tools: Tools, simulated: SimulatedNode, count: number):
   const node =
     tools.get(nodeShape, '', simulated.name) ??
     (await unless(tools.create(nodeShape, nodeObject(simulated, nowMs)), isAlreadyThere));
-  // A node without power says nothing; its annotation wakes this controller when the power is back.
+  // A powered-off node sends no heartbeats. Its annotation wakes this controller when it is powered on.
   if (node === undefined || node.metadata.annotations?.[POWER] === 'off') return;
   await unless(renew(tools, node, nowMs), isNotFound);
   const { statusMs: everyMs } = NODE_LIMITS;

@@ -79,8 +79,8 @@ const conditions = (before: readonly NodeCondition[], now: string): NodeConditio
   });
 
 /**
- * Whether the node is to tell its state anew: it is not ready, or a period has ended since it did. Periods end at
- * `phaseMs`, a whole number of seconds as the times of conditions are, so that not all nodes tell at once.
+ * Reports whether the node must post its status again: it is not ready, or a period has ended since it last did.
+ * Periods end at `phaseMs`, so that nodes do not all post together; like condition times, it is in whole seconds.
  */
 export function needsHeartbeat(
   { status }: Node,

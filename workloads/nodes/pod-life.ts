@@ -20,8 +20,8 @@ export interface Moment {
 const MAX_RESTART_MS = 300_000;
 
 /**
- * The life of a Pod as a kubelet would tell it: ContainerCreating, running, ready, ended, restarted. A pure function of
- * the status before and of the time, so that another server can go on with it at any moment.
+ * Computes a Pod's status as a kubelet would report it: ContainerCreating, running, ready, terminated, restarted. It is
+ * a pure function of the previous status and the time, so another server can take over at any moment.
  */
 export function lifeAt(
   pod: Pod,
@@ -85,7 +85,7 @@ const pauseMs = ({ restartMs }: Behaviour, restarts: number): number =>
 const creating = (containers: readonly Container[]): readonly ContainerStatus[] =>
   containers.map((container) => statusOf(container, { waiting: { reason: 'ContainerCreating' } }, { restarts: 0 }));
 
-/** A failed try is told as an error first, and as a pause after a moment. Source: pkg/kubelet/images. */
+/** A failed pull is reported as an error first, and as a back-off after this time. Source: pkg/kubelet/images. */
 const PULL_ERROR_MS = 2_000;
 
 function unpulled(
@@ -193,7 +193,7 @@ export function stopped(pod: Pod, { place, nowMs }: { readonly place: Place; rea
   const states = (pod.status.containerStatuses ?? []).map((status) => {
     if (status.state.terminated !== undefined) return status;
     const startedAt = status.state.running?.startedAt ?? null;
-    // 143: ended by SIGTERM, which is no success of a Job's Pod.
+    // 143 means killed by SIGTERM, which is not a success for a Job's Pod.
     const terminated = { exitCode: 143, reason: 'Error', startedAt, finishedAt: timestamp(nowMs) };
     return { ...status, ready: false, started: false, state: { terminated } };
   });

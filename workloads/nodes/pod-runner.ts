@@ -35,7 +35,7 @@ export function podRunner(nodes: readonly SimulatedNode[], rules: readonly Simul
         }
         return home === undefined || now === undefined ? [] : [keyOf(pod)];
       }),
-      // Pods of a node that comes back go on.
+      // Pods resume when their node comes back.
       related(nodeShape, ({ metadata: { name = '' } }, caches, { now, before }) =>
         byName.has(name) && now?.metadata.annotations?.[POWER] !== before?.metadata.annotations?.[POWER]
           ? (caches.of(podShape)?.list() ?? []).filter(({ spec }) => spec.nodeName === name).map(keyOf)
@@ -52,7 +52,8 @@ export function podRunner(nodes: readonly SimulatedNode[], rules: readonly Simul
       if (tools.get(nodeShape, '', home.node.name)?.metadata.annotations?.[POWER] === 'off') return;
       const told = pod.status.startTime ? {} : annotationsFor(pod, rules);
       if (Object.keys(told).length > 0) {
-        // The Pod itself says from now on how it is simulated; this change wakes the controller again.
+        // Copy the settings to the Pod, which controls its simulation from now on. The change wakes the controller
+        // again.
         const tell = ({ metadata }: Pod): void => void (metadata.annotations = { ...metadata.annotations, ...told });
         await unless(tools.update<Pod>(podShape, pod, tell), isNotFound);
         return;
@@ -101,7 +102,7 @@ const isStarting = ({ status }: Pod, planned: Moment): boolean =>
   planned.status !== status &&
   planned.status.phase !== 'Failed';
 
-/** What keeps the containers from starting; undefined: nothing. Volumes come first, then images, then variables. */
+/** Returns the reason why the containers cannot start, if any. It checks volumes, then images, then variables. */
 function lackOf(
   tools: Tools,
   pod: Pod,
@@ -113,8 +114,8 @@ function lackOf(
 }
 
 /**
- * `next` is worked out from the stored Pod: others write conditions, too, such as those of readiness gates, and an end
- * that somebody else wrote stays.
+ * Updates the status, computing `next` from the stored Pod. Other writers add conditions, such as those of readiness
+ * gates, and a terminal state that they wrote is kept.
  */
 async function changeStatus(tools: Tools, pod: Pod, next: (stored: Pod) => PodStatus): Promise<void> {
   const change = (draft: Pod): void => {
@@ -123,7 +124,7 @@ async function changeStatus(tools: Tools, pod: Pod, next: (stored: Pod) => PodSt
   await tools.update<Pod>(podShape, pod, change, { subresource: 'status' });
 }
 
-/** A deleted Pod ends within its grace period, and then the object goes. */
+/** Terminates a deleted Pod within its grace period, and then removes the object. */
 async function end(tools: Tools, pod: Pod, place: Place): Promise<void> {
   const nowMs = tools.clock.wallMs();
   const { deletionTimestamp, deletionGracePeriodSeconds = 0, finalizers = [] } = pod.metadata;

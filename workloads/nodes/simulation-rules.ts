@@ -2,9 +2,9 @@ import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { isObject, type Json, type JsonObject } from '../../apiserver/scheme/json.ts';
 import { PREFIX, SETTINGS } from './simulation.ts';
 
-/** What the simulation of some Pods is like; annotations of a Pod itself count more. */
+/** The simulation settings for a group of Pods. A Pod's own annotations take precedence. */
 export interface SimulationRule {
-  /** An image of the Pod; `*` stands for any text. Undefined: any. */
+  /** An image of the Pod, with `*` as a wildcard. Undefined matches any. */
   readonly image: string | undefined;
   readonly namespace: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
@@ -13,8 +13,8 @@ export interface SimulationRule {
 }
 
 /**
- * Reads a list of rules: `image`, `namespace` and `labels` say for which Pods, everything else is a setting. Returns
- * the rules, or as text what is wrong with the list.
+ * Reads a list of rules. `image`, `namespace` and `labels` select the Pods; all other keys are settings. Returns the
+ * rules or an error message.
  */
 export function readRules(list: Json | undefined): readonly SimulationRule[] | string {
   if (!Array.isArray(list)) return 'is not a list of rules';
@@ -61,7 +61,7 @@ export function annotationsFor({ metadata, spec }: Pod, rules: readonly Simulati
   return found;
 }
 
-/** Goes through the pieces between the stars one after the other, so that no pattern takes long. */
+/** Matches the segments between the stars in sequence, so that no pattern is slow. */
 function fits(text: string, pattern: string): boolean {
   const [first = '', ...rest] = pattern.split('*');
   const last = rest.pop();

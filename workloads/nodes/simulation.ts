@@ -27,7 +27,7 @@ export const SETTINGS: readonly string[] = [
 export const POWER = `${PREFIX}/power`;
 
 export interface Behaviour {
-  /** From the node's first look to running containers. */
+  /** The time from the node noticing the Pod until its containers run. */
   readonly startMs: number;
   /** From running to ready. */
   readonly readyMs: number;
@@ -44,7 +44,10 @@ export interface Behaviour {
   readonly imageError: string | undefined;
 }
 
-/** Containers that are restarted when they end run for ever; those of Jobs succeed after a second. */
+/**
+ * Returns a Pod's behavior. By default, containers that restart on exit run forever, and those of Jobs succeed after a
+ * second.
+ */
 export function behaviourOf({ metadata, spec }: Pod): Behaviour {
   const textOf = (name: string): string | undefined => metadata.annotations?.[`${PREFIX}/${name}`];
   const msOf = (name: string, otherwise: number): number => {

@@ -39,7 +39,7 @@ export function simulatedUsage(pod: Pod, pods: readonly Pod[]): SimulatedUsage |
 type Sharers = ReadonlyMap<string | undefined, number>;
 const counted = new WeakMap<readonly Pod[], Sharers>();
 
-/** How many busy Pods each owner has; counted once for a list, which is asked about for each of its Pods. */
+/** Returns the number of busy Pods per owner. It is computed once per list, because it is needed for each Pod. */
 function sharersIn(pods: readonly Pod[]): Sharers {
   const known = counted.get(pods);
   if (known !== undefined) return known;

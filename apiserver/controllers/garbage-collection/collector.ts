@@ -17,10 +17,9 @@ import {
 import { FollowedResources, namespaceIn, type ObjectListener } from './resources.ts';
 
 /**
- * Deletes objects whose owners are gone, and ends deletions that wait for dependents (`foreground`) or leave them behind (`orphan`).
- * It is no record of `defineController`: that watches kinds that are known by their shapes, and this controller walks a
- * graph of the objects of all kinds, which come and go with the CRDs.
- * Source: Kubernetes pkg/controller/garbagecollector.
+ * Deletes objects whose owners are gone, and completes deletions that wait for dependents (`foreground`) or leave them
+ * behind (`orphan`). It does not use `defineController`, which watches statically known kinds; this controller walks a
+ * graph of objects of all kinds, including those of CRDs. Source: Kubernetes pkg/controller/garbagecollector.
  */
 export function garbageCollection(services: ControllerServices): Controller {
   return {
@@ -39,8 +38,9 @@ export function garbageCollection(services: ControllerServices): Controller {
 }
 
 /**
- * Invariant: an object is in the queue whenever its deletion, or that of an owner or a dependent, may let it go. Every write names the uid and version
- * that the decision rests on, so a decision on an old state changes nothing.
+ * Invariant: an object is queued whenever its own deletion, or that of an owner or a dependent, may allow its removal.
+ * Every write is conditional on the UID and version that the decision was based on, so a stale decision changes
+ * nothing.
  */
 class GarbageCollector implements ObjectListener {
   readonly #services: ControllerServices;
@@ -72,7 +72,7 @@ class GarbageCollector implements ObjectListener {
     let judged = 0;
     for (const dependent of [...this.#dependents.all()]) {
       if (++judged % CONTROLLER_LIMITS.objectsPerTurn === 0) await this.#services.clock.turn();
-      // What is gone or has changed meanwhile was judged by its event.
+      // An object that was deleted or changed in the meantime was handled by its event.
       if (this.#dependents.get(dependent.key) === dependent) this.#judge(dependent);
     }
   }
@@ -108,7 +108,7 @@ class GarbageCollector implements ObjectListener {
     this.#unknown.clear();
   }
 
-  /** Objects that are seen to have all their owners need no look. */
+  /** Queues an object, unless all its owners are known to exist. */
   #judge({ key, owners }: Dependent): void {
     const isHeld = owners.every((owner) => this.#owners.isSeen(owner, key) && !this.#waiting.has(owner.uid));
     if (!isHeld) this.#queue.add(key);
@@ -222,7 +222,7 @@ class GarbageCollector implements ObjectListener {
   }
 }
 
-/** What the finalizers of an object already ask for is kept to. */
+/** Returns the propagation policy that an object's finalizers already request. */
 function policyOf({ finalizers }: Ownership): NonNullable<DeleteOptions['propagationPolicy']> {
   if (finalizers.includes(ORPHAN_FINALIZER)) return 'Orphan';
   return finalizers.includes(FOREGROUND_FINALIZER) ? 'Foreground' : 'Background';

@@ -2,7 +2,7 @@ import type { OwnerReference } from './ownership.ts';
 
 /** An object that has owners. */
 export interface Dependent {
-  /** Where it lies: see ObjectPlace. */
+  /** The object's location; see ObjectPlace. */
   readonly key: string;
   readonly uid: string;
   readonly owners: readonly OwnerReference[];
@@ -45,7 +45,7 @@ export class Dependents {
     return false;
   }
 
-  /** Takes the present state of an object over; answers the state it replaces. */
+  /** Records an object's current state, and returns the state that it replaces. */
   set(key: string, uid: string, owners: readonly OwnerReference[]): Dependent | undefined {
     const before = this.#byKey.get(key);
     if (before === undefined && owners.length === 0) return undefined;

@@ -8,12 +8,12 @@ import { FOREGROUND_FINALIZER, type OwnerReference, ownershipOf, servedUid } fro
 import { type FollowedResources, namespaceIn } from './resources.ts';
 
 /**
- * What an owner reference holds on to. `solid`: an object that stays; `waiting`: one that is being deleted in the foreground; `absent`: nothing;
- * `impossible`: a namespaced object, from a cluster-wide one.
+ * The state of an owner reference's target. `solid`: it exists and stays; `waiting`: it is being deleted in the
+ * foreground; `absent`: it does not exist; `impossible`: a cluster-scoped object refers to a namespaced one.
  */
 export type OwnerState = 'solid' | 'waiting' | 'absent' | 'impossible';
 
-/** The owner's kind is not served, so nothing can be said of the owner. */
+/** Thrown if the owner's kind is not served, so that its state is unknown. */
 export class UnknownKind extends Error {
   override readonly name = 'UnknownKind';
 }
@@ -24,11 +24,14 @@ interface Place {
   readonly namespace: string;
 }
 
-/** Tells which owners exist: from the watch caches, and from the store before one is said to be gone. */
+/** Determines which owners exist. It uses the watch caches, and confirms with the store that an owner is gone. */
 export class Owners {
   readonly #services: ControllerServices;
   readonly #resources: FollowedResources;
-  /** What is known to be gone, oldest first: uids, and places where a uid is not. The value tells whether the uid is in another namespace. */
+  /**
+   * Owners known to be absent, oldest first: UIDs, and locations that do not hold a UID. The value is true if the UID
+   * exists in another namespace.
+   */
   readonly #absent = new Map<string, boolean>();
 
   constructor(services: ControllerServices, resources: FollowedResources) {
@@ -41,7 +44,7 @@ export class Owners {
     this.#remember(uid, false);
   }
 
-  /** Forgets which owners are gone, so that the store is asked again. */
+  /** Forgets which owners are gone, so that the store is read again. */
   forget(): void {
     this.#absent.clear();
   }

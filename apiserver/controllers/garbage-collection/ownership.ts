@@ -15,11 +15,14 @@ export interface OwnerReference {
 export const ORPHAN_FINALIZER = 'orphan';
 export const FOREGROUND_FINALIZER = 'foregroundDeletion';
 
-/** What garbage collection needs to know of an object. */
+/** The fields of an object that garbage collection needs. */
 export interface Ownership {
   readonly uid: string;
   readonly owners: readonly OwnerReference[];
-  /** How a deletion that is under way treats the dependents; `background`: it leaves them to come. Undefined: no deletion is under way. */
+  /**
+   * How a deletion in progress treats the dependents; `background` leaves them for later. Undefined if the object is
+   * not being deleted.
+   */
   readonly deletion: 'background' | 'foreground' | 'orphan' | undefined;
   readonly finalizers: readonly string[];
 }

@@ -17,9 +17,9 @@ export interface FollowedResource {
 
 type Followed = FollowedResource & { readonly stop: () => void };
 
-/** What is told of the objects of all resources. */
+/** Receives the objects of all resources. */
 export interface ObjectListener {
-  /** An object is there, or has changed. */
+  /** Called for an existing or changed object. */
   observe(key: string, object: CachedObject): void;
   /** The object with this uid is gone for good. */
   vanished(key: string, uid: string): void;
@@ -39,7 +39,7 @@ export function namespaceIn(key: string): string {
   return key.slice(start, key.indexOf(' ', start));
 }
 
-/** Events have no dependents and are nobody's. Source: garbagecollector DefaultIgnoredResources. */
+/** Events are neither owners nor dependents. Source: garbagecollector DefaultIgnoredResources. */
 const IGNORED: ReadonlySet<string> = new Set(['events']);
 
 const isApiError = (error: unknown): boolean => error instanceof ApiError;
@@ -91,7 +91,7 @@ export class FollowedResources {
     await this.#openings.close();
   }
 
-  /** The resource an object's key names, and where the object lies in it. */
+  /** Returns the resource that an object's key names, and the object's location in it. */
   find(key: string): (FollowedResource & { readonly namespace: string; readonly name: string }) | undefined {
     const pathEnd = key.indexOf(' ');
     const namespaceEnd = key.indexOf(' ', pathEnd + 1);
@@ -173,7 +173,7 @@ export class FollowedResources {
       if (live?.metadata?.uid !== uid) this.#listener.vanished(keyOf(definition, namespace, name), uid);
     }
     this.#followed.delete(path);
-    // The resource may have come back meanwhile.
+    // The resource may be served again by now.
     if (this.#wanted().has(path)) this.#openings.add(path);
   }
 
@@ -202,13 +202,13 @@ export class FollowedResources {
     await this.#compare(definition, before?.cache, cache);
   }
 
-  /** Tells what is in a new cache, and what is no longer there of an old one. */
+  /** Reports the objects of a new cache, and those of the old cache that no longer exist. */
   async #compare(definition: ResourceDefinition, old: ResourceCache | undefined, now: ResourceCache): Promise<void> {
     for (const [index, object] of now.listReadable().entries()) {
       if (index % CONTROLLER_LIMITS.objectsPerTurn === CONTROLLER_LIMITS.objectsPerTurn - 1)
         await this.#services.clock.turn();
       const { namespace, name } = object;
-      // What has changed meanwhile was told by its event.
+      // An object that changed in the meantime was reported by its event.
       if (now.get(namespace, name) === object) this.#listener.observe(keyOf(definition, namespace, name), object);
     }
     for (const { namespace, name, bytes } of old?.listReadable() ?? []) {
@@ -226,7 +226,7 @@ export class FollowedResources {
       this.#listener.vanished(key, servedUid(object.bytes));
       return;
     }
-    // After a gap in the history, an object that was deleted and made anew looks modified.
+    // After a gap in the history, an object that was deleted and recreated looks modified.
     const uid = previous === undefined ? '' : servedUid(previous.bytes);
     if (previous !== undefined && uid !== servedUid(object.bytes)) this.#listener.vanished(key, uid);
     this.#listener.observe(key, object);

@@ -4,8 +4,8 @@ import { isObject, type Json, type JsonObject, type KubeObject } from '../../sch
 import { validateAnnotations, validateLabels } from '../../scheme/metadata.ts';
 
 /**
- * Gives a converted object the metadata that it had before; a webhook can change labels and annotations only.
- * Errors: what `invalid` makes of the reason. Source: apiextensions webhook_converter.go restoreObjectMeta.
+ * Restores a converted object's original metadata; a webhook can change labels and annotations only. Errors: the error
+ * that `invalid` creates. Source: apiextensions webhook_converter.go restoreObjectMeta.
  */
 export function restoreMetadata(
   original: KubeObject,

@@ -14,7 +14,10 @@ export interface ConversionReview {
   readonly body: JsonObject;
 }
 
-/** `versions`: what the webhook understands, best first. Errors: ApiError. */
+/**
+ * Builds a ConversionReview. `versions` lists the review versions that the webhook supports, in order of preference.
+ * Errors: ApiError.
+ */
 export function conversionReview(
   objects: readonly KubeObject[],
   apiVersion: string,
@@ -40,7 +43,7 @@ export function webhookOf(object: KubeObject | undefined): string {
   return `conversion webhook for ${object?.apiVersion ?? ''}, Kind=${object?.kind ?? ''}`;
 }
 
-/** The objects that a webhook has answered with, with the metadata of those that it was given. Errors: ApiError. */
+/** Returns the objects of a webhook's response, with the metadata of the originals. Errors: ApiError. */
 export function convertedObjects(
   answer: Json,
   { version, uid }: ConversionReview,

@@ -83,7 +83,7 @@ function pathTest(rule: NonResourcePolicyRule): Test<RequestInfo> {
     paths.some(({ path, prefix }) => path === '*' || path === info.path || info.path.startsWith(prefix));
 }
 
-/** A star stands alone: validation holds that. */
+/** Validation guarantees that `*` is the only entry of its list. */
 function oneOf(values: readonly string[] | undefined | null): Test<string> {
   const all = new Set(values ?? []);
   return all.has('*') ? () => true : (value) => all.has(value);

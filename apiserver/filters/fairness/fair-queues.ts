@@ -27,9 +27,9 @@ interface Queue<T> {
 /**
  * Fair queuing with shuffle sharding. Each flow has a hand of queues, dealt by its hash, and a new request joins the
  * shortest of them; the queue that was served least goes first. So a flow that floods its few queues delays, of the
- * others, only those that were dealt the same hand. The clock is that of start-time fair queuing: a queue that comes
- * back after a pause begins where the last one served stood, and gets no credit for it. Source: Kubernetes KEP-1040,
- * pkg/util/shufflesharding.
+ * others, only those that were dealt the same hand. Virtual time follows start-time fair queuing: a queue that becomes
+ * active again starts at the time of the last one served, and gets no credit for having been idle. Source: Kubernetes
+ * KEP-1040, pkg/util/shufflesharding.
  */
 export class FairQueues<T extends Waiting> {
   readonly settings: QueueSettings;
@@ -48,7 +48,7 @@ export class FairQueues<T extends Waiting> {
     return this.#places.size;
   }
 
-  /** Takes a request into the shortest queue of its flow. Answers how many wait there then; 0: the queue is full. */
+  /** Adds a request to the shortest queue of its flow. Returns that queue's new length, or 0 if it is full. */
   join(request: T, options: { readonly evenIfFull?: boolean } = {}): number {
     const queue = this.#shortest(request.flow);
     if (queue === undefined) return 0;
@@ -93,7 +93,7 @@ export class FairQueues<T extends Waiting> {
     };
   }
 
-  /** All that wait, the first come first. */
+  /** Returns all waiting requests, oldest first. */
   all(): Iterable<T> {
     return this.#places.keys();
   }

@@ -25,20 +25,20 @@ export interface Applicant {
 /** Headers with the UIDs of the FlowSchema and the priority level of a request. */
 export type FairnessHeaders = Readonly<Record<string, string>>;
 
-/** Served until `leave` is called, once, or refused. */
+/** A request is either served until `leave` is called, exactly once, or rejected. */
 export type Turn =
   | { readonly type: 'served'; readonly headers: FairnessHeaders; readonly leave: () => void }
   | { readonly type: 'refused'; readonly headers: FairnessHeaders; readonly retryAfterSeconds: number };
 
 export type RefusalReason = 'concurrency-limit' | 'queue-full' | 'time-out' | 'cancelled';
 
-/** Told of what happens to requests, for metrics. `waitedMs`: 0 for those that were served at once. */
+/** Receives request events for metrics. `waitedMs` is 0 for requests that were not queued. */
 export interface FairnessObserver {
   served(flow: FlowState, waitedMs: number): void;
   refused(flow: FlowState, reason: RefusalReason, waitedMs: number): void;
   /** A request found no free seat, and is the last of `length` in its queue. */
   queued(flow: FlowState, length: number): void;
-  /** A request ended; a watch: it has told what there was. */
+  /** Called when a request ends, or when a watch has sent its initial events. */
   ended(flow: FlowState, how: { readonly tookMs: number; readonly seats: number; readonly isWatch: boolean }): void;
 }
 
@@ -65,7 +65,7 @@ export class Fairness {
   readonly #clock: Pick<Clock, 'nowMs' | 'after'>;
   readonly #retry = new Map<string, RetryAfter>();
   #flows = new Map<FlowSchema, FlowState>();
-  /** Requests under way, watches left out. */
+  /** Requests in flight, excluding watches. */
   readonly underWay = { reads: 0, writes: 0 };
   #classify: ReturnType<typeof classifier> = () => undefined;
   observer: FairnessObserver | undefined;
@@ -85,19 +85,21 @@ export class Fairness {
     return this.#pool.levels;
   }
 
-  /** The seats that a level can have now, with what the others leave free; undefined: it is exempt. */
+  /**
+   * Returns the seats that a level can use now, including those that others leave free, or undefined if it is exempt.
+   */
   seatsNow(level: PriorityLevel): number | undefined {
     return this.#pool.seatsNow(level);
   }
 
-  /** Works by these from now on; the mandatory ones are there whether given or not. */
+  /** Replaces the configuration. The mandatory objects are always included. */
   configure(schemas: readonly FlowSchema[], levels: readonly PriorityLevelConfiguration[]): void {
     this.#pool.configure([...levels, ...missing(levels, mandatoryLevelOf)]);
     const old = new Map([...this.#flows.values()].map((flow) => [flow.name, flow]));
     const flows = new Map<FlowSchema, FlowState>();
     for (const schema of [...schemas, ...missing(schemas, mandatorySchemaOf)]) {
       const level = this.#pool.level(schema.spec.priorityLevelConfiguration.name);
-      // A FlowSchema without its level takes nothing; its condition Dangling says so.
+      // A FlowSchema without its level matches nothing, as its Dangling condition reports.
       if (level === undefined) continue;
       const { name = '', uid = '' } = schema.metadata;
       const before = old.get(name);
@@ -110,7 +112,7 @@ export class Fairness {
     this.#classify = classifier([...flows.keys()]);
   }
 
-  /** Lets a request in, at once or when its turn comes. It never throws. */
+  /** Admits a request, immediately or after queuing. It never throws. */
   enter(applicant: Applicant): Turn | Promise<Turn> {
     const schema = this.#classify(applicant.info, applicant.user);
     const flow = schema === undefined ? undefined : this.#flows.get(schema);

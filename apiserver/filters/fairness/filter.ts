@@ -11,8 +11,9 @@ export interface FairnessParts {
 }
 
 /**
- * Lets requests in by priority and fairness, or refuses them with 429. A watch has its place until it has told what
- * there is. Connections to containers are not counted. Source: apiserver pkg/server/filters/priority-and-fairness.go.
+ * Admits requests by priority and fairness, or rejects them with 429. A watch holds its seat until it has sent its
+ * initial events. Connections to containers are not counted. Source: apiserver
+ * pkg/server/filters/priority-and-fairness.go.
  */
 export const priorityAndFairness =
   ({ fairness, sizeOf }: FairnessParts): Filter =>

@@ -7,8 +7,8 @@ import type { Fairness } from './fairness.ts';
 const GROUP = 'flowcontrol.apiserver.k8s.io';
 
 /**
- * Keeps priority and fairness by the FlowSchemas and priority levels of the cluster. Resolves when they hold; what it
- * returns ends it.
+ * Keeps priority and fairness in sync with the cluster's FlowSchemas and priority levels. Resolves once they are in
+ * effect, with a function that stops it.
  */
 export async function followFlowControl(
   fairness: Fairness,

@@ -9,12 +9,12 @@ export const FAIRNESS_LIMITS = {
   waitPart: 4,
   /** One seat for so many objects of a list … */
   objectsPerSeat: 100,
-  /** … up to so many seats, and no more than this part of what the level has. */
+  /** … up to this many seats, and no more than this fraction of the level's seats. */
   maxSeats: 10,
   maxSeatsPart: 0.15,
   /** The assumed duration of a request before it has ended. */
   expectedMs: 3,
-  /** Seconds that a client is told to stay away when a level is overrun for long. */
+  /** The maximum Retry-After, reached when a level is overloaded for a long time. */
   maxRetryAfterSeconds: 32,
 } as const;
 

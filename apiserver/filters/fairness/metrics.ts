@@ -20,7 +20,7 @@ interface Row {
 type Values = Record<(typeof LABELS)[number], string>;
 const labelsOf = ({ level, name }: FlowState): Values => ({ [LEVEL]: level.name, flow_schema: name });
 
-/** Exports what priority and fairness does. Names and labels as kube-apiserver has them. */
+/** Exports the priority and fairness metrics, with kube-apiserver's names and labels. */
 export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): FairnessObserver {
   const registers = [registry];
   const name = (what: string): string => `apiserver_flowcontrol_${what}`;

@@ -3,8 +3,8 @@ import { FairQueues, type QueueSettings, type Waiting } from './fair-queues.ts';
 import { FAIRNESS_LIMITS } from './limits.ts';
 
 /**
- * Seats of a priority level. Between `least` and `nominal` lies what it lends while it does not need it, above what it
- * borrows.
+ * The seat limits of a priority level. It lends idle seats between `least` and `nominal`, and borrows those above
+ * `nominal`.
  */
 export interface SeatLimits {
   readonly nominal: number;
@@ -17,18 +17,18 @@ export interface WaitingRequest extends Waiting {
   readonly start: (ended: (tookMs: number) => void) => void;
 }
 
-/** One priority level: what it may, and what it has under way. */
+/** One priority level: its limits and its requests in flight. */
 export class PriorityLevel {
   readonly name: string;
   uid = '';
   /** Undefined: exempt. */
   limits: SeatLimits | undefined;
   queues: FairQueues<WaitingRequest> | undefined;
-  /** False: a request that finds no free seat is refused. Requests that were already waiting are still served. */
+  /** If false, a request that finds no free seat is rejected. Requests that were already waiting are still served. */
   mayWait = false;
   /** Seats taken. */
   seats = 0;
-  /** Requests under way. */
+  /** Number of requests in flight. */
   executing = 0;
 
   constructor(name: string) {

@@ -1,15 +1,15 @@
 import { FAIRNESS_LIMITS } from './limits.ts';
 
 /**
- * How long refused clients are told to stay away: a second at first, twice as long when many were refused in that time,
- * and a second less when few were. Source: apiserver pkg/util/flowcontrol/dropped_requests_tracker.go.
+ * Computes Retry-After for rejected requests. It starts at a second, doubles if many requests were rejected in that
+ * time, and drops by a second if few were. Source: apiserver pkg/util/flowcontrol/dropped_requests_tracker.go.
  */
 export class RetryAfter {
   #seconds = 1;
   #since = 0;
   #refused = 0;
 
-  /** One more is refused at `now` (seconds); how long it shall wait. */
+  /** Records a rejection at `now` (in seconds), and returns how long the client should wait. */
   next(now: number): number {
     const passed = now - this.#since;
     if (passed >= this.#seconds) {

@@ -3,8 +3,8 @@ import { PriorityLevel, queueSettings, seatLimits } from './priority-level.ts';
 
 /**
  * The seats of a server and the priority levels that share them. Each level always has its minimum; up to its maximum
- * it uses what the others leave free. Of the levels with waiting requests, the next seat goes to the one that uses the
- * smallest part of its share, so lent seats come back as soon as requests end.
+ * it uses the seats that the others leave free. Of the levels with waiting requests, the next seat goes to the one that
+ * uses the smallest part of its share, so lent seats are returned as soon as requests end.
  */
 export class SeatPool {
   readonly #total: number;
@@ -41,7 +41,7 @@ export class SeatPool {
     this.dispatch();
   }
 
-  /** Whether a request may begin at once: no request waits in its level, and enough seats are free. */
+  /** Reports whether a request may start immediately: no request waits in its level, and enough seats are free. */
   hasRoom(level: PriorityLevel, seats: number): boolean {
     return level.limits === undefined || (level.waiting === 0 && this.#fits(level, seats));
   }
@@ -57,7 +57,7 @@ export class SeatPool {
     level.executing++;
   }
 
-  /** Gives seats back, and lets in who waits for them. */
+  /** Releases seats, and dispatches the requests that wait for them. */
   release(level: PriorityLevel, seats: number): void {
     level.seats -= seats;
     level.executing--;
@@ -92,12 +92,12 @@ export class SeatPool {
     const wanted = level.seats + seats;
     if (wanted <= limits.least) return true;
     if (wanted > limits.most) return false;
-    // One request that is wider than what is free must not wait for ever behind narrow ones.
+    // A request that needs more seats than are free must not starve behind narrower ones.
     if (level.seats === 0 && limits.nominal > 0) return true;
     return this.#othersOf(level) + wanted <= this.#total;
   }
 
-  /** What the other levels use, or never lend. */
+  /** Returns the seats that the other levels use or never lend. */
   #othersOf(level: PriorityLevel): number {
     let others = 0;
     for (const other of this.#levels.values())

@@ -7,7 +7,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 const TOKEN_PREFIX = 'base64url.bearer.authorization.k8s.io.';
 
 /**
- * True for a request that asks for a WebSocket; others may ask for other upgrades. Source: wsstream.IsWebSocketRequest.
+ * Reports whether a request is a WebSocket upgrade, as opposed to any other kind. Source: wsstream.IsWebSocketRequest.
  */
 export const isWebSocketRequest = ({ upgrade, connection }: IncomingHttpHeaders): boolean =>
   upgrade?.toLowerCase() === 'websocket' && /(^|.*,\s*)upgrade($|\s*,)/i.test(connection ?? '');
@@ -21,7 +21,8 @@ export interface Protocols {
 }
 
 /**
- * Undefined: the token is malformed, or there are two, or nothing else to answer with, which a browser would refuse.
+ * Returns undefined if the token is malformed or repeated, or if there is no other sub-protocol to select, which a
+ * browser would reject.
  */
 export function protocolsOf(headers: IncomingHttpHeaders): Protocols | undefined {
   if (!isWebSocketRequest(headers)) return { token: undefined, names: [] };

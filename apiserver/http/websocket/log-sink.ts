@@ -4,7 +4,7 @@ import type { Sink } from '../../handlers/reply.ts';
 const BINARY = 'binary.k8s.io';
 const BASE64 = 'base64.binary.k8s.io';
 
-/** Returns the sub-protocols to answer a request for a log with: one, or none if none was offered. */
+/** Returns the sub-protocols for the response to a log request: one, or none if none was offered. */
 export function logProtocols(offered: readonly string[]): readonly string[] | undefined {
   const chosen = offered.find((name) => name === BINARY || name === BASE64);
   return chosen !== undefined ? [chosen] : offered.length === 0 ? [] : undefined;

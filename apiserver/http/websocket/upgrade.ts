@@ -20,13 +20,13 @@ export interface UpgradeOptions {
   readonly handler: (request: ApiRequest) => Promise<Reply>;
   readonly toApiRequest: (request: IncomingMessage, signal: CancelSignal) => ApiRequest;
   readonly logger: Logger;
-  /** Told of every request that takes over its connection. */
+  /** Called for every request that takes over its connection. */
   readonly onUpgrade: (socket: Socket) => void;
 }
 
 /**
- * Serves requests that ask for a WebSocket: a watch or a log gets one, a connection to a container or a proxied server goes on
- * to there, everything else is answered as if nothing had been asked. Requests for other upgrades are served as plain
+ * Serves WebSocket requests. A watch or a log gets a WebSocket, a connection to a container or proxied server is
+ * forwarded, and everything else is served without the upgrade. Requests for other upgrades are served as plain
  * HTTP/1.1.
  */
 export function acceptUpgrades(server: HttpServer, options: UpgradeOptions): void {
@@ -40,13 +40,13 @@ export function acceptUpgrades(server: HttpServer, options: UpgradeOptions): voi
   });
 }
 
-/** Whether a request asks for an upgrade that an API server serves. */
+/** Reports whether a request asks for an upgrade that an API server serves. */
 export const wantsUpgrade = (request: IncomingMessage): boolean =>
   isWebSocketRequest(request.headers) || isConnection(request);
 
-/** Requests that other servers answer: these may speak any protocol. */
+/** Requests that other servers serve, which may use any protocol. */
 const CONNECTIONS = /^\/api\/.*\/(exec|attach|portforward|proxy)(\/|\?|$)/;
-/** Whoever asks for SPDY wants a connection, also of an aggregated API server. */
+/** A SPDY request always needs a tunnel, including to an aggregated API server. */
 const isConnection = ({ url = '', headers }: IncomingMessage): boolean =>
   CONNECTIONS.test(url) || /^SPDY\//i.test(headers.upgrade ?? '');
 
@@ -104,7 +104,7 @@ function asked(
 ): ApiRequest {
   const plain = toApiRequest(request, gone);
   const authorization = plain.headers.authorization ?? (token === undefined ? undefined : `Bearer ${token}`);
-  // Nobody else needs to see the token.
+  // Do not pass the token on.
   const protocols = token === undefined ? {} : { 'sec-websocket-protocol': names.join(', ') };
   return {
     ...plain,
@@ -114,7 +114,7 @@ function asked(
   };
 }
 
-/** An answer over HTTP after all; then the connection ends. */
+/** Sends a plain HTTP response instead of upgrading, and closes the connection. */
 async function answer(request: IncomingMessage, socket: Socket, reply: Reply, gone: CancelSignal): Promise<void> {
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;

@@ -3,8 +3,8 @@ import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
 import { TransformError, type ValueTransformer } from './transformer.ts';
 
 /**
- * The ciphers of Kubernetes' encryption at rest, with the bytes laid out as kube-apiserver does: the nonce, then what
- * was encrypted. Source: apiserver storage/value/encrypt.
+ * The ciphers of Kubernetes' encryption at rest, with the bytes laid out as kube-apiserver does: the nonce, then the
+ * ciphertext. Source: apiserver storage/value/encrypt.
  */
 
 const BLOCK = 16;
@@ -37,8 +37,8 @@ export function aesCbc(secret: Buffer): ValueTransformer {
 }
 
 /**
- * AES-GCM with a random nonce. The key in the store is authenticated along: a value that was copied to another key is
- * refused. `secret`: 16, 24 or 32 bytes, to be changed before it has written 2^32 values.
+ * AES-GCM with a random nonce. The storage key is authenticated too, so a value that was copied to another key is
+ * rejected. `secret`: 16, 24 or 32 bytes, to be changed before it has written 2^32 values.
  */
 export function aesGcm(secret: Buffer): ValueTransformer {
   const cipher = `aes-${secret.length * 8}-gcm` as 'aes-256-gcm';

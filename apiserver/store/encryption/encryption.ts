@@ -5,7 +5,7 @@ import { type EncryptionConfiguration, type Provider, parseEncryptionConfigurati
 import { groupResourceOf, INTERNAL } from './resource-names.ts';
 import { firstOf, identity, type Prefixed, type ValueTransformer } from './transformer.ts';
 
-/** How the values of a resource lie in the store. */
+/** Returns the transformer for a resource's stored values. */
 export type TransformerOf = (resource: GroupResource) => ValueTransformer;
 
 /** Nothing is encrypted. */
@@ -17,7 +17,7 @@ export function encryptionOf(source: string): TransformerOf {
   return ({ group, resource }) => {
     // A kube-apiserver never encrypts these, and those that share the store must read them.
     if (group === '' && INTERNAL.includes(resource.toLowerCase())) return identity;
-    // Events of both groups lie in the store as those of the core group.
+    // Events of both groups are stored as those of the core group.
     const stored = group === 'events.k8s.io' ? '' : group;
     return (
       byName.get(nameOf(stored, resource)) ?? byName.get(nameOf(stored, '*')) ?? byName.get(EVERYTHING) ?? identity
@@ -60,7 +60,7 @@ function prefixedOf({ aescbc, aesgcm, secretbox: box }: Provider): Prefixed {
   return { prefix: '', transformer: identity };
 }
 
-/** After the provider's prefix stands the name of the key. */
+/** The key's name follows the provider's prefix. */
 function keyed(
   prefix: string,
   { keys = [] }: NonNullable<Provider['aescbc']>,

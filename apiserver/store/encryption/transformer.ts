@@ -6,7 +6,7 @@ export interface Revealed {
 }
 
 /**
- * Between values and how they lie in the store. `key` is the whole key in the store, a byte string. Errors of
+ * Converts between values and their stored form. `key` is the whole key in the store, a byte string. Errors of
  * `fromStorage`: TransformError.
  */
 export interface ValueTransformer {
@@ -19,7 +19,7 @@ export class TransformError extends Error {
   override readonly name = 'TransformError';
 }
 
-/** A transformer and what the values begin with that it wrote. */
+/** A transformer and the prefix of the values that it writes. */
 export interface Prefixed {
   readonly prefix: string;
   readonly transformer: ValueTransformer;
@@ -28,7 +28,7 @@ export interface Prefixed {
 /** The prefix of encrypted values of every provider. */
 const ENCRYPTED = Buffer.from('k8s:enc:');
 
-/** Values as they are. Refuses encrypted ones: without it they would be taken for damaged objects. */
+/** Leaves values unchanged. It rejects encrypted ones, which would otherwise be mistaken for damaged objects. */
 export const identity: ValueTransformer = {
   fromStorage: (stored) => {
     if (hasPrefix(stored, ENCRYPTED)) throw new TransformError('identity transformer tried to read encrypted data');
@@ -56,7 +56,7 @@ export function firstOf(choices: readonly [Prefixed, ...Prefixed[]], otherwise: 
           return { value, isStale: isStale || index > 0 };
         } catch (error) {
           if (!(error instanceof TransformError)) throw error;
-          // An empty prefix fits everything: what it cannot read may be for a later one.
+          // An empty prefix matches everything, so a value that it cannot read may belong to a later transformer.
           if (prefix.length > 0) failures.push(error.message);
         }
       }

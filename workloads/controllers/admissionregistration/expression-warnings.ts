@@ -38,7 +38,7 @@ export function expressionWarnings(
   ]);
 }
 
-/** Undefined: there are no parameters, or nothing is known of their kind. */
+/** Returns undefined if there are no parameters, or their kind is unknown. */
 function paramKindOf({ paramKind }: ValidatingAdmissionPolicySpec, discovery: Discovery): ServedKind | undefined {
   if (paramKind === undefined) return undefined;
   const [version = '', group = ''] = (paramKind.apiVersion ?? '').split('/').reverse();

@@ -5,8 +5,8 @@ import type { Discovery, ServedKind } from '../../../apiserver/client/api-client
 const MOST_KINDS = 10;
 
 /**
- * The kinds that the rules of a policy name, by group, version and kind. Rules with a wildcard in their groups or
- * versions are left out; so are resources with one, subresources and what is not served.
+ * Returns the kinds that the rules of a policy name, by group, version and kind. Rules with a wildcard in their groups
+ * or versions are left out; so are resources with one, subresources and resources that are not served.
  */
 export function judgedKinds(rules: readonly NamedRuleWithOperations[], discovery: Discovery): readonly ServedKind[] {
   const found = new Set<ServedKind>();

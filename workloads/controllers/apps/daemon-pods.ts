@@ -8,7 +8,9 @@ import { untolerated, wantsNode } from '../../scheduler/node-match.ts';
 import { podOf } from '../core/pod-control.ts';
 import { REVISION_HASH } from './revision-history.ts';
 
-/** Pods of a DaemonSet: bound to one node by its name, and not put off by what ails it. Source: pkg/controller/daemon/util. */
+/**
+ * Pods of a DaemonSet: bound to one node by name, and tolerant of its conditions. Source: pkg/controller/daemon/util.
+ */
 
 const GENERATION = 'deprecated.daemonset.template.generation';
 
@@ -40,7 +42,7 @@ export function mayRunOn(set: DaemonSet, node: Node): boolean {
   return wantsNode(spec, node) && untolerated(tolerant, node, ['NoSchedule', 'NoExecute']) === undefined;
 }
 
-/** Whether a Pod that is there may stay: a taint against new Pods does not drive it away. */
+/** Reports whether an existing Pod may stay on a node. A NoSchedule taint does not evict it. */
 export function mayStayOn(set: DaemonSet, node: Node): boolean {
   const { spec } = set.spec.template;
   return (

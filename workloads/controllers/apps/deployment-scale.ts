@@ -31,7 +31,7 @@ export async function scale(
   return true;
 }
 
-/** What a ReplicaSet is told of its Deployment's size, so that a change of it is noticed. */
+/** Returns the annotations that record a Deployment's size on a ReplicaSet, so that scaling can be detected. */
 export const sizeNotes = (one: Deployment): Record<string, string> => ({
   [DESIRED_REPLICAS]: String(replicasOf(one)),
   [MAX_REPLICAS]: String(replicasOf(one) + maxSurge(one)),

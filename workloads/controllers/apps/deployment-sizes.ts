@@ -18,7 +18,10 @@ export function scaled(value: number | string | undefined, total: number, round:
   return percent === undefined ? Number(value ?? 0) || 0 : round((percent * total) / 100);
 }
 
-/** How many Pods there may be above the wanted number, and how many may be missing. One of the two is above zero, or nothing could ever move. */
+/**
+ * Returns the maximum surge and the maximum number of unavailable Pods. At least one is positive, or a rollout could
+ * never progress.
+ */
 function limitsOf(deployment: Deployment): { readonly surge: number; readonly unavailable: number } {
   if (!isRolling(deployment)) return { surge: 0, unavailable: 0 };
   const { maxSurge, maxUnavailable } = deployment.spec.strategy.rollingUpdate ?? {};
@@ -52,7 +55,7 @@ export function isSaturated(deployment: Deployment, newest: ReplicaSet | undefin
   );
 }
 
-/** All wanted Pods are of the newest template and available, and no old ones run. */
+/** Reports whether all desired Pods are updated and available, and no old ones run. */
 export const isComplete = ({ spec, metadata }: Deployment, status: DeploymentStatus): boolean =>
   [status.updatedReplicas, status.replicas, status.availableReplicas].every(
     (count) => (count ?? 0) === spec.replicas,
@@ -65,8 +68,8 @@ export function countIn({ metadata }: ReplicaSet, annotation: string): number | 
 }
 
 /**
- * New sizes of the ReplicaSets with Pods when a Deployment is scaled in the middle of a rollout: each gets its share, and the largest what is left over.
- * Returned in the order in which they are to be written.
+ * Returns the new sizes of the ReplicaSets with Pods when a Deployment is scaled in the middle of a rollout: each gets
+ * its share, and the largest the remainder. Returned in the order in which they are to be written.
  */
 export function shares(
   deployment: Deployment,

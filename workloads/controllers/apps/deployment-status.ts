@@ -5,7 +5,7 @@ import { availableIn, isComplete, maxUnavailable, replicasOf, wantedIn } from '.
 
 /** The status of a Deployment and its conditions. Source: pkg/controller/deployment/{sync,progress}.go. */
 
-/** The reasons of the condition Progressing that decide what comes next. */
+/** The reasons of the condition Progressing that determine the next step. */
 const AVAILABLE = 'NewReplicaSetAvailable';
 const TIMED_OUT = 'ProgressDeadlineExceeded';
 const PAUSED = 'DeploymentPaused';
@@ -46,7 +46,7 @@ function removeCondition(status: DeploymentStatus, type: string): void {
   else delete status.conditions;
 }
 
-/** Tells that a Deployment is paused, or not any more. True when that is news. */
+/** Records whether a Deployment is paused. Returns true if that changed. */
 export function notePause({ spec, status }: Deployment, nowMs: number): boolean {
   const before = conditionOf(status, 'Progressing');
   if (before?.reason === TIMED_OUT || (before?.reason === PAUSED) === (spec.paused === true)) return false;
@@ -57,7 +57,7 @@ export function notePause({ spec, status }: Deployment, nowMs: number): boolean 
   return true;
 }
 
-/** What the ReplicaSets say, all together. */
+/** Returns the status summed over the ReplicaSets. */
 export function countedStatus(
   deployment: Deployment,
   sets: readonly ReplicaSet[],
@@ -101,7 +101,7 @@ export function countedStatus(
   return status;
 }
 
-/** The same with what can be said about the progress of a rollout. */
+/** Like `countedStatus`, with the progress of the rollout. */
 export function rolloutStatus(
   deployment: Deployment,
   sets: readonly ReplicaSet[],
@@ -129,7 +129,7 @@ function noteProgress(
   { newest, nowMs }: { readonly newest: ReplicaSet | undefined; readonly nowMs: number },
 ): void {
   const before = conditionOf(deployment.status, 'Progressing');
-  // The last rollout has ended: what changes since then is no progress of a new one.
+  // The last rollout is complete, so later changes are not progress of a new one.
   if ((status.replicas ?? 0) === (status.updatedReplicas ?? 0) && before?.reason === AVAILABLE) return;
   const subject =
     newest === undefined ? `Deployment "${deployment.metadata.name}"` : `ReplicaSet "${newest.metadata.name}"`;
@@ -162,7 +162,7 @@ function isTimedOut(deployment: Deployment, status: DeploymentStatus, nowMs: num
 const deadlineMs = ({ spec }: Deployment, { lastUpdateTime }: DeploymentCondition): number =>
   (Date.parse(lastUpdateTime ?? '') || 0) + (spec.progressDeadlineSeconds ?? 0) * 1000;
 
-/** When to look whether a rollout without progress has run out of time; undefined: it needs no look. */
+/** Returns the time until a stalled rollout's deadline must be checked, or undefined if no check is needed. */
 export function untilDeadlineMs(deployment: Deployment, status: DeploymentStatus, nowMs: number): number | undefined {
   const condition = conditionOf(deployment.status, 'Progressing');
   if (!hasDeadline(deployment) || condition === undefined) return undefined;

@@ -90,7 +90,9 @@ async function roll(tools: Tools, one: Deployment, sets: readonly ReplicaSet[]):
   await writeProgress(tools, one, found);
 }
 
-/** Takes Pods away from old revisions: first those that serve nobody, then as many as others stand in for. True when it did. */
+/**
+ * Scales down old revisions: first their unavailable Pods, then as many as availability allows. Reports whether it did.
+ */
 async function shrinkOld(tools: Tools, one: Deployment, { newest, old, all }: Revisions): Promise<boolean> {
   const active = old.filter((set) => replicasOf(set) > 0).sort(byAge);
   if (active.length === 0 || newest === undefined) return false;

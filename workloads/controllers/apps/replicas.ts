@@ -25,7 +25,7 @@ export interface Replicated extends Stored {
   status: ReplicaSetStatus;
 }
 
-/** What is particular to one of the two kinds. */
+/** The differences between the two kinds. */
 export interface ReplicasFacts<T extends Replicated> {
   readonly name: string;
   readonly component: string;
@@ -80,7 +80,7 @@ async function manage<T extends Replicated>(
       const surplus = podsToDelete(active, count, order);
       await forEachBounded(surplus, WORKLOAD_LIMITS.podConcurrency, (one) => deletePod(tools, set, one));
     }
-    // What the burst left out comes with the next call: the Pods that were created wake the controller.
+    // Pods beyond the burst are handled by the next call, which the created Pods trigger.
     return undefined;
   } catch (error) {
     return error;
@@ -113,7 +113,7 @@ function statusOf(
   };
   const conditions = conditionsOf(status.conditions ?? [], active.length - (spec.replicas ?? 1), failure, nowMs);
   if (conditions.length > 0) next.conditions = conditions;
-  // Zeros are left out as they are in what is stored.
+  // Omit zeros, as the stored form does.
   for (const count of ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const)
     if (next[count] === 0) delete next[count];
   return next;

@@ -34,8 +34,8 @@ export const lostClaims: Watch = ifServed(
 );
 
 /**
- * Creates the claims that the Pod with this number lacks; `pod`: the one that there is. The answer tells which claim is
- * on its way out: no Pod may start with it.
+ * Creates the missing claims of the Pod with this ordinal; `pod` is the existing Pod. The result names a claim that is
+ * being deleted, which no Pod may start with.
  */
 export async function createClaims(
   tools: Tools,
@@ -44,7 +44,7 @@ export async function createClaims(
 ): Promise<string | undefined> {
   const { namespace = '' } = set.metadata;
   const podName = `${set.metadata.name}-${ordinal}`;
-  // A claim goes with the Pod that owns it, also when the next Pod has the same name.
+  // A claim is deleted with the Pod that owns it, even if the next Pod has the same name.
   const isOfOther = ({ kind, name, uid }: OwnerReference): boolean =>
     kind === 'Pod' && name === podName && uid !== pod?.metadata.uid;
   let leaving: string | undefined;
@@ -78,8 +78,8 @@ const goesWithSet = ({ spec }: StatefulSet): boolean =>
   spec.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
 
 /**
- * Gives the claims of a Pod the owner that the retention policy asks for, which may have changed: the set, or the Pod
- * that leaves a smaller set. `isSurplus`: the set does not want this Pod any more.
+ * Sets the owner of a Pod's claims according to the retention policy, which may have changed: the set, or the Pod on a
+ * scale-down. `isSurplus` marks a Pod that the set no longer needs.
  */
 export async function ownClaims(
   tools: Tools,

@@ -9,7 +9,7 @@ import { claimName, createClaims, tell } from './stateful-claims.ts';
 
 /** The Pods of a StatefulSet, each with a number, a name and claims of its own. Source: pkg/controller/statefulset/stateful_pod_control.go. */
 
-/** The number in a Pod's name; -1 for one that is no Pod of the set. */
+/** Returns the ordinal in a Pod's name, or -1 if the Pod does not belong to the set. */
 export function ordinalOf({ metadata }: StatefulSet, { metadata: { name = '' } }: Pod): number {
   const prefix = `${metadata.name}-`;
   const rest = name.startsWith(prefix) ? name.slice(prefix.length) : '';

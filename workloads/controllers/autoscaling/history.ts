@@ -5,7 +5,7 @@ import type {
 
 /** Keeps the number of replicas from jumping about. Source: Kubernetes pkg/controller/podautoscaler/horizontal.go. */
 
-/** How long a greater number that was wanted holds a smaller one back, unless the rules say otherwise. */
+/** The default stabilization window: how long a higher recommendation delays a scale-down. */
 const STABLE_MS = 300_000;
 const LONGEST_MS = 3_600_000;
 
@@ -14,7 +14,7 @@ interface Moment {
   readonly count: number;
 }
 
-/** A number, and the condition that says how it came to be. */
+/** A replica count, and the condition that explains it. */
 export interface Limited {
   readonly replicas: number;
   readonly isLimited: boolean;
@@ -34,7 +34,7 @@ const STABILIZED = {
   none: { reason: 'ReadyForNewScale', message: 'recommended size matches current size' },
 };
 
-/** What one autoscaler wanted and did of late. */
+/** One autoscaler's recent recommendations and scaling events. */
 export class ScalingHistory {
   #wanted: readonly Moment[];
   /** Changes of the number: negative when there were fewer. */
@@ -44,7 +44,7 @@ export class ScalingHistory {
     this.#wanted = [{ atMs: nowMs, count: current }];
   }
 
-  /** The number as it may be after what was wanted lately. */
+  /** Returns the replica count, stabilized by the recent recommendations. */
   stabilize(wanted: number, current: number, behavior: Behavior, nowMs: number): Limited {
     const upMs = (behavior?.scaleUp?.stabilizationWindowSeconds ?? 0) * 1000;
     const downMs = (behavior?.scaleDown?.stabilizationWindowSeconds ?? STABLE_MS / 1000) * 1000;

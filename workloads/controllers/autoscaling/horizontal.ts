@@ -20,15 +20,21 @@ import { ScalingHistory } from './history.ts';
 import { MetricError, milliOf, type Proposal, proposeReplicas } from './replicas.ts';
 import type { UsageOf } from './usage.ts';
 
-/** How often each autoscaler looks. Source: --horizontal-pod-autoscaler-sync-period. */
+/** The interval at which each autoscaler is evaluated. Source: --horizontal-pod-autoscaler-sync-period. */
 const SYNC_MS = 15_000;
 const TOLERANCE = 0.1;
 const COMPONENT = 'horizontal-pod-autoscaler';
 
-/** Scales workloads with their load. Source: Kubernetes pkg/controller/podautoscaler. Only loads of resources are known here; other metrics say so. */
+/**
+ * Scales workloads with their load. Source: Kubernetes pkg/controller/podautoscaler. Only resource metrics are
+ * supported; other types are reported as errors.
+ */
 export function autoscalingController(targets: Scales, usageOf: UsageOf): ControllerRecord {
   const histories = new Map<string, ScalingHistory>();
-  /** When each was looked at last, and with which wishes: its own status wakes the controller, too, and is no reason to look again. */
+  /**
+   * When each was last evaluated, and with which spec. Its own status update also wakes the controller, and must not
+   * trigger another evaluation.
+   */
   const looked = new Map<string, { readonly atMs: number; readonly spec: HorizontalPodAutoscaler['spec'] }>();
   return defineController({
     name: 'horizontalpodautoscaling',
@@ -62,7 +68,7 @@ export function autoscalingController(targets: Scales, usageOf: UsageOf): Contro
   });
 }
 
-/** One look at an autoscaler: what it says of itself afterwards. */
+/** One evaluation of an autoscaler, which collects its new status. */
 class Sync {
   readonly autoscaler: HorizontalPodAutoscaler;
   readonly tools: Tools;
@@ -100,7 +106,7 @@ class Sync {
 
 type ConditionType = 'AbleToScale' | 'ScalingActive' | 'ScalingLimited';
 
-/** Undefined: it is not there, or cannot be scaled, which the conditions then say. */
+/** Returns undefined, and sets the conditions, if the target does not exist or cannot be scaled. */
 async function readTarget(targets: Scales, sync: Sync): Promise<Scale | undefined> {
   const { metadata, spec } = sync.autoscaler;
   const message = "the HPA controller was able to get the target's current scale";
@@ -166,13 +172,13 @@ async function rescale(
 }
 
 interface Proposed {
-  /** Undefined: no metric says how many, or one fails that might want more. */
+  /** Undefined if no metric yields a count, or a failed metric might require more. */
   readonly replicas: number | undefined;
   readonly metric: string;
   readonly metrics: MetricStatus[];
 }
 
-/** The greatest number that any of the metrics asks for. */
+/** Returns the highest replica count that any metric requires. */
 function propose(sync: Sync, target: Scale, usageOf: UsageOf): Proposed {
   const outcomes = (sync.autoscaler.spec.metrics ?? []).map((metric) => ({
     metric,

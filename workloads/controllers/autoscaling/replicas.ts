@@ -5,12 +5,12 @@ import type { UsageOf } from './usage.ts';
 
 /** How many replicas a load needs. Source: Kubernetes pkg/controller/podautoscaler/replica_calculator.go. */
 
-/** The load of one resource, and what it should be for each Pod. */
+/** The usage of one resource, and its target per Pod. */
 export interface Measure {
   readonly resource: string;
   /** Only this container counts; undefined: all do. */
   readonly container: string | undefined;
-  /** Percent of what is requested, or thousandths of the unit. */
+  /** Percent of the request, or thousandths of the unit. */
   readonly target: { readonly utilization: number } | { readonly value: number };
 }
 
@@ -24,7 +24,7 @@ export interface Proposal {
   readonly replicas: number;
   /** For each Pod, in thousandths of the unit. */
   readonly averageValue: number;
-  /** Percent of what is requested. */
+  /** Percent of the request. */
   readonly utilization: number | undefined;
 }
 
@@ -68,7 +68,7 @@ export function proposeReplicas(
   if (!withUnready && groups.missing.size === 0)
     return { ...result, replicas: isWithin(first.ratio) ? current : Math.ceil(first.ratio * groups.ready.size) };
 
-  // Pods that tell nothing count so that they dampen the change: as idle when there should be more, as fully used when there should be fewer.
+  // Pods without metrics dampen the change: they count as idle on a scale-up, and as fully used on a scale-down.
   for (const pod of groups.missing) counted.set(pod, first.ratio < 1 ? fullUsage(wants.get(pod) ?? 0, measure) : 0);
   if (withUnready) for (const pod of groups.unready) counted.set(pod, 0);
   const { ratio } = ratioOf(counted, wants, measure);
@@ -102,7 +102,7 @@ function groupPods(pods: readonly Pod[], usages: ReadonlyMap<Pod, number>, resou
   return groups;
 }
 
-/** What it uses of a processor says nothing yet about its load. */
+/** Reports whether a Pod is still starting, so that its CPU usage does not reflect its load. */
 function isStarting(pod: Pod, nowMs: number): boolean {
   const condition = podCondition(pod, 'Ready');
   const startedMs = Date.parse(pod.status.startTime ?? '');
@@ -111,7 +111,7 @@ function isStarting(pod: Pod, nowMs: number): boolean {
   return startedMs + STARTING_MS > nowMs || startedMs + FIRST_READY_MS > Date.parse(condition.lastTransitionTime ?? '');
 }
 
-/** What each Pod requests, in thousandths; empty where the target does not ask for it. Errors: MetricError. */
+/** Returns each Pod's request in thousandths; empty if the target does not need it. Errors: MetricError. */
 function wantedOf(pods: readonly Pod[], { resource, container, target }: Measure): ReadonlyMap<Pod, number> {
   if (!('utilization' in target)) return new Map();
   return new Map(pods.map((pod) => [pod, requestOf(pod, resource, container)]));
@@ -137,7 +137,7 @@ function requestOf(pod: Pod, resource: string, container: string | undefined): n
 /** Thousandths of the unit. */
 export const milliOf = (text: string): number => Number((parseQuantity(text)?.nanos ?? 0n) / 1_000_000n);
 
-/** What a Pod uses that is as busy as it may be. */
+/** Returns the usage of a fully loaded Pod. */
 const fullUsage = (request: number, { target }: Measure): number =>
   'value' in target ? target.value : (request * Math.max(100, target.utilization)) / 100;
 

@@ -15,13 +15,13 @@ export interface ConditionFacts {
   readonly message: string;
 }
 
-/** First it is said what will come, then that it has. */
+/** A Job's outcome. It is first announced by an interim condition, then confirmed by the final one. */
 export interface End {
   readonly target: ConditionFacts;
   readonly last: 'Complete' | 'Failed';
 }
 
-/** What is known of a Job's Pods at one moment. */
+/** A snapshot of a Job's Pods. */
 export interface Moment {
   readonly status: JobStatus;
   readonly pods: readonly Pod[];
@@ -34,7 +34,7 @@ export const isTrue = ({ conditions = [] }: JobStatus, type: string): boolean =>
   conditions.some((one) => one.type === type && one.status === 'True');
 export const isFinished = ({ status }: Job): boolean => isTrue(status, 'Complete') || isTrue(status, 'Failed');
 
-/** What was decided earlier; undefined: nothing. */
+/** Returns the outcome that was decided earlier, if any. */
 export function decidedEnd({ conditions = [] }: JobStatus): End | undefined {
   const decided = conditions.find(({ type }) => type === 'FailureTarget' || type === 'SuccessCriteriaMet');
   if (decided === undefined) return undefined;

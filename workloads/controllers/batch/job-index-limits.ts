@@ -45,8 +45,8 @@ export function newlyFailedIndexes(job: Job, pods: readonly Pod[]): Set<number> 
 }
 
 /**
- * The last failed Pod of each index that gets another one. It is counted when its successor is there, which takes over
- * its number of failures.
+ * Returns the last failed Pod of each index that will be retried. It is counted once its successor exists, which
+ * inherits its failure count.
  */
 export function awaitingSuccessor(job: Job, pods: readonly Pod[]): ReadonlyMap<number, Pod> {
   const last = new Map<number, Pod>();

@@ -24,7 +24,7 @@ export function readIndexes(text: string): Set<number> {
 export const settledIndexes = ({ completedIndexes = '', failedIndexes = '' }: JobStatus): Set<number> =>
   readIndexes(`${completedIndexes},${failedIndexes}`);
 
-/** How many indexes a text names. */
+/** Returns the number of indexes in an index list. */
 export const countIndexes = (text: string): number =>
   text
     .split(',')
@@ -34,7 +34,7 @@ export const countIndexes = (text: string): number =>
       return sum + last - first + 1;
     }, 0);
 
-/** The text with more indexes in it. */
+/** Returns the index list with further indexes added. */
 export function addIndexes(text: string, more: ReadonlySet<number>): string {
   const all = [...readIndexes(text), ...more].filter((index) => index >= 0);
   const sorted = [...new Set(all)].sort((a, b) => a - b);

@@ -5,8 +5,8 @@ import { keyOf, related } from '../../../apiserver/client/watches.ts';
 import { isTracked, stopTracking } from './job-tracking.ts';
 
 /**
- * Lets Pods go whose Job is gone, or that no controller owns any more. Nobody else takes away the finalizer that kept them until they were counted, and they
- * would hold their namespace for ever. Source: pkg/controller/job syncOrphanPod.
+ * Removes the tracking finalizer from Pods whose Job is gone or that have no controller. Nothing else removes it, and
+ * they would block the deletion of their namespace forever. Source: pkg/controller/job syncOrphanPod.
  */
 export const jobOrphansController = defineController({
   name: 'job-orphan-pod',

@@ -117,7 +117,7 @@ function pauseOf(pods: readonly Pod[], nowMs: number): number {
 const pauseAfter = (failures: number, lastMs: number, nowMs: number): number =>
   Math.max(0, lastMs + Math.min(FIRST_PAUSE_MS * 2 ** Math.min(failures - 1, 20), LONGEST_PAUSE_MS) - nowMs);
 
-/** When a Pod ended: its containers say so, or else its conditions. */
+/** Returns when a Pod finished, from its containers or else its conditions. */
 function endMsOf(pod: Pod): number {
   const ends = (pod.status.containerStatuses ?? []).map(({ state }) => Date.parse(state.terminated?.finishedAt ?? ''));
   const lastMs = Math.max(...ends);

@@ -2,7 +2,7 @@ import type { Job, PodFailurePolicyOnExitCodesRequirement } from '../../../apise
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { readIndexes } from './job-indexes.ts';
 
-/** What a Job's policies say of Pods that ended. Source: pkg/controller/job/{pod_failure_policy,success_policy}.go. */
+/** Evaluates a Job's policies for finished Pods. Source: pkg/controller/job/{pod_failure_policy,success_policy}.go. */
 
 /** Why the whole Job fails because of this Pod. */
 export interface Verdict {

@@ -30,8 +30,9 @@ export const hasFailed = ({ spec }: Job, { status, metadata }: Pod): boolean =>
   (Boolean(metadata.deletionTimestamp) && status.phase !== 'Succeeded' && spec.podReplacementPolicy !== 'Failed');
 
 /**
- * Counts Pods that have ended, each once, whatever fails in between: its uid is written into the status first, then its finalizer goes, and then its uid
- * becomes part of the number. `isLeftOut`: failed Pods that do not count, or not yet. Source: pkg/controller/job trackJobStatusAndRemoveFinalizers.
+ * Counts each finished Pod exactly once, despite failures: its UID is first written to the status, then its finalizer
+ * is removed, and then the UID is replaced by a count. `isLeftOut`: failed Pods that do not count, or not yet. Source:
+ * pkg/controller/job trackJobStatusAndRemoveFinalizers.
  */
 export function countEnded(job: Job, pods: readonly Pod[], isLeftOut: (pod: Pod) => boolean): JobStatus {
   const status: JobStatus = { ...job.status };

@@ -48,7 +48,7 @@ export const jobController = defineController({
     status.ready = left.filter(isReady).length;
     status.terminating = pods.filter(isTerminating).length + surplus.length;
     const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
-    // The last word comes when every Pod has ended and is counted.
+    // The final condition is set once every Pod has finished and been counted.
     const isOver =
       succeeded.length + failed.length + replaced.size + status.terminating === 0 &&
       pods.every((pod) => !isTracked(pod) || hasEnded(pod));

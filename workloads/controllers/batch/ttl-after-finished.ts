@@ -3,7 +3,7 @@ import { defineController } from '../../../apiserver/client/record.ts';
 import { each } from '../../../apiserver/client/watches.ts';
 import { isFinished } from './job-end.ts';
 
-/** Deletes Jobs some time after they have ended, when they say so. Source: pkg/controller/ttlafterfinished. */
+/** Deletes Jobs whose `ttlSecondsAfterFinished` has passed. Source: pkg/controller/ttlafterfinished. */
 export const ttlAfterFinishedController = defineController({
   name: 'ttl-after-finished',
   component: 'ttl-after-finished-controller',

@@ -8,7 +8,9 @@ import { each } from '../../../apiserver/client/watches.ts';
 import { parseCertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
 import { condition, hasCondition, kubeletClientProblem, SIGNERS } from './requests.ts';
 
-/** Approves the client certificates of kubelets for those who may ask for them. Source: pkg/controller/certificates/approver. */
+/**
+ * Approves the client certificates of kubelets for authorized requesters. Source: pkg/controller/certificates/approver.
+ */
 export const approvingController = (authorizer: ApiClient['authorizer']): ControllerRecord =>
   defineController({
     name: 'certificatesigningrequest-approving',
@@ -31,7 +33,7 @@ export const approvingController = (authorizer: ApiClient['authorizer']): Contro
     },
   });
 
-/** Why the request is approved; undefined when a person has to look at it. */
+/** Returns the reason for approving the request, or undefined if it needs manual approval. */
 async function approvalOf(
   { spec }: CertificateSigningRequest,
   authorizer: ApiClient['authorizer'],

@@ -11,7 +11,7 @@ const HOUR_MS = 3_600_000;
 const DECIDED_MS = HOUR_MS;
 const OPEN_MS = 24 * HOUR_MS;
 
-/** Deletes requests that nobody needs any more. */
+/** Deletes requests that are no longer needed. */
 export const cleaningController = defineController({
   name: 'certificatesigningrequest-cleaner',
   component: 'certificate-controller',

@@ -4,7 +4,7 @@ import type {
 } from '../../../apiserver/api/certificates/certificate-signing-request.ts';
 import type { CertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
 
-/** Who signs, of the signers that Kubernetes brings. */
+/** The names of Kubernetes' built-in signers. */
 export const SIGNERS = {
   client: 'kubernetes.io/kube-apiserver-client',
   kubeletClient: 'kubernetes.io/kube-apiserver-client-kubelet',
@@ -14,7 +14,7 @@ export const SIGNERS = {
 export const hasCondition = ({ status }: CertificateSigningRequest, type: string): boolean =>
   (status.conditions ?? []).some((condition) => condition.type === type && condition.status !== 'False');
 
-/** A condition that holds; the server adds when it came. */
+/** Returns a true condition. The server adds its timestamps. */
 export const condition = (type: string, reason: string, message: string): CertificateSigningRequestCondition => ({
   type,
   status: 'True',
@@ -24,7 +24,10 @@ export const condition = (type: string, reason: string, message: string): Certif
   lastTransitionTime: null,
 });
 
-/** What keeps a request from being that of a kubelet for its client certificate. Texts: Kubernetes pkg/apis/certificates/helpers.go. */
+/**
+ * Returns why a request is not a valid kubelet client certificate request. Messages: Kubernetes
+ * pkg/apis/certificates/helpers.go.
+ */
 export function kubeletClientProblem(request: CertificateRequest, usages: readonly string[]): string | undefined {
   const { dns, email, ip, uri } = request.alternativeNames;
   if (!isOfNodes(request)) return 'subject organization is not system:nodes';
@@ -45,7 +48,7 @@ export function kubeletServingProblem(request: CertificateRequest, usages: reado
   return usageProblem(usages, 'server auth') ?? nameProblem(request);
 }
 
-/** What keeps a request from being that of a client of the API. */
+/** Returns why a request is not a valid API client certificate request. */
 export function clientProblem(_: CertificateRequest, usages: readonly string[]): string | undefined {
   const other = usages.find((usage) => !['digital signature', 'key encipherment', 'client auth'].includes(usage));
   if (other !== undefined) return `invalid usage for client certificate: ${other}`;

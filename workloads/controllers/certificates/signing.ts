@@ -25,7 +25,7 @@ const SHORTEST_MS = 10 * 60_000;
 
 type Rule = (request: CertificateRequest, usages: readonly string[]) => string | undefined;
 
-/** What each signer asks of a request. */
+/** Each signer's requirements for a request. */
 const RULES: Readonly<Record<string, Rule>> = {
   [SIGNERS.client]: clientProblem,
   [SIGNERS.kubeletClient]: kubeletClientProblem,
@@ -56,7 +56,7 @@ export const signingController = (ca: KeyPair): ControllerRecord =>
     },
   });
 
-/** The certificate, or the condition that says why there will be none. */
+/** Returns the certificate, or the condition that explains the failure. */
 function signedOf(
   { spec }: CertificateSigningRequest,
   rule: Rule,

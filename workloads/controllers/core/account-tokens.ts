@@ -13,8 +13,8 @@ const UID = 'kubernetes.io/service-account.uid';
 const accountOf = ({ metadata }: Secret): string => metadata.annotations?.[NAME] ?? '';
 
 /**
- * Fills Secrets that ask for a token of a ServiceAccount, and deletes those whose ServiceAccount is gone. Such tokens do not expire. Source:
- * pkg/controller/serviceaccount/tokens_controller.go.
+ * Fills Secrets that request a token of a ServiceAccount, and deletes those whose ServiceAccount is gone. Such tokens
+ * do not expire. Source: pkg/controller/serviceaccount/tokens_controller.go.
  */
 export const accountTokensController = ({
   issueLegacyToken,

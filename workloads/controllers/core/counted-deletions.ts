@@ -3,8 +3,8 @@ import type { EncodedObjects } from '../../../apiserver/client/informer.ts';
 import { keyOf, type Watch } from '../../../apiserver/client/watches.ts';
 
 /**
- * Wakes the ResourceQuotas of a namespace when an object is deleted there. The quotas themselves say which kinds they
- * count, so `follow` is given the cache of each such kind when it is counted.
+ * Wakes the ResourceQuotas of a namespace when an object is deleted there. The quotas themselves specify which kinds
+ * they count, so `follow` is given the cache of each such kind when it is counted.
  */
 export function countedDeletions(): { readonly watch: Watch; readonly follow: (cache: EncodedObjects) => void } {
   const followed = new Map<EncodedObjects, () => void>();

@@ -5,8 +5,9 @@ const COST = 'controller.kubernetes.io/pod-deletion-cost';
 const PHASES = ['Pending', 'Unknown', 'Running'];
 
 /**
- * The Pods that go first when there are too many: those that serve least. `related`: all Pods that serve the same purpose (those of all ReplicaSets of a
- * Deployment); of two Pods, the one on the node with more of them goes first. Source: pkg/controller ActivePodsWithRanks, getPodRankings.
+ * Returns the Pods to delete on a scale-down, least useful first. `related`: all Pods that serve the same purpose
+ * (those of all ReplicaSets of a Deployment); of two Pods, the one on the node with more of them is deleted first.
+ * Source: pkg/controller ActivePodsWithRanks, getPodRankings.
  */
 export function podsToDelete(
   pods: readonly Pod[],
@@ -24,7 +25,7 @@ export function podsToDelete(
   return ranks.slice(0, count).map(({ pod }) => pod);
 }
 
-/** The rules in their order; the Pod with the smaller number goes first. */
+/** Returns a Pod's sort keys in order of priority. The Pod with the smaller key is deleted first. */
 function rankOf(pod: Pod, neighbours: number, nowMs: number): readonly number[] {
   const ready = isReady(pod);
   const restarts = Math.max(0, ...(pod.status.containerStatuses ?? []).map(({ restartCount }) => restartCount ?? 0));
@@ -40,7 +41,7 @@ function rankOf(pod: Pod, neighbours: number, nowMs: number): readonly number[] 
   ];
 }
 
-/** Ages count by their order of magnitude only, so that the choice among Pods of about the same age is by chance. */
+/** Ages count by their order of magnitude only, so that the choice among Pods of about the same age is random. */
 function magnitude(since: string | null | undefined, nowMs: number): number {
   const age = nowMs - Date.parse(since ?? '');
   return Number.isNaN(age) ? -1 : age <= 0 ? 0 : Math.floor(Math.log2(age * 1e6));

@@ -14,8 +14,9 @@ interface Heard {
 }
 
 /**
- * When each node was last heard of, by its lease or its status. The time is ours: the clocks of nodes need not agree with
- * it. A renewed lease costs an entry in a map, no work on the node: thousands are renewed every few seconds.
+ * Tracks each node's last heartbeat, from its lease or its status. It uses local time, so node clocks need not agree. A
+ * lease renewal only updates a map entry and triggers no work on the node, because thousands are renewed every few
+ * seconds.
  */
 export class NodeSilence {
   readonly #clock: Clock;
@@ -34,7 +35,7 @@ export class NodeSilence {
     return this.#heard.has(name);
   }
 
-  /** Notes the heartbeat that a node's status tells. Answers whether the node has been silent for too long. */
+  /** Records the heartbeat in a node's status, and reports whether the node has been silent for too long. */
   isSilent(name: string, beat: string): boolean {
     const last = this.#heard.get(name);
     if (last === undefined) this.#heard.set(name, { atMs: this.#clock.nowMs(), beat, isMissed: false });
@@ -109,7 +110,10 @@ function hear(last: Heard, atMs: number): void {
 
 const RENEWED = Buffer.from('"renewTime":"');
 
-/** Whether two states of a lease differ in the time of its last renewal. The bytes tell; most leases are never decoded. */
+/**
+ * Reports whether two states of a lease have different renewal times. It compares bytes, so most leases are never
+ * decoded.
+ */
 function isRenewed(before: Buffer, now: Buffer): boolean {
   const [a, b] = [before.lastIndexOf(RENEWED), now.lastIndexOf(RENEWED)];
   if (a < 0 || b < 0) return b >= 0;

@@ -1,6 +1,6 @@
 import type { Pod, PodCondition } from '../../../apiserver/api/core/pod.ts';
 
-/** What controllers ask of a Pod. Source: Kubernetes pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go. */
+/** Pod state helpers for controllers. Source: Kubernetes pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go. */
 
 export const podCondition = ({ status }: Pod, type: string): PodCondition | undefined =>
   status.conditions?.find((condition) => condition.type === type);
@@ -9,7 +9,7 @@ export const isReady = (pod: Pod): boolean => podCondition(pod, 'Ready')?.status
 
 export const hasEnded = ({ status }: Pod): boolean => status.phase === 'Succeeded' || status.phase === 'Failed';
 
-/** It runs or will run, and nobody deletes it. */
+/** Reports whether a Pod is running or will run, and is not being deleted. */
 export const isActive = (pod: Pod): boolean => !hasEnded(pod) && !pod.metadata.deletionTimestamp;
 
 /** It is being deleted and has not ended. */

@@ -13,11 +13,11 @@ import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
 import { formatQuantity } from '../../../apiserver/scheme/quantity.ts';
 import { countedDeletions } from './counted-deletions.ts';
 
-/** Kinds with amounts of their own: all their changes are seen at once, of others only deletions. */
+/** Kinds with their own quantities. All their changes are observed immediately; for other kinds, only deletions are. */
 const MEASURED = ['pods', 'persistentvolumeclaims', 'services', 'resourceclaims.resource.k8s.io'];
 const ALIASES = ['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets'];
 const RECOUNT_MS = 10_000;
-/** Admission counts a write before it is done: what it counted last may not be there for so long. */
+/** Admission charges a write before it happens, so a charged object may be missing for this long. */
 const SETTLE_MS = 1_000;
 
 /** Recounts the usage of ResourceQuotas; admission only adds to it. Source: pkg/controller/resourcequota. */
@@ -58,7 +58,7 @@ export function resourceQuotaController(client: ApiClient): ControllerRecord {
         resourceQuota,
         quota,
         (draft) => {
-          // Something was counted since: the next look decides.
+          // If something was charged since, leave the status to the next pass.
           if (draft.metadata.resourceVersion === version) draft.status = status;
         },
         { subresource: 'status' },
@@ -108,7 +108,7 @@ async function recount(
   return texts.length === 0 ? {} : { hard: { ...hard }, used: Object.fromEntries(texts) };
 }
 
-/** Whether something is used less than it says. */
+/** Reports whether any usage is lower than the recorded one. */
 function isLess(next: ResourceQuota['status'], old: ResourceQuota['status']): boolean {
   const amounts = parseAmounts(next.used);
   return [...parseAmounts(old.used)].some(([name, amount]) => (amounts.get(name)?.nanos ?? 0n) < amount.nanos);

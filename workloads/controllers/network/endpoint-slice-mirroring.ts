@@ -25,12 +25,12 @@ const MIRROR = 'endpointslicemirroring-controller.k8s.io';
 const SKIP = 'endpointslice.kubernetes.io/skip-mirror';
 /** Endpoints with this annotation are the lock of a leader election, and no addresses. */
 const LEADER = 'control-plane.alpha.kubernetes.io/leader';
-/** These annotations tell of the Endpoints object itself. */
+/** These annotations describe the Endpoints object itself. */
 const NOT_COPIED = [TRIGGER_TIME, 'kubectl.kubernetes.io/last-applied-configuration'];
 /** Of the addresses of one subset. Source: --mirroring-max-endpoints-per-subset. */
 const MAX_ENDPOINTS = 1_000;
 
-/** What one EndpointSlice says. */
+/** The contents of one EndpointSlice. */
 interface Content {
   readonly addressType: IpFamily;
   readonly ports: EndpointPort[];
@@ -38,7 +38,7 @@ interface Content {
 }
 
 /**
- * Copies the Endpoints that users write for Services without a selector into EndpointSlices, which is what proxies read.
+ * Copies the Endpoints that users write for Services without a selector into EndpointSlices, which proxies read.
  * Source: pkg/controller/endpointslicemirroring.
  */
 export const endpointSliceMirroringController = defineController({
@@ -46,7 +46,8 @@ export const endpointSliceMirroringController = defineController({
   component: 'endpoint-slice-mirroring-controller',
   watches: [
     related(serviceShape, (service) => (service.spec.selector === undefined ? [keyOf(service)] : [])),
-    // Most Endpoints belong to Services with a selector. When their Service comes or changes later, that wakes the controller.
+    // Most Endpoints belong to Services with a selector. When their Service is created or changed later, that wakes the
+    // controller.
     related(endpointsShape, (one, caches) => {
       const key = keyOf(one);
       const service = caches.of(serviceShape)?.get(key.namespace, key.name);
@@ -90,7 +91,7 @@ async function mirror(tools: Tools, endpoints: Endpoints, slices: readonly Endpo
     take((slice) => slice.addressType === addressType && same(slice.ports ?? [], ports)),
   );
   for (const [i, content] of contents.entries()) {
-    // A slice whose ports are no longer there is given others: only the address type is fixed.
+    // A slice whose ports no longer exist is reused for others. Only its address type is immutable.
     const slice = exact[i] ?? take(({ addressType }) => addressType === content.addressType);
     if (slice !== undefined) await keep(tools, slice, { ...content, metadata });
     else if (!deletionTimestamp) {
@@ -119,7 +120,7 @@ async function keep(
   });
 }
 
-/** One slice for each group of ports and family of addresses. What is left out is told in events. */
+/** Returns one slice for each port set and address family. Skipped addresses are reported in events. */
 function contentsOf(tools: Tools, endpoints: Endpoints): readonly Content[] {
   const contents: Content[] = [];
   let invalid = 0;

@@ -33,7 +33,7 @@ const MANAGER = 'endpointslice-controller.k8s.io';
 /** Source: --max-endpoints-per-slice. */
 const MAX_ENDPOINTS = 100;
 
-/** What one family of addresses with the same ports needs. */
+/** The endpoints of one address family with the same ports. */
 interface Group {
   readonly family: 'IPv4' | 'IPv6';
   readonly ports: EndpointPort[];
@@ -85,7 +85,7 @@ export function endpointSliceController(): ControllerRecord {
   });
 }
 
-/** Without any Pod there is one empty group for each family, so that there is a slice that says so. */
+/** Groups the endpoints. Without Pods, each family gets an empty group, so that an empty slice exists. */
 function groupsOf(tools: Tools, service: Service, pods: readonly Pod[]): readonly Group[] {
   const families = (service.spec.ipFamilies ?? ['IPv4']) as Group['family'][];
   const groups = new Map<string, Group>();
@@ -107,7 +107,7 @@ function groupsOf(tools: Tools, service: Service, pods: readonly Pod[]): readonl
   return [...groups.values(), ...empty.map((family) => ({ family, ports: [], endpoints: new Map() }))];
 }
 
-/** Endpoints stay in the slice where they are; new ones go where there is room. */
+/** Distributes endpoints: existing ones stay in their slice, and new ones go to slices with free space. */
 async function fill(
   tools: Tools,
   service: Service,

@@ -4,7 +4,7 @@ import type { Tools } from '../../../apiserver/client/record.ts';
 import { keyOf, related, type Watch } from '../../../apiserver/client/watches.ts';
 import { hasEnded, isReady } from '../core/pod-state.ts';
 
-/** What Endpoints and EndpointSlices have in common. Source: staging/src/k8s.io/endpointslice. */
+/** Code shared by Endpoints and EndpointSlices. Source: staging/src/k8s.io/endpointslice. */
 
 export const HEADLESS = 'service.kubernetes.io/headless';
 
@@ -16,7 +16,7 @@ export const selectsPod = ({ spec }: Service, { metadata }: Pod): boolean =>
   spec.selector !== undefined &&
   Object.entries(spec.selector).every(([key, value]) => metadata.labels?.[key] === value);
 
-/** Pods wake the Services that select them. Only what endpoints tell counts. */
+/** Pods wake the Services that select them. Only changes that affect endpoints count. */
 export const podsOfServices: Watch = related(podShape, (pod, caches, { now, before }) => {
   if (now !== undefined && before !== undefined && factsOf(now) === factsOf(before)) return [];
   const services = caches.of(serviceShape)?.list(pod.metadata.namespace ?? '') ?? [];

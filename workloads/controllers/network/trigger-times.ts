@@ -12,16 +12,17 @@ interface Seen {
 }
 
 /**
- * When the change happened that endpoints are written for: proxies measure with it how long it takes to reach them. It is a good guess, as what changes
- * twice between two calls counts once. Times are RFC 3339 in UTC and whole seconds, so that they compare as texts.
- * Source: staging/src/k8s.io/endpointslice/util/trigger_time_tracker.go.
+ * Tracks the time of the change that triggers an endpoints update, which proxies use to measure propagation latency. It
+ * is an estimate, because two changes between calls count as one. Times are RFC 3339 in UTC with whole seconds, so they
+ * compare as strings. Source: staging/src/k8s.io/endpointslice/util/trigger_time_tracker.go.
  */
 export class TriggerTimes {
   readonly #seen = new Map<string, Seen>();
 
   /**
-   * The earliest change since the last call for this Service, of it or of `pods`, which are all that it selects. For a new Service that is its creation.
-   * Undefined: none of them tells a change, as when a Pod is gone.
+   * Returns the earliest change, since the last call, of this Service or of `pods`, which are all the Pods that it
+   * selects. For a new Service that is its creation. Returns undefined if none has a change time, as when a Pod was
+   * deleted.
    */
   next(service: Service, pods: readonly Pod[]): string | undefined {
     const key = keyText(keyOf(service));

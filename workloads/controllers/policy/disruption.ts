@@ -72,7 +72,7 @@ export const disruptionController = (client: Pick<ApiClient, 'discovery' | 'scal
     },
   });
 
-/** As long as nobody knows how many Pods there are to be, none may be evicted. */
+/** While the expected number of Pods is unknown, no evictions are allowed. */
 const unknownStatus = ({ status }: PodDisruptionBudget, message: string, nowMs: number): PodDisruptionBudgetStatus => ({
   ...status,
   disruptionsAllowed: 0,

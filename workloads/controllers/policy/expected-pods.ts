@@ -20,7 +20,7 @@ const controllerOf = ({ metadata }: Stored): OwnerReference | undefined =>
   metadata.ownerReferences?.find(({ controller }) => controller === true);
 
 /**
- * As many Pods as the workloads want to which these belong; custom resources are asked through `/scale`.
+ * Returns the total desired replicas of the workloads that own these Pods. Custom resources are read through `/scale`.
  * Errors: ApiError when one of them cannot be scaled, or is gone. Source: pkg/controller/disruption getExpectedScale.
  */
 export async function expectedPods(
@@ -41,7 +41,7 @@ export async function expectedPods(
   return [...sizes.values()].reduce((sum, replicas) => sum + replicas, 0);
 }
 
-/** What the caches say of built-in kinds. A Deployment speaks for its ReplicaSets. */
+/** Returns the size of a built-in workload from the caches. A Deployment's size covers its ReplicaSets. */
 function knownSize(tools: Tools, pod: Pod): Size | undefined {
   const owner = controllerOf(pod);
   const namespace = pod.metadata.namespace ?? '';

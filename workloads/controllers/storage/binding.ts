@@ -17,12 +17,12 @@ import { amountOf } from '../../scheduler/requests.ts';
 
 const COMPLETED = 'pv.kubernetes.io/bind-completed';
 const BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
-/** Tells a provisioner that a claim is its. */
+/** Assigns a claim to a provisioner. */
 export const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const OLD_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
 /** The class of a claim before it had a field. */
 const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class';
-/** The scheduler's choice, for which a volume is made. */
+/** The node that the scheduler chose, for which the volume is provisioned. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 
 const isMeantFor = ({ spec }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean => {
@@ -92,7 +92,10 @@ const setPhase = (tools: Tools, claim: PersistentVolumeClaim, phase: string): Pr
     subresource: 'status',
   });
 
-/** The default class for a claim that was made when there was none. Source: pv_controller.go assignDefaultStorageClass. */
+/**
+ * Returns the default class for a claim that was created before one existed. Source: pv_controller.go
+ * assignDefaultStorageClass.
+ */
 function defaultClassFor(tools: Tools, { metadata, spec }: PersistentVolumeClaim): string | undefined {
   const hasClass = spec.storageClassName !== undefined || metadata.annotations?.[OLD_CLASS] !== undefined;
   return hasClass ? undefined : newestOf(tools.list(classShape).filter(isDefaultClass));
@@ -184,7 +187,7 @@ async function setVolumePhase(tools: Tools, volume: PersistentVolume, phase: str
   );
 }
 
-/** Tells the provisioner of the claim's class, or the person who waits, what is missing. */
+/** Hands the claim to its class's provisioner, or reports to the user what is missing. */
 async function ask(tools: Tools, claim: PersistentVolumeClaim): Promise<void> {
   const kind = tools.get(classShape, '', claim.spec.storageClassName ?? '');
   const say = (reason: string, message: string): void => tools.event(claim, { type: 'Normal', reason, message });
@@ -215,7 +218,7 @@ async function ask(tools: Tools, claim: PersistentVolumeClaim): Promise<void> {
   );
 }
 
-/** Tells how volumes stand, and what becomes of them when their claims are gone. */
+/** Updates the phase of volumes, and reclaims them when their claims are gone. */
 export const volumeStateController = defineController({
   name: 'persistentvolume-state',
   component: 'persistentvolume-controller',
@@ -233,7 +236,7 @@ export const volumeStateController = defineController({
     const claim = await tools.live(claimShape, claimRef.namespace ?? '', claimRef.name ?? '');
     if (claim?.metadata.uid === claimRef.uid) return;
     await setVolumePhase(tools, volume, 'Released');
-    // Volumes that a provisioner made are its to delete: it knows where the data is.
+    // A provisioner deletes its own volumes, because it knows where the data is.
     const isProvisioned = volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined;
     if (policy === 'Delete' && !isProvisioned) {
       const message = 'error getting deleter volume plugin for volume: no volume plugin matched';

@@ -3,7 +3,7 @@ import type { Pod } from '../../../apiserver/api/core/pod.ts';
 /** A claim that a Pod uses. */
 export interface PodClaim {
   readonly name: string;
-  /** Made for this Pod from a template of its own. */
+  /** Whether it is created for this Pod from the Pod's own template. */
   readonly isEphemeral: boolean;
 }
 

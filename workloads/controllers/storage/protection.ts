@@ -74,7 +74,7 @@ export const attributesClassProtectionController = defineController({
 
 const clusterKey = (name: string): Key => ({ namespace: '', name });
 
-/** What a claim wants, has, and is on its way to. */
+/** Returns a claim's desired, current and target classes. */
 const classesOf = ({ spec, status }: PersistentVolumeClaim): readonly string[] =>
   [
     spec.volumeAttributesClassName,
