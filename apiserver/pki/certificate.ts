@@ -61,7 +61,6 @@ const OID = {
 export function createCa(commonName: string, nowMs: number): KeyPair {
   const { publicKey, privateKey } = newKey();
   const name = nameOf({ commonName });
-  const keyId = keyIdentifier(publicKey);
   const certificate = signed(
     {
       issuer: name,
@@ -69,11 +68,7 @@ export function createCa(commonName: string, nowMs: number): KeyPair {
       publicKey,
       notBeforeMs: nowMs - BACKDATE_MS,
       notAfterMs: nowMs + CA_VALIDITY_MS,
-      extensions: [
-        extension(OID.basicConstraints, sequence(boolean(true)), true),
-        extension(OID.keyUsage, bitString(Buffer.from([0b1000_0110]), 1), true), // digitalSignature, keyCertSign, cRLSign
-        extension(OID.subjectKeyIdentifier, octetString(keyId)),
-      ],
+      extensions: caExtensions(publicKey),
     },
     privateKey,
   );
@@ -81,6 +76,31 @@ export function createCa(commonName: string, nowMs: number): KeyPair {
   PARSED.set(ca, { key: privateKey, certificate: new X509Certificate(certificate) });
   return ca;
 }
+
+/** Returns a certificate by which clients that trust only `issuer` accept the certificates of the CA `ca`. */
+export function crossSign(issuer: KeyPair, ca: KeyPair, nowMs: number): string {
+  const { key, certificate: issuing } = parsed(issuer);
+  const { certificate: subject } = parsed(ca);
+  const authority = extension(OID.authorityKeyIdentifier, sequence(implicit(0, keyIdentifier(issuing.publicKey))));
+  const certificate = signed(
+    {
+      issuer: subjectDer(issuing),
+      subject: subjectDer(subject),
+      publicKey: subject.publicKey,
+      notBeforeMs: nowMs - BACKDATE_MS,
+      notAfterMs: Date.parse(issuing.validTo),
+      extensions: [...caExtensions(subject.publicKey), authority],
+    },
+    key,
+  );
+  return pem('CERTIFICATE', certificate);
+}
+
+const caExtensions = (publicKey: KeyObject): readonly Buffer[] => [
+  extension(OID.basicConstraints, sequence(boolean(true)), true),
+  extension(OID.keyUsage, bitString(Buffer.from([0b1000_0110]), 1), true), // digitalSignature, keyCertSign, cRLSign
+  extension(OID.subjectKeyIdentifier, octetString(keyIdentifier(publicKey))),
+];
 
 /** A certificate for a server that is reached under `hosts` (DNS names and IP addresses). */
 export function issueServing(ca: KeyPair, subject: Subject, hosts: readonly string[], nowMs: number): KeyPair {

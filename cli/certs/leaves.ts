@@ -13,7 +13,10 @@ import { writePrivate } from '../../apiserver/pki/store.ts';
 /** A certificate that Keelson issues and renews. Paths lack the endings `.crt` and `.key`. */
 export interface Leaf {
   readonly path: string;
+  /** The first certificate in the CA's file is the one that signs. */
   readonly caPath: string;
+  /** A file with intermediate certificates to append. */
+  readonly chainFile?: string;
   readonly subject: Subject;
   /** The names and addresses of a server. Absent for a client certificate. */
   readonly hosts?: readonly string[];
@@ -43,7 +46,8 @@ export async function ensureLeaves(
       if (kept !== false && kept.fromMs <= nowMs && nowMs < kept.dueMs) return { ...kept, issued: [] };
       const { subject, hosts } = leaf;
       const pair = hosts === undefined ? issueClient(ca, subject, nowMs) : issueServing(ca, subject, hosts, nowMs);
-      await writePair(leaf.path, pair);
+      const chain = leaf.chainFile === undefined ? '' : await readFile(leaf.chainFile, 'utf8');
+      await writePair(leaf.path, { ...pair, certificatePem: pair.certificatePem + chain });
       return { ...periodOf(new X509Certificate(pair.certificatePem), ca), issued: [leaf] };
     }),
   );

@@ -1,7 +1,9 @@
 import { Command } from 'commander';
 import { addFlags } from '../flags/add-flags.ts';
-import { givenDirectory, INSTALLATION_FLAG } from '../flags/master-flags.ts';
+import { type Flag, FlagReader } from '../flags/flag.ts';
+import { givenDirectory, INSTALLATION_FLAG, masterDirectory } from '../flags/master-flags.ts';
 import { columns } from '../run/columns.ts';
+import { UsageError } from '../usage-error.ts';
 import { addOutput, say } from './output.ts';
 
 /** `keelson certs`: the certificates of a master or of a local cluster. */
@@ -27,14 +29,33 @@ function listCommand(): Command {
   });
 }
 
+const ROTATE_FLAGS: readonly Flag[] = [
+  INSTALLATION_FLAG,
+  { name: 'ca', help: 'replace the CAs and the service-account key on all masters; the old ones stay trusted' },
+  { name: 'finish', help: 'with --ca: stop trusting the old ones' },
+  {
+    name: 'timeout',
+    value: 'DURATION',
+    help: 'with --ca: how long to wait for the masters in each step',
+    default: '5m',
+  },
+];
+
 function rotateCommand(): Command {
   const command = new Command('rotate')
-    .summary('issue the certificates again, with new keys')
+    .summary('issue the certificates again, or replace the CAs')
     .description(
-      'Issues the certificates in a data directory again, with new keys, and updates its kubeconfig. Running servers use them within five seconds. The CAs stay, so the previous certificates are valid until they expire.',
+      'Issues the certificates in a data directory again, with new keys, and updates its kubeconfig. Running servers use them within five seconds. Without --ca, the CAs stay, so the previous certificates are valid until they expire. If --ca is interrupted, run it again.',
     );
-  const given = addFlags(command, [INSTALLATION_FLAG]);
+  const given = addFlags(command, ROTATE_FLAGS);
   return command.allowExcessArguments(false).action(async () => {
+    const flags = new FlagReader(ROTATE_FLAGS, given);
+    if (flags.bool('ca')) {
+      const options = { isFinal: flags.bool('finish'), timeoutMs: flags.durationMs('timeout'), say };
+      const { rotateAuthorities } = await import('../master/rotate-command.ts');
+      return rotateAuthorities(masterDirectory(given), options);
+    }
+    if (flags.bool('finish')) throw new UsageError('--finish needs --ca');
     const { rotateCertificates } = await import('../certs/commands.ts');
     for (const file of await rotateCertificates(givenDirectory(given))) say(`rotated ${file}`);
   });

@@ -22,6 +22,8 @@ export interface MasterRecord {
   readonly others: readonly string[];
   /** All members as last seen, in the form of --initial-cluster. A damaged database is repaired from them. */
   readonly peers?: string;
+  /** The CA hash of the token that it joined with, which stays in its command line after the CA is rotated. */
+  readonly tokenCaHash?: string;
   /** The flags that must be equal on all masters. */
   readonly shared: Readonly<Record<string, string>>;
 }

@@ -1,21 +1,17 @@
-import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
+import { utf8Text } from '../../base/bytes.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import {
-  type Compare,
-  CompareResult,
-  CompareTarget,
   decodeKeyValue,
-  EMPTY_COMPARE,
   EMPTY_DELETE_RANGE_REQUEST,
-  EMPTY_PUT_REQUEST,
   EMPTY_RANGE_REQUEST,
   type KeyValue,
   type RequestOp,
 } from '../../proto/gen/etcd.ts';
 import { refused } from '../run/cluster-steps.ts';
 import { MASTER_LIMITS } from './limits.ts';
+import { put, unchangedSince } from './requests.ts';
 
-/** Has the peer URL of the master that is changing the members, and ends with that master's lease. */
+/** Has the peer URL of the master that is joining or changing its keys, and ends with that master's lease. */
 const LOCK = '/keelson/masters/join/lock';
 /** Has the peer URL of the learner that a join adds. It outlives the lock, so that an abandoned join can be undone. */
 const LEARNER = '/keelson/masters/join/learner';
@@ -41,7 +37,11 @@ export async function tryJoinLock(kv: KvClient, peerUrl: string): Promise<JoinLo
   if (holder !== peerUrl) return { holder };
   const { ID: lease } = await kv.leaseGrant({ ID: 0n, TTL: MASTER_LIMITS.lockSeconds }, CALL);
   const revoke = (): Promise<unknown> => kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
-  const take = { compare: [lockAt(found?.modRevision ?? 0)], success: [put(LOCK, peerUrl, lease)], failure: [] };
+  const take = {
+    compare: [unchangedSince(LOCK, found?.modRevision ?? 0)],
+    success: [put(LOCK, peerUrl, lease)],
+    failure: [],
+  };
   const { succeeded, header } = await kv.txn(take, CALL);
   if (!succeeded) {
     await revoke();
@@ -50,11 +50,11 @@ export async function tryJoinLock(kv: KvClient, peerUrl: string): Promise<JoinLo
   const renew = (): void => void kv.leaseKeepAlive(lease, CALL).catch(() => undefined);
   const timer = setInterval(renew, (MASTER_LIMITS.lockSeconds * 1000) / 5).unref();
   const whileHeld = async (success: readonly RequestOp[]): Promise<void> => {
-    const done = await kv.txn({ compare: [lockAt(header?.revision ?? 0)], success, failure: [] }, CALL);
+    const done = await kv.txn({ compare: [unchangedSince(LOCK, header?.revision ?? 0)], success, failure: [] }, CALL);
     if (!done.succeeded) throw refused('cannot join: this master was out of contact for too long; start it again');
   };
   return {
-    announce: (url) => whileHeld([put(LEARNER, url, 0n)]),
+    announce: (url) => whileHeld([put(LEARNER, url)]),
     settle: async () => {
       const announced = await read(kv, LEARNER);
       if (announced === undefined) return;
@@ -87,15 +87,3 @@ export async function settleAbandonedJoin(kv: KvClient, ownPeerUrl: string): Pro
 
 const read = async (kv: KvClient, key: string): Promise<KeyValue | undefined> =>
   (await kv.range({ ...EMPTY_RANGE_REQUEST, key }, CALL)).kvs.map(decodeKeyValue)[0];
-
-const lockAt = (modRevision: number): Compare => ({
-  ...EMPTY_COMPARE,
-  key: LOCK,
-  result: CompareResult.EQUAL,
-  target: CompareTarget.MOD,
-  targetUnion: { case: 'modRevision', modRevision },
-});
-
-const put = (key: string, value: string, lease: bigint): RequestOp => ({
-  request: { case: 'requestPut', requestPut: { ...EMPTY_PUT_REQUEST, key, value: utf8Bytes(value), lease } },
-});

@@ -1,5 +1,5 @@
 import type { Member } from '../../proto/gen/etcd.ts';
-import type { Authorities } from './credentials.ts';
+import type { Authorities } from './authorities.ts';
 
 /** GET, without credentials: returns a `Greeting`. */
 export const GREETING_PATH = '/keelson/v1/ca';

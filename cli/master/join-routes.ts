@@ -4,7 +4,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { isLoopback } from '../flags/exposure.ts';
 import { urlFault } from '../flags/flag.ts';
 import type { Logger } from '../log.ts';
-import type { Authorities } from './credentials.ts';
+import type { Authorities } from './authorities.ts';
 import {
   conflictOf,
   GREETING_PATH,
@@ -19,7 +19,7 @@ import { findToken, parseToken } from './token.ts';
 /** The master that serves joins. */
 export interface JoinHost {
   readonly kv: KvClient;
-  readonly authorities: () => Authorities;
+  readonly authorities: Authorities;
   readonly peerUrl: string;
   readonly shared: JoinRequest['shared'];
   readonly encrypts: boolean;
@@ -45,7 +45,7 @@ export function joinRoutes(host: JoinHost): (request: ApiRequest) => Promise<Rep
   return (request) => {
     if (request.url === JOIN_PATH && request.method === 'POST') return bounded(request);
     if (request.url !== GREETING_PATH || request.method !== 'GET') return undefined;
-    return Promise.resolve(json({ caPem: host.authorities()['ca.crt'], nowMs: host.wallMs() }));
+    return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.wallMs() }));
   };
 }
 
@@ -68,7 +68,7 @@ async function join(host: JoinHost, request: ApiRequest): Promise<Reply> {
   if (conflict !== undefined) return reject(409, conflict);
   logger.info({ from: request.clientAddress, peerUrl: joiner.peerUrl, tokenId: token.id }, 'admitted a joining master');
   const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientURLs }) => clientURLs);
-  return json({ authorities: host.authorities(), endpoints, shared: host.shared });
+  return json({ authorities: host.authorities, endpoints, shared: host.shared });
 }
 
 const NEW_TOKEN = 'run keelson token create on a master to get a new one';

@@ -73,8 +73,8 @@ async function waitForLock({ cluster, peerUrl, say }: Joiner): Promise<JoinLock>
   for (const untilMs = performance.now() + MASTER_LIMITS.joinMs; ; await pause(MASTER_LIMITS.retryMs)) {
     const lock = await retried("cannot reach the masters' store", () => tryJoinLock(cluster, peerUrl));
     if (!('holder' in lock)) return lock;
-    if (performance.now() > untilMs) throw refused(`cannot join: ${lock.holder} is still joining; try again later`);
-    if (lock.holder !== awaited) say(`waiting until ${lock.holder} has joined`);
+    if (performance.now() > untilMs) throw refused(`cannot join: ${lock.holder} is still busy; try again later`);
+    if (lock.holder !== awaited) say(`waiting for ${lock.holder}, which is joining or changing its keys`);
     awaited = lock.holder;
   }
 }

@@ -8,7 +8,7 @@ import { FlagReader, type Given, urlFault, withoutSlash } from '../flags/flag.ts
 import { MASTER_FLAGS } from '../flags/master-flags.ts';
 import { assertCanListen, checkApiServer, addressesOf as listenAddresses } from '../run/preflight.ts';
 import { UsageError } from '../usage-error.ts';
-import { type Authorities, createAuthorities } from './credentials.ts';
+import { type Authorities, createAuthorities } from './authorities.ts';
 import { hasStore, type MasterPaths, type MasterRecord, readRecord } from './directory.ts';
 import { findCluster, type JoinTarget, requestGrant } from './join-client.ts';
 import {
@@ -88,7 +88,10 @@ async function joining(command: MasterCommand, target: JoinTarget): Promise<Mast
     encrypts: command.apiServer.has('encryption-provider-config'),
   };
   const { authorities, endpoints, shared } = await requestGrant(target, { caPem, joiner });
-  return { record: { ...base, state: 'joining', others: endpoints, shared }, authorities: () => authorities };
+  return {
+    record: { ...base, state: 'joining', others: endpoints, shared, tokenCaHash: target.token.caHash },
+    authorities: () => authorities,
+  };
 }
 
 async function newRecord(command: MasterCommand, address: string): Promise<Omit<MasterRecord, 'state'>> {
@@ -103,7 +106,8 @@ async function newRecord(command: MasterCommand, address: string): Promise<Omit<
 /** A master that has started before needs neither the token nor the master that it joined through. */
 async function resumed(command: MasterCommand, known: MasterRecord): Promise<MasterRecord> {
   const { paths } = command;
-  if (command.master.has('join')) assertSameCluster(paths, optionalToken(command));
+  const token = command.master.has('join') ? optionalToken(command) : undefined;
+  if (token?.caHash !== known.tokenCaHash) assertSameCluster(paths, token);
   if (!hasStore(paths) && (known.state === 'member' || known.state === 'promoting'))
     throw new UsageError(
       `--data-dir: the data of this master, ${paths.store}, is missing. Put it back; or run keelson cluster remove ${known.name} on another master, delete ${paths.root} and join again`,

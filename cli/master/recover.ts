@@ -4,11 +4,12 @@ import { createLogger } from '../log.ts';
 import { refused } from '../run/cluster-steps.ts';
 import { lockedDirectory } from '../run/locked-directory.ts';
 import { UsageError } from '../usage-error.ts';
+import { finishReplacing } from './authorities.ts';
 import { masterLeaves } from './credentials.ts';
 import { hasStore, type MasterPaths, type MasterRecord, requireRecord, storeAccess } from './directory.ts';
 import { type Master, startMember, updateRecord } from './member.ts';
-import { using } from './remove.ts';
 import { hostOf } from './settings.ts';
+import { using } from './store-client.ts';
 
 const STATUS = { timeoutMs: 3_000 };
 
@@ -29,7 +30,10 @@ export async function recoverMaster(
   try {
     // A master that was down for long may have expired certificates, with which no other master would respond.
     const storeHosts = [record.address, hostOf(record.clientUrl), hostOf(record.peerUrl)];
-    if (!isDryRun) await ensureLeaves(masterLeaves(paths, { apiHosts: [], storeHosts }));
+    if (!isDryRun) {
+      await finishReplacing(paths);
+      await ensureLeaves(masterLeaves(paths, { apiHosts: [], storeHosts }));
+    }
     await assertAlone(paths, record);
     if (isDryRun) return say(`would make ${record.name} the only master; the others could not return with their data`);
     const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'] }, { server: record.address });

@@ -4,6 +4,7 @@ import type { Member } from '../../proto/gen/etcd.ts';
 import { CALL, inWords, leaderAsSeenBy, refused, shown } from '../run/cluster-steps.ts';
 import { whileUnhealthy } from './join-store.ts';
 import { hostOf } from './settings.ts';
+import { using } from './store-client.ts';
 
 export interface RemoveOptions {
   readonly endpoints: readonly string[];
@@ -72,7 +73,3 @@ function findMember(members: readonly Member[], which: string): Member {
 function unlessGone(error: unknown): void {
   if (!(error instanceof StoreError && error.code === 'MEMBER_NOT_FOUND')) throw error;
 }
-
-/** Runs `work` and closes the client. */
-export const using = <T>(client: KvClient, work: (client: KvClient) => Promise<T>): Promise<T> =>
-  work(client).finally(() => client.close());

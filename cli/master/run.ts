@@ -1,29 +1,25 @@
 import { hostname } from 'node:os';
-import { join } from 'node:path';
-import { checkKeyPair } from '../../apiserver/pki/pem.ts';
 import { writePrivate } from '../../apiserver/pki/store.ts';
-import type { ApiServer } from '../../apiserver/server.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { formatAddress } from '../../io/node/address.ts';
 import { ensureLeaves, type Leaf } from '../certs/leaves.ts';
 import { keepRenewed } from '../certs/renewal.ts';
 import { type ApiServerSettings, apiServerSettings } from '../flags/apiserver-options.ts';
-import { readPem } from '../flags/files.ts';
 import { memberOptions } from '../flags/member-options.ts';
 import type { Notice } from '../flags/member-sources.ts';
 import { createLogger, logNotices } from '../log.ts';
-import { runApiServer, servingHosts } from '../run/apiserver.ts';
+import { servingHosts } from '../run/apiserver.ts';
 import { lockedDirectory } from '../run/locked-directory.ts';
 import { checkDirectory } from '../run/preflight.ts';
-import { reread } from '../run/reread.ts';
 import { runUntilStopped } from '../run/shutdown.ts';
 import { UsageError } from '../usage-error.ts';
-import { clusterKeys, masterLeaves, placeAuthorities, readAuthorities, writeAdminKubeconfig } from './credentials.ts';
+import { MasterApiServer } from './api-server.ts';
+import { finishReplacing, placeAuthorities, readAuthorities } from './authorities.ts';
+import { masterLeaves, writeAdminKubeconfig } from './credentials.ts';
 import { assertNotForeign, readRecord, writeRecord } from './directory.ts';
-import { joinRoutes } from './join-routes.ts';
 import { MASTER_LIMITS } from './limits.ts';
 import { type Master, startVoter, updateRecord } from './member.ts';
 import { type MasterCommand, namesOf, planMaster } from './plan.ts';
+import { forgetRotation } from './rotation.ts';
 import { apiServerGiven, checkManaged, hostOf } from './settings.ts';
 import { createToken, joinCommand, tokenText } from './token.ts';
 import { startUpkeep } from './upkeep.ts';
@@ -57,6 +53,7 @@ export async function runMaster(command: MasterCommand, notices: readonly Notice
     if (readRecord(paths)?.state !== known?.state)
       throw new UsageError(`--data-dir: another process has just used ${paths.root}`);
     if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
+    await finishReplacing(paths);
     readAuthorities(paths);
     const master: Master = { paths, record: await writeRecord(paths, plan.record), given: command.member, logger };
     const settings = apiServerSettings(apiServerGiven(command.apiServer, master));
@@ -64,17 +61,19 @@ export async function runMaster(command: MasterCommand, notices: readonly Notice
     await ensureLeaves(leaves);
     const member = await startVoter(master, namesOf(command, master.record));
     stops.push(() => member.close());
-    const server = await startApiServer(master, { settings, kv: member.kv, stops });
+    const server = new MasterApiServer(master, { settings, leaves, kv: member.kv });
+    stops.push(() => server.close());
+    await server.start();
     stops.push(startRenewal(master, leaves));
-    const ready = server.ready.then(async () => {
+    const ready = server.ready().then(async () => {
       await announce(master, member.kv);
-      stops.push(startUpkeep(master, member.kv));
+      stops.push(startUpkeep(master, { kv: member.kv, server }));
     });
     const failed = ready.then(
       () => member.ended,
       (error: unknown) => ({ code: 1, reason: `cannot complete the start: ${String(error)}` }),
     );
-    const ended = Promise.race([member.ended, failed]);
+    const ended = Promise.race([member.ended, server.ended, failed]);
     return await runUntilStopped(stop, { logger, ended, ready: ready.catch(() => new Promise<void>(() => {})) });
   } finally {
     await stop();
@@ -88,47 +87,6 @@ function leavesOf({ paths, record, given }: Master, settings: ApiServerSettings)
     apiHosts: [...servingHosts(settings), ...ownName],
     storeHosts: [record.address, ...urls.map(hostOf)],
   });
-}
-
-async function startApiServer(
-  master: Master,
-  { settings, kv, stops }: { readonly settings: ApiServerSettings; readonly kv: KvClient; readonly stops: Stop[] },
-): Promise<ApiServer> {
-  const { paths, record, logger } = master;
-  const kubelets = { ...settings.kubelets };
-  if (kubelets.cert === undefined) {
-    const read = (): { readonly cert: string; readonly key: string } => {
-      const [cert = '', key = ''] = ['crt', 'key'].map((end) =>
-        readPem(join(paths.pki, `kubelet-client.${end}`), '--data-dir'),
-      );
-      checkKeyPair({ certificatePem: cert, keyPem: key }, 'kubelet-client.crt and kubelet-client.key');
-      return { cert, key };
-    };
-    // The API server reads this object for each connection to a kubelet.
-    Object.assign(kubelets, read());
-    stops.push(
-      reread(read, (changed) => Object.assign(kubelets, changed), { logger, what: 'certificates for kubelets' }),
-    );
-  }
-  const authorities = readAuthorities(paths);
-  const ownRoutes = joinRoutes({
-    kv,
-    authorities: () => authorities,
-    peerUrl: record.peerUrl,
-    shared: record.shared,
-    encrypts: settings.encryption !== undefined,
-    wallMs: Date.now,
-    logger,
-  });
-  const server = await runApiServer({ ...settings, kubelets }, kv, logger, {
-    keys: await clusterKeys(paths),
-    ownRoutes,
-  });
-  stops.push(() => server.close());
-  const port = Number(new URL(server.url).port || 443);
-  await updateRecord(master, { apiUrl: `https://${formatAddress(record.address, port)}` });
-  await writeAdminKubeconfig(paths, master.record.apiUrl);
-  return server;
 }
 
 function startRenewal(master: Master, leaves: readonly Leaf[]): Stop {
@@ -152,6 +110,7 @@ async function announce(master: Master, kv: KvClient): Promise<void> {
   ];
   if (record.state === 'founding') {
     await adoptAddress(kv, record.peerUrl);
+    await forgetRotation(kv);
     const caPem = readAuthorities(paths)['ca.crt'];
     const token = await createToken(kv, { caPem, nowMs: Date.now(), ttlMs: MASTER_LIMITS.tokenTtlMs });
     await writePrivate(paths.token, `${tokenText(token)}\n`);

@@ -1,10 +1,8 @@
-import { connectKvClient } from '../../client/grpc-client.ts';
-import type { KvClient } from '../../client/kv-client.ts';
-import { inWords, refused } from '../run/cluster-steps.ts';
+import { refused } from '../run/cluster-steps.ts';
 import { UsageError } from '../usage-error.ts';
-import { readAuthorities } from './credentials.ts';
-import { pathsOf, requireRecord, storeAccess } from './directory.ts';
-import { using } from './remove.ts';
+import { readAuthorities } from './authorities.ts';
+import { pathsOf, requireRecord } from './directory.ts';
+import { onStore } from './store-client.ts';
 import { createToken, deleteToken, joinCommand, listTokens, parseToken, tokenText } from './token.ts';
 
 /** A token as `keelson token list` shows it. */
@@ -43,9 +41,4 @@ export async function deleteFor(root: string, which: string): Promise<string> {
   if (!/^[0-9a-f]{8}$/.test(id)) throw new UsageError('name a token, or its id as keelson token list shows it');
   if (await onStore(root, 'cannot delete the token', (kv) => deleteToken(kv, id))) return id;
   throw refused(`there is no token ${id}`);
-}
-
-function onStore<T>(root: string, what: string, work: (kv: KvClient) => Promise<T>): Promise<T> {
-  const paths = pathsOf(root);
-  return inWords(using(connectKvClient(storeAccess(paths, requireRecord(paths))), work), what);
 }

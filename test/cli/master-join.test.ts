@@ -8,7 +8,7 @@ import { serveApi } from '../../apiserver/http/serve.ts';
 import { createCa, issueServing, type KeyPair } from '../../apiserver/pki/certificate.ts';
 import { memberOptions } from '../../cli/flags/member-options.ts';
 import { createLogger } from '../../cli/log.ts';
-import { createAuthorities } from '../../cli/master/credentials.ts';
+import { createAuthorities } from '../../cli/master/authorities.ts';
 import type { MasterRecord } from '../../cli/master/directory.ts';
 import { findCluster, requestGrant } from '../../cli/master/join-client.ts';
 import { settleAbandonedJoin } from '../../cli/master/join-lock.ts';
@@ -65,7 +65,7 @@ describe('obtaining the credentials', () => {
     const host = { kv, peerUrl: firstPeer, shared, encrypts: false, logger };
     const routes = joinRoutes({
       ...host,
-      authorities: () => ({ ...authorities, 'ca.crt': caPem }),
+      authorities: { ...authorities, 'ca.crt': caPem },
       wallMs: () => Date.now() + skewMs,
     });
     let wasSent = false;

@@ -179,9 +179,32 @@ test('rotated certificates are used without a restart', async () => {
   await eventually('the new certificate', isServed, WAIT);
 });
 
+test('the CAs and the service-account key are rotated; the old ones work until the rotation is finished', async () => {
+  const old = join(folder.path, 'old-kubeconfig');
+  await cp(join(third.dataDir, 'kubeconfig'), old);
+  const newToken = async (): Promise<string> => (await output(first.kubectl('create token default'))).trim();
+  const statusWith = async (token: string): Promise<string> => {
+    const args = ['-o', '/dev/null', '-w', '%{http_code}', '-H', `Authorization: Bearer ${token}`];
+    return output(curl(`https://${second.host.address}:6443/api`, 'ca', args));
+  };
+  const oldToken = await newToken();
+  await output(second.keelson('certs', 'rotate', '--ca'));
+  await writesContinue();
+  await output(first.kubectl('get namespaces', old));
+  const token = await newToken();
+  assert.deepEqual([await statusWith(oldToken), await statusWith(token)], ['200', '200']);
+  await load.stop();
+  await output(third.keelson('certs', 'rotate', '--ca', '--finish'));
+  assert.match((await first.kubectl('get namespaces --insecure-skip-tls-verify', old)).stderr, /logged in|credentials/);
+  assert.deepEqual([await statusWith(oldToken), await statusWith(token)], ['401', '200']);
+  const ca = await readFile(join(first.dataDir, 'pki', 'ca.crt'), 'utf8');
+  const isPublished = async (): Promise<true | undefined> =>
+    (await output(second.kubectl('get configmap kube-root-ca.crt -o jsonpath={.data.ca\\.crt}'))) === ca || undefined;
+  await eventually('the new CA in kube-root-ca.crt', isPublished, WAIT);
+});
+
 test('one survivor is recovered, and starts with its usual command line', async () => {
   assert.match((await first.keelson('cluster', 'recover')).stderr, /stop this master first/);
-  await load.stop();
   const names = acknowledged();
   await assertNothingLost(first, names);
   await first.server?.stop();
