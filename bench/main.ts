@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { benchBackup } from './backup/main.ts';
 import { benchCluster } from './cluster/main.ts';
 import { TOOL_VARIABLE } from './etcd-tool.ts';
 import { benchFailover } from './failover/main.ts';
@@ -96,6 +97,7 @@ const arguments_ = process.argv.slice(2);
 try {
   // The API servers and whole clusters have command lines of their own.
   if (arguments_[0]?.startsWith('kube')) process.exitCode = await benchKube(arguments_);
+  else if (arguments_[0] === 'backup') process.exitCode = await benchBackup(arguments_);
   else if (arguments_[0] === 'cluster') process.exitCode = await benchCluster(arguments_);
   else if (arguments_[0] === 'failover') process.exitCode = await benchFailover(arguments_);
   else if (arguments_[0] === 'request-cost') process.exitCode = await benchRequestCost(arguments_);
