@@ -58,3 +58,15 @@ export const S3_LIMITS = {
   /** The largest listing or error document that is read. */
   documentBytes: 8 * MIB,
 } as const;
+
+export const MIRROR_LIMITS = {
+  /** Revisions that are proposed at once. */
+  window: 500,
+  callMs: 10_000,
+  retryMs: 1000,
+  /** A watch is replaced after this long without a response, and after `streamMs` in any case. */
+  silenceMs: 15_000,
+  streamMs: 300_000,
+  /** The history that the copy keeps, and so each base. The log has every revision regardless. */
+  historyMs: 300_000,
+} as const;

@@ -48,6 +48,8 @@ export interface MemberConfig {
   readonly strictReconfigCheck?: boolean;
   /** Defaults to MAX_TXN_OPS. */
   readonly maxTxnOps?: number;
+  /** Leases end only when they are revoked. For a copy of another store, whose own leader expires them. */
+  readonly keepsExpiredLeases?: boolean;
   readonly watchProgressIntervalMs?: number;
   /** Defaults to DEFAULT_AUTH. */
   readonly auth?: MemberAuthConfig;

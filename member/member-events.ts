@@ -170,7 +170,7 @@ export class MemberEvents {
     const { watches, raft, clientActivity, leases, upkeep, slowDisk, startElection } = this.#context;
     watches.tick();
     raft.setUnattended(clientActivity.tick());
-    const count = leases.tick();
+    const count = this.#context.member.config.keepsExpiredLeases === true ? 0 : leases.tick();
     if (count > 0) this.fact({ type: 'leasesExpired', count });
     upkeep.tick();
     this.#leaveLeadership();

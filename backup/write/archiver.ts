@@ -19,6 +19,8 @@ export interface ArchiverOptions {
   readonly logger: Logger;
   /** Returns the certificates and keys of the control plane. They are archived only if the archive is encrypted. */
   readonly files?: (() => Promise<Files>) | undefined;
+  /** Identifies the cluster in the archive, if the member is only a copy of it. */
+  readonly cluster?: string | undefined;
   readonly limits?: Partial<ArchiverLimits>;
 }
 
@@ -50,7 +52,7 @@ export class Archiver {
   /** When this member first had an entry that is not archived; undefined if it has none. */
   #behindSinceMs: number | undefined;
 
-  constructor(member: Member, { archive, logger, files, limits }: ArchiverOptions) {
+  constructor(member: Member, { archive, logger, files, cluster, limits }: ArchiverOptions) {
     const { clock } = member.io;
     this.#member = member;
     this.#clock = clock;
@@ -58,7 +60,7 @@ export class Archiver {
     this.#logger = logger;
     this.#limits = { ...ARCHIVER_LIMITS, ...limits };
     this.#tail = new Tail(this.#mark(0), this.#limits);
-    this.#locator = new Locator(member, { archive, tail: this.#tail });
+    this.#locator = new Locator(member, { archive, tail: this.#tail, cluster });
     this.#files = files !== undefined && archive.isEncrypted ? new FileUploader(archive, files) : undefined;
     const { retryMs, baseRetryMs, auditMs, filesMs } = this.#limits;
     const job = (name: string, pauseMs: number, retry: number): Job =>

@@ -19,11 +19,16 @@ export class Locator {
   readonly #member: Member;
   readonly #archive: Archive;
   readonly #tail: Tail;
+  readonly #cluster: string | undefined;
   #position: Position | undefined;
   /** The id of a timeline that has another history than this member. */
   #forked: string | undefined;
 
-  constructor(member: Member, parts: { readonly archive: Archive; readonly tail: Tail }) {
+  constructor(
+    member: Member,
+    parts: { readonly archive: Archive; readonly tail: Tail; readonly cluster: string | undefined },
+  ) {
+    this.#cluster = parts.cluster;
     this.#member = member;
     this.#archive = parts.archive;
     this.#tail = parts.tail;
@@ -31,7 +36,10 @@ export class Locator {
 
   /** Returns the position that a leader continues from, in a new timeline if necessary. */
   async asLeader(): Promise<Position> {
-    const [cluster, timelines] = await Promise.all([clusterOf(this.#member), this.#archive.timelines()]);
+    const [cluster, timelines] = await Promise.all([
+      this.#cluster ?? clusterOf(this.#member),
+      this.#archive.timelines(),
+    ]);
     const own = timelines.findLast((timeline) => timeline.cluster === cluster);
     if (own !== undefined && own.id !== this.#forked) {
       const position = this.#positionIn(own);
@@ -57,7 +65,10 @@ export class Locator {
 
   /** Returns the position of the cluster's timeline, or undefined if there is none that fits this member's history. */
   async asFollower(): Promise<Position | undefined> {
-    const [cluster, timelines] = await Promise.all([clusterOf(this.#member), this.#archive.timelines()]);
+    const [cluster, timelines] = await Promise.all([
+      this.#cluster ?? clusterOf(this.#member),
+      this.#archive.timelines(),
+    ]);
     const own = timelines.findLast((timeline) => timeline.cluster === cluster);
     if (own === undefined) return undefined;
     const position = this.#positionIn(own);

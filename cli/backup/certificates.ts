@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { writePrivate } from '../../apiserver/pki/store.ts';
 import type { Files } from '../../backup/files.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
 import { errnoOf } from '../../io/node/disk-error.ts';
 import type { CertDirectory } from '../flags/backup-options.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** The archived paths: the layout, then a PEM file directly in the directory or in one of the server's own folders. */
+/** The archived paths: the layout, then a certificate or key directly in the directory or in one of the server's own folders. */
 const ARCHIVED = /^(?:master|server)\/((?:pki\/|front-proxy\/)?\w[\w.-]*\.(?:crt|key|pub|pem))$/;
 
 /** Reads the certificates and keys of a control plane. A directory that does not exist yet has none. */
@@ -43,8 +43,8 @@ export function checkCertificates(files: Files, directory: string): void {
 
 export async function writeCertificates(files: Files, directory: string): Promise<void> {
   for (const [path, content] of placed(files, directory)) {
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await writePrivate(path, Buffer.from(content).toString());
+    await nodeDisk.makeDirectory(dirname(path));
+    await nodeDisk.writeFileAtomically(path, content);
   }
 }
 

@@ -13,7 +13,9 @@ import { rocksStore } from '../../storage/backend/rocks.ts';
 import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
 import { formedStore } from '../../storage/snapshots/backend-forms.ts';
 import type { BackupRestoreSettings } from '../flags/backup-command-options.ts';
+import type { CertDirectory } from '../flags/backup-options.ts';
 import type { RestoreSettings } from '../flags/snapshot-options.ts';
+import { assertNotForeign, pathsOf } from '../master/directory.ts';
 import { restoreConfig, restoreIo } from '../run/snapshot-restore.ts';
 import { UsageError } from '../usage-error.ts';
 import { checkCertificates, layoutOf, writeCertificates } from './certificates.ts';
@@ -29,14 +31,7 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
   const plan = await planRestore(archive, target, settings.timeline);
   const { timeline } = plan.listing;
   const files = await newestFiles(archive, timeline);
-  const layout = layoutOf(files);
-  const { member } = settings;
-  const usualCertDir = layout === undefined || snapshotFile !== undefined ? undefined : `${member.dataDir}-pki`;
-  const certDir = settings.certDir ?? usualCertDir;
-  if (certDir !== undefined && layout === undefined)
-    throw new UsageError(
-      '--cert-dir: the archive has no certificates; `keelson server` archives them when it encrypts',
-    );
+  const { member, certDir, command } = destinationOf(settings, layoutOf(files));
   if (certDir !== undefined) checkCertificates(files, certDir);
   for (const warning of plan.warnings) warn(warning);
   const raiseTo = raisedRevision(plan, member.bumpRevision);
@@ -62,9 +57,41 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
       `Restored ${pointText(point)} of timeline ${timeline.number} into ${snapshotFile ?? member.dataDir}: ${counted(keys, 'key')}, ${counted(leases, 'lease')}.`,
       `The store continues at revision ${revision}.`,
       ...(certDir === undefined ? [] : [`Restored the certificates and keys into ${certDir}.`]),
-      ...(snapshotFile === undefined ? nextSteps(member, certDir) : []),
+      ...(snapshotFile === undefined ? [nextStep(member), `  keelson ${command} ...`] : []),
     ],
   };
+}
+
+interface Destination {
+  readonly member: RestoreSettings;
+  readonly certDir: string | undefined;
+  /** The command that starts the result. */
+  readonly command: string;
+}
+
+/** Places the store and the certificates where the kind of server that archived them expects them. */
+function destinationOf(settings: BackupRestoreSettings, layout: CertDirectory['layout'] | undefined): Destination {
+  const { member, certDir, snapshotFile } = settings;
+  const flags = `--name ${member.name} --data-dir ${member.dataDir}`;
+  if (layout === undefined && certDir !== undefined)
+    throw new UsageError('--cert-dir: the archive has no certificates; `keelson server` archives them if it encrypts');
+  if (layout === undefined || snapshotFile !== undefined) return { member, certDir, command: `member ${flags}` };
+  if (layout === 'server' || certDir !== undefined) {
+    const own = certDir ?? `${member.dataDir}-pki`;
+    return {
+      member,
+      certDir: own,
+      command: layout === 'server' ? `server ${flags} --cert-dir ${own}` : `member ${flags}`,
+    };
+  }
+  if (member.initialCluster.length > 1)
+    throw new UsageError('--initial-cluster: restore one master, and let the others join it');
+  const paths = pathsOf(member.dataDir);
+  assertNotForeign(paths);
+  if (existsSync(paths.record))
+    throw new UsageError(`--data-dir: ${paths.root} belongs to a master; a restore needs an empty or new directory`);
+  const command = `server --init --data-dir ${paths.root}`;
+  return { member: { ...member, dataDir: paths.store }, certDir: paths.pki, command };
 }
 
 async function toDirectory(
@@ -115,14 +142,10 @@ async function writeSnapshot(backend: Backend, path: string): Promise<void> {
   }
 }
 
-function nextSteps({ name, dataDir, initialCluster }: RestoreSettings, certDir: string | undefined): readonly string[] {
-  const command = certDir === undefined ? 'member' : `server --cert-dir ${certDir}`;
-  return [
-    initialCluster.length > 1
-      ? 'Restore the other members to the same point before you start any, then start each:'
-      : 'Start it; with the same --backup-url it begins a new timeline:',
-    `  keelson ${command} --name ${name} --data-dir ${dataDir} ...`,
-  ];
+function nextStep({ initialCluster }: RestoreSettings): string {
+  return initialCluster.length > 1
+    ? 'Restore the other members to the same point before you start any, then start each:'
+    : 'Start it; with the same --backup-url it begins a new timeline:';
 }
 
 function warn(text: string): void {

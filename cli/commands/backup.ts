@@ -2,7 +2,13 @@ import { Command, Option } from 'commander';
 import type { Archive } from '../../backup/archive.ts';
 import type { Report } from '../backup/reports.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { ARCHIVE_FLAGS, BACKUP_PRUNE_FLAGS, BACKUP_RESTORE_FLAGS, BACKUP_VERIFY_FLAGS } from '../flags/backup-flags.ts';
+import {
+  ARCHIVE_FLAGS,
+  BACKUP_FOLLOW_FLAGS,
+  BACKUP_PRUNE_FLAGS,
+  BACKUP_RESTORE_FLAGS,
+  BACKUP_VERIFY_FLAGS,
+} from '../flags/backup-flags.ts';
 import { type Flag, FlagReader, type Given } from '../flags/flag.ts';
 import { EXIT } from '../usage-error.ts';
 
@@ -72,7 +78,24 @@ export function backupCommand(exit: (code: number) => void): Command {
     .summary('list, restore, verify and prune a continuous backup')
     .description('Works on the archive that members write with --backup-url. It needs no running cluster.');
   for (const subcommand of SUBCOMMANDS) command.addCommand(commandOf(subcommand, exit));
-  return command;
+  return command.addCommand(followCommand(exit));
+}
+
+function followCommand(exit: (code: number) => void): Command {
+  const command = new Command('follow')
+    .summary('back up a real etcd continuously, by a watch')
+    .description(
+      'Writes the same archive for any etcd v3 cluster, from a snapshot and a watch, until it is stopped. A watch does not report changes of users and roles, leases without keys, or compactions. Members of Keelson take --backup-url instead.',
+    );
+  const given = addFlags(command, BACKUP_FOLLOW_FLAGS);
+  command.addHelpText(
+    'after',
+    '\nExample:\n  keelson backup follow --endpoints http://127.0.0.1:2379 --backup-url s3://backups/etcd',
+  );
+  return command.allowExcessArguments(false).action(async () => {
+    const settings = (await options()).followSettings(new FlagReader(BACKUP_FOLLOW_FLAGS, given), given);
+    exit(await (await import('../backup/follow.ts')).follow(settings));
+  });
 }
 
 function commandOf(

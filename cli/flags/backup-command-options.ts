@@ -2,11 +2,14 @@ import { resolve } from 'node:path';
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
 import type { Retention } from '../../backup/prune.ts';
 import type { Target } from '../../backup/read/plan.ts';
+import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { UsageError } from '../usage-error.ts';
 import { NEW_MEMBER_FLAGS } from './backup-flags.ts';
 import { type ArchiveSettings, archiveSettings } from './backup-options.ts';
 import type { FlagReader, Given } from './flag.ts';
+import { SAVE_FLAGS } from './snapshot-flags.ts';
 import { type RestoreSettings, restoreSettings } from './snapshot-options.ts';
+import { statusSettings } from './status-options.ts';
 
 /** Errors: UsageError. */
 export function requiredArchive(flags: FlagReader): ArchiveSettings {
@@ -32,6 +35,21 @@ export function retentionOf(flags: FlagReader, nowMs: number): Retention {
     daily: flags.integer('keep-daily', 0),
     monthly: flags.integer('keep-monthly', 0),
   };
+}
+
+export interface FollowSettings {
+  readonly archive: ArchiveSettings;
+  readonly connection: KvClientOptions;
+  readonly dataDir: string;
+}
+
+/** Errors: UsageError. */
+export function followSettings(flags: FlagReader, given: Given): FollowSettings {
+  if (!flags.has('endpoints') && !process.env['ETCDCTL_ENDPOINTS'])
+    throw new UsageError('--endpoints is required: the members of the cluster to back up');
+  const connectionFlags = new Map([...given].filter(([name]) => SAVE_FLAGS.some((flag) => flag.name === name)));
+  const { connection } = statusSettings(connectionFlags, process.env);
+  return { archive: requiredArchive(flags), connection, dataDir: flags.directory('data-dir') };
 }
 
 export interface BackupRestoreSettings {

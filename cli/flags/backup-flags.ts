@@ -1,5 +1,5 @@
 import type { Flag } from './flag.ts';
-import { RESTORE_FLAGS } from './snapshot-flags.ts';
+import { RESTORE_FLAGS, SAVE_FLAGS } from './snapshot-flags.ts';
 
 /** The flags that name an archive, on members and on every `keelson backup` command. */
 export const ARCHIVE_FLAGS: readonly Flag[] = [
@@ -17,6 +17,13 @@ export const BACKUP_PRUNE_FLAGS: readonly Flag[] = [
   { name: 'keep-daily', value: 'N', help: 'before that, the number of days that keep one base', default: '30' },
   { name: 'keep-monthly', value: 'N', help: 'before that, the number of months that keep one base', default: '12' },
   { name: 'dry-run', help: 'report what would be deleted, and delete nothing' },
+];
+
+export const BACKUP_FOLLOW_FLAGS: readonly Flag[] = [
+  ...ARCHIVE_FLAGS,
+  { name: 'endpoints', value: 'URLS', help: 'members of the etcd cluster to back up' },
+  ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
+  { name: 'data-dir', value: 'DIR', help: 'where a copy of the store is kept', default: './keelson-follow' },
 ];
 
 /** The flags that describe the new member, which a snapshot file does not have. */
