@@ -34,7 +34,7 @@ import { watch } from './handlers/watch.ts';
 import type { OpenApi } from './openapi/open-api.ts';
 
 /**
- * Returns the function that answers every request; it never throws. The request is resolved once (`filters/route.ts`),
+ * Returns the function that serves every request; it never throws. The request is resolved once (`filters/route.ts`),
  * passes the filters, and is then served by its route.
  */
 export function handlerChain(server: ChainParts): (request: ApiRequest) => Promise<Reply> {
@@ -106,7 +106,7 @@ export type ChainParts = AuthenticationParts &
   Routes &
   Parameters<typeof auditedAnswers>[0] &
   Parameters<typeof resources>[0] & {
-    /** Bounds how many requests are under way. */
+    /** Limits the requests in flight. */
     readonly limit: Filter;
     readonly requestTimeoutMs?: number;
     readonly hsts?: string;

@@ -26,18 +26,21 @@ export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem'> {
 
 export interface ApiServer {
   readonly url: string;
-  /** Resolves when the server can be given requests: caches filled, default objects there. /readyz says the same. */
+  /**
+   * Resolves when the server is ready for requests: its caches are filled and the default objects exist. /readyz
+   * reports the same.
+   */
   readonly ready: Promise<void>;
   /** How many connections are open. */
   readonly connections: () => Promise<number>;
   /**
-   * Other certificates for connections that come from now on. Errors: those of `tls.createSecureContext`; nothing has
-   * changed then.
+   * Replaces the certificates for new connections. Errors: those of `tls.createSecureContext`, in which case nothing
+   * changes.
    */
   useTls(tls: ServingTls): void;
   /** Takes the tokens of other issuers from when these have been found. */
   readonly useIssuers: ServerCore['useIssuers'];
-  /** Asks other authorizers from now on. Errors: Error when one needs a restart; nothing has changed then. */
+  /** Replaces the authorizers. Errors: Error if one needs a restart, in which case nothing changes. */
   readonly useAuthorizers: ServerCore['useAuthorizers'];
   /** Fails /readyz, keeps serving for the shutdown delay, then drains and stops. */
   close(): Promise<void>;

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { client } from '../test/kit/cluster.ts';
 
 /**
- * Fetches the real clients, as the acceptance tests have them, and says where they are. Throws with what to do when
- * that fails.
+ * Installs the real clients that the acceptance tests use, and exports their locations. Throws an error with a remedy
+ * on failure.
  */
 export function installClients(): void {
   if (process.env['KEELSON_TEST_ETCD'] !== undefined) return;

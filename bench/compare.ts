@@ -16,7 +16,7 @@ export interface CompareOptions extends Plan {
   readonly warmUpSeconds: number;
   /** Where profiles are left; undefined: they are removed with the members' data. */
   readonly profileFolder: string | undefined;
-  /** Is told each run as it ends, and each file of a profile. */
+  /** Called after each run, and for each profile file. */
   readonly log: (line: string) => void;
   readonly onProfiles: (profiles: readonly TakenProfile[], load: string) => void;
 }
@@ -87,7 +87,7 @@ export async function compareFresh(
   return { workload: load.workload.name, ...load.size, keelson, etcd, cpu };
 }
 
-/** Where the CPU goes under a load, in members that are started for this. */
+/** Profiles the CPU usage under a load, in members that are started for the purpose. */
 async function cpuSharesOf(stage: Stage, load: SizedLoad, options: CompareOptions & ProfiledRun): Promise<CpuShares> {
   const { workload, size } = load;
   const { profileFolder: folder = join(stage.folder, 'profiles'), warmUpSeconds, seconds } = options;

@@ -28,7 +28,7 @@ export async function runEtcdTool(
   ]);
   const timer = setTimeout(() => void tool.stop('SIGKILL'), TIMEOUT_MS);
   try {
-    // All of its output is there when its pipes are closed.
+    // The output is complete once the pipes have closed.
     const [code] = (await once(tool.child, 'close')) as [number | null];
     if (code !== 0) throw new Error(`${program} ${command.join(' ')} failed: ${tool.errors().slice(-500)}`);
   } finally {

@@ -13,7 +13,7 @@ export interface FanOut {
   readonly streams: number;
   readonly watchersPerStream: number;
   readonly puts: number;
-  /** Puts under way at one time. */
+  /** Number of concurrent puts. */
   readonly window: number;
   readonly valueBytes: number;
   /** Whether they watch all keys with the key's prefix instead of the key alone. */
@@ -22,12 +22,12 @@ export interface FanOut {
 
 const KEY = 'fan-out/key';
 const PREFIX = { key: 'fan-out/', rangeEnd: 'fan-out0' };
-/** Everything must have come by then. */
+/** The deadline for all events to arrive. */
 const LIMIT_MS = 60_000;
 
 /**
- * Puts one key again and again and counts what the watchers are told; an operation is one event that has come to one
- * watcher. The time goes from the first put to the last event; a latency is that of a put.
+ * Puts one key repeatedly and counts the events that the watchers receive. An operation is one event delivered to one
+ * watcher. Time is measured from the first put to the last event; latencies are those of the puts.
  */
 export async function runFanOut(load: FanOut): Promise<MeteredResult> {
   const [writer, ...watching] = await openAll(load.urls, 1 + load.streams);
@@ -42,11 +42,11 @@ export async function runFanOut(load: FanOut): Promise<MeteredResult> {
     };
   });
   done.catch(() => undefined); // reported below in every case
-  const told: CallEvents['onMessage'] = (bytes, start, end) => {
+  const onResponse: CallEvents['onMessage'] = (bytes, start, end) => {
     progress.events += eventsIn(bytes, start, end);
     if (progress.events >= wanted) progress.isDone();
   };
-  await Promise.all(watching.map((connection) => watch(connection, load, told)));
+  await Promise.all(watching.map((connection) => watch(connection, load, onResponse)));
   const meter = new Meter([writer, ...watching]);
   await putAll(writer, load, meter);
   await done;
@@ -55,8 +55,8 @@ export async function runFanOut(load: FanOut): Promise<MeteredResult> {
   return result;
 }
 
-/** Opens one stream's watchers; resolves when all are created. Hands each response that follows to `told`. */
-function watch(connection: GrpcConnection, load: FanOut, told: CallEvents['onMessage']): Promise<void> {
+/** Opens one stream's watchers; resolves when all are created. Passes each later response to `onResponse`. */
+function watch(connection: GrpcConnection, load: FanOut, onResponse: CallEvents['onMessage']): Promise<void> {
   const count = load.watchersPerStream;
   const create = encodeWatchRequest({
     requestUnion: {
@@ -68,7 +68,7 @@ function watch(connection: GrpcConnection, load: FanOut, told: CallEvents['onMes
     let created = 0;
     const stream = connection.stream('/etcdserverpb.Watch/Watch', {
       onMessage: (bytes, start, end) => {
-        if (created >= count) told(bytes, start, end);
+        if (created >= count) onResponse(bytes, start, end);
         else if (++created === count) resolve();
       },
       onEnd: (status) => reject(new Error(`the watch stream ended with status ${status}`)),
@@ -105,9 +105,8 @@ const WIRE_TYPE = 7;
 const BYTES = 2;
 
 /**
- * How many events the WatchResponse in bytes[start, end) carries: a slow watcher gets several at once. Decoding them
- * all would cost more than the server does. No length in it takes more than 31 bits; of longer numbers only the end is
- * looked for.
+ * Counts the events of the WatchResponse in bytes[start, end); a slow watcher gets several per response. Decoding them
+ * would cost more than the server's work. Lengths fit in 31 bits, and longer varints are only skipped.
  */
 function eventsIn(bytes: Buffer, start: number, end: number): number {
   let events = 0;

@@ -21,9 +21,10 @@ const CREDIT_BYTES = 1024 * 1024;
 const NOTHING = Buffer.alloc(0);
 
 /**
- * One HTTP/2 connection of a load generator. It writes and reads frames by hand, and all frames of one turn leave in
- * one write, so that the generator costs a small part of the server's time. It trusts the server: there are no limits,
- * and receive windows never end; requests must fit the server's windows. Subclasses define the contents of the frames.
+ * One HTTP/2 connection of a load generator. It writes and reads frames directly, and all frames of one turn are sent
+ * in one write, so that the generator costs a small part of the server's time. It trusts the server: there are no
+ * limits, and receive windows are unlimited; requests must fit the server's windows. Subclasses define the contents of
+ * the frames.
  */
 export abstract class FrameConnection implements FrameSink {
   protected readonly hpack = new HpackDecoder();
@@ -68,7 +69,7 @@ export abstract class FrameConnection implements FrameSink {
     return this.#socket.bytesRead;
   }
 
-  /** Takes what the socket has read, and keeps nothing of it. */
+  /** Processes data from the socket without retaining it. */
   received(chunk: Buffer): void {
     this.#reader.push(chunk);
   }

@@ -4,14 +4,17 @@ import { FrameConnection } from './frame-connection.ts';
 
 /** Events of one call. */
 export interface CallEvents {
-  /** One message of the answer is bytes[start, end), without gRPC's five bytes; only valid during the call. */
+  /**
+   * Receives one response message as bytes[start, end), without gRPC's five-byte prefix. The bytes are valid only
+   * during the call.
+   */
   onMessage(bytes: Buffer, start: number, end: number): void;
   /** The call is over; `status` is gRPC's, 2 (UNKNOWN) when the connection or the stream broke. */
   onEnd(status: number): void;
 }
 
 const UNKNOWN = 2;
-/** All sockets read into the same memory: what has come is looked at before the next one reads. */
+/** All sockets read into one buffer, which is processed before the next read. */
 const READ_BYTES = 256 * 1024;
 const readBuffer = Buffer.allocUnsafeSlow(READ_BYTES);
 const GRPC_PREFIX_BYTES = 5;
@@ -21,7 +24,7 @@ interface OpenCall {
   /** The parts of a message that earlier frames brought, and their size. */
   parts: Buffer[];
   partBytes: number;
-  /** Where the message under way ends, once its five bytes are here. */
+  /** The end of the current message, once its five-byte prefix has arrived. */
   endBytes: number;
 }
 
@@ -129,7 +132,7 @@ export class GrpcConnection extends FrameConnection {
     for (const stream of [...this.#calls.keys()]) this.#finish(stream, UNKNOWN);
   }
 
-  /** Large messages come in many frames: they are put together once, when they are whole. */
+  /** Large messages span many frames, and are concatenated once, when they are complete. */
   #onMessages(call: OpenCall): void {
     const bytes = call.parts.length === 1 ? (call.parts[0] as Buffer) : Buffer.concat(call.parts);
     const at = messagesIn(call.events, bytes, 0, bytes.length);
@@ -145,7 +148,7 @@ export class GrpcConnection extends FrameConnection {
   }
 }
 
-/** Tells of the messages that are whole in bytes[start, end); returns where the first that is not begins. */
+/** Reports the complete messages in bytes[start, end), and returns the offset of the first incomplete one. */
 function messagesIn(events: CallEvents, bytes: Buffer, start: number, end: number): number {
   let at = start;
   while (end - at >= GRPC_PREFIX_BYTES) {

@@ -11,13 +11,13 @@ export interface LoadResult {
   readonly p99Ms: number;
   readonly seconds: number;
   /**
-   * CPU that the generator itself used, in seconds: near `seconds` it was the limit, and the run says nothing about the
-   * server.
+   * The generator's own CPU time in seconds. If it is close to `seconds`, the generator was the bottleneck and the run
+   * does not measure the server.
    */
   readonly generatorCpuSeconds: number;
 }
 
-/** With what went over the generator's sockets, framing included. */
+/** A result with the traffic on the generator's sockets, including framing. */
 export interface MeteredResult extends LoadResult {
   readonly sentBytes: number;
   readonly receivedBytes: number;
@@ -76,7 +76,7 @@ export async function runLoad(load: Load): Promise<MeteredResult> {
   return result;
 }
 
-/** Takes the measure of one run, from when it is made to `result`. */
+/** Measures one run, from construction until `result`. */
 export class Meter {
   readonly latencies = new LatencyHistogram();
   errors = 0;

@@ -10,7 +10,7 @@ import type { Workload } from './workloads.ts';
 
 type LoadsOptions = Omit<CompareOptions, 'members' | 'onProfiles'> &
   Pick<Options, 'against' | 'connections' | 'clients'> & {
-    /** Is told each comparison as it is there. */
+    /** Called with each comparison as it completes. */
     readonly onComparison: (comparison: Comparison) => void;
   };
 

@@ -14,7 +14,7 @@ export interface SizedLoad {
 /** Processes that take a load. */
 export type Servers = Pick<Side, 'urls' | 'usage' | 'diskUse'>;
 
-/** Runs the load once, and tells what it cost the servers and what else used the machine meanwhile. */
+/** Runs the load once, and returns its cost to the servers and the machine's other CPU usage during the run. */
 export async function measured(servers: Servers, { workload, size }: SizedLoad, seconds: number): Promise<MeasuredRun> {
   const diskBefore = await servers.diskUse();
   const before = { machine: machineCpuSeconds(), stolen: stolenCpuSeconds(), servers: servers.usage() };

@@ -13,7 +13,7 @@ export async function diskUseOf(urls: readonly string[]): Promise<DiskUse> {
   return { syncs: sumOf(`${SYNC}_count`), seconds: sumOf(`${SYNC}_sum`) };
 }
 
-/** The value of the sample without labels in Prometheus' text format; 0 when it is not there. */
+/** Returns the value of an unlabeled sample in Prometheus' text format, or 0 if it is missing. */
 export function sampleIn(text: string, name: string): number {
   const line = text.split('\n').find((candidate) => candidate.startsWith(`${name} `));
   return line === undefined ? 0 : Number(line.slice(name.length + 1));

@@ -31,7 +31,7 @@ export interface Names {
   readonly growth: readonly string[];
 }
 
-/** Each stands for all names that begin with it and a hyphen. */
+/** Each selects all names that begin with it and a hyphen. */
 const GROUPS: readonly string[] = ['fresh', 'tool', 'growth'];
 
 /** The options of the command line. */
@@ -51,12 +51,12 @@ export interface Options {
   readonly keys: number;
 }
 
-/** A mistake in the command line, in words for the one who typed it. */
+/** A mistake in the command line, with a message for the user. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** Undefined: help was asked for. Throws UsageError. */
+/** Parses the command line. Returns undefined if help was requested. Throws UsageError. */
 export function optionsOf(args: readonly string[], known: Names): Options | undefined {
   const { values, positionals } = parsed(args);
   if (values.help) return undefined;
@@ -75,7 +75,7 @@ export function optionsOf(args: readonly string[], known: Names): Options | unde
     seconds: positive('seconds', values.seconds),
     warmUpSeconds: notNegative('warm-up', values['warm-up']),
     against: values.against,
-    // Without the other side there is nothing to put beside the results that are there.
+    // Results without the other side cannot be merged with the existing ones.
     saveFolder: values.save === 'none' || values.against === 'none' ? undefined : values.save,
     jsonFile: values.json,
     profileFolder: values.profile === undefined ? undefined : resolve(values.profile),

@@ -4,12 +4,12 @@ import type { CpuShares } from './profile/shares.ts';
 import { areDisturbed, marked } from './rounds.ts';
 
 /**
- * One run, and what it cost the servers together: CPU in seconds, memory in bytes at its end, what their logs asked of
- * the disk.
+ * One run and its total cost to the servers: CPU in seconds, memory in bytes at its end, and the disk I/O of their
+ * logs.
  */
 export interface MeasuredRun extends MeteredResult {
   readonly serverCpuSeconds: number;
-  /** CPU that neither servers nor generator used: the rest of the machine, and what its host gave to others. */
+  /** CPU time that neither the servers nor the generator used: other processes, and other virtual machines. */
   readonly otherCpuSeconds: number;
   readonly serverBytes: number;
   readonly disk: DiskUse;
@@ -23,13 +23,13 @@ export interface Comparison {
   readonly keelson: readonly MeasuredRun[];
   readonly etcd: readonly MeasuredRun[];
   /**
-   * CPU of one operation in microseconds, second by second before the runs that count: what compiling the code costs at
-   * first.
+   * CPU time per operation in microseconds, for each second before the measured runs. It shows the initial cost of
+   * compilation.
    */
   readonly warmUps?: { readonly keelson: readonly number[]; readonly etcd: readonly number[] };
   /** Where the CPU of Keelson's members went, in a run that is not among these. */
   readonly cpu?: CpuShares;
-  /** What members without a store reach under the same load. */
+  /** The throughput of members without a store under the same load. */
   readonly bare?: Bound;
 }
 

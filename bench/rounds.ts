@@ -1,4 +1,4 @@
-/** The length of a run, and the CPU that went to something else meanwhile: other processes, or other virtual machines. */
+/** The duration of a run, and the CPU time that other processes or virtual machines used during it. */
 export interface SharedRun {
   readonly seconds: number;
   readonly otherCpuSeconds: number;
@@ -52,7 +52,7 @@ export function areDisturbed(runs: readonly SharedRun[]): boolean {
   return runs.filter((run) => otherCores(run) > DISTURBED_CORES).length > runs.length / 2;
 }
 
-/** What the line of a disturbed run ends with; empty for other runs. */
+/** Returns the suffix for the line of a disturbed run; empty for other runs. */
 export function disturbanceText(run: SharedRun): string {
   if (!areDisturbed([run])) return '';
   return `, DISTURBED: other processes or virtual machines took ${otherCores(run).toFixed(1)} cores`;

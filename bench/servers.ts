@@ -38,9 +38,8 @@ export interface Stage {
   /** On the disk that the members use. */
   readonly folder: string;
   /**
-   * Starts members of Keelson that leave profiles of their CPU in `profileFolder` each time they are told to
-   * (`profile/hook.ts`), calls `use` and stops them. They are a little slower than members as a user starts them: those
-   * are what counts.
+   * Starts Keelson members that write CPU profiles to `profileFolder` on request (`profile/hook.ts`), calls `use` and
+   * stops them. They are slightly slower than normally started members, so their timings are not reported.
    */
   withProfiled<T>(profileFolder: string, use: (side: Side) => Promise<T>): Promise<T>;
 }
@@ -60,7 +59,7 @@ export async function withSides<T>(
   const stopOne = (side: Promise<Side>): Promise<void> =>
     side.then(
       (started) => started.stop(),
-      () => undefined, // a start that fails stops what it has started
+      () => undefined, // a failed start cleans up after itself
     );
   const end = (): Promise<void> => {
     ending ??= Promise.all([...running].map(stopOne)).then(() => folder.remove());
@@ -108,8 +107,8 @@ async function startOurs(folder: string, { members }: KeelsonOptions, nodeArgs: 
 }
 
 /**
- * `--inspect-port` alone opens nothing: it is there because with a flag of the inspector a member loads its modules
- * instead of its bundle (cli/bundle.ts), and so the functions of a profile have files.
+ * `--inspect-port` alone opens no port. With an inspector flag, a member loads its modules instead of its bundle
+ * (cli/bundle.ts), so the functions in a profile have file names.
  */
 function hookArgs(profileFolder: string): readonly string[] {
   mkdirSync(profileFolder, { recursive: true });
@@ -124,7 +123,7 @@ async function startEtcd(folder: string, { members }: KeelsonOptions): Promise<S
   return sideOf('etcd', await startRealEtcd(folder, members, { args: QUOTA }));
 }
 
-/** Room for ten million keys: the default of etcd ends at 2 GiB. */
+/** Enough for ten million keys. etcd's default is 2 GiB. */
 const QUOTA = ['--quota-backend-bytes', String(16 * 1024 ** 3)];
 
 async function sideOf(name: Side['name'], store: Store): Promise<Side> {

@@ -6,15 +6,15 @@ const RUN_SECONDS = 1;
  * seconds.
  */
 const WINDOW = 6;
-/** A window that is cheaper than the one before by less than this share shows nothing but chance. */
+/** An improvement over the previous window by less than this fraction is noise. */
 const STILL_WARMING = 0.03;
 
 /**
- * Short runs until no side's CPU time for one operation falls any more: a young process still compiles its code, and code
- * that runs once for many operations is compiled late. CPU time shows this better than the rate, which other things move,
- * too. The sides take turns, as they do in the runs that count: one that rests for long gives memory back, and would begin
- * slowly. `run` drives a load on a side for so many seconds and returns that CPU time, in any unit; the result is the cost
- * of each run, by side.
+ * Does short runs until no side's CPU time per operation still falls. A young process is still compiling, and code that
+ * runs once per batch is compiled late. CPU time shows this better than throughput, which depends on other factors too.
+ * The sides alternate as in the measured runs, because one that idles for long releases memory and would start slowly.
+ * `run` drives a load on a side for the given seconds and returns that CPU time, in any unit. The result is the cost of
+ * each run, by side.
  */
 export async function warmUp<Side>(
   sides: readonly Side[],

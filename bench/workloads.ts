@@ -22,7 +22,7 @@ export interface Workload {
   readonly isFresh?: boolean;
   /** etcd's own load program sends it, which is not on every machine. */
   readonly needsTool?: boolean;
-  /** What an operation waits for in any store; undefined when bare members cannot answer it. */
+  /** The event that an operation must wait for in any store; undefined if bare members cannot serve it. */
   readonly waitsFor?: WaitsFor;
   run(urls: readonly string[], size: Size, seconds: number): Promise<MeteredResult>;
 }
@@ -106,7 +106,7 @@ async function grantLease(urls: readonly string[]): Promise<bigint> {
   }
 }
 
-/** About what etcd does: a fan-out is given a number of puts. */
+/** Roughly etcd's rate, used to size a fan-out, which takes a number of puts. */
 const FAN_OUT_PUTS_PER_SECOND = 750;
 
 /** Puts that each reach a thousand watchers; `clients` is the number of watchers. */
@@ -124,14 +124,19 @@ const watchFanOut: Workload = {
     }),
 };
 
-/** About what etcd does in a second for so many clients: the program takes a number of operations. */
+/**
+ * Roughly etcd's operations per second by number of clients, used to size the tool's runs, which take a number of
+ * operations.
+ */
 const TOOL_RATES: ReadonlyMap<number, number> = new Map([
   [ONE.clients, 800],
   [MANY.clients, 8_000],
   [CROWD.clients, 14_000],
 ]);
 
-/** The same as sent by etcd's own load program; a keep-alive is a stream that the client cancels after its answer. */
+/**
+ * The same load, sent by etcd's benchmark tool. A keep-alive is a stream that the client cancels after its response.
+ */
 function tool(
   name: string,
   command: readonly string[],

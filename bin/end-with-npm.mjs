@@ -1,5 +1,5 @@
-// npm and npx start programs through a shell, which does not pass signals on, and outlives them: when either is gone,
-// this process stops as if the signal had come here. Without npm it outlives the shell that started it, as any server
+// npm and npx start programs through a shell, which does not pass signals on, and outlives them: when either exits,
+// this process stops as if it had received the signal. Without npm it outlives the shell that started it, as any server
 // does.
 import { readFileSync } from 'node:fs';
 import process from 'node:process';

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The command `keelson`. A package comes built; a checkout is built first, if its sources have changed.
+// The `keelson` command. A package is prebuilt; a checkout is built first if its sources have changed.
 import { existsSync } from 'node:fs';
 import './node-version.mjs';
 import './end-with-npm.mjs';

@@ -57,7 +57,7 @@ export async function bundle(root) {
   mkdirSync(directory, { recursive: true });
   const unusedEdits = new Set(PACKAGE_EDITS);
   const bundles = await Promise.all(PROGRAMS.map((program) => bundleProgram(directory, program, unusedEdits)));
-  await stop(); // Otherwise esbuild's process lives as long as this one, and `npm start` goes on to run a cluster.
+  await stop(); // Otherwise esbuild's process would run for as long as the cluster of `npm start`.
   for (const { file } of unusedEdits) throw new Error(`tools/bundle.mjs: no bundled file matches ${file}`);
   writeFileSync(join(directory, 'THIRD-PARTY-NOTICES.txt'), licenseNotices(bundles.flatMap(({ inputs }) => inputs)));
   removeOldCaches(join(directory, 'caches'), bundles);

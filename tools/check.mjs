@@ -1,5 +1,4 @@
-// One command checks all: types, pure modules, format and lint, layers, generated files. Read-only; `--fix` repairs what
-// can be mended.
+// Runs all checks: types, pure modules, format and lint, layers, generated files. Read-only, unless `--fix` is given.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -18,7 +17,7 @@ function step(name, action) {
 }
 const run = (command, ...args) => spawnSync(command, args, { cwd: root, stdio: ['ignore', 2, 2] }).status === 0;
 
-/** What is known of unchanged files is kept in .build/: a second check looks at what changed. */
+/** Results are cached in .build/, so a second check covers only the changed files. */
 const typesOf = (project) =>
   run(bin('tsc'), '-p', project, '--incremental', '--tsBuildInfoFile', join(root, '.build', `${project}.tsbuildinfo`));
 

@@ -1,5 +1,5 @@
-// Makes a checkout runnable, with nothing but Node: installs what the lock file names when it changed, compiles when a
-// source changed. Everything else (`npm start`, `npm test`, …) calls this first. Prints only what takes time.
+// Makes a checkout runnable using only Node: installs the dependencies if the lock file changed, and compiles if a
+// source changed. All other scripts (`npm start`, `npm test`, …) call it first. It prints only the slow steps.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';

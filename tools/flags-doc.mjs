@@ -1,4 +1,4 @@
-// Writes docs/operating/flags.md from the tables that `keelson member` reads; `--check` only says whether it is up to
+// Writes docs/operating/flags.md from the tables that `keelson member` reads; `--check` only checks whether it is up to
 // date.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

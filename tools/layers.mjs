@@ -1,5 +1,5 @@
-// Imports run down only. Every module names the modules that it may import; files may not import in a cycle, types
-// included; pure modules import nothing but pure modules. The tables here are the ones that ARCHITECTURE.md draws.
+// Checks that imports only point to lower layers. Every module lists the modules that it may import, import cycles are
+// forbidden (including type-only ones), and pure modules import only pure modules. ARCHITECTURE.md draws these tables.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
@@ -85,7 +85,7 @@ const PURE = ['base', 'proto', 'raft', 'storage/lease', 'storage/auth', 'storage
 
 /** The layers of the API server, from the ground up: a module imports only its own layer's number or lower. */
 const APISERVER_LAYERS = [
-  ['errors.ts', 'request.ts', 'logger.ts', 'clock.ts', 'random.ts', 'version.ts', 'scheme'],
+  ['errors.ts', 'request.ts', 'version.ts', 'scheme'],
   ['selectors', 'patch', 'pki', 'printers', 'cel', 'webhooks'],
   ['apply'],
   ['registry/definition.ts', 'registry/subresource.ts', 'registry/column.ts', 'registry/catalog.ts'],
@@ -108,25 +108,17 @@ const APISERVER_LAYERS = [
  * The parts of the API server that workloads may import: the client interface, the types of the kinds, and libraries
  * without state. The registry, the caches and the catalog are reached only through `apiserver/client`.
  */
-const OPEN_TO_WORKLOADS = [
-  'client/',
-  'api/',
-  'scheme/',
-  'selectors/',
-  'cel/',
-  'pki/',
-  'errors.ts',
-  'clock.ts',
-  'version.ts',
-].map((path) => `apiserver/${path}`);
+const OPEN_TO_WORKLOADS = ['client/', 'api/', 'scheme/', 'selectors/', 'cel/', 'pki/', 'errors.ts', 'version.ts'].map(
+  (path) => `apiserver/${path}`,
+);
 
-/** The machine's own clock, timers and chance. */
+/** Matches uses of the system clock, timers and random sources. */
 const MACHINE =
   /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bprocess\.(hrtime|nextTick)\b|(?<![.\w])set(Timeout|Interval|Immediate)\b|\bAbortSignal\.timeout\b|\btimers\/promises\b|\brandom(Bytes|UUID|Int|FillSync)\b|\bMath\.random\b/;
 
 /**
- * Files of the API server that may use them: sockets, which only the machine has, and what is made before a server
- * runs.
+ * Files of the API server that may use them: code that works with real sockets, and code that runs before a server
+ * starts.
  */
 const USES_MACHINE = [
   'apiserver/http/',
@@ -134,11 +126,11 @@ const USES_MACHINE = [
   'apiserver/crd/conversion/',
   'apiserver/webhooks/',
   'apiserver/aggregation/remote-client.ts', // sends requests to other API servers
-  'apiserver/authn/oidc/', // asks issuers for their keys
+  'apiserver/authn/oidc/', // fetches the issuers' keys
   'apiserver/audit/', // writes files and sends requests
-  'apiserver/store/encryption/', // needs chance that is fit for keys
-  'apiserver/pki/', // makes keys and certificates
-  'apiserver/scheme/exact-json.ts', // a mark that cannot be guessed, which no answer shows
+  'apiserver/store/encryption/', // needs cryptographic randomness
+  'apiserver/pki/', // generates keys and certificates
+  'apiserver/scheme/exact-json.ts', // an unguessable marker that never appears in a response
   'apiserver/scheme/shared-field-sets.ts', // another one
 ];
 
@@ -201,7 +193,7 @@ function cycles(graph) {
   return found;
 }
 
-/** Cycles that only types close, as groups of files that reach each other. */
+/** Returns the cycles that include type-only imports, as strongly connected groups of files. */
 function typeCycles(graph) {
   const groups = [];
   const order = new Map();
@@ -224,7 +216,7 @@ function typeCycles(graph) {
   return groups.map((group) => `cycle of types: ${group.sort().join(', ')}`);
 }
 
-/** Every import that runs up, every cycle, every impurity: one line each. */
+/** Returns one line for each upward import, each cycle and each impure import of a pure module. */
 export function checkLayers(root) {
   const problems = [];
   const graph = new Map();
@@ -243,14 +235,14 @@ export function checkLayers(root) {
     if ((module === 'apiserver' || module === 'workloads') && !USES_MACHINE.some((path) => file.startsWith(path))) {
       const found = MACHINE.exec(readFileSync(join(root, file), 'utf8'))?.[0];
       if (found !== undefined)
-        problems.push(`${file}: ${found} is the machine's; take the Clock or Random that are given`);
+        problems.push(`${file}: ${found} bypasses the injected Clock and Random; use those instead`);
     }
     for (const { target, local } of imports) {
       if (!local) {
         if (PURE.includes(module)) problems.push(`${file}: a pure module imports ${target}`);
         continue;
       }
-      if (!existsSync(join(root, target))) problems.push(`${file}: imports ${target}, which is not there`);
+      if (!existsSync(join(root, target))) problems.push(`${file}: imports ${target}, which does not exist`);
       const to = moduleOf(target);
       if (module === undefined) {
         problems.push(`${file}: no module of tools/layers.mjs holds it`);

@@ -1,6 +1,9 @@
-// Makes the data directories in test/member/directories, as the build in another checkout writes them: what that
-// version wrote must open in all later ones. usage: node tools/old-directories.mjs CHECKOUT NAME CHECKOUT is built (npm
-// run build there); NAME begins the names of the files, e.g. 0.1.0
+// Creates the data directories in test/member/directories with the build of another checkout. Data that this version
+// wrote must open in all later ones.
+//
+// Usage: node tools/old-directories.mjs CHECKOUT NAME
+//
+// CHECKOUT must be built (npm run build). NAME is the prefix of the file names, e.g. 0.1.0.
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import process from 'node:process';
@@ -36,7 +39,7 @@ async function fill(cluster) {
   await auth.userGrantRole({ user: 'root', role: 'root' });
 }
 
-/** What must be found again. */
+/** Returns the state that a later version must read back. */
 async function stateOf(cluster) {
   const client = cluster.client('m1');
   const { hash, compactRevision, hashRevision } = await cluster.member('m1').hashKv(0);

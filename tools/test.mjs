@@ -48,7 +48,7 @@ if (conformance) {
 // One conformance file at a time: each starts whole clusters, and two cores are all there is.
 const concurrency = conformance ? 1 : 2;
 const flags = ['--test', `--test-concurrency=${concurrency}`, `--test-timeout=${conformance ? 600_000 : 180_000}`];
-// This reporter repeats what failed at the end, which is all that is kept of a long output in some places.
+// This reporter repeats the failures at the end, because some CI systems keep only the end of a long output.
 const reporters = ['spec', ...(conformance && env.CI ? [new URL('no-skips.mjs', import.meta.url).href] : [])];
 flags.push(...reporters.flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']));
 const { status } = spawnSync(process.execPath, [...flags, ...files], { cwd: root, env, stdio: 'inherit' });

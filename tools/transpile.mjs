@@ -1,11 +1,11 @@
-// Turns every TypeScript file that changed into the JavaScript file of the same name below dist/. It does not look at
-// types: `npm run check` does. A file is written anew when its source is newer, so a build after a small change takes a
-// fraction of a second.
+// Transpiles every changed TypeScript file to the JavaScript file of the same name in dist/. It does not check types;
+// `npm run check` does. Only files with a newer source are rewritten, so a build after a small change takes a fraction
+// of a second.
 import { mkdir, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { stop, transform } from 'esbuild';
 
-/** Relative imports name the source (`./node.ts`); Node loads what lies in dist (`./node.js`). */
+/** Relative imports name the source (`./node.ts`); Node loads the file in dist (`./node.js`). */
 const RELATIVE_IMPORT = /(\b(?:from|import)\s*\(?\s*)(["'])(\.{1,2}\/[^"'\n]+)\.ts\2/g;
 const OPTIONS = {
   loader: 'ts',
@@ -16,7 +16,7 @@ const OPTIONS = {
   tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
 };
 
-/** Brings dist/ up to date with the sources of these modules; what has no source any more is removed. */
+/** Brings dist/ up to date with the sources of these modules, and removes files that no longer have a source. */
 export async function transpile(root, modules) {
   const dist = join(root, 'dist');
   const sources = (await Promise.all(modules.map((module) => filesBelow(join(root, module), '.ts')))).flat();
@@ -43,7 +43,7 @@ async function transpileFile(source, target) {
     target,
     `${code.replace(RELATIVE_IMPORT, '$1$2$3.js$2')}//# sourceMappingURL=${basename(target)}.map\n`,
   );
-  // Written last: a build that was interrupted begins this file anew.
+  // Set the time last, so that an interrupted build redoes this file.
   await utimes(target, mtime, mtime);
 }
 

@@ -93,7 +93,7 @@ export class NodePorts {
   }
 
   /** Takes ports that Services hold without a record, and frees those that nothing holds. */
-  async mend(held: readonly number[], leaked: readonly number[]): Promise<void> {
+  async repair(held: readonly number[], leaked: readonly number[]): Promise<void> {
     if (held.length === 0 && leaked.length === 0) return;
     await this.#change((used) => {
       for (const port of held) if (isWithin(this.range, port)) used.add(port);

@@ -23,7 +23,7 @@ export class AuditLog {
   ) {
     this.metrics = new AuditMetrics(parts.metrics);
     this.#rules = rules;
-    const logLost = seldom((fields) => parts.logger.error(fields, 'audit events are lost'));
+    const logLost = rateLimited((fields) => parts.logger.error(fields, 'audit events are lost'));
     const sink = openSink((plugin, error, events) => {
       this.metrics.lost(plugin, events);
       logLost({ plugin, events, err: error });
@@ -50,11 +50,11 @@ export class AuditLog {
 }
 
 /** A full disk must not fill the server's own log, too. */
-function seldom(tell: (fields: object) => void): (fields: object) => void {
+function rateLimited(log: (fields: object) => void): (fields: object) => void {
   let toldAtMs = Number.NEGATIVE_INFINITY;
   return (fields) => {
     if (performance.now() - toldAtMs < 10_000) return;
     toldAtMs = performance.now();
-    tell(fields);
+    log(fields);
   };
 }

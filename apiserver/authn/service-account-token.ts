@@ -128,7 +128,7 @@ export class TokenVerifier {
     if (token.length > MAX_TOKEN_BYTES) throw new TokenError('the token is too long', false);
     const digest = hash('sha256', token, 'base64');
     const known = this.#cache.get(digest);
-    const claims = known !== undefined && known.untilMs > nowMs ? known.claims : await this.#verifyAnew(token);
+    const claims = known !== undefined && known.untilMs > nowMs ? known.claims : await this.#verifyUncached(token);
     if (nowMs - CLOCK_SKEW_MS > claims.expiresMs) throw new TokenError('service account token has expired', true);
     if (nowMs + CLOCK_SKEW_MS < claims.notBeforeMs)
       throw new TokenError('service account token is not valid yet', true);
@@ -143,7 +143,7 @@ export class TokenVerifier {
     if (this.#cache.size > TOKEN_CACHE_ENTRIES && !oldest.done) this.#cache.delete(oldest.value);
   }
 
-  async #verifyAnew(token: string): Promise<TokenClaims> {
+  async #verifyUncached(token: string): Promise<TokenClaims> {
     const issuer = unverifiedIssuer(token);
     if (issuer === undefined || !(issuer === LEGACY_ISSUER || this.#issuers.includes(issuer))) {
       throw new TokenError('not a token of this issuer', false);

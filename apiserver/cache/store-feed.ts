@@ -169,7 +169,7 @@ export class StoreFeed {
         backoffMs = CACHE_LIMITS.minBackoffMs;
         this.#told = '';
       }
-      if (failure !== undefined) this.#tellOnce(failure);
+      if (failure !== undefined) this.#reportOnce(failure);
       // Half of the delay is jitter, so that a server's caches do not all reconnect together.
       const pauseMs = backoffMs * (0.5 + this.#random.unit() / 2);
       await sleep(this.#clock, pauseMs, this.#stop.signal);
@@ -178,7 +178,7 @@ export class StoreFeed {
   }
 
   /** An outage fails every attempt for the same reason, in the caches of all resources. */
-  #tellOnce(failure: unknown): void {
+  #reportOnce(failure: unknown): void {
     const text = String(failure);
     if (text === this.#told) return;
     this.#told = text;

@@ -196,7 +196,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#revision = revision;
     if (isNewHistory) this.#historyStart = revision;
     const reason = isNewHistory ? expired(HISTORY_CHANGED) : undefined;
-    if (isGap) this.#tell(({ onEvents, onGap }) => (onGap === undefined ? onEvents(differences) : onGap(reason)));
+    if (isGap) this.#notify(({ onEvents, onGap }) => (onGap === undefined ? onEvents(differences) : onGap(reason)));
     this.#heard();
   }
 
@@ -214,7 +214,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     if (isGap) {
       // An unreadable state cannot be passed on, so the events around it are not a complete history.
       this.#history = new History(revision);
-      this.#tell(({ onEvents, onGap }) => (onGap === undefined ? onEvents(events) : onGap()));
+      this.#notify(({ onEvents, onGap }) => (onGap === undefined ? onEvents(events) : onGap()));
     } else this.#emit(events);
     this.#advance(revision);
     this.#heard();
@@ -254,10 +254,10 @@ export class WatchCache implements ResourceCache, FeedTarget {
     if (events.length === 0) return;
     const now = this.#options.clock.nowMs();
     for (const event of events) this.#history.push(event, now);
-    this.#tell(({ onEvents }) => onEvents(events));
+    this.#notify(({ onEvents }) => onEvents(events));
   }
 
-  #tell(how: (subscriber: Subscriber) => void): void {
+  #notify(how: (subscriber: Subscriber) => void): void {
     for (const subscriber of this.#subscribers) {
       try {
         how(subscriber);

@@ -32,7 +32,7 @@ export interface BackgroundParts {
 }
 
 export interface Background {
-  /** Resolves when the caches are filled and the default objects are there. */
+  /** Resolves when the caches are filled and the default objects exist. */
   readonly ready: Promise<void>;
   /** Removes this server from the endpoints of the Service `kubernetes`. */
   leave(): Promise<void>;
@@ -40,9 +40,8 @@ export interface Background {
 }
 
 /**
- * Starts what an API server does besides answering: it fills caches, serves CRDs, takes part in the election of the
- * server that runs the controllers, makes default objects, keeps the Service `kubernetes` and compacts the store.
- * `signal` ends all waiting.
+ * Starts an API server's background work: filling caches, serving CRDs, electing the server that runs the controllers,
+ * creating default objects, maintaining the Service `kubernetes` and compacting the store. `signal` aborts all waiting.
  */
 export function startBackground(
   parts: BackgroundParts,
@@ -88,7 +87,7 @@ export function startBackground(
     return ownService.close();
   });
   const service = once(() => defaults().then(() => (signal.aborted || hasLeft ? undefined : ownService.start())));
-  // Controllers find the default objects there: they look at them together, and not at one after the other.
+  // Create the default objects first, so that controllers process them together rather than one by one.
   const lead = async (): Promise<() => Promise<void>> => {
     await defaults();
     if (signal.aborted) return async () => undefined;
@@ -99,7 +98,7 @@ export function startBackground(
   const start = async (): Promise<void> => {
     await Promise.all([
       persist('reading the roles', async () => authorization.policies?.start()),
-      persist('reading what nodes may read', async () => authorization.nodes?.start()),
+      persist('loading the node authorization graph', async () => authorization.nodes?.start()),
       persist('reading the custom resource definitions', async () => {
         await copyEarlierCrds(storage.store, (error) =>
           services.onError('a custom resource definition of an earlier version', error),

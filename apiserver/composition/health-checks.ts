@@ -44,7 +44,7 @@ export function healthChecks({ kv, storePrefix, clock, tuning = {}, stopping, pr
   return {
     live: [
       { name: 'ping', check: answers },
-      // Logging is synchronous, so a server that answers is not stuck in it.
+      // Logging is synchronous, so a server that responds is not stuck in it.
       { name: 'log', check: answers },
       { name: 'etcd', check: store },
       ...START_UP.map((name) => ({ name, check: startedInTime })),
@@ -57,7 +57,9 @@ export function healthChecks({ kv, storePrefix, clock, tuning = {}, stopping, pr
   };
 }
 
-/** A linearizable read, which needs a quorum. Anonymous users may ask for health, so concurrent checks share one. */
+/**
+ * A linearizable read, which needs a quorum. Anonymous users may request health checks, so concurrent checks share one.
+ */
 function storeCheck(kv: KvClient, key: string, timeoutMs: number): HealthCheck['check'] {
   let reading: Promise<undefined> | undefined;
   return () =>

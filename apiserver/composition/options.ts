@@ -44,11 +44,11 @@ export interface ServerSettings {
   readonly identity: string;
   /** Stays the caller's: it is not closed with the server. */
   readonly kv: KvClient;
-  /** Makes a client of each server of the store alone, to tell how it is; absent: `kv` is asked. */
+  /** Creates a client for each individual store server, for health checks. Defaults to checking `kv`. */
   readonly storeServers?: readonly (() => KvClient)[];
   /** The prefix of all keys, `/registry`. */
   readonly storePrefix: string;
-  /** How values are encrypted in the store; the answer may change while the server runs. Default: nothing is. */
+  /** How values are encrypted in the store. The result may change while the server runs. Default: no encryption. */
   readonly transformerOf?: TransformerOf;
   /** How much of the store's history is kept; 0: this server does not compact. Default: five minutes. */
   readonly compactionIntervalMs?: number;
@@ -78,7 +78,7 @@ export interface ServerSettings {
   };
   /** Absent: nothing is recorded. */
   readonly audit?: AuditSettings;
-  /** Asked in this order, after the members of system:masters were let through. */
+  /** Consulted in order. Members of system:masters are allowed before any of them. */
   readonly authorizationModes: readonly (AuthorizationMode | AuthorizationWebhook)[];
   readonly admission: PluginFlags & { readonly settings?: AdmissionSettings };
   /** Default: that of kube-apiserver. */
@@ -87,13 +87,13 @@ export interface ServerSettings {
   readonly endpoint?: { readonly address: string | undefined; readonly isKept: boolean };
   /** The credentials that kubelets get, and the CA of theirs. */
   readonly kubelets?: KubeletAccess;
-  /** How aggregated API servers know this one. Default: they are asked without a certificate. */
+  /** This server's identity towards aggregated API servers. Default: no client certificate. */
   readonly proxyClient?: () => ProxyIdentity;
   /** How proxies name their users in headers: published for aggregated API servers. */
   readonly requestHeaders?: RequestHeaders;
   /** This server, too, believes proxies with a certificate of that CA. Default: it does not. */
   readonly trustsFrontProxies?: boolean;
-  /** Requests under way; 0: no bound. With priority and fairness their sum counts. */
+  /** Maximum number of requests in flight; 0 means no limit. Priority and fairness uses the sum of both limits. */
   readonly maxReads: number;
   readonly maxWrites: number;
   /** Default: on. */

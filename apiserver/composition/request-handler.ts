@@ -34,7 +34,7 @@ interface HandlerParts {
   readonly retiring: AbortSignal;
   /** Why the server should not be given requests; undefined when it should. */
   readonly problem: () => string | undefined;
-  /** Undefined: the server was told to do without. */
+  /** Undefined if priority and fairness is disabled. */
   readonly fairness: Fairness | undefined;
 }
 

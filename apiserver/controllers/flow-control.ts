@@ -29,7 +29,7 @@ export const flowControl = defineController({
   async reconcile(_key, tools) {
     await ensure(tools, priorityLevelConfiguration, PRIORITY_LEVELS);
     await ensure(tools, flowSchema, FLOW_SCHEMAS);
-    await tellReferences(tools);
+    await reportReferences(tools);
   },
 });
 
@@ -73,20 +73,20 @@ function maintain<T extends Kept>(name: string, object: T, spec: T['spec']): boo
 
 const isGoneOrChanged = (error: unknown): boolean => isNotFound(error) || isConflict(error);
 
-async function tellReferences(tools: Tools): Promise<void> {
+async function reportReferences(tools: Tools): Promise<void> {
   const known = new Set(tools.list(priorityLevelConfiguration).map(({ metadata }) => metadata.name ?? ''));
   await forEachBounded(tools.list(flowSchema), CONTROLLER_LIMITS.concurrency, async (schema) => {
-    const tell = (draft: FlowSchema): boolean => tellReference(draft, known, tools.clock.wallMs());
-    if (!tell(copyOf(schema))) return;
+    const report = (draft: FlowSchema): boolean => reportReference(draft, known, tools.clock.wallMs());
+    if (!report(copyOf(schema))) return;
     await unless(
-      tools.update(flowSchema, schema, (draft) => void tell(draft), { subresource: 'status' }),
+      tools.update(flowSchema, schema, (draft) => void report(draft), { subresource: 'status' }),
       isGoneOrChanged,
     );
   });
 }
 
 /** Sets the condition Dangling of a FlowSchema right; false when it is. */
-function tellReference({ spec, status }: FlowSchema, levels: ReadonlySet<string>, nowMs: number): boolean {
+function reportReference({ spec, status }: FlowSchema, levels: ReadonlySet<string>, nowMs: number): boolean {
   const level = spec.priorityLevelConfiguration.name;
   const found = levels.has(level);
   const about = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)}`;

@@ -85,7 +85,7 @@ export class ServiceRepair {
     for (const port of [...this.#leaks.keys()]) if (!used.has(port) || held.has(port)) this.#leaks.delete(port);
     for (const port of used) if (!held.has(port)) this.#leaks.set(port, (this.#leaks.get(port) ?? 0) + 1);
     const leaked = [...this.#leaks].filter(([, runs]) => runs >= CONTROLLER_LIMITS.leakRuns).map(([port]) => port);
-    await this.#ports.mend(
+    await this.#ports.repair(
       [...held].filter((port) => !used.has(port)),
       leaked,
     );

@@ -28,7 +28,7 @@ export class SharedCache<T extends Stored> implements Informer<T> {
       if (this.#listeners.size === 0) return;
       for (const { type, object, previous } of events) {
         const change = { now: type === 'DELETED' ? undefined : as<T>(object), before: previous && as<T>(previous) };
-        for (const tell of this.#listeners) tell(change);
+        for (const listener of this.#listeners) listener(change);
       }
     });
   }
@@ -57,9 +57,9 @@ export class SharedCache<T extends Stored> implements Informer<T> {
   }
 
   /** Calls the listener after each change is in the cache. Returns a function that unsubscribes. */
-  listen(tell: (change: Change<T>) => void): () => void {
-    this.#listeners.add(tell);
-    return () => this.#listeners.delete(tell);
+  listen(listener: (change: Change<T>) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
   }
 
   /** Builds the index once, from a filled cache. Reports whether it did. */

@@ -30,8 +30,8 @@ export function timeoutOf(query: URLSearchParams, maxMs: number = FILTER_LIMITS.
 }
 
 /**
- * Runs a request under a deadline and its client's life. Errors: ApiError 504 at the deadline; what `run` does
- * afterwards is not waited for.
+ * Runs a request until its deadline passes or its client disconnects. Errors: ApiError 504 at the deadline, without
+ * waiting for `run` to finish.
  */
 function underDeadline<T>(
   clock: Clock,

@@ -1,9 +1,7 @@
 import type { Headers } from '../handlers/reply.ts';
 import type { Filter } from './exchange.ts';
 
-/**
- * Adds to every answer the headers that all have: audit id, no caching, and the warnings that were given on the way.
- */
+/** Adds the common response headers: the audit ID, cache control, and the collected warnings. */
 export const responseHeaders: Filter = async (exchange, next) => {
   const reply = await next(exchange);
   const warning = exchange.warnings.headers();

@@ -13,7 +13,7 @@ import { isPretty } from './pretty.ts';
 import { partialObjectMetadata } from './protobuf.ts';
 
 /**
- * The credentials that the server shows to kubelets, and the CA that it trusts; PEM texts. Without `ca` it does not
+ * The credentials that the server presents to kubelets, and the CA that it trusts, in PEM. Without `ca` it does not
  * verify their certificates, as kube-apiserver does.
  */
 export interface KubeletAccess {
@@ -36,7 +36,7 @@ export interface HandlerDeps {
   readonly minWatchSeconds?: number;
   /** How the parts of the control plane are that this server knows of. */
   readonly components?: () => Promise<readonly Component[]>;
-  /** How kubelets are asked. */
+  /** The settings for connections to kubelets. */
   readonly kubelets?: KubeletAccess;
   /** Counts events sent to watchers; the resource is the plural name. */
   readonly countWatchEvents: (definition: ResourceDefinition, events: number) => void;
@@ -61,13 +61,13 @@ export interface ResourceCall {
   body(): Promise<Buffer>;
 }
 
-/** Where the object lies; RequestInfo gives a Namespace its own name as namespace. */
+/** Returns the object's location. RequestInfo gives a Namespace its own name as its namespace. */
 export function placeOf({ definition, context }: ResourceCall): { readonly namespace: string; readonly name: string } {
   const { namespace, name } = context.info;
   return { namespace: definition.scope === 'Namespaced' ? namespace : '', name };
 }
 
-/** The form of the answer. Errors: ApiError 406. */
+/** Negotiates the response format. Errors: ApiError 406. */
 export function outputOf(call: ResourceCall, choice: Omit<OutputChoice, 'protobuf'>): OutputForm {
   return negotiateOutput(call.headers.accept, { ...choice, protobuf: call.definition.builtIn });
 }
@@ -77,6 +77,6 @@ export function layoutOf(call: ResourceCall, output: Pick<OutputForm, 'mediaType
   return { mediaType: output.mediaType, pretty: isPretty(query, userAgent), schema: schemaOf(call, output) };
 }
 
-/** The shape of the objects in an answer. */
+/** Returns the schema of the objects in a response. */
 export const schemaOf = ({ definition, subresource }: ResourceCall, { as }: Pick<OutputForm, 'as'>): Schema =>
   as === undefined ? (subresource?.kind?.schema ?? definition.schema) : partialObjectMetadata;

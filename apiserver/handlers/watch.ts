@@ -28,7 +28,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
     ? tableForm(definition, { metaVersion: output.metaVersion, includeObject, clock: deps.clock }, null)
     : formFor(definition, output, includeObject, deps.clock);
   const isBinary = output.mediaType === PROTOBUF;
-  // A revision that is not there yet is waited for, and refused, before the stream begins.
+  // Wait for a future revision, and reject it if it does not arrive, before the stream begins.
   if (typeof start.atLeast === 'number') await freshen(deps.registry.cache(definition), start.atLeast);
   const form = isBinary ? protobufEvents(objects, schemaOf(call, output)) : jsonEvents(objects);
   return {

@@ -24,7 +24,7 @@ export interface WatcherOptions {
   /** Aborted when the watch must end early: the client is gone, the server stops. */
   readonly signal: AbortSignal;
   readonly onSent: (events: number) => void;
-  /** Called when the client knows what there was. */
+  /** Called when the initial state has been sent. */
   readonly onBegun?: () => void;
 }
 
@@ -32,9 +32,9 @@ const INITIAL_EVENTS_END = { 'k8s.io/initial-events-end': 'true' };
 
 /**
  * One watch. It holds no queue of its own, only a position in the history that all watchers share: events go straight
- * from the cache to the socket; while the socket is full the position stands still, and afterwards it catches up from
- * the history. Whoever is slower than the history is long is ended. Invariant: every visible event up to `#position`
- * has been written, and none after it.
+ * from the cache to the socket; while the socket is full the position does not advance, and afterwards it catches up
+ * from the history. A watcher that falls behind the start of the history is terminated. Invariant: every visible event
+ * up to `#position` has been written, and none after it.
  */
 export class Watcher {
   readonly #options: WatcherOptions;
@@ -42,9 +42,9 @@ export class Watcher {
   readonly #end = new AbortController();
   readonly #finish = (): void => this.#end.abort();
   #position = 0;
-  /** The same for watchers that are told the same. */
+  /** Equal for watchers that receive identical events. */
   readonly #sight: string;
-  /** True while events may be written as they come: the position is that of the cache and the socket takes more. */
+  /** True while events may be written as they arrive: the position is that of the cache and the socket is writable. */
   #live = false;
 
   constructor(options: WatcherOptions, sink: Sink) {
@@ -54,7 +54,7 @@ export class Watcher {
     this.#sight = JSON.stringify([options.form.key, apiVersion, namespace, label, field]);
   }
 
-  /** Resolves when the watch is over. Errors are told in the stream: its headers are already out. */
+  /** Resolves when the watch is over. Errors are reported in the stream, because its headers have been sent. */
   async run(): Promise<void> {
     const { cache, clock, signal, timeoutMs } = this.#options;
     const stop = this.#end.signal;
@@ -86,7 +86,7 @@ export class Watcher {
     }
   }
 
-  /** Writes the initial state, or what has happened since the start. */
+  /** Writes the initial state, or the events since the start revision. */
   async #begin(stop: AbortSignal): Promise<void> {
     const { cache, start, selection, form } = this.#options;
     await freshen(cache, start.atLeast);
@@ -103,7 +103,7 @@ export class Watcher {
     const { cache } = this.#options;
     this.#position = after;
     if (cache.since(after) !== undefined) return;
-    // From before this cache's window, or this server's life: the store may still have it.
+    // The revision predates this cache's window or this server's start, but the store may still have it.
     const { events, upTo } = await cache.storeHistory(after, stop);
     await this.#writeEvents(events, stop);
     this.#position = upTo;
@@ -130,7 +130,7 @@ export class Watcher {
     const first = events[0];
     const last = events.at(-1);
     if (first === undefined || last === undefined || last.resourceVersion <= this.#position) return;
-    // Watchers that are up to date are told the same.
+    // Watchers that are up to date receive the same bytes.
     const fresh =
       first.resourceVersion > this.#position ? events : events.filter((e) => e.resourceVersion > this.#position);
     const { bytes, count } = burstOf(fresh, selection, form, this.#sight);
@@ -150,7 +150,7 @@ export class Watcher {
     this.#finish();
   }
 
-  /** The socket is full: nothing is written until it is empty, then what was missed. */
+  /** Pauses while the socket is full. Once it drains, the missed events are written. */
   #pause(): void {
     this.#live = false;
     this.#drained()
@@ -164,7 +164,7 @@ export class Watcher {
     let lastSent = false;
     while (!stop.aborted) {
       const leftMs = deadlineMs - clock.nowMs() - HANDLER_LIMITS.lastBookmarkMs;
-      // A tenth of chance, so that the watchers of a server do not all wake at once.
+      // Add 10% jitter, so that a server's watchers do not all wake together.
       const intervalMs = HANDLER_LIMITS.bookmarkIntervalMs * (0.95 + random.unit() / 10);
       if (lastSent || leftMs <= 0) return untilAborted(stop);
       lastSent = leftMs <= intervalMs;
@@ -175,7 +175,7 @@ export class Watcher {
 
   async #bookmark(): Promise<void> {
     const { cache, form } = this.#options;
-    // A store that does not answer costs the bookmark its freshness only.
+    // An unreachable store only makes the bookmark stale.
     await cache.waitFresh().catch(() => undefined);
     if (!this.#live || this.#sink.closed.aborted) return;
     this.#position = Math.max(this.#position, cache.revision);

@@ -33,7 +33,7 @@ export function writeOptions(
   };
 }
 
-/** An applier must say who it is; only an applier may force. */
+/** An apply request must name its field manager, and only an apply request may force. */
 function applyErrors({ headers, context: { query } }: ResourceCall): readonly FieldError[] {
   if (mediaTypeName(headers['content-type']) === APPLY)
     return query.get('fieldManager') ? [] : [fieldRequired('fieldManager', 'is required for apply patch')];
@@ -47,7 +47,7 @@ function dryRunErrors(values: readonly string[]): readonly FieldError[] {
 
 const DELETE_KIND = { group: '', version: 'v1', kind: 'DeleteOptions', schema: deleteOptionsSchema, builtIn: true };
 
-/** DeleteOptions of the body, or of the query when there is no body. Errors: ApiError 400, 415, 422. */
+/** Reads DeleteOptions from the body, or from the query if there is no body. Errors: ApiError 400, 415, 422. */
 export async function readDeleteOptions(call: ResourceCall): Promise<DeleteOptions> {
   const body = await call.body();
   const object = body.length > 0 ? fromBody(call, body) : fromQuery(call.context.query);
@@ -61,7 +61,7 @@ export async function readDeleteOptions(call: ResourceCall): Promise<DeleteOptio
     dryRun: dryRun.includes('All'),
     ...(gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds }),
     ...(orphanDependents === undefined ? {} : { orphanDependents }),
-    // The registry refuses any other text.
+    // The registry rejects any other value.
     ...(propagationPolicy === undefined ? {} : { propagationPolicy: propagationPolicy as 'Background' }),
     ...(preconditions === undefined ? {} : { preconditions: whereSet(preconditions) }),
   };
@@ -91,7 +91,7 @@ function apiVersionIn(body: Buffer, type: BodyType): string {
     if (type === 'protobuf') return decodeEnvelope(body, () => deleteOptionsSchema).apiVersion;
     return textAt(parseBody(body, type, DELETE_KIND.kind).value, 'apiVersion');
   } catch (error) {
-    // The decoder that comes next says what is wrong.
+    // The next decoder reports the error.
     if (error instanceof ProtobufError || error instanceof ApiError) return '';
     throw error;
   }

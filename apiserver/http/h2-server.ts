@@ -23,7 +23,7 @@ export interface H2ServerOptions {
 }
 
 /**
- * The HTTP/2 of an API server, on the sockets themselves: what a request costs beyond its handler is frames and HPACK.
+ * An API server's HTTP/2, implemented directly on the sockets, so that a request's only overhead is framing and HPACK.
  */
 export class H2Server {
   readonly #options: H2ServerOptions;
@@ -62,7 +62,7 @@ export class H2Server {
     if (this.#isDraining) session.drain();
   }
 
-  /** Tells the clients to go elsewhere; resolves when the last connection is gone. */
+  /** Sends GOAWAY to all clients, and resolves when the last connection has closed. */
   drain(): Promise<void> {
     this.#isDraining = true;
     for (const session of this.#sessions) session.drain();
@@ -110,7 +110,7 @@ export class H2Server {
         if (writing !== undefined) await writing;
       }
     } catch (error) {
-      this.#options.logger.error({ err: error, url: request.url }, 'an answer could not be written');
+      this.#options.logger.error({ err: error, url: request.url }, 'cannot write a response');
       session.reset(stream, ErrorCode.INTERNAL_ERROR);
     } finally {
       request.finished();
@@ -118,7 +118,9 @@ export class H2Server {
   }
 }
 
-/** The answer on a stream. Writers must heed the result of `write`, which bounds the bytes that wait for the socket. */
+/**
+ * The response on a stream. Writers must heed the result of `write`, which bounds the bytes that wait for the socket.
+ */
 class H2Response implements ResponseWriter {
   readonly #session: Session;
   readonly #stream: Stream;
@@ -188,6 +190,6 @@ class H2Response implements ResponseWriter {
   }
 }
 
-/** Fields that are hardly ever the same in two answers. */
+/** Fields whose values rarely repeat between responses. */
 const CHANGING: ReadonlySet<string> = new Set(['audit-id', 'content-length', 'etag', 'warning']);
 const NOTHING = Buffer.alloc(0);

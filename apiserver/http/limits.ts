@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 
 /** Bounds of sockets and bodies. */
 export const HTTP_LIMITS = {
-  /** Longer bodies are refused with 413. Source: apiserver MaxRequestBodyBytes. */
+  /** Longer bodies are rejected with 413. Source: apiserver MaxRequestBodyBytes. */
   maxBodyBytes: 3 * 1024 * 1024,
   /** The request line and headers. Source: apiserver MaxHeaderBytes. */
   maxHeaderBytes: 1024 * 1024,
@@ -15,22 +15,23 @@ export const HTTP_LIMITS = {
   /** An idle HTTP/1.1 connection is closed. */
   keepAliveTimeoutMs: 90_000,
   tlsHandshakeTimeoutMs: 10_000,
-  /** TCP asks an idle peer whether it is still there. */
+  /** The idle time before TCP keepalive probes. */
   tcpKeepAliveMs: 30_000,
   /**
-   * An HTTP/2 session is pinged this often; one that does not answer in the time below is closed with all its watches.
+   * An HTTP/2 session is pinged this often; one that does not respond within the timeout below is closed with all its
+   * watches.
    */
   pingIntervalMs: 30_000,
   pingTimeoutMs: 15_000,
   /** Streams (watches among them) a client may open on one connection. Source: --http2-max-streams-per-connection. */
   maxConcurrentStreams: 1_000,
-  /** Bytes that the large bodies of one HTTP/2 connection may reserve at once; others wait under flow control. */
+  /** Bytes that the large bodies of one HTTP/2 connection may reserve in total; others wait under flow control. */
   maxReservedBodyBytes: 32 * 1024 * 1024,
-  /** The bytes that a stream may send without a reservation. With the number of streams it bounds what waits. */
+  /** The bytes that a stream may send without a reservation. With the number of streams it bounds the buffered data. */
   initialWindowBytes: 64 * 1024,
   /** Bytes in a socket's own queue above which writers wait. */
   writeHighWaterBytes: 1024 * 1024,
-  /** How long a stopping server waits for requests under way. */
+  /** How long a stopping server waits for requests in flight. */
   drainTimeoutMs: 10_000,
   /** How long it leaves an idle HTTP/1.1 connection open for a request that may be on its way. */
   idleGraceMs: 250,

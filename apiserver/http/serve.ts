@@ -50,16 +50,16 @@ export interface ApiServer {
   /** How many connections are open. */
   readonly connections: () => Promise<number>;
   /**
-   * Other certificates for connections that come from now on. Errors: those of `tls.createSecureContext`; nothing has
-   * changed then.
+   * Replaces the certificates for new connections. Errors: those of `tls.createSecureContext`, in which case nothing
+   * changes.
    */
   useTls(tls: ServingTls): void;
-  /** Accepts nothing new, lets requests under way finish (for a bounded time), closes. */
+  /** Stops accepting connections, lets requests in flight finish for a bounded time, and closes. */
   close(): Promise<void>;
 }
 
 /**
- * Opens the socket of an API server: HTTP/2 and HTTP/1.1 by ALPN over TLS. Errors: what listen() gives (EADDRINUSE …).
+ * Opens the socket of an API server: HTTP/2 and HTTP/1.1 by ALPN over TLS. Errors: those of listen() (EADDRINUSE …).
  */
 export async function serveApi(options: ServeOptions): Promise<ApiServer> {
   const { shutdownDelayMs = 0 } = options;
@@ -110,7 +110,7 @@ function listening(server: Server, { host, port }: ServeOptions): Promise<void> 
   });
 }
 
-/** Handlers read the body themselves if they need it; answers are written as bytes. */
+/** Handlers read the body themselves if they need it; responses are written as bytes. */
 function http1Server(options: ServeOptions, connections: Connections): HttpServer {
   const headersTimeout = options.headersTimeoutMs ?? HTTP_LIMITS.headersTimeoutMs;
   const limits = {
@@ -141,8 +141,7 @@ function tlsServer(
 ): TlsServer {
   const server: TlsServer = createTlsServer(
     {
-      // Asked for but not demanded: tokens are as good, and a bad certificate is answered with 401 rather than a broken
-      // handshake.
+      // Requested but not required: tokens work too, and a bad certificate gets a 401 rather than a failed handshake.
       ...(tls.clientCa === undefined ? {} : { requestCert: true, rejectUnauthorized: false }),
       ALPNProtocols: to.protocols,
       SNICallback: (name, use) => use(null, contextFor(server, name)),
@@ -158,7 +157,7 @@ function tlsServer(
     },
   );
   applyTls(server, tls);
-  // It never listens itself, which is when Node begins to look after the time that requests take.
+  // This server never listens itself, but Node enforces request timeouts only after the event.
   to.http1.emit('listening');
   server.on('close', () => to.http1.close());
   // The client broke off the handshake or does not speak TLS.
@@ -173,7 +172,7 @@ async function exchange(
 ): Promise<void> {
   const gone = new Cancellation();
   response.on('close', () => gone.abort());
-  // A socket that breaks tells so by closing; its error is of no further use.
+  // A broken socket also closes, so its error can be ignored.
   response.on('error', () => undefined);
   request.on('error', () => undefined);
   try {
@@ -182,7 +181,7 @@ async function exchange(
     const acceptEncoding = request.headers['accept-encoding'] as string | undefined;
     await writeReply(new Http1Response(response, gone), reply, { method: request.method ?? 'GET', acceptEncoding });
   } catch (error) {
-    logger.error({ err: error, url: request.url }, 'an answer could not be written');
+    logger.error({ err: error, url: request.url }, 'cannot write a response');
     response.destroy();
   }
 }

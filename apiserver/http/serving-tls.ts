@@ -1,11 +1,13 @@
 import { constants } from 'node:crypto';
 import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type SecureVersion, type Server } from 'node:tls';
 
-/** How an API server speaks TLS. PEM texts. */
+/** An API server's TLS settings. Certificates and keys are in PEM. */
 export interface ServingTls {
   readonly key: string;
   readonly cert: string;
-  /** Certificates that client certificates lead to: roots, or intermediates alone. Without it none are asked for. */
+  /**
+   * The trust anchors of client certificates: roots, or just intermediates. Without it, no certificates are requested.
+   */
   readonly clientCa?: string;
   /** Default TLSv1.2. */
   readonly minVersion?: SecureVersion;
@@ -58,7 +60,7 @@ export function applyTls(server: Server, { key, cert, clientCa, minVersion, ciph
 
 /**
  * A trusted intermediate is enough, as in Go. Node's servers do not pass `allowPartialTrustChain` on to the context
- * that they make (20.20), so that the context is told here.
+ * that they create (20.20), so it is set on the context here.
  */
 function trustPartialChains(server: Server): void {
   const { _sharedCreds: shared } = server as Server & {

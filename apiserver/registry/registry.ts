@@ -9,8 +9,7 @@ export interface WriteOptions {
   /** The manager that metadata.managedFields names for this write; default: the client's program. */
   readonly fieldManager?: string;
   /**
-   * The client's request, which goes through admission. Absent: the server itself writes, and no admission plugin is
-   * asked.
+   * The client's request, which goes through admission. Absent: the server itself writes, and no admission plugin runs.
    */
   readonly context?: RequestContext;
   /** For a create by the server itself. Those of clients get their precondition from admission. */
@@ -42,9 +41,9 @@ export interface Registry {
     options?: WriteOptions,
   ): Promise<KubeObject>;
   /**
-   * Read, change, write if unchanged; again on a conflict unless `change` set a resourceVersion of its own that is
-   * stale. `change` gets a private copy of the stored object (undefined: none exists, and returning one creates it
-   * where allowed) and returns the wanted one.
+   * Reads, changes and conditionally writes an object. Retries on a conflict, unless `change` set a stale
+   * resourceVersion of its own. `change` gets a private copy of the stored object and returns the desired one. It gets
+   * undefined if none exists; its result is then created where that is allowed.
    */
   update(
     definition: ResourceDefinition,
@@ -53,7 +52,7 @@ export interface Registry {
     change: (current: KubeObject | undefined) => KubeObject | Promise<KubeObject>,
     options?: WriteOptions & { readonly subresource?: string; readonly allowCreate?: boolean },
   ): Promise<{ readonly object: KubeObject; readonly created: boolean }>;
-  /** `gone`: the object left at once; else it stays with a deletionTimestamp. */
+  /** `gone` is true if the object was removed immediately. Otherwise it stays with a deletionTimestamp. */
   delete(
     definition: ResourceDefinition,
     namespace: string,

@@ -23,10 +23,7 @@ export interface RegistryParts {
 }
 
 export type AppliedWriteOptions = WriteOptions & {
-  /**
-   * The object is the result of a server-side apply: its managers are recorded, and its nulls are what the applier
-   * wants.
-   */
+  /** The object is the result of a server-side apply: its managers are recorded, and its nulls are intentional. */
   readonly isApplied?: boolean;
 };
 
@@ -40,7 +37,10 @@ export interface WriteTarget {
   readonly options: AppliedWriteOptions;
 }
 
-/** How an attempt to write ended; `done` is false when the stored object was not what the write was computed from. */
+/**
+ * The outcome of a write attempt. `done` is false if the stored object differed from the one that the write was based
+ * on.
+ */
 export type Attempt<T> =
   | ({ readonly done: true } & T)
   | { readonly done: false; readonly current: StoredValue | undefined };

@@ -5,7 +5,7 @@ export const STORE_LIMITS = {
   /** How long a write is retried after a failover interrupted it, and the first pause, which doubles. */
   settleMs: 5_000,
   settlePauseMs: 25,
-  /** A member that does not answer a read of one key by then is left for another one: it may stand still. */
+  /** A single-key read that takes longer is retried on another member, because this one may be hung. */
   attemptTimeoutMs: 1_000,
   /** Objects fetched in one Range when a whole resource is read. Memory per page is bounded by it. */
   pageObjects: 1_000,

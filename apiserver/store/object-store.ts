@@ -26,10 +26,7 @@ export interface StoredValue {
   /** Decrypted. */
   readonly value: Buffer;
   readonly revision: number;
-  /**
-   * It is encrypted in another way than it would be by a write: any update writes it anew, even one that changes
-   * nothing.
-   */
+  /** Whether a write would encrypt it differently. Any update then rewrites it, even a no-op. */
   readonly isStale: boolean;
 }
 
@@ -54,7 +51,7 @@ export interface StoreCall {
   readonly isIdempotent?: boolean;
 }
 
-/** Told of each request to the store. */
+/** Called for each request to the store. */
 export type StoreObserver = (operation: string, resource: GroupResource, seconds: number, hasFailed: boolean) => void;
 
 /**
@@ -242,7 +239,7 @@ export class ObjectStore {
     const beganMs = this.#clock.nowMs();
     let hasFailed = false;
     try {
-      // A write that was sent is not cancelled when its client goes away: its outcome would be unknown.
+      // A write that was sent is not cancelled when its client disconnects: its outcome would be unknown.
       const signal = write ? undefined : call.signal;
       const response = await run({ timeoutMs: STORE_LIMITS.callTimeoutMs, ...(signal ? { signal } : {}) });
       this.#seenRevision = typeof response === 'number' ? response : revisionOf(response);
@@ -256,7 +253,7 @@ export class ObjectStore {
   }
 }
 
-/** Such a read is as quick to repeat as it was to ask. */
+/** Such a read is cheap to retry. */
 const ONE_KEY: CallOptions = { attemptTimeoutMs: STORE_LIMITS.attemptTimeoutMs };
 
 export { rangeOf };

@@ -2,7 +2,7 @@ import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
 import { STATUS_TABLE, statusOf } from '../../client/status.ts';
 import { ApiError, expired, type GroupResource, internalError, timeout } from '../errors.ts';
 
-/** The attempted operation, for the text. */
+/** The attempted operation, for the error message. */
 export interface Attempt {
   readonly verb: string;
   readonly resource: GroupResource;
@@ -12,7 +12,7 @@ export interface Attempt {
 
 type Treatment = 'again' | 'deadline' | 'expired' | 'future' | 'full' | 'too-large' | 'broken';
 
-/** How each refusal of the store looks to a client of the API. */
+/** How each store error is presented to API clients. */
 const TREATMENT = {
   KEY_EMPTY: 'broken',
   KEY_NOT_FOUND: 'broken',
@@ -84,7 +84,7 @@ export const INCONSISTENT_CONTINUE =
   'The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.';
 export const WATCH_EXPIRED = 'The resourceVersion for the provided watch is too old.';
 
-/** The Status of a store's refusal; anything that is not a StoreError is passed through. */
+/** Converts a StoreError to a Status. Other errors are passed through. */
 export function storeFailure(error: unknown, attempt: Attempt): unknown {
   if (!(error instanceof StoreError)) return error;
   // A store in this process gives only a code. Runbooks and alerts look for etcd's text.
@@ -128,11 +128,11 @@ export function serverTimeout({ verb, resource }: Pick<Attempt, 'verb' | 'resour
   );
 }
 
-/** 429: what a resource's values say is not known at the moment; clients try again. */
+/** Returns the 429 for a resource whose stored values cannot be interpreted at the moment. Clients retry. */
 export const reinitializing = (why: string): ApiError =>
   new ApiError(429, 'TooManyRequests', `storage is (re)initializing: ${why}`, { retryAfterSeconds: 2 });
 
-/** 504: a client asks for what this server has not seen yet. */
+/** Returns the 504 for a resourceVersion that this server has not seen yet. */
 export function tooLargeResourceVersion(wanted: number | undefined, current: number | undefined): ApiError {
   const text =
     wanted === undefined ? 'Too large resource version' : `Too large resource version: ${wanted}, current: ${current}`;

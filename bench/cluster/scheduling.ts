@@ -5,7 +5,7 @@ import { createAll } from '../kube/objects.ts';
 import { makePodNamespace, podsPath } from '../kube/pods.ts';
 import type { Usage } from '../usage.ts';
 
-/** How many Pods were given to nodes in a second, and what one of them took. */
+/** The scheduling throughput, and the cost per Pod. */
 export interface SchedulingRun {
   readonly podsPerSecond: number;
   /** CPU of all processes of the cluster for each Pod. */
@@ -20,7 +20,7 @@ interface SchedulingScale {
   readonly pods: number;
 }
 
-/** A way in which Pods come to the scheduler. */
+/** A pattern in which Pods reach the scheduler. */
 export interface SchedulingLoad {
   readonly name: string;
   readonly text: string;
@@ -48,7 +48,7 @@ export function targetOf(kubeconfig: string): ApiTarget {
   };
 }
 
-/** Registers nodes that no kubelet follows: a Pod costs there what its scheduling costs. */
+/** Registers nodes without a kubelet, so that a Pod's only cost is its scheduling. */
 export async function registerNodes(target: ApiTarget, count: number): Promise<void> {
   const amounts = { cpu: '32', memory: '256Gi', pods: '110' };
   const body = (n: number): Buffer =>
@@ -96,7 +96,7 @@ export async function warmUp(target: ApiTarget, usage: () => Usage): Promise<voi
   await scheduleCreated({ target, usage, namespace: 'warm-up', pods: WARM_UP_PODS });
 }
 
-/** What Kubernetes' scheduler_perf measures. */
+/** Runs the measurement of Kubernetes' scheduler_perf. */
 async function scheduleCreated(scale: SchedulingScale): Promise<SchedulingRun> {
   const { target, namespace, pods } = scale;
   await makePodNamespace(target, namespace);
@@ -105,7 +105,7 @@ async function scheduleCreated(scale: SchedulingScale): Promise<SchedulingRun> {
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
 
-/** Keelson's scheduler rests while another one holds the lease of kube-scheduler. */
+/** Keelson's scheduler pauses while another one holds the lease of kube-scheduler. */
 async function scheduleWaiting(scale: SchedulingScale): Promise<SchedulingRun> {
   const { target, namespace, pods } = scale;
   const connection = await ApiConnection.open(target);
@@ -166,7 +166,7 @@ async function sent(connection: ApiConnection, method: Method, path: string, obj
   return body;
 }
 
-/** From `begin` until a watch has told a node for every Pod of the namespace. */
+/** Measures from `begin` until a watch has reported a node for every Pod of the namespace. */
 async function scheduled(
   { target, usage, namespace, pods }: SchedulingScale,
   begin: () => Promise<unknown>,
@@ -205,11 +205,11 @@ async function scheduled(
 }
 
 /** Each event of a watch is one line. */
-function linesOf(tell: (line: string) => void): (piece: Buffer) => void {
+function linesOf(onLine: (line: string) => void): (piece: Buffer) => void {
   let rest = '';
   return (piece) => {
     const lines = (rest + piece.toString('latin1')).split('\n');
     rest = lines.pop() ?? '';
-    for (const line of lines) tell(line);
+    for (const line of lines) onLine(line);
   };
 }

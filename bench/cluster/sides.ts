@@ -53,7 +53,7 @@ export const ENVTEST: ClusterSide = {
   },
 };
 
-/** The entry of the package lies beside the command line. */
+/** The package's entry point is next to the command line's. */
 const PACKAGE = pathToFileURL(join(KEELSON, '..', '..', 'embed', 'index.js')).href;
 const READY_MS = 120_000;
 

@@ -5,8 +5,8 @@ import { openAll } from '../load.ts';
 
 export const VALUE_BYTES = 256;
 /**
- * Keys of one transaction, below etcd's default limit of 128. The transaction fits into a stream's first window, beyond
- * which the generator does not look.
+ * Keys of one transaction, below etcd's default limit of 128. The transaction fits into a stream's first window,
+ * because the generator does not implement flow control.
  */
 const KEYS_PER_TXN = 100;
 const CONNECTIONS = 16;
@@ -45,7 +45,7 @@ function txnOf(from: number, to: number): Uint8Array {
   return encodeTxnRequest({ compare: [], success, failure: [] });
 }
 
-/** Messages of puts to keys that are there, in no order. */
+/** Returns put messages for existing keys, in random order. */
 export function putsOver(count: number): (n: number) => Uint8Array {
   const value = randomBytes(VALUE_BYTES);
   const messages = Array.from({ length: Math.min(count, 50_000) }, () =>
@@ -66,7 +66,7 @@ export class CallError extends Error {
   }
 }
 
-/** One call whose messages are handed on as they come. Rejects with CallError when its status is not OK. */
+/** Makes one call and passes on its messages as they arrive. Rejects with CallError when its status is not OK. */
 export function call(
   connection: GrpcConnection,
   path: string,

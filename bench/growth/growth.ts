@@ -8,7 +8,7 @@ import { readRows } from './reads.ts';
 import type { GrowthRow, Stage } from './row.ts';
 import { watchRows } from './watchers.ts';
 
-/** At which numbers of keys a part is measured: what needs one size only is. */
+/** The key counts at which a part is measured. Some parts need only one size. */
 type Where = 'every' | 'first' | 'last';
 
 /** The measurements, in their order: reads and memory before any key is written a second time. */
@@ -34,7 +34,7 @@ export interface GrowthOptions {
   readonly keys: number;
   readonly rounds: number;
   readonly log: (line: string) => void;
-  /** Is told rows as they are there. */
+  /** Called with rows as they become available. */
   readonly onRows: (rows: readonly GrowthRow[]) => void;
 }
 

@@ -17,15 +17,15 @@ import { pacedP99 } from './paced.ts';
 import { type GrowthRow, type Stage, take } from './row.ts';
 
 const MOST_ROUNDS = 3;
-/** A fifth or less of what either side can do: what is late then was held up. */
+/** At most a fifth of either side's capacity, so that any delay is caused by the maintenance. */
 const PER_SECOND = 2000;
 const SECONDS = 2;
 const UNAVAILABLE = 14;
-/** After each phase: for what goes on by itself. */
+/** The pause after each phase, for background work to finish. */
 const SETTLE_MS = 5000;
 const SNAPSHOT_LIMIT_MS = 300_000;
 
-/** Maintenance of a store that goes on serving. Each operation resolves when it is done. */
+/** Maintenance operations on a serving store. Each resolves when it is done. */
 const OPERATIONS: Readonly<Record<string, (url: string) => Promise<void>>> = {
   compaction: (url) => onConnection(url, compact),
   defragment: (url) =>
@@ -58,8 +58,8 @@ export async function maintenanceRows(stage: Stage): Promise<readonly GrowthRow[
 }
 
 /**
- * Up to the newest revision; done when what was superseded is gone, or when the server waits no longer for that and
- * goes on with it.
+ * Compacts up to the latest revision. Resolves when the superseded data is gone, or when the server stops waiting for
+ * that and continues in the background.
  */
 async function compact(connection: GrpcConnection): Promise<void> {
   let revision = 0;

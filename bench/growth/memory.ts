@@ -6,16 +6,19 @@ import { type GrowthRow, type Stage, take, takeAll } from './row.ts';
 const MB = 1024 * 1024;
 const MOST_ROUNDS = 3;
 /**
- * After a start the collector has not looked yet, and what was put off at the start is done. It is over when a second
- * brings little, or no more by then.
+ * After a start, garbage collection and deferred startup work are still pending. Memory has settled when it changes
+ * little within a second, or at the deadline.
  */
 const SETTLE_MS = 1000;
 const MOST_SETTLES = 20;
 const LITTLE = 1.02;
-/** V8 has given back by then what it gives back. */
+/** By then, V8 has returned all the memory that it will. */
 const IDLE_MS = 45_000;
 
-/** Memory of a member with all keys, at once and when idle; how long it takes to start again, and its memory then. */
+/**
+ * Measures a member's memory with all keys, immediately and when idle, and its restart time and memory after the
+ * restart.
+ */
 export async function memoryRows(stage: Stage): Promise<readonly GrowthRow[]> {
   const memory = async (side: Side): Promise<number> => side.usage().residentBytes / MB;
   const filled = await take({ ...stage, rounds: 1 }, { name: 'memory after the puts', unit: 'MB' }, memory);

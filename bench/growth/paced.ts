@@ -5,10 +5,9 @@ const CONNECTIONS = 10;
 const PACE_MS = 1;
 
 /**
- * Puts at a fixed rate for as long as `operation` takes, and at least `leastSeconds`; the 99th percentile of their
- * latencies in milliseconds. A latency counts from when a put was due, not from when it could be sent: a store that
- * stands still for a while is late for all that was due meanwhile. A put that was refused counts as one that waited
- * until the operation was over.
+ * Sends puts at a fixed rate while `operation` runs, for at least `leastSeconds`, and returns their 99th percentile
+ * latency in milliseconds. Latency counts from when a put was due, not from when it was sent, so a stall delays every
+ * put due during it. A rejected put counts as having waited until the operation ended.
  */
 export async function pacedP99(
   load: { readonly urls: readonly string[]; readonly message: (n: number) => Uint8Array; readonly perSecond: number },

@@ -8,7 +8,7 @@ const SIZE = { connections: 10, clients: 100 };
 const SECONDS = 2;
 const WARM_UP_SECONDS = 12;
 
-/** Puts over keys that are there: latency, and the server's CPU for each. */
+/** Measures puts to existing keys: their latency, and the server's CPU per put. */
 export async function putRows(stage: Stage): Promise<readonly GrowthRow[]> {
   const load = { path: '/etcdserverpb.KV/Put', message: putsOver(stage.keys), ...SIZE };
   const run = async (side: Side, seconds: number) => {

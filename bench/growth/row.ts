@@ -9,11 +9,11 @@ export interface GrowthRow {
   readonly unit: 'ms' | 'us' | 'us CPU' | 's' | 'MB' | 'x';
   readonly keelson: readonly number[];
   readonly etcd: readonly number[];
-  /** The host of this virtual machine took its cores meanwhile. */
+  /** Whether the hypervisor took CPU time from this virtual machine during the run. */
   readonly isDisturbed?: boolean;
 }
 
-/** Two sides of one member each that hold `keys` keys and nothing else, but for what was measured before. */
+/** Two single-member sides that hold `keys` keys, plus the data of earlier measurements. */
 export interface Stage {
   readonly sides: readonly Side[];
   readonly keys: number;
@@ -24,7 +24,7 @@ export interface Stage {
 /** One measurement, by its name and unit. */
 export type Taken = Pick<GrowthRow, 'name' | 'unit'>;
 
-/** Takes measures of both sides in turn, several at once: those of the names of `what`. One row for each. */
+/** Measures both sides in turn, and returns one row for each quantity that `what` names. */
 export async function takeAll<K extends string>(
   stage: Stage,
   what: Readonly<Record<K, Taken>>,

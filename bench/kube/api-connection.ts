@@ -5,7 +5,7 @@ import { FrameConnection } from '../frame-connection.ts';
 /** Events of one request. Views are only valid during the call. */
 export interface AnswerEvents {
   onData?(bytes: Buffer): void;
-  /** The answer is complete; `status` is HTTP's, 0 when the connection or the stream broke. */
+  /** Called when the response is complete. `status` is the HTTP status, or 0 if the connection or stream failed. */
   onEnd(status: number): void;
 }
 
@@ -23,7 +23,7 @@ export interface ApiTarget {
   /** A client certificate and its key, as PEM. */
   readonly cert?: string;
   readonly key?: string;
-  /** Media types of answers and bodies; default: JSON. */
+  /** Media types of responses and request bodies; default: JSON. */
   readonly accept?: string;
   readonly contentType?: string;
 }
@@ -38,8 +38,8 @@ const CANCEL = Buffer.from([0, 0, 0, ErrorCode.CANCEL]);
 const FIRST_DYNAMIC = 62;
 
 /**
- * The requests of a load generator to an API server, over TLS; answers are drained without parsing. The fields that do
- * not change are in the server's HPACK table after the first request, as with Go's client.
+ * The requests of a load generator to an API server, over TLS; responses are drained without parsing. The fields that
+ * do not change are in the server's HPACK table after the first request, as with Go's client.
  */
 export class ApiConnection extends FrameConnection {
   readonly #requests = new Map<number, OpenRequest>();
@@ -53,7 +53,7 @@ export class ApiConnection extends FrameConnection {
     super(socket);
     this.#fixed = Buffer.concat([
       indexed(1, `${host}:${port}`),
-      // The field is there in any case, as the indexes below count it; servers pass over a scheme that they do not know.
+      // Always send the field, because the indexes below count it. Servers ignore an unknown scheme.
       indexed(23, token === '' ? 'None' : `Bearer ${token}`),
       indexed(19, accept),
       indexed(31, contentType),
@@ -93,12 +93,12 @@ export class ApiConnection extends FrameConnection {
     return id;
   }
 
-  /** Wants nothing more of an answer; its events end. */
+  /** Cancels a request. No further events are delivered for it. */
   cancel(stream: number): void {
     if (this.#requests.delete(stream)) this.frame(FrameType.RST_STREAM, 0, stream, CANCEL);
   }
 
-  /** The whole answer, for what is not measured. */
+  /** Returns the complete response, for requests that are not measured. */
   async fetch(method: Method, path: string, body?: object): Promise<{ status: number; body: string }> {
     const parts: Buffer[] = [];
     const status = await new Promise<number>((resolve) => {
@@ -178,5 +178,5 @@ const METHODS: Readonly<Record<Method, Buffer>> = {
   PUT: literal(2, 'PUT'),
   PATCH: literal(2, 'PATCH'),
 };
-/** The five fields of `#fixed`: the one that came first lies deepest. */
+/** The HPACK indexes of the five fields of `#fixed`. The first inserted has the highest index. */
 const FIXED_INDEXES = Buffer.from([4, 3, 2, 1, 0].map((deep) => 0x80 | (FIRST_DYNAMIC + deep)));

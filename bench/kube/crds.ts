@@ -4,14 +4,14 @@ import { createAll } from './objects.ts';
 import type { Side } from './servers.ts';
 
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-/** One document with every group, version and kind: what kubectl and client-go ask for. */
+/** One document with every group, version and kind, as kubectl and client-go request it. */
 export const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 const GROUP = 'bench.example.com';
 const SERVED_WITHIN_MS = 600_000;
-/** A server goes on working for a moment after it serves the last one. */
+/** A server keeps working for a moment after it serves the last one. */
 const SETTLE_MS = 5_000;
 
-/** Creates CRDs, waits until all of them are served, and tells what one of them costs in memory. */
+/** Creates CRDs, waits until all of them are served, and reports the memory cost per CRD. */
 export async function populateCrds(side: Side, count: number): Promise<void> {
   const before = side.apiUsage();
   const startedMs = performance.now();

@@ -88,18 +88,18 @@ export async function benchKube(args: readonly string[]): Promise<number> {
     const options = { members: Number(values.members), profileFolder: values.profile };
     const names: readonly SideName[] = values.against === 'kubernetes' ? ['keelson', 'kubernetes'] : ['keelson'];
     for (const name of names) sides.push(await Side.start(name, join(folder.path, name), options));
-    // The first start also makes the certificates and the default objects: not what is measured.
+    // The first start also creates the certificates and default objects, so it is not measured.
     for (const side of sides) await side.startApi();
     const kubernetes = await versionOf(sides.find(({ name }) => name === 'kubernetes'));
-    if (kubernetes !== undefined) tell(`beside kube-apiserver ${kubernetes}`);
+    if (kubernetes !== undefined) print(`beside kube-apiserver ${kubernetes}`);
     const starts = isChosen(START) ? await measureStarts(sides, plan.rounds) : undefined;
     const comparisons: ApiComparison[] = [];
     const failed: string[] = [];
     for (const workload of API_WORKLOADS.filter(({ name }) => isChosen(name))) {
-      // A server that breaks under one load is told, and measured under the next ones.
+      // A server that fails under one load is reported, and still measured under the next ones.
       const comparison = await compare(sides, workload, scale, plan).catch((error: unknown) => {
         failed.push(workload.name);
-        tell(`${workload.name} failed: ${error instanceof Error ? error.message : String(error)}`);
+        print(`${workload.name} failed: ${error instanceof Error ? error.message : String(error)}`);
       });
       if (comparison !== undefined) comparisons.push(comparison);
     }
@@ -122,7 +122,7 @@ export async function benchKube(args: readonly string[]): Promise<number> {
   }
 }
 
-/** Which kube-apiserver it is: rows beside different ones say nothing of each other. */
+/** Returns the kube-apiserver version. Rows measured against different versions are not comparable. */
 async function versionOf(side: Side | undefined): Promise<string | undefined> {
   if (side === undefined) return undefined;
   const connection = await ApiConnection.open(side.target);
@@ -141,7 +141,7 @@ async function measureStarts(sides: readonly Side[], rounds: number): Promise<Re
       await delay(IDLE_MS);
       const { residentBytes: idleBytes } = side.apiUsage();
       runs[side.name].push({ readyMs, cpuSeconds, idleBytes });
-      tell(
+      print(
         `${START} round ${round} ${side.name}: ${Math.round(readyMs)} ms, ${cpuSeconds} s of CPU, ${Math.round(idleBytes / 1024 / 1024)} MiB`,
       );
     }
@@ -163,7 +163,7 @@ async function compare(
   const bySide = await inRounds(sides, plan, async (side, round) => {
     const run = await measure(side, workload, scale);
     const cpu = ((1e6 * run.apiCpuSeconds) / Math.max(1, run.operations)).toFixed(1);
-    tell(
+    print(
       `${workload.name} round ${round} ${side.name}: ${run.perSecond.toFixed(1)}/s p50 ${run.p50Ms.toFixed(1)} p99 ${run.p99Ms.toFixed(1)} ms, ${cpu} us of the API server's CPU each${disturbanceText(run)}`,
     );
     return run;
@@ -197,6 +197,6 @@ async function measure(side: Side, workload: ApiWorkload, scale: Scale): Promise
   }
 }
 
-function tell(line: string): void {
+function print(line: string): void {
   process.stderr.write(`${line}\n`);
 }

@@ -34,7 +34,7 @@ export async function populate(target: ApiTarget, namespace: string, count: numb
   await createAll(target, collectionPath(namespace), count, (n) => configMap(namespace, nameOf(n)));
 }
 
-/** Creates objects 0 to `count`; those that are there stay. */
+/** Creates objects 0 to `count`; existing ones are kept. */
 export async function createAll(
   target: ApiTarget,
   path: string,

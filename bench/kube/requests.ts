@@ -1,7 +1,7 @@
 import { Meter, type MeteredResult } from '../load.ts';
 import { ApiConnection, type ApiTarget, type Method } from './api-connection.ts';
 
-/** One request, and the parts of its answer that the load needs. */
+/** One request, and the parts of its response that the load needs. */
 export interface PlannedRequest {
   readonly method: Method;
   readonly path: string;
@@ -19,7 +19,7 @@ export interface RequestLoad {
   readonly wantedStatus: number;
 }
 
-/** Drives an API server with closed loops; answers are drained and counted. */
+/** Drives an API server with closed loops; responses are drained and counted. */
 export async function runRequests(load: RequestLoad): Promise<MeteredResult> {
   const connections = await ApiConnection.openAll(load.target, load.connections);
   const meter = new Meter(connections);
@@ -77,7 +77,7 @@ export async function runPagedLists(load: {
   return result;
 }
 
-/** Where a list's metadata is in both servers' answers. */
+/** The prefix that contains a list's metadata in both servers' responses. */
 const HEAD_BYTES = 2_048;
 
 async function headOf(

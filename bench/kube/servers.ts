@@ -47,7 +47,7 @@ export class Side {
     return new Side(name, store, folder, options);
   }
 
-  /** Starts the API server; resolves when /readyz says so, with the time that took. */
+  /** Starts the API server, and resolves with its startup time once /readyz succeeds. */
   async startApi(): Promise<number> {
     const [port = 0] = await freePorts(1);
     const target = { host: '127.0.0.1', port, token: TOKEN };

@@ -6,7 +6,7 @@ const WATCH_LIST = 'watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlder
 const END_MARK = '"k8s.io/initial-events-end":"true"';
 const END_BYTES = 512;
 
-/** Informers that start one after the other: an operation is the whole state of a collection, told as a watch. */
+/** Starts informers in sequence. An operation is the full state of a collection, streamed as a watch. */
 export async function runWatchLists(load: {
   readonly target: ApiTarget;
   readonly path: string;

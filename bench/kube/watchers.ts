@@ -19,18 +19,18 @@ export interface WatchFanOut {
   /** Objects that are updated in turn; they exist. */
   readonly objects: number;
   readonly updates: number;
-  /** Updates under way at one time. */
+  /** Number of concurrent updates. */
   readonly window: number;
 }
 
-/** Everything must have come by then. */
+/** The deadline for all events to arrive. */
 const LIMIT_MS = 120_000;
 /** Rounds of all runs of this process: an update must change its object. */
 let round = 0;
 
 /**
- * Updates objects of a collection that every watcher watches; an operation is one event that has come to one watcher.
- * The time goes from the first update to the last event, a latency is that of an update.
+ * Updates objects of a collection that every watcher watches. An operation is one event delivered to one watcher. Time
+ * is measured from the first update to the last event; latencies are those of the updates.
  */
 export async function runWatchFanOut(load: WatchFanOut): Promise<MeteredResult> {
   const { target, path, updates, contentType = 'application/json', isProtobuf = false } = load;
@@ -64,8 +64,8 @@ export async function runWatchFanOut(load: WatchFanOut): Promise<MeteredResult> 
       onEnd,
     });
   }
-  // No answer comes before an event does; a request of each connection that is answered later says that its watches are
-  // there.
+  // A watch sends nothing before its first event, so a response to a later request on each connection confirms that its
+  // watches are established.
   await Promise.all(watching.map((connection) => connection.fetch('GET', `${path}/${nameOf(0)}`)));
   await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
   const timer = setTimeout(
@@ -91,7 +91,7 @@ function countLines(piece: Buffer): number {
   return lines;
 }
 
-/** In protobuf the length of each event stands before it, in four bytes. */
+/** In protobuf, each event has a four-byte length prefix. */
 function frameCounter(): (piece: Buffer) => number {
   let length = 0;
   let lengthBytes = 0;

@@ -8,7 +8,7 @@ import type { Side } from './servers.ts';
 import { runWatchLists } from './watch-lists.ts';
 import { runWatchFanOut } from './watchers.ts';
 
-/** How much of what; each is a flag. */
+/** The sizes of the workloads. Each has a flag. */
 export interface Scale {
   readonly objects: number;
   readonly connections: number;
@@ -35,7 +35,7 @@ const PAGE_OBJECTS = 500;
 const populated = (side: Side, { objects }: Scale): Promise<void> =>
   once(side, LISTED, () => populate(side.target, LISTED, objects));
 
-/** Namespaces that are there already: the workloads share one populated namespace. */
+/** Namespaces that already exist. The workloads share one populated namespace. */
 const made = new WeakMap<Side, Map<string, Promise<void>>>();
 function once(side: Side, what: string, make: () => Promise<void>): Promise<void> {
   let known = made.get(side);

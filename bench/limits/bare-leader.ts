@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { onUnits, sendUnits } from './units.ts';
 
-/** As long as Keelson's leader lets what is new for the others wait (docs/decisions/thrifty-replication.md). */
+/** As long as Keelson's leader delays new entries for the other followers (docs/decisions/thrifty-replication.md). */
 const REST_MS = 10;
 
 interface Follower {
@@ -13,13 +13,16 @@ interface Follower {
 export interface BareLeaderOptions {
   /** How many members must have an entry, the leader among them. */
   readonly quorum: number;
-  /** What an entry takes on the way to a follower. */
+  /** The size of an entry sent to a follower. */
   readonly entryBytes: number;
   /** Writes entries to the leader's own log, which then calls `onWritten`. */
   readonly write: (entries: number) => void;
 }
 
-/** Sends entries to as many followers as a quorum needs at once, to the others a little later, and counts who has them. */
+/**
+ * Sends entries immediately to as many followers as a quorum needs and to the others a little later, and counts the
+ * acknowledgements.
+ */
 export class BareLeader {
   readonly #options: BareLeaderOptions;
   readonly #followers: Follower[] = [];

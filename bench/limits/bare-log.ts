@@ -1,7 +1,7 @@
 import type { DiskFile } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 
-/** As a segment of a member's log: writing goes round in it. */
+/** The size of a member's log segment. Writes wrap around in it. */
 const FILE_BYTES = 16 * 1024 * 1024;
 /** The most that one write takes. */
 const ZEROS = new Uint8Array(4 * 1024 * 1024);

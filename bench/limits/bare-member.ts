@@ -8,9 +8,9 @@ import { readyAt } from './peer-process.ts';
 import { onUnits, sendUnits } from './units.ts';
 
 /**
- * A member that has nothing of a store: a request waits for what it has to wait for, sent and written as many bytes as
- * an entry of the log takes, and gets a canned answer. It shows what Node, the sockets and the disk of this machine
- * leave to a store.
+ * A member without a store. A request waits only for the required network and disk operations, with as many bytes as a
+ * log entry, and gets a canned response. It shows the limit that Node, the sockets and this machine's disk impose on
+ * any store.
  */
 const [waitsFor = '', members = '', logPath = '', leaderPort] = process.argv.slice(2);
 const needs = (what: WaitsFor): boolean => WAITS.indexOf(waitsFor as WaitsFor) >= WAITS.indexOf(what);
@@ -52,7 +52,7 @@ function serve(onRequests: OnRequests, onMember: (kind: number, socket: Socket) 
   );
 }
 
-/** Calls back when entries are written, or at once where none has to be. */
+/** Calls back when entries are written, or immediately if no write is needed. */
 async function openLog(onWritten: (entries: number) => void): Promise<(entries: number) => void> {
   if (!needs('disks')) return onWritten;
   const log = await BareLog.create(logPath, entryBytes, onWritten);

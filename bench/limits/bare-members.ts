@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type PeerProcess, startPeer } from './peer-process.ts';
 
-/** What has to happen before a request is answered, each more than the one before. */
+/** The events that a request waits for before its response, in increasing order of cost. */
 export const WAITS = ['nobody', 'leader', 'majority', 'disks'] as const;
 export type WaitsFor = (typeof WAITS)[number];
 

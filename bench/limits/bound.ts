@@ -14,7 +14,7 @@ export interface BoundOptions extends BareOptions, Pick<Plan, 'extraRounds'> {
   readonly log: (line: string) => void;
 }
 
-/** What members without a store reach under a load, in turn with etcd. */
+/** Measures the throughput of members without a store under a load, alternating with etcd. */
 export function boundOf(load: SizedLoad, { etcd, extraRounds, log, ...options }: BoundOptions): Promise<Bound> {
   return withBareMembers(options, async (urls, pids) => {
     const bare: Servers = { urls, usage: () => usageOf(pids), diskUse: async () => ({ syncs: 0, seconds: 0 }) };

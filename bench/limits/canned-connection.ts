@@ -11,7 +11,7 @@ import {
   uint31At,
 } from '../../http2/protocol.ts';
 
-/** `:status: 200` and `content-type: application/grpc`, without which etcd's own client refuses an answer. */
+/** `:status: 200` and `content-type: application/grpc`, without which etcd's own client rejects a response. */
 const HEADERS = Buffer.concat([Buffer.from([0x88, 0x0f, 0x10, 0x10]), Buffer.from('application/grpc', 'latin1')]);
 /** `grpc-status: 0`, a literal that enters no table. */
 const OK_TRAILERS = Buffer.concat([
@@ -26,13 +26,13 @@ const CREDIT_BYTES = 1024 * 1024;
 
 const ANSWER_BYTES = 3 * FRAME_HEADER_BYTES + HEADERS.length + 5 + CANNED_BYTES + OK_TRAILERS.length;
 
-/** The three frames of an answer, and the places of their stream ids. */
+/** The three frames of a response, and the offsets of their stream ids. */
 export interface CannedAnswer {
   readonly frames: Buffer;
   readonly idPlaces: readonly number[];
 }
 
-/** Every answer of etcd's API begins with a header; this one is filled up with an unknown field of zeros. */
+/** Every etcd response begins with a header. This one is padded with an unknown field of zeros. */
 function messageEndingWith(fields: readonly number[]): Buffer {
   const message = Buffer.alloc(CANNED_BYTES);
   const headerEnd = CANNED_BYTES - fields.length;
@@ -59,10 +59,10 @@ export function cannedAnswer({ isOfLease }: { readonly isOfLease: boolean }): Ca
   return { frames, idPlaces: places };
 }
 
-/** Is told how many requests a read brought, and calls `answer` when they may be answered. */
+/** Called with the number of requests in a read. It calls `answer` when they may be answered. */
 export type OnRequests = (count: number, answer: () => void) => void;
 
-/** Answers every HTTP/2 request with the same gRPC message, as cheaply as can be. */
+/** Answers every HTTP/2 request with the same gRPC message, as cheaply as possible. */
 export class CannedConnection implements FrameSink {
   readonly #socket: Socket;
   readonly #canned: CannedAnswer;
@@ -97,7 +97,7 @@ export class CannedConnection implements FrameSink {
     this.#streams.push(uint31At(bytes, at + 5));
   }
 
-  /** All answers to what one read brought leave in one write. */
+  /** Sends the responses to all requests of one read in one write. */
   #answer(streams: readonly number[]): void {
     const { frames, idPlaces } = this.#canned;
     const answers = Buffer.allocUnsafe(streams.length * ANSWER_BYTES);

@@ -6,9 +6,9 @@ import { withBareMembers } from './bare-members.ts';
 export interface GeneratorCheck {
   readonly connections: number;
   readonly clients: number;
-  /** Requests a second against canned answers. */
+  /** Requests per second against canned responses. */
   readonly perSecond: number;
-  /** Its share of one core meanwhile. */
+  /** The fraction of one core that the generator used. */
   readonly coreShare: number;
 }
 
@@ -20,7 +20,7 @@ const SIZES = [
 const WARM_UP_SECONDS = 1;
 const REQUEST = new Uint8Array(280);
 
-/** Drives a server that answers with canned frames, at the sizes of the loads. */
+/** Drives a server that responds with canned frames, at the sizes of the loads. */
 export async function checkGenerator(seconds: number): Promise<readonly GeneratorCheck[]> {
   return withBareMembers({ members: 1, waitsFor: 'nobody', folder: tmpdir() }, async (urls) => {
     const load = { urls, path: '/etcdserverpb.KV/Put', message: () => REQUEST };

@@ -22,9 +22,7 @@ export async function startPeer(module: string, args: readonly string[] = []): P
   return { port, pid: running.pid, stop: () => running.stop('SIGKILL') };
 }
 
-/**
- * In the started process: listens on a free port of this machine and says which; ends with the process that started it.
- */
+/** In the child process: listens on a free local port and reports it. The child exits with its parent. */
 export function readyAt(server: Server): void {
   process.stdin.on('end', () => process.exit()).resume();
   server.listen(0, '127.0.0.1', () => {

@@ -8,7 +8,7 @@ export function sendUnits(socket: Socket, unitBytes: number, count: number): voi
     socket.write(ZEROS.subarray(0, Math.min(left, ZEROS.length)));
 }
 
-/** Calls `use` with how many have come whole. */
+/** Calls `use` with the number of complete units received. */
 export function onUnits(socket: Socket, unitBytes: number, use: (count: number) => void): void {
   let have = 0;
   socket.on('data', (chunk: Buffer) => {

@@ -14,7 +14,7 @@ export interface CpuProfile {
   readonly timeDeltas: readonly number[];
 }
 
-/** A function as called from where it was called, with what it called. */
+/** A node of the call tree: a function at one call site, with its callees. */
 export interface Call {
   readonly functionName: string;
   readonly url: string;
@@ -22,7 +22,7 @@ export interface Call {
   readonly line: number;
   /** Time in the function itself, in microseconds. */
   selfUs: number;
-  /** Time in it and in what it called. */
+  /** The time in the function and its callees. */
   totalUs: number;
   readonly calls: Call[];
 }
@@ -41,7 +41,7 @@ export function callTree({ nodes, samples, timeDeltas }: CpuProfile): Call {
       if (call !== undefined) caller?.calls.push(call);
     }
   }
-  // A delta is the time since the sample before: what was on the CPU at that one had it.
+  // A delta is the time since the previous sample, so it is attributed to that sample.
   for (let i = 0; i + 1 < samples.length; i++) {
     const call = byId.get(samples[i] as number);
     if (call !== undefined) call.selfUs += Math.max(0, timeDeltas[i + 1] ?? 0);

@@ -17,8 +17,8 @@ const COLOURS: Record<Part, string> = {
 };
 
 /**
- * A flame graph as one HTML page that needs nothing else: what was called below what called it, as wide as the time it
- * took, coloured by part. A click makes a call as wide as the page, a click on the ground goes back; the text box marks
+ * Renders a flame graph as a self-contained HTML page. Callees are drawn below their callers, with widths proportional
+ * to time and colored by part. Clicking a call zooms in, clicking the background zooms out, and the text box highlights
  * functions by name or file.
  */
 export function flameGraph(profile: CpuProfile, title: string): string {
@@ -60,7 +60,7 @@ function boxOf(
   return `<b data-box="${box}" style="${style}" title="${escaped(`${name}${place}\n${times}`)}">${escaped(name)}</b>`;
 }
 
-/** From the room on: `dist/` and what lies above say nothing. */
+/** Returns the path from the module on, without `dist/` and its parents. */
 function shortPath(url: string): string {
   return url.replace(/^.*\/dist\//, '').replace(/^.*\/node_modules\//, '');
 }

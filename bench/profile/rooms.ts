@@ -5,7 +5,7 @@ export const PARTS = ['serving', 'network', 'consensus', 'apply', 'disk', 'colle
 export type Part = (typeof PARTS)[number];
 export type PartTimes = Record<Part, number>;
 
-/** Rooms of the compiled tree, the more special ones first. */
+/** The modules of the compiled tree, most specific first. */
 const ROOMS: readonly (readonly [RegExp, Part])[] = [
   [/\/dist\/(rpc|http2|watch|client|apiserver)\//, 'serving'],
   [/\/dist\/(raft|member)\//, 'consensus'],
@@ -25,10 +25,10 @@ const IDLE = '(idle)';
 const COLLECTION = '(garbage collector)';
 
 /**
- * Microseconds of a call tree by part. A function of no room (base/, proto/, Node's own) counts to the nearest caller
- * that has one: encoding for an answer is serving, copying for the log is disk. `other` is what has no caller with a
- * room: the event loop itself and native code under no function, reads from sockets above all. Idle time counts to no
- * part.
+ * Returns a call tree's microseconds by part. A function outside these modules (base/, proto/, Node's own) is
+ * attributed to its nearest caller inside them: encoding a response is serving, and copying for the log is disk.
+ * `other` is the time without such a caller: the event loop and native code, mainly socket reads. Idle time is not
+ * counted.
  */
 export function partsOf(root: Call): PartTimes {
   const times = noTimes();

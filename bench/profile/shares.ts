@@ -13,8 +13,8 @@ export interface CpuShares {
 }
 
 /**
- * The main thread's time is divided as its profile is; libuv's pool and RocksDB's threads are the disk's, V8's helpers
- * collection's (they also compile, and the two cannot be told apart).
+ * Divides the main thread's time according to its profile. libuv's pool and RocksDB's threads count as disk, and V8's
+ * helper threads as garbage collection (they also compile, but the two cannot be distinguished).
  */
 export function sharesOfCpu(profiles: readonly TakenProfile[]): CpuShares {
   const sum = noTimes();

@@ -5,14 +5,14 @@ import { eventually } from '../../test/kit/process.ts';
 import { type ThreadUsage, threadUsageOf } from '../usage.ts';
 import type { CpuProfile } from './cpu-profile.ts';
 
-/** One member under a load: its main thread's profile, and the CPU of all its threads meanwhile. */
+/** One member under a load: its main thread's profile, and the CPU of all its threads during it. */
 export interface TakenProfile {
   readonly path: string;
   readonly profile: CpuProfile;
   readonly cpuSeconds: ThreadUsage;
 }
 
-/** How many profiles each process was asked for, which is in their names. */
+/** The number of profiles requested from each process, which is part of their file names. */
 const taken = new Map<number, number>();
 
 /**

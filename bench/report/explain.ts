@@ -18,8 +18,8 @@ export interface Setting {
 }
 
 /**
- * A Markdown table of where the time of Keelson's members went, and what members without a store reach under the same
- * load.
+ * Returns a Markdown table of where Keelson's members spent their time, and of the throughput of members without a
+ * store under the same load.
  */
 export function explanations(comparisons: readonly Comparison[], setting: Setting): string {
   const head = [
@@ -61,7 +61,7 @@ export function batchOf(runs: readonly MeasuredRun[], { members }: Pick<Setting,
   return (sum((run) => run.operations) * members) / sum((run) => run.disk.syncs);
 }
 
-/** Which share of the time a member's log was being made durable. */
+/** Returns the fraction of time that a member spent syncing its log. */
 function logShare(runs: readonly MeasuredRun[], { members }: Setting): string {
   return runs.length === 0 ? '–' : percent(median(runs.map((run) => run.disk.seconds / members / run.seconds)));
 }

@@ -31,7 +31,7 @@ export function machineText({ cpu, cores, memoryBytes, kernel, node }: Machine):
   return `${cores} x ${cpu}, ${Math.round(memoryBytes / 2 ** 30)} GiB, Linux ${kernel}, Node ${node}`;
 }
 
-/** `args`: what was typed behind `npm run bench`. */
+/** `args` are the arguments of `npm run bench`. */
 export function stampOf(args: readonly string[]): Stamp {
   const quoted = args.map((arg) => (/^[\w./:=-]+$/.test(arg) ? arg : `'${arg}'`));
   return {

@@ -37,7 +37,7 @@ function bar(
   return spread === undefined ? [] : [{ label: nameOf(load), ...turn(spread) }];
 }
 
-/** Only the greatest number of keys of each thing, and only what has two sides. */
+/** Returns a bar only for the largest key count of each measurement, and only if it has both sides. */
 function growthBar(row: GrowthRow, rows: readonly GrowthRow[]): readonly Bar[] {
   const spread = pairRatios(row.keelson, row.etcd);
   const isLast = rows.every(({ name, keys }) => name !== row.name || keys <= row.keys);

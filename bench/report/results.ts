@@ -3,7 +3,7 @@ import type { GeneratorCheck } from '../limits/generator.ts';
 import { type Comparison, isDisturbed, nameOf } from '../report.ts';
 import type { Machine, Stamp } from './machine.ts';
 
-/** Everything that was measured on one machine: what docs/benchmarks/results.json holds. */
+/** All measurements of one machine, as stored in docs/benchmarks/results.json. */
 export interface Results {
   readonly machine: Machine;
   readonly generator: readonly GeneratorCheck[];
@@ -11,7 +11,7 @@ export interface Results {
   readonly growth: readonly (GrowthRow & Stamp)[];
 }
 
-/** `newer` in place of the rows of `older` with the same names. What was measured on another machine is not kept. */
+/** Replaces the rows of `older` with those of the same names in `newer`. Rows from another machine are dropped. */
 export function merged(older: Results | undefined, newer: Results): Results {
   if (older === undefined || JSON.stringify(older.machine) !== JSON.stringify(newer.machine)) return newer;
   // The generator's line belongs to the loads beside it, and is kept with them.

@@ -53,7 +53,7 @@ ${text(MARGIN, height - 10, 'bar: median; line: least to greatest of the pairs; 
 `;
 }
 
-/** Where a ratio lies, and the ratios that get a line of the grid. */
+/** Maps a ratio to its position, and lists the ratios that get a grid line. */
 interface Scale {
   x(ratio: number): number;
   readonly ticks: readonly number[];
@@ -112,7 +112,7 @@ function text(x: number, y: number, content: string, kind = '', anchor = 'start'
   return `<text x="${x}" y="${y}"${kind === '' ? '' : ` class="${kind}"`}${anchor === 'start' ? '' : ` text-anchor="${anchor}"`}>${escaped(content)}</text>`;
 }
 
-/** Text inside an element or a quoted attribute of XML. */
+/** Escapes text for an XML element or quoted attribute. */
 export function escaped(content: string): string {
   return content.replace(/&/g, '&amp;').replace(/</g, '&lt;').replace(/>/g, '&gt;').replace(/"/g, '&quot;');
 }

@@ -53,7 +53,7 @@ async function measureAll(side: Side, dimensions: readonly Dimension[]): Promise
   let isLinear = true;
   for (const dimension of dimensions) {
     const { name, code, size } = dimension;
-    // The larger size comes first, so that the smaller one runs compiled code.
+    // Run the larger size first, so that the smaller one runs compiled code.
     const largeMs = await cpuMs(side, dimension, GROWTH * size);
     const smallMs = await cpuMs(side, dimension, size);
     const cells = [

@@ -1,4 +1,4 @@
-/** One request to an API server. A body that is no string is sent as JSON. */
+/** One request to an API server. A body that is not a string is sent as JSON. */
 export interface CostRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH';
   readonly path: string;

@@ -43,7 +43,10 @@ async function readAll({ members }: ClusterUnderTest): Promise<History> {
 }
 
 /** Watches one member from the first revision on until it has told everything up to its present one. */
-async function readFrom(url: string, tell: (revision: number, changes: readonly Change[]) => void): Promise<void> {
+async function readFrom(
+  url: string,
+  onRevision: (revision: number, changes: readonly Change[]) => void,
+): Promise<void> {
   const kv = connectKvClient({ endpoints: [url] });
   const signal = AbortSignal.timeout(CLUSTER_LIMITS.settleMs);
   try {
@@ -65,7 +68,7 @@ async function readFrom(url: string, tell: (revision: number, changes: readonly 
           else changes.push(changeOf(event));
           told = Math.max(told, revision);
         }
-        for (const [revision, changes] of revisions) tell(revision, changes);
+        for (const [revision, changes] of revisions) onRevision(revision, changes);
       }
     }
   } finally {

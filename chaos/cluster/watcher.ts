@@ -68,7 +68,7 @@ export class Watcher {
         if (prng.chance(0.2)) stream.requestProgress();
         const batch = await this.#next(stream, on.untilStopped);
         if (batch === undefined) return;
-        for (const response of batch) if (!this.#told(response)) return;
+        for (const response of batch) if (!this.#receive(response)) return;
       }
     } finally {
       stream.close();
@@ -98,7 +98,7 @@ export class Watcher {
   }
 
   /** False when the watch has ended. */
-  #told(response: WatchResponse): boolean {
+  #receive(response: WatchResponse): boolean {
     if (response.canceled) return false;
     if (response.created) return true;
     this.#through = Math.max(this.#through, response.header?.revision ?? 0);

@@ -39,7 +39,7 @@ Examples:
       { level: settings.logLevel, format: 'json', outputs: ['stderr'] },
       { apiserver: `${settings.bindAddress}:${settings.port}` },
     );
-    // The client looks at these for each connection.
+    // The client reads this object for each new connection.
     const tls = { ...store.tls };
     const connect = (endpoints: readonly string[]): KvClient =>
       connectKvClient({ ...store, endpoints, ...(store.tls === undefined ? {} : { tls }) });

@@ -23,7 +23,7 @@ const OF_MEMBER: readonly Flag[] = [
 /** `keelson server`: a member and an API server in one process, without a socket between them. */
 export function serverCommand(exit: (code: number) => void): Command {
   const command = new Command('server')
-    .summary('a member and an API server in one process')
+    .summary('run a member and an API server in one process')
     .description(
       'Runs one store member and one API server on it in the same process. Takes the flags of `keelson member` and of `keelson apiserver`.\nWith --init or --join it is a master of a highly available cluster: it manages its own certificates and membership in --data-dir (default: ./keelson-server), and runs the workload controllers and the scheduler.',
     );
@@ -54,13 +54,13 @@ Examples:
     await checkApiServer(settings);
     const logger = createLogger(options.log, { server: options.config.name });
     logNotices(logger, [...sources.notices, ...options.notices]);
-    // This member shares its thread with the API server, so it polls only when it is told to.
+    // This member shares its thread with the API server, so it polls only if --busy-poll is set.
     const busyPollMs = sources.settings.has('busy-poll') ? options.busyPollMs : 0;
-    // While the member waits for its disk, the rest is loaded, and the API server's keys are made.
+    // While the member waits for its disk, load the remaining modules and generate the API server's keys.
     const certificates = { layout: 'server', path: settings.certDir } as const;
     const starting = runMember(withCertificates({ ...options, busyPollMs }, certificates), logger);
     const kv = starting.then((member) => member.kv);
-    kv.catch(() => undefined); // told by `starting`
+    kv.catch(() => undefined); // reported by `starting`
     const serving = startApiServerOn(kv, settings, logger);
     const [member, server] = await Promise.all([starting, serving]).catch(async (error: unknown) => {
       await (await starting).close();

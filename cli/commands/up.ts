@@ -25,26 +25,31 @@ import { UsageError } from '../usage-error.ts';
 import { CONSOLE_PORT } from './console.ts';
 
 const UP_FLAGS: readonly Flag[] = [
-  { name: 'members', value: 'N', help: 'members of a new cluster, each with an API server (default: 3)' },
-  { name: 'data-dir', value: 'DIR', help: 'where everything is kept', default: './keelson-data' },
+  { name: 'members', value: 'N', help: 'number of members in a new cluster, each with an API server (default: 3)' },
+  { name: 'data-dir', value: 'DIR', help: 'directory for data, certificates and logs', default: './keelson-data' },
   {
     name: 'client-port',
     value: 'PORT',
-    help: 'client port of the first member; the next have +10, +20 ..., peer ports are one and secure ports two above',
+    help: 'client port of the first member; further members add 10, 20 ...; the peer port is the client port + 1, the TLS client port + 2',
     default: '2379',
   },
-  { name: 'api-port', value: 'PORT', help: 'port of the first API server; the next have +1, +2 ...', default: '6443' },
+  {
+    name: 'api-port',
+    value: 'PORT',
+    help: 'port of the first API server; further servers add 1, 2 ...',
+    default: '6443',
+  },
   {
     name: 'port',
     value: '0',
-    help: '0: free ports for everything',
+    help: 'set to 0 to pick free ports for all servers',
     only: ['0'],
-    why: '--client-port and --api-port choose others',
+    why: 'use --client-port and --api-port to choose ports',
   },
   {
     name: 'nodes',
     value: 'N',
-    help: 'simulated nodes: Pods on them go through their states, and nothing runs; 0: none',
+    help: 'number of simulated nodes; their Pods change status, but no containers run',
     default: '3',
   },
   {
@@ -57,11 +62,11 @@ const UP_FLAGS: readonly Flag[] = [
   {
     name: 'console-port',
     value: 'PORT',
-    help: `its port; 0 picks a free one (default: ${CONSOLE_PORT}, a free one with --port 0)`,
+    help: `console port; 0 picks a free one (default: ${CONSOLE_PORT}, a free one with --port 0)`,
   },
   GRPC_TRANSPORT_FLAG,
   ...ARCHIVE_FLAGS,
-  { name: 'log-level', value: 'LEVEL', help: 'of the files in DIR/logs', default: 'info' },
+  { name: 'log-level', value: 'LEVEL', help: 'minimum level of the logs in DIR/logs', default: 'info' },
 ];
 
 /** Flags of the API servers that `up` sets itself. */
@@ -87,9 +92,9 @@ let logPath: string | undefined;
 /** `keelson up`: a local cluster. */
 export function upCommand(exit: (code: number) => void): Command {
   const command = new Command('up')
-    .summary('a local highly available cluster')
+    .summary('run a local highly available cluster')
     .description(
-      'Starts a local cluster, one process per member and one API server beside each, and keeps it running.\nCtrl-C stops it; started again on the same directory it has the same data and the same ports.',
+      'Starts a local cluster with one process per member and one API server for each, and keeps it running.\nCtrl-C stops it. A restart on the same directory keeps the data and the ports.',
     );
   const given = addFlags(command, [...UP_FLAGS, ...PASSED]);
   command.addHelpText(
@@ -106,12 +111,12 @@ Examples:
     if (new FlagReader(UP_FLAGS, given).bool('detach') && !isDetached) return exit(await detach(MAIN));
     const isOnTerminal = [0, 1, 2].some((fd) => isatty(fd));
     const signal = await up(given);
-    // Node crashes in an ordinary exit when the terminal is gone: it cannot set the modes of the terminal back.
+    // Node crashes on a normal exit after the terminal has closed, because it cannot restore the terminal's modes.
     if (signal === 'SIGHUP' && isOnTerminal) process.kill(process.pid, signal);
   });
 }
 
-/** Answers the signal that ended the cluster. */
+/** Runs the cluster and returns the signal that stopped it. */
 async function up(given: Given): Promise<NodeJS.Signals> {
   const flags = new FlagReader([...UP_FLAGS.map((flag) => ({ ...flag })), ...PASSED], given);
   await checkPassed(given);
@@ -143,7 +148,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
   try {
     if (!isNew) await assertPortsFree(plan, isNew);
     const { environment, ignored } = environmentOfChildren(process.env);
-    if (ignored.length > 0) say(`not used here, since this command decides it: ${ignored.join(', ')}`);
+    if (ignored.length > 0) say(`ignoring flags that this command sets itself: ${ignored.join(', ')}`);
     if (!isLoopback(plan.host))
       say(
         `warning: the store's client and peer ports on ${plan.host} have no authentication: anyone who can reach them can read and change everything, including Secrets`,
@@ -182,7 +187,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
   }
 }
 
-/** What is wrong with flags of the API servers is said here, and not by three processes. Errors: UsageError. */
+/** Validates the API servers' flags, so that an error is reported once and not by every process. Errors: UsageError. */
 async function checkPassed(given: Given): Promise<void> {
   const passed = new Map([...given].filter(([name]) => PASSED.some((flag) => flag.name === name)));
   if (passed.size === 0) return;
@@ -199,7 +204,7 @@ function say(line: string): void {
   }
 }
 
-/** Undefined: no console is wanted. */
+/** Returns the console's port, or undefined if the console is disabled. */
 function consolePortOf(flags: FlagReader): number | undefined {
   const port = flags.has('console-port') ? flags.port('console-port') : flags.has('port') ? 0 : Number(CONSOLE_PORT);
   return flags.bool('console') ? port : undefined;
@@ -211,7 +216,7 @@ function hostOf(flags: FlagReader): string {
   return host;
 }
 
-/** Files keep their meaning wherever the processes run. */
+/** Make paths absolute, so that they do not depend on the child's working directory. */
 const absolute = (name: string, value: string): string =>
   name.endsWith('-file')
     ? value
@@ -221,7 +226,7 @@ const absolute = (name: string, value: string): string =>
     : value;
 
 async function run(cluster: LocalCluster, dataDir: string, consolePort: number | undefined): Promise<NodeJS.Signals> {
-  // A terminal that was closed refuses what is written to it; the cluster is stopped in order all the same.
+  // Writes to a closed terminal fail; the cluster must still shut down in order.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const asked = new Promise<NodeJS.Signals>((done) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => done(signal));
@@ -232,7 +237,7 @@ async function run(cluster: LocalCluster, dataDir: string, consolePort: number |
     const outcome = await Promise.race([asked, cluster.start()]);
     if (outcome === undefined) {
       process.stdout.write(welcome(cluster.endpoints(), dataDir, (Date.now() - startedMs) / 1000, { isDetached }));
-      // Only now: the start of a cluster does not wait for its console.
+      // Start the console last, so that it does not delay the cluster.
       if (consolePort !== undefined)
         opening = import('../up/console.ts').then(({ openConsole }) =>
           openConsole({ port: consolePort, cluster, dataDir, say }),

@@ -210,7 +210,7 @@ export const APISERVER_FLAGS: readonly Flag[] = [
   ...APISERVER_FLAGS_WITHOUT_EFFECT,
 ];
 
-/** Where the store is; `keelson server` has its own. */
+/** The flags of the store connection. `keelson server` has an embedded store and omits them. */
 export const STORE_FLAGS: readonly Flag[] = [
   { name: 'etcd-servers', value: 'URLS', help: 'client URLs of the Keelson or etcd members (required)' },
   {

@@ -1,7 +1,8 @@
 import { type Flag, isForCompatibility } from './flag.ts';
 
 /**
- * Headings of `keelson apiserver --help`, and the flags under them. A flag of no other heading is under the last one.
+ * Headings of `keelson apiserver --help`, and the flags under them. A flag that matches none goes under the last
+ * heading.
  */
 const GROUPS: readonly (readonly [title: string, names: RegExp])[] = [
   ['Store', /^(?:etcd|encryption)-/],
@@ -19,7 +20,7 @@ const GROUPS: readonly (readonly [title: string, names: RegExp])[] = [
   ['Other', /^/],
 ];
 
-/** The flags with their headings, in the order of the headings. */
+/** Returns the flags with their headings, sorted by heading. */
 export function grouped(flags: readonly Flag[]): readonly Flag[] {
   const titleOf = ({ name }: Flag): string => GROUPS.find(([, names]) => names.test(name))?.[0] ?? 'Other';
   return GROUPS.flatMap(([title]) =>

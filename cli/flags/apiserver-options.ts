@@ -38,15 +38,15 @@ import { type LogLevel, logLevelOf } from './log-level.ts';
 import { suggestion } from './suggest.ts';
 import { namedCertificates, tuningOf } from './tuning-options.ts';
 
-/** An API server as the command line wants it; every file was read and every value checked, nothing was written. */
+/** The validated settings of an API server. All files have been read; nothing has been written yet. */
 export interface ApiServerSettings {
   readonly bindAddress: string;
   readonly port: number;
   /** Absolute. Certificates and keys that no flag names are created here. */
   readonly certDir: string;
-  /** Undefined: none is written. */
+  /** Path of the administrator's kubeconfig; undefined if none is written. */
   readonly adminKubeconfig: string | undefined;
-  /** More names and addresses of the serving certificate that is made. */
+  /** Additional names and addresses for the generated serving certificate. */
   readonly hosts: readonly string[];
   readonly serving?: KeyPair;
   readonly clientCaPem?: string;
@@ -55,7 +55,7 @@ export interface ApiServerSettings {
   /** Reads the files of these again. Errors: UsageError. */
   readonly rereadCertificates: () => Pick<ApiServerSettings, 'serving' | 'clientCaPem' | 'named'>;
   readonly tlsVersion: 'TLSv1.2' | 'TLSv1.3';
-  /** In OpenSSL's words. */
+  /** Cipher suites, by their OpenSSL names. */
   readonly ciphers?: string;
   /** 0: never. */
   readonly compactionIntervalMs: number;
@@ -83,9 +83,9 @@ export interface ApiServerSettings {
   readonly simulationRules: readonly SimulationRule[];
   readonly frontProxy: FrontProxySettings;
   readonly storePrefix: string;
-  /** Absent: nothing is encrypted in the store. */
+  /** Absent if the store is not encrypted. */
   readonly encryption?: EncryptionSettings;
-  /** Absent: nothing is recorded. */
+  /** Absent if auditing is disabled. */
   readonly audit?: AuditOptions;
   readonly logLevel: LogLevel;
   /** PEM texts. */
@@ -156,7 +156,7 @@ export function apiServerSettings(given: Given): ApiServerSettings {
   }));
 }
 
-/** The rules of --simulation-file. Errors: UsageError. */
+/** Reads the rules of --simulation-file. Errors: UsageError. */
 function simulationRules(flags: FlagReader): readonly SimulationRule[] {
   if (!flags.has('simulation-file')) return [];
   const path = flags.text('simulation-file');
@@ -174,7 +174,7 @@ function simulationRules(flags: FlagReader): readonly SimulationRule[] {
   return typeof rules === 'string' ? refuse(rules) : rules;
 }
 
-/** Reads where the store is. Errors: UsageError. */
+/** Reads the settings of the store connection. Errors: UsageError. */
 export function storeSettings(given: Given): StoreSettings {
   const flags = new FlagReader(ALL_FLAGS, given);
   if (!flags.has('etcd-servers')) throw new UsageError('--etcd-servers must be specified');
@@ -216,11 +216,11 @@ function endpoint(flags: FlagReader): ApiServerSettings['endpoint'] {
   return { address: isReachable(given) ? given : ownAddress(given), isKept: type !== 'none' };
 }
 
-/** Pods reach no loopback address, and one that stands for all is none. */
+/** Pods cannot reach a loopback or wildcard address. */
 const isReachable = (address: string): boolean =>
   parseIp(address)?.hasLeadingZeros === false && endpointIp('', address).length === 0;
 
-/** The first address of this machine that others may reach, of the family of `like` where there is one. */
+/** Returns this machine's first externally reachable address, preferring the IP family of `like`. */
 function ownAddress(like: string): string | undefined {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   const found = all.filter(({ internal, address }) => !internal && isReachable(address));
@@ -253,7 +253,7 @@ function serving(flags: FlagReader): { readonly serving?: KeyPair } {
   return { serving: pair };
 }
 
-/** Source: k8s.io/component-base/cli/flag/ciphersuites_flag.go. Versions before 1.2 are not spoken. */
+/** Source: k8s.io/component-base/cli/flag/ciphersuites_flag.go. Versions before 1.2 are not supported. */
 function tlsVersions(flags: FlagReader): Pick<ApiServerSettings, 'tlsVersion' | 'ciphers'> {
   const version = flags.text('tls-min-version');
   if (!['VersionTLS10', 'VersionTLS11', 'VersionTLS12', 'VersionTLS13'].includes(version))
@@ -347,7 +347,7 @@ function admission(flags: FlagReader): ApiServerSettings['admission'] {
   return { enable, disable, settings };
 }
 
-/** What the plug-in that an error says to be unknown may be called. */
+/** Suggests a plugin name for an error about an unknown plugin. */
 function nearPlugin(error: string): string {
   const [, name] = /plugin "(.+)" is unknown$/.exec(error) ?? [];
   return name === undefined
@@ -370,7 +370,10 @@ function pluginConfigurations(flags: FlagReader): PluginConfigurations {
   }
 }
 
-/** `*`: what is on by default, as kube-controller-manager has it; `workloads`: all that make workloads run. */
+/**
+ * Returns the enabled controllers. `*` selects the defaults, as in kube-controller-manager; `workloads` selects all
+ * controllers that workloads need.
+ */
 function controllers(flags: FlagReader): readonly string[] {
   const names = flags.list('controllers').map(currentName);
   const known = [WORKLOADS, ...SWITCHABLE_CONTROLLERS];

@@ -31,26 +31,26 @@ import { reread } from './reread.ts';
 export interface RunOptions {
   /** A client for each server of the store, for /healthz and ComponentStatus. */
   readonly storeServers?: readonly (() => KvClient)[];
-  /** The machine's unless given. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock;
-  /** The time by which the store ends leases. The machine's unless given. */
+  /** The clock by which the store expires leases. Defaults to the system clock. */
   readonly storeClock?: Clock;
   readonly random?: Random;
-  /** Those in --cert-dir unless given. */
+  /** Defaults to the keys in --cert-dir. */
   readonly keys?: ClusterKeys;
   readonly ownRoutes?: ApiServerOptions['ownRoutes'];
 }
 
-/** The certificates and keys that no flag gives. */
+/** The certificates and keys that no flag specifies. */
 export interface ClusterKeys {
   readonly pki: Pki;
-  /** Asked for when no flag names another identity. */
+  /** Called if no flag specifies the proxy's identity. */
   readonly frontProxy: () => FrontProxy | Promise<FrontProxy>;
 }
 
 /**
- * Makes what no flag gives (certificates, keys), and starts an API server on `kv` when that is there; it stays the
- * caller's.
+ * Generates the certificates and keys that no flag specifies, and starts an API server once `kv` is available. The
+ * caller keeps ownership of `kv`.
  */
 export async function runApiServer(
   settings: ApiServerSettings,
@@ -172,7 +172,7 @@ export async function runApiServer(
 const trustsOwnCa = ({ clientCaPem }: ApiServerSettings, { ca }: Pki): boolean =>
   clientCaPem === undefined || clientCaPem.includes(ca.certificatePem.trim());
 
-/** The keys in a directory, made when they are not there. */
+/** Loads the keys in a directory, generating those that are missing. */
 export async function keysIn(certDir: string): Promise<ClusterKeys> {
   await mkdir(certDir, { recursive: true, mode: 0o700 });
   return {
@@ -182,8 +182,8 @@ export async function keysIn(certDir: string): Promise<ClusterKeys> {
 }
 
 /**
- * Without flags no proxy in front of this server is believed; aggregated API servers believe this one by a CA that is
- * made for that.
+ * Returns the front proxy settings. By default no proxy in front of this server is trusted, and aggregated API servers
+ * trust this server through a generated CA.
  */
 async function frontProxyOf(
   { frontProxy: { requestHeaders, proxyClient } }: ApiServerSettings,
@@ -207,7 +207,7 @@ async function frontProxyOf(
   };
 }
 
-/** As the file says at the moment, when it is to be read again. */
+/** Returns the encryption settings, which follow the file if automatic reloading is enabled. */
 function encryptionOf(
   { encryption }: ApiServerSettings,
   logger: Logger,
@@ -224,8 +224,8 @@ function encryptionOf(
 }
 
 /**
- * Reads what is served with now: the files of the flags, or those in --cert-dir, or a certificate of our own that is
- * made again before it runs out.
+ * Returns a reader of the current serving certificate: the flags' files, the files in --cert-dir, or a generated
+ * certificate that is renewed before it expires.
  */
 function servingTls(settings: ApiServerSettings, pki: Pki): () => ServingTls & { readonly clientCa: string } {
   let made: { readonly pair: KeyPair; readonly renewAtMs: number } | undefined;
@@ -269,7 +269,7 @@ export function servingHosts({ hosts, bindAddress, serviceNetwork }: ApiServerSe
   return [...hosts, ...bound, ...serviceNetwork.ranges.map(({ family, first }) => formatIp(family, first + 1n))];
 }
 
-/** Keys of the flag; the signing key's own public half is always among them. */
+/** Returns the keys that verify tokens: those of the flag, and always the signing key's public key. */
 function verifyingKeys(settings: ApiServerSettings, signing: string): readonly VerifyingKey[] {
   const flag = '--service-account-key-file';
   const own = keyOf(createPublicKey(signing).export({ type: 'spki', format: 'pem' }).toString(), verifyingKey, flag);

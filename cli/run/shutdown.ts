@@ -1,20 +1,20 @@
 import type { Logger } from '../log.ts';
 import { serviceManager } from './systemd.ts';
 
-/** How long a process may take to stop before it ends anyway. */
+/** How long a process may take to stop before it exits anyway. */
 const STOP_MS = 20_000;
 
-/** Why a process ends, and its exit code. */
+/** Why a process exits, and its exit code. */
 export interface Ending {
   readonly code: number;
   readonly reason: string;
 }
 
 /**
- * Runs until SIGTERM or SIGINT, or until `ended` says that the work cannot go on; then stops. Answers the exit code: 0
- * when it was asked to stop. A supervised process (`keelson up` starts those) also stops when its supervisor is gone:
- * its standard input ends. Under systemd the process says when it is `ready` (at once unless given) and that it stops,
- * and SIGHUP does not end it.
+ * Runs until SIGTERM, SIGINT or `ended` reports that the work cannot continue, then stops. Returns the exit code, which
+ * is 0 for a requested stop. A process supervised by `keelson up` also stops when its standard input closes, which
+ * means that the supervisor is gone. Under systemd, the process reports when it is `ready` (immediately by default) and
+ * when it stops, and SIGHUP does not terminate it.
  */
 export async function runUntilStopped(
   stop: () => Promise<void>,
@@ -46,7 +46,7 @@ export async function runUntilStopped(
 }
 
 export const SUPERVISED = 'KEELSON_SUPERVISED';
-/** Its value at the first start of a member whose cluster was planned a moment ago. */
+/** The variable's value on the first start of a member of a newly planned cluster. */
 export const IN_NEW_CLUSTER = 'in-new-cluster';
 
 function asked(): Promise<Ending> {

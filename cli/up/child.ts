@@ -10,24 +10,23 @@ export interface ChildOptions {
   readonly script: string;
   readonly args: readonly string[];
   readonly environment: NodeJS.ProcessEnv;
-  /** Its first start is that of a cluster that has never been. */
+  /** Whether the first start bootstraps a new cluster. */
   readonly isNew: boolean;
-  /** Where its standard error goes: JSON lines. */
+  /** The file that receives the process's standard error, as JSON lines. */
   readonly logPath: string;
-  /** It runs under a new process id. */
+  /** Called whenever the process starts, with a new process ID. */
   readonly onStarted: () => void;
   /**
-   * It ended without being told to; it is started again after `againMs`, undefined: not at all, since that would not
-   * help.
+   * Called on an unexpected exit. The process restarts after `againMs`, which is undefined if a restart would not help.
    */
   readonly onDied: (how: string, againMs: number | undefined, code: number | null) => void;
-  /** It refused its flags or its surroundings, and will do so again. */
+  /** Called when the process rejects its flags or environment, which a restart would not change. */
   readonly onRefused: (why: string) => void;
 }
 
 /**
- * A process that is kept running. It has a process group of its own, so that Ctrl-C reaches it only through its
- * supervisor, and ends by itself when the supervisor dies: its standard input is a pipe that then closes.
+ * A process that is restarted when it exits. It has its own process group, so Ctrl-C reaches it only through the
+ * supervisor. It exits when the supervisor dies, because its standard input is a pipe that then closes.
  */
 export class SupervisedChild {
   readonly #options: ChildOptions;
@@ -76,12 +75,12 @@ export class SupervisedChild {
     this.#options.onStarted();
   }
 
-  /** Ends it at once, as a crash would; it is started again. Answers whether it ran. */
+  /** Kills the process as a crash would; it is then restarted. Reports whether it was running. */
   kill(): boolean {
     return this.#child?.kill('SIGKILL') ?? false;
   }
 
-  /** SIGTERM, and SIGKILL when that does not do; resolves when it is gone. */
+  /** Sends SIGTERM, then SIGKILL if necessary. Resolves when the process has exited. */
   async stop(): Promise<void> {
     this.#stopping = true;
     clearTimeout(this.#timer);
@@ -114,12 +113,12 @@ function openLog(path: string): number {
   try {
     if (statSync(path).size > UP_LIMITS.maxLogBytes) renameSync(path, `${path}.old`);
   } catch {
-    // the first one
+    // no log exists yet
   }
   return openSync(path, 'a', 0o600);
 }
 
-/** Why a process ended: the last line of its log, which a command or the end of a server writes. */
+/** Returns the reason for an exit from the last line of the process's log. */
 function lastWords(logPath: string): string {
   const tail = Buffer.alloc(4096);
   let length = 0;

@@ -32,9 +32,9 @@ export interface LocalClusterOptions {
   readonly memberArgs: readonly string[];
   readonly environment: NodeJS.ProcessEnv;
   readonly logLevel: string;
-  /** The cluster was planned a moment ago: its token is new, and no member of it has ever run. */
+  /** Whether the cluster is newly planned: its token is new, and none of its members has ever run. */
   readonly isNew: boolean;
-  /** A line for the person at the terminal. */
+  /** Prints a line to the terminal. */
   readonly say: (line: string) => void;
 }
 
@@ -49,7 +49,7 @@ export class LocalCluster {
   #balancer: Promise<{ close(): Promise<void> }> | undefined;
   /** The administrator's credentials, as in the kubeconfig. */
   #access: ApiAccess = {};
-  /** Rejects when a process refuses to start before all are ready. */
+  /** Rejects when a process fails to start before all are ready. */
   readonly #refused: Promise<never>;
   #refuse: (error: Error) => void = () => {};
   #writing: Promise<void> = Promise.resolve();
@@ -60,7 +60,7 @@ export class LocalCluster {
     this.#refused = new Promise((_, reject) => {
       this.#refuse = reject;
     });
-    this.#refused.catch(() => {}); // told by start()
+    this.#refused.catch(() => {}); // reported by start()
     this.#members = options.plan.members.map((member) => this.#child(member.name, this.#memberArgs(member)));
     this.#apiServers = options.plan.members.map((member, i) =>
       this.#child(`apiserver-${i + 1}`, this.#apiServerArgs(member)),
@@ -72,8 +72,8 @@ export class LocalCluster {
   }
 
   /**
-   * Starts everything and resolves when all of it is ready and the files that say where it is are written. Errors:
-   * NotReady after a minute; UsageError when a process refuses its flags.
+   * Starts all processes, and resolves when they are ready and the files with their endpoints are written. Errors:
+   * NotReady after a minute; UsageError if a process rejects its flags.
    */
   start(): Promise<void> {
     return Promise.race([this.#start(), this.#refused]);
@@ -110,7 +110,7 @@ export class LocalCluster {
     await this.#write();
   }
 
-  /** API servers first, so that they find their store to the end. */
+  /** Stops the API servers first, so that the store stays available to them. */
   async stop(): Promise<void> {
     this.#isReady = false;
     this.#isStopping = true;
@@ -122,15 +122,15 @@ export class LocalCluster {
   }
 
   /**
-   * Kills a member and the API server beside it, as if their machine had died; both are started again. Answers whether
-   * any of them ran.
+   * Kills a member and the API server beside it, as if their machine had died; both are restarted. Reports whether
+   * either was running.
    */
   kill(name: string): boolean {
     const at = this.#options.plan.members.findIndex((member) => member.name === name);
     return [this.#members[at], this.#apiServers[at]].map((child) => child?.kill() ?? false).includes(true);
   }
 
-  /** How the store is reached as its user `root`. Errors: those of reading the certificates. */
+  /** Returns the options for connecting to the store as `root`. Errors: failures to read the certificates. */
   async storeAccess(): Promise<KvClientOptions> {
     const { plan, storePki } = this.#options;
     const [ca, cert, key] = await Promise.all(
@@ -211,7 +211,7 @@ export class LocalCluster {
     ];
   }
 
-  /** Its own member comes first among the servers of the store; the others are there when that one is not. */
+  /** Returns an API server's arguments. Its own member is the first store endpoint; the others are fallbacks. */
   #apiServerArgs(member: PlannedMember): readonly string[] {
     const { dataDir, plan, logLevel, apiServerArgs, storePki } = this.#options;
     const others = plan.members.filter((other) => other !== member);
@@ -234,7 +234,10 @@ export class LocalCluster {
     ];
   }
 
-  /** By name. A member tells its own a little after it is ready. Errors: those of the store, `signal`'s. */
+  /**
+   * Returns the member IDs by name. A member publishes its name shortly after it is ready. Errors: store errors, and
+   * `signal`'s reason.
+   */
   async #memberIds(signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
     const { plan } = this.#options;
     const { connectKvClient } = await import('../../client/grpc-client.ts');
@@ -273,7 +276,7 @@ export class LocalCluster {
     return this.#url('https', balancerPort ?? members[0]?.apiPort ?? 0);
   }
 
-  /** One write at a time, each with what is so then. */
+  /** Writes the current state to the endpoints file. Writes are serialized. */
   #write(): Promise<void> {
     const path = join(this.#options.dataDir, 'endpoints.json');
     this.#writing = this.#writing
@@ -287,7 +290,7 @@ export class LocalCluster {
     return `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`;
   }
   #clientUrl = (member: PlannedMember): string => this.#url('http', member.clientPort);
-  /** As the user `root`, by certificate: so that authentication can be enabled without shutting the API servers out. */
+  /** API servers connect as `root` with a certificate, so that enabling authentication does not lock them out. */
   #secureUrl = (member: PlannedMember): string => this.#url('https', member.securePort);
   #peerUrl = (member: PlannedMember): string => this.#url('http', member.peerPort);
   #apiUrl = (member: PlannedMember): string => this.#url('https', member.apiPort);

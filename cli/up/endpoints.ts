@@ -1,6 +1,6 @@
 import { writePrivate } from '../../apiserver/pki/store.ts';
 
-/** DIR/endpoints.json: where everything of a local cluster is. Its shape is part of the command line's contract. */
+/** DIR/endpoints.json: the addresses and files of a local cluster. Its shape is part of the command line's contract. */
 export interface Endpoints {
   readonly members: readonly {
     readonly name: string;
@@ -19,7 +19,7 @@ export interface Endpoints {
   readonly kubeconfig: string;
 }
 
-/** Writes the file whole. */
+/** Writes the file atomically. */
 export function writeEndpoints(path: string, endpoints: Endpoints): Promise<void> {
   return writePrivate(path, `${JSON.stringify(endpoints, undefined, 2)}\n`);
 }

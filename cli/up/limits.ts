@@ -1,19 +1,14 @@
-/** Bounds of `keelson up`. Milliseconds. */
+/** Limits of `keelson up`. Times are in milliseconds. */
 export const UP_LIMITS = {
   maxMembers: 9,
-  /** How long everything may take to be ready, and how often it is asked. */
+  /** The deadline for the cluster to become ready, and the polling interval. */
   readyMs: 60_000,
   askMs: 25,
-  /**
-   * A process that ended is started again after this, doubled each time up to the longest; a process that lived longer
-   * than `calmMs` starts over.
-   */
+  /** The delay before a restart. It doubles up to the maximum, and resets once a process has run for `calmMs`. */
   firstRestartMs: 200,
   longestRestartMs: 5_000,
   calmMs: 10_000,
-  /**
-   * How long ports of an existing cluster are waited for: processes of a supervisor that was killed are still stopping.
-   */
+  /** How long to wait for an existing cluster's ports, which the children of a killed supervisor may still hold. */
   portsMs: 15_000,
   /** How long a process may take to stop before it is killed. */
   stopMs: 25_000,
@@ -21,7 +16,7 @@ export const UP_LIMITS = {
   downMs: 60_000,
   /** With less free space, a process that exits during the start has found the disk full. */
   minFreeBytes: 1024 * 1024,
-  /** A log file larger than this is put aside (one old one is kept) when a process starts. */
+  /** A larger log file is rotated when its process starts. One old file is kept. */
   maxLogBytes: 16 * 1024 * 1024,
 } as const;
 

@@ -14,7 +14,7 @@ export interface PlannedMember {
   readonly name: string;
   readonly clientPort: number;
   readonly peerPort: number;
-  /** Where API servers reach the store, with TLS and client certificates. */
+  /** The port at which API servers reach the store, with TLS and client certificates. */
   readonly securePort: number;
   readonly apiPort: number;
 }
@@ -35,7 +35,7 @@ export interface ClusterPlan {
 export interface PlanRequest {
   readonly dataDir: string;
   readonly host: string;
-  /** Undefined: as many as the directory has, three in a new one. */
+  /** Defaults to the existing cluster's size, or three for a new cluster. */
   readonly members: number | undefined;
   readonly clientPort: number;
   readonly apiPort: number;
@@ -43,13 +43,13 @@ export interface PlanRequest {
   readonly freePorts: boolean;
 }
 
-/** The ports of one member lie this far from the next one's. */
+/** The distance between the ports of consecutive members. */
 const STRIDE = 10;
 
 /**
- * The plan of the directory, or a new one. Member n of a new cluster has client port P+10(n-1), peer port one and
- * secure port two above, API port A+(n-1). A cluster that exists keeps its ports. Errors: UsageError when the request
- * does not fit what is there.
+ * Returns the directory's plan, or creates one. Member n of a new cluster has client port C = P+10(n-1), peer port C+1,
+ * secure port C+2 and API port A+(n-1). An existing cluster keeps its ports. Errors: UsageError if the request
+ * conflicts with the existing cluster.
  */
 export async function planCluster(
   request: PlanRequest,
@@ -113,7 +113,7 @@ async function readPlan(dataDir: string): Promise<ClusterPlan | undefined> {
   throw new UsageError(`--data-dir: ${path} is not a cluster that this version knows`);
 }
 
-/** A plan of before there were secure ports gets them. */
+/** Adds secure ports to a stored plan that lacks them. */
 async function withSecurePorts(plan: ClusterPlan): Promise<ClusterPlan> {
   const lacking: readonly Partial<PlannedMember>[] = plan.members.filter(
     (each: Partial<PlannedMember>) => !each.securePort,
@@ -129,7 +129,7 @@ function assertDifferent(members: readonly PlannedMember[], { clientPort, apiPor
   const twice = ports.find((port, i) => ports.indexOf(port) !== i);
   if (twice === undefined) return;
   throw new UsageError(
-    `--client-port ${clientPort} and --api-port ${apiPort} give port ${twice} to two servers: choose one that lies further away`,
+    `--client-port ${clientPort} and --api-port ${apiPort} assign port ${twice} to two servers: choose ports that are further apart`,
   );
 }
 
@@ -140,7 +140,7 @@ const portsOf = (member: PlannedMember): readonly (readonly [use: string, port: 
   [`API server beside ${member.name}`, member.apiPort],
 ];
 
-/** The flags of the request that say something else than the plan of a cluster that exists. */
+/** Returns the flags of the request that differ from the existing cluster's plan. */
 export function keptSettings({ host, members: [first] }: ClusterPlan, request: PlanRequest): readonly string[] {
   return [
     ...(request.host === host ? [] : ['host']),
@@ -150,8 +150,8 @@ export function keptSettings({ host, members: [first] }: ClusterPlan, request: P
 }
 
 /**
- * Ports of an existing cluster are waited for: processes of a supervisor that was killed may still be stopping. Those
- * of a new one are looked at once. Errors: UsageError that names the port and its use.
+ * Checks that the plan's ports are free. For an existing cluster it waits, because the children of a killed supervisor
+ * may still be stopping; for a new one it checks once. Errors: UsageError that names the port and its use.
  */
 export async function assertPortsFree(plan: ClusterPlan, isNew: boolean): Promise<void> {
   const untilMs = Date.now() + (isNew ? 0 : UP_LIMITS.portsMs);
@@ -182,7 +182,7 @@ async function takenPort({ members, host, balancerPort }: ClusterPlan): Promise<
 function takenText({ host }: ClusterPlan, isNew: boolean, { use, port, code }: TakenPort): string {
   if (code !== 'EADDRINUSE') return `cannot listen on ${host}, port ${port} (${use}): ${code}`;
   return isNew
-    ? `port ${port} is in use (wanted for: ${use}); choose others with --client-port and --api-port, or --port 0`
+    ? `port ${port} is in use (needed for: ${use}); choose others with --client-port and --api-port, or --port 0`
     : `port ${port} is in use (${use}); this cluster keeps its ports: stop the process that listens there`;
 }
 

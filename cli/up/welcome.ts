@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Endpoints } from './endpoints.ts';
 
-/** The URLs of the cluster, and the next commands: the same variables as in the README. */
+/** Returns the cluster's URLs and suggested commands, which use the same variables as the README. */
 export function welcome(endpoints: Endpoints, dataDir: string, seconds: number, { isDetached = false } = {}): string {
   const members = endpoints.members.map(({ name, client, id }) => `  ${name}  ${client}  (id ${id})\n`).join('');
   const servers = endpoints.apiservers.map(({ url }) => `  ${url}\n`).join('');
@@ -24,7 +24,7 @@ Try, in another terminal:
 ${isDetached ? '' : 'Ctrl-C stops it.\n'}`;
 }
 
-/** The text as one word of a shell. */
+/** Quotes the text as one shell word. */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -48,7 +48,7 @@ describe('what is wrong is one line, exit code 2, and nothing is written', () =>
     [['up', '--members', '10'], /invalid value "10" for --members: must be from 1 to 9/],
     [
       ['up', '--port', '8'],
-      /--port is not supported with the value "8": only "0" is \(--client-port and --api-port choose others\)/,
+      /--port is not supported with the value "8": only "0" is \(use --client-port and --api-port to choose ports\)/,
     ],
     [['up', '--token-auth-file', '/nope'], /cannot read \/nope: ENOENT: no such file or directory\n$/],
     [['up', 'extra'], /too many arguments/],
@@ -56,7 +56,7 @@ describe('what is wrong is one line, exit code 2, and nothing is written', () =>
     [['apiserver', '--etcd-servers', 'http://127.0.0.1:1', '--cert-dir', ''], /--cert-dir must not be empty/],
     [['up', '--member', '3'], /unknown option '--member' \(Did you mean --members\?\)/],
     [['up', '--port', '0', '--host', '192.0.2.1'], /--host: .*192\.0\.2\.1 is not an address of this machine/],
-    [['up', '--client-port', '6433'], /--client-port 6433 and --api-port 6443 give port 6443 to two servers/],
+    [['up', '--client-port', '6433'], /--client-port 6433 and --api-port 6443 assign port 6443 to two servers/],
     [['up', '--port', '0', '--data-dir', '/proc/none'], /--data-dir: cannot use \/proc\/none as a directory/],
     [['up', '--log-level', 'loud'], /invalid value "loud" for --log-level/],
     [['statsu'], /unknown command 'statsu' \(Did you mean status\?\)/],

@@ -65,7 +65,7 @@ describe('keelson up: a cluster of one', { timeout: 240_000 }, () => {
 
       assert.ok(running.output().includes(`export ETCDCTL_ENDPOINTS=${found.members[0]?.client}\n`));
       assert.ok(running.output().includes(`export KUBECONFIG='${found.kubeconfig}'\n`));
-      assert.match(running.errors(), /since this command decides it: ETCD_NAME/);
+      assert.match(running.errors(), /this command sets itself: ETCD_NAME/);
       const log = await readFile(join(dataDir(), 'logs', 'm1.log'), 'utf8');
       assert.doesNotMatch(log, /"level":"warn"/, 'no warning about what the program set itself');
 
@@ -94,7 +94,7 @@ describe('keelson up: a cluster of one', { timeout: 240_000 }, () => {
 
       const status = await keelson('status', '--data-dir', dataDir());
       assert.equal(status.code, 0, status.stderr);
-      assert.match(status.stdout, /^1 of 1 members answer, m1 leads, revision \d+\.\n/);
+      assert.match(status.stdout, /^1 of 1 members are reachable, m1 is the leader, revision \d+\.\n/);
       assert.match(status.stdout, /No alarms\./);
       assert.match(status.stdout, /https:\S+ +ready/);
       const json = JSON.parse((await keelson('status', '--data-dir', dataDir(), '--json')).stdout) as {
@@ -110,7 +110,10 @@ describe('keelson up: a cluster of one', { timeout: 240_000 }, () => {
       assert.deepEqual(pidsOf(await endpoints()).filter(isAlive), []);
       const down = await keelson('status', '--data-dir', dataDir(), '--timeout', '300ms');
       assert.equal(down.code, 1);
-      assert.match(down.stderr, /^keelson: no member answers \(http:\S+: connect ECONNREFUSED 127\.0\.0\.1:\d+\)\n$/);
+      assert.match(
+        down.stderr,
+        /^keelson: no member is reachable \(http:\S+: connect ECONNREFUSED 127\.0\.0\.1:\d+\)\n$/,
+      );
     } finally {
       await running.stop();
     }

@@ -5,13 +5,13 @@ import { parseQuantity } from '../../apiserver/scheme/quantity.ts';
 /** Amounts of resources in thousandths of their unit, as plain numbers: the scheduler adds and compares many of them. */
 export type Amounts = ReadonlyMap<string, number>;
 
-/** Containers that ask for nothing count as much when nodes are compared. Source: pkg/scheduler/util/pod_resources.go. */
+/** The requests that scoring assumes for containers without any. Source: pkg/scheduler/util/pod_resources.go. */
 const MODEST: Amounts = new Map([
   ['cpu', 100],
   ['memory', 200 * 1024 * 1024 * 1000],
 ]);
 
-/** Few different texts are in use, and they are looked up again and again. */
+/** Cache parsed quantities, because the same few values recur. */
 const parsed = new Map<string, number>();
 const MAX_PARSED = 10_000;
 
@@ -28,8 +28,9 @@ export const amountsOf = (texts: { readonly [name: string]: string } | undefined
   new Map(Object.entries(texts ?? {}).map(([name, text]) => [name, amountOf(text)]));
 
 /**
- * What a Pod asks of its node. Init containers run one after the other beside the sidecars that were started before them; the greatest moment counts.
- * `modest`: containers that ask for no processor or memory count with a little. Source: component-helpers resource PodRequests.
+ * Returns a Pod's total requests. Init containers run in sequence, alongside the sidecars started before them, and the
+ * peak counts. With `modest`, containers without CPU or memory requests get small defaults. Source: component-helpers
+ * resource PodRequests.
  */
 export function requestsOf(spec: PodSpec, { modest = false }: { readonly modest?: boolean } = {}): Amounts {
   const of = ({ resources }: Container): Amounts => {

@@ -43,8 +43,8 @@ function freeShare({ modestRequests }: Wishes, { allocatable, modestlyUsed }: No
 const ZONE = 'topology.kubernetes.io/zone';
 
 /**
- * Pods of a workload that says nothing about it are spread over hosts and zones: 0 to 100 points, most where the fewest are. Source: the default constraints
- * of pkg/scheduler/framework/plugins/podtopologyspread.
+ * Scores the default spreading of a workload's Pods over hosts and zones, from 0 to 100. Domains with the fewest Pods
+ * score highest. Source: the default constraints of pkg/scheduler/framework/plugins/podtopologyspread.
  */
 function spreadShare({ pod }: Wishes, rooms: readonly NodeRoom[]): readonly number[] {
   const owner = ownerOf(pod.metadata);
