@@ -21,7 +21,7 @@ export interface DeletionRules<T> {
 }
 
 /**
- * The facts of one kind beside its shape. A fact that is left out follows the common rule. All functions get decoded
+ * The settings of a kind besides its shape. An omitted setting has the common behavior. All functions receive decoded
  * objects with their defaults.
  */
 export interface KindFacts<T> {
@@ -30,18 +30,20 @@ export interface KindFacts<T> {
   readonly shortNames?: readonly string[];
   readonly categories?: readonly string[];
   readonly scope: 'Namespaced' | 'Cluster';
-  /** With `status` among them: clients of the main resource cannot set or change the status. */
+  /** If they include `status`, clients of the main resource cannot set or change the status. */
   readonly subresources?: readonly Subresource[];
   readonly columns?: readonly ColumnOf<T>[];
   /** The conditions of a row in a Table. */
   readonly rowConditions?: (object: T) => readonly JsonObject[];
   /** Field selectors beyond metadata.name and metadata.namespace. */
   readonly fieldSelectors?: Readonly<Record<string, (object: T) => string>>;
-  /** The parts whose changes raise metadata.generation: `({ spec }) => spec`. Absent: the kind has no generation. */
+  /**
+   * The parts whose changes increment metadata.generation: `({ spec }) => spec`. If absent, the kind has no generation.
+   */
   readonly generationOf?: (object: T) => unknown;
-  /** 0: a new object has none, its first change gives it one. Default 1. */
+  /** With 0, a new object has no generation until its first change. Default 1. */
   readonly firstGeneration?: 0 | 1;
-  /** The status may be given at creation (nodes). */
+  /** Whether the status may be set at creation (nodes). */
   readonly keepsStatusOnCreate?: boolean;
   /** Defaults beyond those of the shape. Changes the object; runs on requests and on stored objects. */
   readonly defaults?: (object: T) => void;
@@ -49,7 +51,7 @@ export interface KindFacts<T> {
   readonly prepareForCreate?: (object: T, context: RequestContext | undefined, nowMs: number) => void;
   readonly prepareForUpdate?: (object: T, old: T, nowMs: number) => void;
   readonly validate?: (object: T) => readonly FieldError[];
-  /** Validates the whole changed object; absent: `validate` does. */
+  /** Validates the whole updated object. Defaults to `validate`. */
   readonly validateUpdate?: (object: T, old: T) => readonly FieldError[];
   readonly warnings?: (object: T, old: T | undefined) => readonly string[];
   readonly strategy?: Pick<
@@ -83,8 +85,8 @@ export interface KindFacts<T> {
 }
 
 /**
- * Defines a built-in kind by its shape, which also names group, version and kind, and by its facts. The functions of
- * `facts` work on the type that follows from the shape.
+ * Defines a built-in kind by its shape, which also names group, version and kind, and by its settings. The functions of
+ * `facts` work on the type derived from the shape.
  */
 export function defineKind<T>(shape: Shape<T>, facts: KindFacts<T>): ResourceDefinition {
   const gvk = shape.groupVersionKinds?.[0];
@@ -121,7 +123,7 @@ const withRatcheting = (subresource: Subresource): Subresource =>
     ? subresource
     : { ...subresource, validateUpdate: ratcheting(subresource.validateUpdate) };
 
-/** Decoded objects of a shape have its type. The casts here say so to the compiler, once for all kinds. */
+/** Decoded objects have the type of their shape. The casts here assert that once for all kinds. */
 function strategyOf<T>(shape: Shape<T>, facts: KindFacts<T>): Strategy {
   const of = facts as KindFacts<KubeObject>;
   const hasStatus = of.subresources?.some(({ name }) => name === 'status') === true;
@@ -158,7 +160,7 @@ function emptyStatus(shape: Shape<unknown>): JsonObject {
   return status;
 }
 
-/** Takes a field from the old object. */
+/** Copies a field from the old object. */
 export function keepField(field: string, object: JsonObject, old: JsonObject): void {
   if (old[field] === undefined) delete object[field];
   else object[field] = copyJson(old[field]);
@@ -181,13 +183,11 @@ export const ONLY_STATUS = { keepMetadata: USER_METADATA, resetFields: ['spec', 
 export function statusOf<T>(
   _shape: Shape<T>,
   rules: {
-    /** Top-level fields that stay as they are. Default: spec. */
+    /** Top-level fields to preserve. Default: spec. */
     readonly keep?: readonly (keyof T & string)[];
-    /** Parts of metadata that stay as they are. */
+    /** Metadata fields to preserve. */
     readonly keepMetadata?: readonly (keyof ObjectMeta)[];
-    /**
-     * Fields for which an update through this endpoint records no manager. Default: those that it leaves as they are.
-     */
+    /** Fields for which an update through this endpoint records no manager. Default: the preserved fields. */
     readonly resetFields?: readonly string[];
     readonly prepare?: (object: T, old: T, nowMs: number) => void;
     readonly validate?: (object: T, old: T) => readonly FieldError[];

@@ -60,7 +60,7 @@ import { storageClasses } from './storage/storage-class.ts';
 import { volumeAttachments } from './storage/volume-attachment.ts';
 import { volumeAttributesClasses } from './storage/volume-attributes-class.ts';
 
-/** Every kind that is a constant, by group. Those that need the rooms above are added in `built-ins.ts`. */
+/** Every kind that is a constant, by group. `built-ins.ts` adds those that depend on higher layers. */
 export const KINDS: readonly ResourceDefinition[] = [
   // core
   configMaps,

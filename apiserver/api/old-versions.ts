@@ -13,8 +13,8 @@ import { same } from './meta/rules.ts';
 import { type PodDisruptionBudget, podDisruptionBudgets } from './policy/pod-disruption-budget.ts';
 
 /**
- * Versions that Kubernetes no longer serves, for clients and controllers of Kubernetes 1.20: views of the objects of
- * v1. `--runtime-config` switches them on. Source: Kubernetes staging/src/k8s.io/api/<group>/v1beta1.
+ * Versions that Kubernetes no longer serves, for clients and controllers of Kubernetes 1.20: views of the v1 objects.
+ * `--runtime-config` enables them. Source: Kubernetes staging/src/k8s.io/api/<group>/v1beta1.
  */
 
 /** `now` as v1beta1. `since`: the release that deprecated it; 1.25 was the first one without it. */
@@ -38,8 +38,7 @@ const NO_PODS_LABEL = 'pdb.kubernetes.io/deprecated-v1beta1-empty-selector-match
 const onLabel = (operator: string): LabelSelector => ({ matchExpressions: [{ key: NO_PODS_LABEL, operator }] });
 
 /**
- * An empty selector chose no Pods in v1beta1, and chooses all in v1: a label that no Pod has stands for the other
- * meaning.
+ * An empty selector matches no Pods in v1beta1 and all Pods in v1. A label that no Pod has encodes the other meaning.
  */
 function convertBudget(object: KubeObject, version: string): KubeObject {
   const { spec } = object as PodDisruptionBudget;

@@ -4,10 +4,10 @@ import type { KubeObject } from '../scheme/json.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import { defineKind, type KindFacts } from './define-kind.ts';
 
-/** Answers a posted review: the review with its status. Errors: ApiError. */
+/** Handles a posted review and returns it with its status. Errors: ApiError. */
 export type ReviewHandler<T> = (review: T, context: RequestContext) => Promise<T>;
 
-/** A kind that is not stored: a client can only create it, and gets the answer of the handler. */
+/** Defines a kind that is not stored: a client can only create it, and receives the handler's result. */
 export function defineReview<T>(
   shape: Shape<T>,
   facts: Pick<KindFacts<T>, 'plural' | 'scope'>,

@@ -7,7 +7,7 @@ import { OLD_VERSIONS } from './old-versions.ts';
  */
 export type RuntimeConfig = ReadonlyMap<string, boolean>;
 
-/** For all versions of a kind, in the order in which they count. */
+/** Keys that match several versions, in order of application. */
 const MATCHERS: readonly (readonly [key: string, form: RegExp])[] = [
   ['api/all', /./],
   ['api/ga', /^v\d+$/],
@@ -31,7 +31,7 @@ export function parseRuntimeConfig(flag: string): RuntimeConfig | string {
   const config = new Map<string, boolean>();
   for (const part of flag.split(',').filter((one) => one.trim() !== '')) {
     const [key = '', value = ''] = part.trim().split('=');
-    // A version without a value is meant to be served.
+    // A version without a value is enabled.
     if (!['', 'true', 'false'].includes(value)) return `invalid value ${key}=${value}`;
     const full = key.replace(/^(?:api\/)?v1(?=$|\/)/, '/v1');
     if (!/^(?:[a-z0-9.-]+|(?=\/))(?:\/[a-z0-9]+){0,2}$/.test(full)) return `invalid key ${JSON.stringify(key)}`;
@@ -61,7 +61,7 @@ export const isExposed = (definition: ResourceDefinition, config: RuntimeConfig)
 function isServed({ group, version, plural }: ResourceDefinition, config: RuntimeConfig, byDefault: boolean): boolean {
   let served = byDefault;
   for (const [key, form] of MATCHERS) if (form.test(version)) served = config.get(key) ?? served;
-  // A group alone only turns versions off.
+  // A key that names only a group can only disable versions.
   if (config.get(group) === false) served = false;
   served = config.get(`${group}/${version}`) ?? served;
   return config.get(`${group}/${version}/${plural}`) ?? served;

@@ -13,7 +13,7 @@ import type { DeletionRules, KindFacts } from './define-kind.ts';
 import type { ReviewHandler } from './review.ts';
 
 /**
- * Functions that the rooms above give to the built-in kinds: handlers of reviews and tokens, and rules that need more
+ * Functions that higher layers provide to the built-in kinds: handlers of reviews and tokens, and rules that need more
  * than the object.
  */
 export interface BuiltInServices {
@@ -28,7 +28,7 @@ export interface BuiltInServices {
   /** The namespace is `context.info.namespace`. */
   readonly reviewLocalAccess: ReviewHandler<LocalSubjectAccessReview>;
   readonly reviewSelfRules: ReviewHandler<SelfSubjectRulesReview>;
-  /** How Services get their addresses and ports; absent: Services get none. */
+  /** Allocates the addresses and ports of Services. If absent, none are allocated. */
   readonly serviceClaims?: Pick<Strategy, 'reserve' | 'released'>;
   /** The rules of CustomResourceDefinitions, beyond their defaults. */
   readonly customResourceDefinitions?: CustomResourceDefinitionRules;

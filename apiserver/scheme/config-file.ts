@@ -6,22 +6,25 @@ import type { Shape } from './shapes.ts';
 import { parseYaml } from './yaml-text.ts';
 
 /**
- * A file of settings that cannot be used. `message` is one line without the file's name, in kube-apiserver's words
- * where it has some.
+ * An invalid configuration file. `message` is one line without the file's name, and is kube-apiserver's message where
+ * it has one.
  */
 export class ConfigFileError extends Error {
   override readonly name = 'ConfigFileError';
 }
 
-/** The shape of a file, and the names that it may begin with: `apiserver.config.k8s.io/v1 EncryptionConfiguration`. */
+/**
+ * The shape of a file, and the versions and kinds that it may declare:
+ * `apiserver.config.k8s.io/v1 EncryptionConfiguration`.
+ */
 export interface ConfigKind<T> {
   readonly shape: Shape<T>;
   readonly names: readonly string[];
 }
 
 /**
- * Reads a file of settings in the form of an API object, YAML or JSON. Unknown fields and names that come twice are
- * told to `onFault`, or refused when there is none, as kube-apiserver has it for most files. Errors: ConfigFileError.
+ * Reads a configuration file in the form of an API object, in YAML or JSON. Unknown and duplicate fields are reported
+ * to `onFault`; without it they are rejected, as kube-apiserver does for most files. Errors: ConfigFileError.
  */
 export function readConfigFile<T>(text: string, { shape, names }: ConfigKind<T>, onFault?: (fault: string) => void): T {
   const { value, faults } = parsed(text);
@@ -43,7 +46,7 @@ export function readConfigFile<T>(text: string, { shape, names }: ConfigKind<T>,
   return value as T;
 }
 
-/** Does nothing when there are no errors. Errors: ConfigFileError that tells all of them in one line. */
+/** Does nothing if there are no errors. Errors: ConfigFileError that lists all of them in one line. */
 export function refuseFieldErrors(errors: readonly FieldError[]): void {
   const texts = [...new Set(errors.map(({ field, message }) => `${field}: ${message}`))];
   if (texts.length === 1) throw new ConfigFileError(texts[0]);
@@ -55,7 +58,7 @@ function parsed(text: string) {
     return /^\s*[{[]/.test(text) ? parseJson(text) : parseYaml(text);
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
-    // JSON in YAML's wider sense begins with a brace, too.
+    // YAML in flow style also begins with a brace.
     return asYaml(text, error);
   }
 }

@@ -8,18 +8,18 @@ import { formatQuantity, parseQuantity, QUANTITY_FORM } from './quantity.ts';
 import { type Schema, shapeOf } from './schema.ts';
 import { fillUnset } from './unset.ts';
 
-/** A value that does not fit its place. The text is what Go's JSON decoder says. */
+/** A value of the wrong type. The message is that of Go's JSON decoder. */
 export class TypeMismatch extends Error {
   override readonly name = 'TypeMismatch';
-  /** The text of Kubernetes' converter from unstructured objects, which strategic merge and apply use. */
+  /** The message of Kubernetes' converter from unstructured objects, which strategic merge and apply use. */
   unstructuredMessage: string = this.message;
 }
 
 /**
- * Makes `value` (private to the caller) conform to a built-in shape, in place: unknown fields are dropped and reported
- * (`unknown field "spec.x"`), null becomes absent, what Kubernetes' own types cannot tell from absent (zero values of
- * non-pointers, empty lists and maps) becomes absent. Returns the value. `known`: a value of this shape that was decoded
- * before; the parts that `value` shares with it are passed over. Errors: TypeMismatch.
+ * Makes `value` (private to the caller) conform to a built-in shape, in place, and returns it. Unknown fields are
+ * dropped and reported (`unknown field "spec.x"`). Null is removed, and so are values that Kubernetes' own types cannot
+ * distinguish from absent (zero values of non-pointers, empty lists and maps). `known`: a previously decoded value of
+ * this shape; the parts that `value` shares with it are skipped. Errors: TypeMismatch.
  */
 export function decodeTyped(value: Json, schema: Schema, faults: string[], known?: JsonObject): Json {
   return new Walk(faults).value(value, schema, schema.name ?? '', known);
@@ -37,7 +37,7 @@ class Walk {
 
   /** `owner`: the name of the innermost named shape, which Go's messages begin with. */
   value(value: Json, schema: Schema, owner: string, known?: Json): Json {
-    // A list's own facts are those of its items.
+    // The protobuf settings of a list describe its items.
     switch (schema.proto?.repeated ? undefined : schema.proto?.type) {
       case 'raw-json':
         return value;
@@ -83,7 +83,7 @@ class Walk {
     }
   }
 
-  /** Go also takes bytes as a list of numbers. */
+  /** Go also accepts bytes as a list of numbers. */
   #bytes(list: readonly Json[], owner: string): string {
     const bytes = list.map((item) => {
       if (item === null || (isWhole(item) && item >= 0 && item <= 255)) return Number(item);

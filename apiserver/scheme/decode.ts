@@ -28,19 +28,19 @@ export interface WantedKind {
   readonly kind: string;
   readonly schema: Schema;
   readonly builtIn: boolean;
-  /** Other versions (`policy/v1beta1`) of the same shape, in which a body may come. */
+  /** Other versions (`policy/v1beta1`) of the same shape that a body may use. */
   readonly otherVersions?: readonly string[];
 }
 
-/** A body as an object of the wanted kind. `faults`: `unknown field "spec.x"`, `duplicate field "a.b"`. */
+/** A body decoded as the expected kind. `faults`: `unknown field "spec.x"`, `duplicate field "a.b"`. */
 export interface Decoded {
   readonly object: KubeObject;
   readonly faults: readonly string[];
 }
 
 /**
- * Reads a body: parses, checks apiVersion and kind (absent: those wanted), drops unknown fields, normalises nulls.
- * Defaults are not yet applied. Errors: ApiError 400 with kube-apiserver's texts.
+ * Reads a body: parses it, checks apiVersion and kind (which default to the expected ones), drops unknown fields and
+ * normalizes nulls. Does not apply defaults. Errors: ApiError 400 with kube-apiserver's messages.
  */
 export function decodeBody(bytes: Uint8Array, mediaType: MediaType, wanted: WantedKind): Decoded {
   if (mediaType === 'protobuf') return { object: decodeProtobufBody(bytes, wanted), faults: [] };
@@ -70,7 +70,7 @@ function conformSource(parsed: ParsedText, source: Source, wanted: WantedKind): 
 /** Clients send back the field sets that they were given. */
 const BODY = { objectOf: ({ value }: ParsedText): Json => value, learns: false } as const;
 
-/** JSON or YAML text as a value, with the names that came twice. Errors: ApiError 400. */
+/** Parses JSON or YAML, and returns the value and its duplicate names. Errors: ApiError 400. */
 export function parseBody(bytes: Uint8Array, mediaType: 'json' | 'yaml', kind: string): ParsedText {
   try {
     if (mediaType === 'yaml') return parseYaml(yamlText(bytes));
@@ -90,7 +90,7 @@ export function parseBody(bytes: Uint8Array, mediaType: 'json' | 'yaml', kind: s
 export interface ConformOptions {
   /** Faults that were found earlier. */
   readonly faults?: readonly string[];
-  /** The object that was patched; what the patch has left alone is decoded already. */
+  /** The object that was patched. The parts that the patch did not change are already decoded. */
   readonly known?: KubeObject;
   /** Reports unknown fields in the order of their names, as kube-apiserver does after it has read YAML or a patch. */
   readonly sortsUnknown?: boolean;
@@ -98,7 +98,9 @@ export interface ConformOptions {
   readonly isUnstructured?: boolean;
 }
 
-/** Like `decodeBody` for a value that is parsed already (the outcome of a patch); takes it over and changes it. */
+/**
+ * Like `decodeBody`, for a value that is already parsed (the result of a patch). Takes ownership of it and mutates it.
+ */
 export function conform(value: Json, wanted: WantedKind, options: ConformOptions = {}): Decoded {
   const { faults = [], known, sortsUnknown = false, isUnstructured = false } = options;
   const object = withKind(value, wanted);
@@ -114,10 +116,7 @@ export function conform(value: Json, wanted: WantedKind, options: ConformOptions
   return { object, faults: [...faults, ...(sortsUnknown && wanted.builtIn ? found.sort() : found)] };
 }
 
-/**
- * An empty managedFields list tells the server to forget the managers. Decoding would drop it, so it becomes `[{}]`,
- * which means the same.
- */
+/** An empty managedFields list resets the managers. Decoding would drop it, so it becomes the equivalent `[{}]`. */
 function keepReset({ metadata }: KubeObject): void {
   const managers = isObject(metadata) ? metadata['managedFields'] : undefined;
   if (metadata !== undefined && isArray(managers) && managers.length === 0) metadata['managedFields'] = [{}];
@@ -144,11 +143,11 @@ export function judgeFaults(
 export const warningsOf = (faults: readonly string[]): readonly string[] =>
   faults.flatMap((fault) => (fault.startsWith('yaml: unmarshal errors:') ? fault.split('\n  ').slice(1) : [fault]));
 
-/** Returns the message of a decoding error without the words about the request's body around it. */
+/** Returns the message of a decoding error without the surrounding text about the request body. */
 export const decodingCause = ({ message }: Error): string =>
   message.replace(/^(?:the object provided is unrecognized \(.*?\)|.*? cannot be handled as a \w+): /, '');
 
-/** The query parameter as a value. Errors: 422 as kube-apiserver for any other. */
+/** Parses the query parameter. Errors: ApiError 422 for an unknown value, as in kube-apiserver. */
 export function fieldValidationOf(parameter: string | null): FieldValidation {
   if (parameter === null || parameter === '') return 'Warn';
   if (parameter === 'Ignore' || parameter === 'Warn' || parameter === 'Strict') return parameter;
@@ -161,9 +160,9 @@ export function fieldValidationOf(parameter: string | null): FieldValidation {
 }
 
 /**
- * The schema's defaults, for an object of a request, of the server's own making or of the store. Mutates. A built-in
- * object then has every part that its type promises, `spec` and `status` for instance: former versions stored objects
- * without them. `strategy.defaults` comes after it.
+ * Applies the schema's defaults, in place, to an object from a request, the server itself or the store. A built-in
+ * object then has every part that its type promises, such as `spec` and `status`, which earlier versions did not always
+ * store. `strategy.defaults` runs afterwards.
  */
 export function applySchemaDefaults(object: KubeObject, wanted: Pick<WantedKind, 'schema' | 'builtIn'>): void {
   if (wanted.builtIn) fillUnset(object, wanted.schema);
@@ -206,7 +205,7 @@ function withKind(value: Json, wanted: WantedKind): KubeObject {
   }
   const isOther = wanted.otherVersions?.includes(found) === true && object.kind === wanted.kind;
   if (isOther) object.apiVersion = apiVersion;
-  // Where any version will do, what comes is converted, and only its kind can be wrong.
+  // If any version is accepted, the body is converted and only its kind can be wrong.
   if (object.apiVersion !== apiVersion && wanted.otherVersions === undefined) {
     throw badRequest(
       `the API version in the data (${object.apiVersion}) does not match the expected API version (${apiVersion})`,
@@ -219,7 +218,7 @@ function withKind(value: Json, wanted: WantedKind): KubeObject {
   return object;
 }
 
-/** Custom resources: metadata as every object has it, the rest by the CRD's schema. */
+/** Decodes a custom resource: its metadata by the common shape, the rest by the CRD's schema. */
 function conformCustom(object: JsonObject, schema: Schema, faults: string[]): void {
   const metadata = object['metadata'];
   if (metadata === null) delete object['metadata'];
@@ -241,7 +240,7 @@ function decodeProtobufBody(bytes: Uint8Array, wanted: WantedKind): KubeObject {
     );
   }
   try {
-    // A wrong kind is reported before its content is decoded as the wanted one.
+    // A wrong kind is reported before the content is decoded as the expected kind.
     const { object, apiVersion, kind } = decodeEnvelope(bytes, (apiVersion, kind) => {
       withKind({ apiVersion, kind }, wanted);
       return wanted.schema;

@@ -14,7 +14,7 @@ export function applyDefaults(value: Json, schema: Schema): void {
   fill(value, schema, { addedCharacters: 0 });
 }
 
-/** Counts what defaults have added: a large default in each item of a long list would exhaust the memory. */
+/** Counts the characters that defaults have added: a large default in each item of a long list would exhaust memory. */
 interface Growth {
   addedCharacters: number;
 }
@@ -114,9 +114,9 @@ function defaultProperties(object: JsonObject, schema: Schema, growth: Growth): 
 const mayBeNull = (schema: Schema): boolean => shapeOf(schema).nullable === true;
 
 /**
- * Drops, in place, properties that are null where the schema allows none and has no default to take their place. Nulls
- * in lists stay, for dropping them would move the other items. Source: apiextensions
- * PruneNonNullableNullsWithoutDefaults, run before defaults are applied.
+ * Drops, in place, null properties that are not nullable and have no default. Nulls in lists are kept, because dropping
+ * them would shift the other items. Source: apiextensions PruneNonNullableNullsWithoutDefaults, run before defaults are
+ * applied.
  */
 export function dropNulls(value: Json, lazy: Schema): void {
   const schema = shapeOf(lazy);

@@ -9,11 +9,11 @@ import { dns1035Label, pathSegment } from './names.ts';
 import { type Schema, shapeOf } from './schema.ts';
 
 /**
- * Whole objects inside of custom resources (x-kubernetes-embedded-resource). Source: apiextensions
+ * Complete objects inside custom resources (x-kubernetes-embedded-resource). Source: apiextensions
  * apiserver/schema/objectmeta.
  */
 
-/** An embedded object and the path of its place, ending in a dot. */
+/** An embedded object and its path, ending in a dot. */
 interface Embedded {
   readonly object: JsonObject;
   readonly prefix: string;
@@ -28,7 +28,7 @@ export function decodeEmbedded(value: Json, schema: Schema, faults: string[]): v
   if (error !== undefined) throw new TypeMismatch(`${error.field}: ${error.message}`);
 }
 
-/** The same, but returns the first field that cannot be decoded as an error. */
+/** Like `decodeEmbedded`, but returns the first field that cannot be decoded as an error. */
 export function undecodableEmbedded(value: Json, schema: Schema, faults: string[]): FieldError | undefined {
   for (const { object, prefix } of embeddedIn(value, schema, '')) {
     for (const name of ['apiVersion', 'kind'])

@@ -5,9 +5,9 @@ const RAW_TEXT = Symbol('text of a RawExtension');
 type Noting = { [EMPTY]?: Readonly<Record<string, Json>>; [RAW_TEXT]?: string };
 
 /**
- * Remembers that a request's body had an empty list or map where the decoded object has nothing. Go tells the two apart
- * until the object is written: in messages, and where a default is only for what is absent. The note is no property:
- * encoders, comparisons and patches do not see it.
+ * Records that a request body had an empty list or map where the decoded object has nothing. Go distinguishes the two
+ * until the object is written: in messages, and where a default applies only to absent values. The note is not a
+ * property, so encoders, comparisons and patches do not see it.
  */
 export function noteEmpty(owner: JsonObject, name: string, value: Json): void {
   note(owner, { ...(owner as Noting)[EMPTY], [name]: value });

@@ -6,7 +6,7 @@ import { encodeMessage } from './protobuf-encode.ts';
 import { ProtobufError } from './protobuf-error.ts';
 import type { Schema } from './schema.ts';
 
-/** The first bytes of Kubernetes' protobuf bodies: `k8s` and a zero byte. Then comes runtime.Unknown. */
+/** The first bytes of Kubernetes' protobuf bodies: `k8s` and a zero byte, followed by runtime.Unknown. */
 const MAGIC = [0x6b, 0x38, 0x73, 0x00] as const;
 
 export interface Enveloped {
@@ -21,8 +21,8 @@ const NONE: ReadonlySet<number> = new Set();
 const field = (number: number): number => (number << 3) | 2;
 
 /**
- * Opens the envelope and decodes what is in it by the shape that `schemaFor` names; apiVersion and kind are not put
- * into the object. Fields that the shape does not have are added to `unknown`. Errors: ProtobufError.
+ * Decodes the content of an envelope by the shape that `schemaFor` returns, without adding apiVersion and kind to the
+ * object. Fields that the shape does not have are added to `unknown`. Errors: ProtobufError.
  */
 export function decodeEnvelope(
   bytes: Uint8Array,
@@ -39,7 +39,7 @@ export function decodeEnvelope(
 export const encodeEnvelope = (object: KubeObject, schema: Schema): Uint8Array =>
   encodeEnvelopeOf(object, (writer) => encodeMessage(object, schema, writer));
 
-/** The same with the message that `write` writes. */
+/** Like `encodeEnvelope`, for the message that `write` writes. */
 export function encodeEnvelopeOf(
   object: Pick<KubeObject, 'apiVersion' | 'kind'>,
   write: (writer: Writer) => void,

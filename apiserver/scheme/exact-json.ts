@@ -2,15 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { isArray, isObject, type Json } from './json.ts';
 
 /**
- * JSON text to values and back with whole numbers of 64 bits kept exact, as Kubernetes keeps them. Such a number is a
- * bigint where a `number` would round it, and only there. Texts without one cost a look at the numbers of the parsed
- * value.
+ * Converts between JSON text and values while keeping 64-bit integers exact, as Kubernetes does. An integer is a bigint
+ * only if a `number` would round it. For a text without such integers, the only extra cost is a scan of the numbers in
+ * the parsed value.
  */
 
-/**
- * Stands before the digits of a large number where JSON.parse and JSON.stringify need a string. Nobody outside can know
- * it.
- */
+/** Prefixes the digits of a large number where JSON.parse and JSON.stringify need a string. Clients cannot guess it. */
 const MARK = `int64:${randomUUID()}:`;
 const MIN_INT64 = -(2n ** 63n);
 const MAX_INT64 = 2n ** 63n - 1n;
@@ -26,7 +23,7 @@ export function writeJson(value: unknown, indent?: number): string {
   try {
     return JSON.stringify(value, null, indent);
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error; // A bigint is the one thing in our values that cannot be written.
+    if (!(error instanceof TypeError)) throw error; // A bigint is the only type in these values that JSON.stringify rejects.
   }
   const marked = JSON.stringify(
     value,
@@ -46,7 +43,7 @@ export function sortedJson(value: Json): string {
   return `{${members.join(',')}}`;
 }
 
-/** A whole number, given exactly or as its digits: a bigint when it has 64 bits and a `number` would round it. */
+/** Converts an integer or its digits: to a bigint if it fits in 64 bits and a `number` would round it. */
 export function wholeNumber(digits: string | bigint): number | bigint {
   const rounded = Number(digits);
   if (Number.isSafeInteger(rounded) || Math.abs(rounded) > 2 ** 63) return rounded;

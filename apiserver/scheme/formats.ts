@@ -3,7 +3,9 @@ import { dns1123Label, dns1123Subdomain } from './names.ts';
 import { isCidr, isEmail, isFour, isHostname, isMac, isSix, isUri } from './network-formats.ts';
 import type { Schema } from './schema.ts';
 
-/** Returns the format that constrains a schema's values, or '' for none. Source: apiextensions validation/formats.go. */
+/**
+ * Returns the format that constrains a schema's values, or '' for none. Source: apiextensions validation/formats.go.
+ */
 export function formatOf({ type, format, intOrString }: Schema): string {
   if (format === undefined) return '';
   if (type === 'integer' && !intOrString) return format === 'int32' || format === 'int64' ? format : '';
@@ -28,7 +30,7 @@ const uuid = (version: string, variant = '[0-9a-f]'): ((value: string) => boolea
 
 const BYTE = String.raw`[\t\n\f\r ]*(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)[\t\n\f\r ]*`;
 
-/** Names without dashes: Kubernetes takes `date-time` and `datetime` for one. */
+/** Names without dashes: Kubernetes treats `date-time` and `datetime` as the same format. */
 const FORMATS: Readonly<Record<string, (value: string) => boolean>> = {
   bsonobjectid: pattern(/^[0-9a-f]{24}$/i),
   byte: (value) => value.length % 4 === 0 && /^[A-Za-z0-9+/]+={0,2}$/.test(value),

@@ -1,7 +1,10 @@
 import { readJson } from './exact-json.ts';
 import type { Json } from './json.ts';
 
-/** JSON as it was written, with what JSON.parse forgets: repeated names, the order of names, the spelling of numbers. */
+/**
+ * JSON as it was written, with the details that JSON.parse loses: repeated names, their order and the spelling of
+ * numbers.
+ */
 export type Source =
   | { readonly type: 'object'; readonly members: readonly (readonly [name: string, value: Source])[] }
   | { readonly type: 'array'; readonly items: readonly Source[] }

@@ -3,7 +3,7 @@ import { isArray, isObject, type Json } from './json.ts';
 import { endOfString, memberPath, readSource, type Source } from './json-source.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 
-/** Text that is no JSON, or JSON that is not taken. */
+/** Text that is not JSON, or JSON that is not accepted. */
 export class TextError extends Error {
   override readonly name = 'TextError';
 }
@@ -12,14 +12,14 @@ export interface ParsedText {
   readonly value: Json;
   /** `duplicate field "a.b"`; the last of equal names counts. */
   readonly faults: readonly string[];
-  /** Only of JSON that has more in it than its value: repeated names, or numbers with a fraction or an exponent. */
+  /** Set only for JSON that has details beyond its value: repeated names, or numbers with a fraction or an exponent. */
   readonly source?: Source;
 }
 
 /**
- * Parses JSON and finds names that come twice in one object, which JSON.parse is silent about. In the common case it
- * costs one scan for colons: as many names in the text as in the value means that none was lost. Errors: TextError for
- * malformed text and for nesting deeper than SCHEME_LIMITS.maxDepth.
+ * Parses JSON and finds duplicate names in an object, which JSON.parse does not report. The common case costs one scan
+ * for colons: if the text and the value have the same number of names, none was lost. Errors: TextError for malformed
+ * text and for nesting deeper than SCHEME_LIMITS.maxDepth.
  */
 export function parseJson(given: string): ParsedText {
   const text = withoutLoneSurrogates(given);
@@ -113,7 +113,7 @@ function duplicatesOf(root: Source): readonly string[] {
   return [...new Set(faults)];
 }
 
-/** Go's words for the commonest faults, so that people find the same text they know. */
+/** Returns Go's message for the most common syntax errors, which is the one that users know. */
 function syntaxMessage(text: string, error: unknown): string {
   const detail = error instanceof Error ? error.message : '';
   if (text.trim() === '') return 'unexpected end of JSON input';
@@ -130,7 +130,7 @@ function syntaxMessage(text: string, error: unknown): string {
   return char === '' ? 'unexpected end of JSON input' : `invalid character '${char}' ${context}`;
 }
 
-/** Words of V8's messages, and Go's for the same fault. */
+/** Fragments of V8's messages, with Go's for the same error. */
 const CONTEXTS = [
   ['after property name', 'after object key'],
   ['property name', 'looking for beginning of object key string'],

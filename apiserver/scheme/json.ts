@@ -1,12 +1,12 @@
 import type { Json, JsonObject } from './json-value.ts';
 import type { ObjectMeta } from './meta-v1.ts';
 
-// Defined in a file of their own, because the shapes that ObjectMeta follows from need them, too.
+// Defined in a separate file, because the shapes that ObjectMeta is derived from also need them.
 export type { Json, JsonObject };
 
 /**
- * An API object of any kind, decoded. Its metadata has the type of all metadata; a built-in object as a whole has the
- * type of its kind (`object as Namespace`), and what is in a custom resource only its schema knows.
+ * A decoded API object of any kind, with typed metadata. A built-in object can be cast to the type of its kind
+ * (`object as Namespace`); the content of a custom resource is described only by its schema.
  */
 export type KubeObject = JsonObject & { apiVersion?: string; kind?: string; metadata?: ObjectMeta };
 
@@ -52,7 +52,7 @@ export function at(value: Json | undefined, ...path: readonly string[]): Json | 
   return current;
 }
 
-/** The text at a path, '' when it is missing or no text. */
+/** Returns the string at a path, or '' if it is missing or not a string. */
 export function textAt(value: Json | undefined, ...path: readonly string[]): string {
   const found = at(value, ...path);
   return typeof found === 'string' ? found : '';

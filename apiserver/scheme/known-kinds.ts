@@ -1,6 +1,6 @@
 /**
- * The kinds that kube-apiserver's decoder knows by version, with those that it no longer serves: what is wrong with a
- * body depends on them. Each has a list, too. Source: Kubernetes staging/src/k8s.io/api register.go.
+ * The kinds that kube-apiserver's decoder knows by version, including those that it no longer serves. The error for a
+ * wrong body depends on them. Each also has a list kind. Source: Kubernetes staging/src/k8s.io/api register.go.
  */
 const KINDS: Readonly<Record<string, string>> = {
   'admissionregistration.k8s.io/v1': `MutatingAdmissionPolicy MutatingAdmissionPolicyBinding MutatingWebhookConfiguration ValidatingAdmissionPolicy

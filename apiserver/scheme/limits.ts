@@ -1,6 +1,6 @@
 /** Limits of request bodies. Their size is limited where they are read. */
 export const SCHEME_LIMITS = {
-  /** Objects and lists inside one another, in JSON, YAML and protobuf; deeper bodies are refused with 400. */
+  /** Nesting depth of objects and lists in JSON, YAML and protobuf; deeper bodies are rejected with 400. */
   maxDepth: 512,
   /** Characters of the scalars that aliases add to a YAML document; more is excessive aliasing (400). */
   maxAliasedCharacters: 8 * 1024 * 1024,
@@ -8,16 +8,16 @@ export const SCHEME_LIMITS = {
   maxDefaultedCharacters: 16 * 1024 * 1024,
   /** Tokens of one YAML document, which cost about 30 times as much as those of JSON; more is rejected with 400. */
   maxYamlTokens: 1_000_000,
-  /** Faults reported of one body; the rest is left out. */
+  /** Faults reported for one body; the rest are omitted. */
   maxReportedFaults: 100,
   /** Keys and values of all annotations of an object together. Source: Kubernetes TotalAnnotationSizeLimitB. */
   maxAnnotationsBytes: 256 * 1024,
-  /** Compiled patterns of CRDs kept; the oldest goes. */
+  /** Cached compiled patterns of CRDs; the oldest is evicted. */
   maxCompiledPatterns: 4096,
-  /** Quantities that are kept by their texts, of about 100 characters at most; then they are read anew. */
+  /** Quantities cached by their text, of at most about 100 characters each; beyond this they are parsed again. */
   knownQuantities: 4096,
-  /** Texts of the field sets that objects share; those that no object asked for lately go. */
+  /** Characters of the field sets that objects share; those not used recently are evicted. */
   sharedFieldSetCharacters: 2 * 1024 * 1024,
-  /** A pattern longer than this is refused. */
+  /** A longer pattern is rejected. */
   maxPatternLength: 8192,
 } as const;

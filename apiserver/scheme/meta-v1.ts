@@ -225,7 +225,7 @@ export const statusCause = shape(
 
 export const statusDetails = shape(
   'io.k8s.apimachinery.pkg.apis.meta.v1.StatusDetails',
-  'Additional details about the outcome of a request. The fields that are set depend on the reason.',
+  'Identifies the object that a Status is about, and the causes of a failure.',
   {
     name: text(1, 'Name of the affected object.'),
     group: text(2, 'API group of the affected object.'),

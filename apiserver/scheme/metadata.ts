@@ -65,7 +65,7 @@ export function validateObjectMetaUpdate(next: ObjectMeta, old: ObjectMeta): rea
 
 type Texts = Readonly<Record<string, string>>;
 
-/** Keys and values of labels, of an object or a template. */
+/** Validates the keys and values of the labels of an object or a template. */
 export function validateLabels(labels: Texts | undefined, field: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   for (const [key, value] of Object.entries(labels ?? {})) {
@@ -116,7 +116,7 @@ export function validateFieldManager(manager: string, field: string): readonly F
   });
 }
 
-/** Keys and the whole size of annotations, of an object or a template. */
+/** Validates the keys and the total size of the annotations of an object or a template. */
 export function validateAnnotations(
   annotations: Texts | undefined,
   field = 'metadata.annotations',
@@ -136,7 +136,7 @@ export function validateAnnotations(
 function validateOwners(owners: readonly OwnerReference[]): readonly FieldError[] {
   const errors: FieldError[] = [];
   let controller = '';
-  // The messages do not say which of the owners they mean.
+  // The messages do not identify the owner that they refer to.
   const field = 'metadata.ownerReferences';
   for (const owner of owners) {
     const { apiVersion, kind, name } = owner;

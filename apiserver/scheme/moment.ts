@@ -1,7 +1,7 @@
-/** Most times come in the form in which they are answered, on a day that every month has. */
+/** Matches the common case: a time already in its served form, on a day that every month has. */
 const ANSWERED = /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/;
 
-/** The parts of Go's layout, each with the text that it takes. */
+/** The parts of Go's layout, each with the text that it matches. */
 type Layout = readonly (readonly [part: string, text: RegExp])[];
 
 const DATE_AND_MINUTE: Layout = [
@@ -21,8 +21,8 @@ const TIME: Layout = [...DATE_AND_MINUTE, ['05', /^\d\d(?:[.,]\d+)?/], ZONE];
 const MICRO_TIME: Layout = [...DATE_AND_MINUTE, ['05', /^\d\d/], ['.000000', /^[.,]\d{6}/], ZONE];
 
 /**
- * Returns a time of RFC 3339 as it is served: UTC, in whole seconds or with six digits (Kubernetes' Time and MicroTime).
- * A MicroTime must come with exactly six digits. Faults are in the words of Go's time.Parse.
+ * Returns an RFC 3339 time as it is served: UTC, in whole seconds or with six fractional digits (Kubernetes' Time and
+ * MicroTime). A MicroTime must have exactly six. Errors have the messages of Go's time.Parse.
  */
 export function readMoment(
   value: string,

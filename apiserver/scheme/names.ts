@@ -1,6 +1,6 @@
 /**
- * Validators of names, with kube-apiserver's texts. Each returns the errors, [] for a valid name.
- * Source: apimachinery pkg/util/validation.
+ * Validators of names, with kube-apiserver's messages. Each returns the errors, or [] for a valid name. Source:
+ * apimachinery pkg/util/validation.
  */
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const SUBDOMAIN = `${LABEL}(\\.${LABEL})*`;
@@ -31,11 +31,11 @@ const CONFIG_KEY_TEXT = "a valid config key must consist of alphanumeric charact
 export const MAX_LABEL = 63;
 export const MAX_SUBDOMAIN = 253;
 
-// Labels count bytes, names count characters: kube-apiserver's words come from two packages.
+// Labels count bytes and names count characters, because kube-apiserver's messages come from two packages.
 const tooLong = (max: number, unit = 'bytes'): string => `must be no more than ${max} ${unit}`;
 
 function regexText(text: string, form: string, ...examples: readonly string[]): string {
-  // The two blanks before `or` are kube-apiserver's.
+  // kube-apiserver has two spaces before `or`.
   return `${text} (e.g. ${examples.map((example) => `'${example}'`).join(',  or ')}, regex used for validation is '${form}')`;
 }
 

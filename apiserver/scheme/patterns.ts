@@ -10,7 +10,7 @@ import { SCHEME_LIMITS } from './limits.ts';
 type Library = typeof import('re2js');
 
 let library: Library | undefined;
-/** Loaded with the first pattern: most servers without CRDs never see one. */
+/** Loaded on first use: most servers without CRDs never see a pattern. */
 function re2(): Library {
   library ??= createRequire(import.meta.url)('re2js') as Library;
   return library;
@@ -19,7 +19,7 @@ function re2(): Library {
 /** By pattern: its program, or the compiler's error. */
 const compiled = new Map<string, RE2JS | string>();
 
-/** The error of an invalid pattern, in the words of Go's compiler; undefined for a valid one. */
+/** Returns the error of Go's compiler for an invalid pattern, or undefined for a valid one. */
 export function patternError(pattern: string): string | undefined {
   if (pattern.length > SCHEME_LIMITS.maxPatternLength)
     return `expression is longer than ${SCHEME_LIMITS.maxPatternLength} characters`;
@@ -27,7 +27,7 @@ export function patternError(pattern: string): string | undefined {
   return typeof found === 'string' ? found : undefined;
 }
 
-/** Whether some part of `text` matches. A pattern that cannot be used matches nothing; schemas with one are refused. */
+/** Reports whether any part of `text` matches. An invalid pattern matches nothing; schemas with one are rejected. */
 export function matches(pattern: string, text: string): boolean {
   return compile(pattern)?.test(text) === true;
 }

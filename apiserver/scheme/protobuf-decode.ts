@@ -56,7 +56,7 @@ class MessageReader extends Reader {
 }
 
 const EMPTY: ReadonlySet<number> = new Set();
-/** Stands for the small messages around quantities, times, map entries and the like. */
+/** Represents the small wrapper messages of quantities, times, map entries and the like. */
 const WRAPPER: Schema = { name: 'value' };
 
 function message(reader: MessageReader, schema: Schema): JsonObject {
@@ -175,11 +175,11 @@ const FIRST = (1 << 3) | DELIMITED;
 const SECOND_VARINT = (2 << 3) | VARINT;
 const SECOND = (2 << 3) | DELIMITED;
 const THIRD = (3 << 3) | DELIMITED;
-/** Year 9999, the last that RFC 3339 can say, and year 1. */
+/** Year 9999, the last that RFC 3339 can represent, and year 1. */
 const MAX_SECONDS = 253402300799;
 const MIN_SECONDS = -62135596800;
 
-/** Timestamp: seconds = 1, nanos = 2. The empty message is the moment never set. */
+/** Timestamp: seconds = 1, nanos = 2. The empty message is an unset time. */
 function timestamp(reader: MessageReader, micro: boolean): Json {
   let seconds: number | undefined;
   let nanos = 0;

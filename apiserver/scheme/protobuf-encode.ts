@@ -9,7 +9,7 @@ const VARINT = 0;
 const FIXED64 = 1;
 const DELIMITED = 2;
 
-/** Writes one message in Kubernetes' protobuf form; `object` must fit the shape (decodeTyped sees to that). */
+/** Writes one message in Kubernetes' protobuf form. `object` must fit the shape, which decodeTyped ensures. */
 export function encodeMessage(object: JsonObject, schema: Schema, writer: Writer): void {
   for (const field of planOf(schema).ordered) {
     const { proto } = field;
@@ -143,7 +143,7 @@ function writeProps(tag: number, value: Json, schema: Schema, writer: Writer): v
   writer.close(start);
 }
 
-/** The moment never set is the empty message. */
+/** An unset time is the empty message. */
 function writeTime(value: string, micro: boolean, writer: Writer): void {
   const ms = Date.parse(value);
   if (Number.isNaN(ms)) return;

@@ -1,4 +1,4 @@
-/** Bytes that are not the protobuf message they should be: a 400, with the text of Kubernetes' decoder. */
+/** A malformed protobuf message: a 400, with the message of Kubernetes' decoder. */
 export class ProtobufError extends Error {
   override readonly name = 'ProtobufError';
 }

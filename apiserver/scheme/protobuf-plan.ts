@@ -6,7 +6,7 @@ export interface PlannedField {
   readonly name: string;
   readonly schema: Schema;
   readonly proto: ProtoField;
-  /** The field is the message of an embedded struct: its own fields lie in the same JSON object. `schema` has them. */
+  /** The field is the message of an embedded struct, whose fields are in the same JSON object. `schema` has them. */
   readonly embedded: boolean;
 }
 
@@ -19,7 +19,7 @@ export interface Plan {
 
 const plans = new WeakMap<Schema, Plan>();
 
-/** The plan of a shape, made once. */
+/** Returns the plan of a shape, which is computed once. */
 export function planOf(lazy: Schema): Plan {
   const schema = shapeOf(lazy);
   const known = plans.get(schema);
@@ -28,7 +28,7 @@ export function planOf(lazy: Schema): Plan {
   const embedded = new Map<number, Record<string, Schema>>();
   for (const [name, property] of Object.entries(schema.properties ?? {})) {
     const { proto } = property;
-    if (proto === undefined) continue; // apiVersion and kind lie in the envelope
+    if (proto === undefined) continue; // apiVersion and kind are in the envelope.
     const [outer, ...inside] = proto.inside ?? [];
     if (outer === undefined) {
       ordered.push({ name, schema: property, proto, embedded: false });

@@ -13,7 +13,7 @@ export function prune(object: JsonObject, schema: Schema): readonly string[] {
   return dropped.sort();
 }
 
-/** The same for a value that is only a resource if its schema says so. */
+/** Like `prune`, for a value that is a resource only if its schema says so. */
 export function pruneValue(value: Json, schema: Schema): readonly string[] {
   const dropped: string[] = [];
   visit(value, schema, { path: '' }, dropped);

@@ -28,14 +28,14 @@ const FORM = /^([+-]?)(\d*)(?:\.(\d*))?(Ki|Mi|Gi|Ti|Pi|Ei|[numkMGTPE]|[eE][+-]?\
 /** 2^63 - 1, the largest quantity with a binary suffix. */
 const MAX = 9_223_372_036_854_775_807n * NANOS;
 
-/** kube-apiserver's error for a text that is no quantity. */
+/** kube-apiserver's error for an invalid quantity. */
 export const QUANTITY_FORM =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 
 /** Quantities by their texts: a cluster has few, and each write of a Pod reads all of its own several times. */
 const known = new Map<string, Quantity>();
 
-/** Undefined: the text is no quantity. More than nine decimal places are rounded up. */
+/** Returns undefined for an invalid quantity. More than nine decimal places are rounded up. */
 export function parseQuantity(text: string): Quantity | undefined {
   const found = known.get(text);
   if (found !== undefined) return found;
@@ -54,7 +54,7 @@ function readQuantity(text: string): Quantity | undefined {
   const binary = BINARY.indexOf(suffix as (typeof BINARY)[number]);
   const isBinary = suffix !== '' && binary > 0;
   const exponent = isBinary ? 0 : exponentOf(suffix);
-  // An exponent of a million would take all memory.
+  // An exponent of a million would exhaust memory.
   if (Math.abs(exponent) > 100 || whole.length + fraction.length > 100) return undefined;
   const digits = BigInt(`${whole}${fraction}` || '0') * (isBinary ? 1n << BigInt(10 * binary) : 1n);
   const shift = exponent + 9 - fraction.length;
@@ -78,7 +78,7 @@ function writeQuantity({ nanos, format }: Quantity): string {
   if (nanos === 0n) return '0';
   const sign = nanos < 0n ? '-' : '';
   const size = nanos < 0n ? -nanos : nanos;
-  // Binary suffixes say whole numbers from 1024 on; smaller ones and fractions are written as decimals.
+  // Binary suffixes are used only for integers of at least 1024; smaller values and fractions are written as decimals.
   if (format === 'binary' && size >= 1024n * NANOS && size % NANOS === 0n) return sign + binaryText(size / NANOS);
   let digits = size;
   let exponent = -9;

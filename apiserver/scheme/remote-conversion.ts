@@ -4,9 +4,9 @@ import { writeJson } from './exact-json.ts';
 import type { KubeObject } from './json.ts';
 
 /**
- * Conversions that another server makes. All code that reads and writes objects is plain functions, and a conversion
- * inside of them cannot wait. So it throws the request for the conversion; `withConversions` and `eachWithConversions`
- * catch it, get the answer, and call the functions again.
+ * Conversions that another server performs. All code that reads and writes objects is synchronous, so a conversion
+ * cannot wait. Instead it throws the conversion request; `withConversions` and `eachWithConversions` catch it, fetch
+ * the result, and call the functions again.
  */
 export interface RemoteConverter {
   /** Converts objects to one version, in order. It may change the objects that it is given. Errors: ApiError. */
@@ -29,14 +29,14 @@ class ConversionPending extends Error {
   }
 }
 
-/** True for what must reach `withConversions` and is no failure. */
+/** Reports whether an error is a conversion request, which is not a failure and must reach `withConversions`. */
 export const isConversionPending = (error: unknown): boolean => error instanceof ConversionPending;
 
-/** Conversions that the running function has asked for before. */
+/** Results of the conversions that the running function has already requested. */
 let conversions: ReadonlyMap<string, KubeObject> | undefined;
 
 /**
- * The object in another version. The caller owns the result. Only to be called inside of `withConversions` or
+ * Returns the object in another version. The caller owns the result. Must be called inside `withConversions` or
  * `eachWithConversions`.
  */
 export function convertRemotely(converter: RemoteConverter, object: KubeObject, apiVersion: string): KubeObject {
@@ -47,11 +47,11 @@ export function convertRemotely(converter: RemoteConverter, object: KubeObject, 
 }
 
 /**
- * Runs a function that may convert objects; again after each conversion, so it must have no other effect. Errors: those
- * of `work`, ApiError.
+ * Runs a function that may convert objects. It runs again after each conversion, so it must have no side effects.
+ * Errors: those of `work`, ApiError.
  */
 export async function withConversions<T>(work: () => T): Promise<T> {
-  // Nearly all objects are stored in the version that is asked for.
+  // Nearly all objects are stored in the requested version.
   const outer = conversions;
   conversions = undefined;
   try {
@@ -65,10 +65,10 @@ export async function withConversions<T>(work: () => T): Promise<T> {
   return result as T;
 }
 
-/** Conversions that one function may ask for one after the other, and objects that are sent at once. */
+/** Conversions that one function may request in sequence, and objects that are sent in one batch. */
 const LIMITS = { rounds: 100, batch: 500 } as const;
 
-/** The same for many items. Conversions that are requested at the same time are sent together. */
+/** Like `withConversions`, for many items. Conversions that are requested at the same time are sent together. */
 export async function eachWithConversions<I, T>(items: readonly I[], work: (item: I) => T): Promise<T[]> {
   const results: T[] = [];
   const known: Map<string, KubeObject>[] = [];

@@ -62,27 +62,30 @@ export interface Schema {
   readonly published?: (dialect: 'v2' | 'v3') => JsonObject;
 
   /**
-   * The shape is only known later (recursion: JSONSchemaProps). Facts of the place (`description`, `proto`, patch
-   * strategy …) may stand beside it; the shape's own are reached with `shapeOf`.
+   * Resolves the shape later, for recursion (JSONSchemaProps). Settings of the property (`description`, `proto`, patch
+   * strategy …) may accompany it; `shapeOf` returns those of the shape.
    */
   readonly lazy?: () => Schema;
   /**
    * On a property that uses a named shape: that shape as it was defined. The property holds a copy of its fields, with
-   * the description, default and patch strategy of the place.
+   * its own description, default and patch strategy.
    */
   readonly definition?: Schema;
 
-  /** How the value lies in Kubernetes' protobuf form; absent on schemas of CRDs, which have none. */
+  /** The protobuf encoding of the value. Absent in the schemas of CRDs, which have none. */
   readonly proto?: ProtoField;
   /**
-   * On a property of a built-in shape: its value when it was not set, because Kubernetes' encoder always writes the
-   * property (a struct that is no pointer, a field without `omitempty`). Absent: the property is left out. `{}` of a
-   * message is completed by the message's own properties.
+   * On a property of a built-in shape: its value when it is unset, because Kubernetes' encoder always writes the
+   * property (a non-pointer struct, a field without `omitempty`). If absent, the property is omitted. `{}` of a message
+   * is completed by the message's own properties.
    */
   readonly unset?: Json;
 }
 
-/** The wire facts of one property. On `properties` entries only: the number belongs to the place, not to the shape. */
+/**
+ * The protobuf encoding of one property. Only on `properties` entries: the number belongs to the property, not to the
+ * shape.
+ */
 export interface ProtoField {
   readonly number: number;
   /**
@@ -112,13 +115,12 @@ export interface ProtoField {
     | 'json-schema-or-strings';
   readonly repeated?: boolean;
   /**
-   * The numbers of the messages, from the outside in, in which the field lies although JSON has it here (embedded
-   * structs).
+   * The numbers of the embedded structs, outermost first, that contain the field in protobuf although JSON has it here.
    */
   readonly inside?: readonly number[];
   /**
-   * No pointer in Kubernetes' own types, so "absent" and "zero value" are one: written even when zero; a zero value
-   * that is read is dropped (unless the property is required).
+   * Not a pointer in Kubernetes' own types, so absent equals the zero value: it is written even when zero, and a zero
+   * value that is read is dropped (unless the property is required).
    */
   readonly always?: boolean;
 }

@@ -3,7 +3,7 @@ import type { ProtoField, Schema } from './schema.ts';
 
 /**
  * The language in which built-in shapes are written:
- * `shape(name, description, { replicas: int32(1, 'Number of wanted Pods.') })`. The first argument of a field is its
+ * `shape(name, description, { replicas: int32(1, 'Desired number of Pods.') })`. The first argument of a field is its
  * protobuf number. TypeScript derives the type of the objects from the shape:
  * `type Deployment = Infer<typeof deployment>`.
  */
@@ -19,7 +19,7 @@ export interface Shape<T> extends Schema {
 /** The type of a shape's objects. */
 export type Infer<S> = S extends Shape<infer T> ? T : never;
 
-/** Whether a property is there in every decoded object, or only when it was set. */
+/** Whether a property is present in every decoded object, or only when it was set. */
 export type Presence = 'always' | 'when-set';
 
 /** One property of a shape. */
@@ -48,7 +48,7 @@ export interface FieldOptions {
   readonly written?: boolean;
   /** Absent and zero are different things (a pointer in Kubernetes' types). */
   readonly optional?: boolean;
-  /** A moment that is left out when it was never set (`omitzero`). */
+  /** A timestamp that is omitted when it is unset (`omitzero`). */
   readonly omitZero?: boolean;
   readonly default?: Json;
   /** The known values; of a list or map, those of its elements. */
@@ -69,9 +69,9 @@ type Written<O> = O extends { readonly omitted: true }
   : O extends { readonly required: true } | { readonly written: true }
     ? true
     : false;
-/** Text, numbers: there when the encoder always writes them. */
+/** Strings and numbers are present when the encoder always writes them. */
 type PlainPresence<O> = Written<O> extends true ? 'always' : 'when-set';
-/** Structs: there unless they are pointers. */
+/** Structs are present unless they are pointers. */
 type StructPresence<O> = O extends { readonly optional: true } | { readonly omitZero: true }
   ? PlainPresence<O>
   : 'always';
@@ -124,12 +124,12 @@ export function shape<const F extends Fields>(
   return objectSchema(name, description, fields, options);
 }
 
-/** Fields that other shapes take over with `inline`; typed as they are written. */
+/** Fields that other shapes embed with `inline`; typed as they are written. */
 export const fields = <const F extends Fields>(of: F): F => of;
 
 /**
- * The fields of a struct that Kubernetes embeds: in JSON they stand among those of the shape that embeds it, in
- * protobuf in a message of their own with this number.
+ * The fields of a struct that Kubernetes embeds. In JSON they are among those of the embedding shape; in protobuf they
+ * are in a separate message with this number.
  */
 export function inline<const F extends Fields>(number: number, of: F): F {
   const entries = Object.entries(of).map(([name, field]) => {
@@ -156,7 +156,7 @@ export function kind<const F extends Fields>(
   return objectSchema(name, description, { ...TYPE_META, ...fields }, { kinds: [gvk] });
 }
 
-/** apiVersion and kind lie outside of the protobuf message, in its envelope: they have no number. */
+/** In protobuf, apiVersion and kind are in the envelope and not in the message, so they have no number. */
 const TYPE_META: Fields = {
   apiVersion: {
     required: false,
@@ -185,7 +185,7 @@ function objectSchema(name: string, description: string, fields: Fields, options
   } satisfies Schema);
 }
 
-/** Text, numbers and truth values; `zero`: Go's value when the field was not set. */
+/** Strings, numbers and booleans. `zero`: Go's value for an unset field. */
 const plain =
   <T extends Json>(type: ProtoField['type'], base: Schema, zero: T) =>
   <const O extends FieldOptions = Record<never, never>>(
@@ -211,7 +211,7 @@ const struct =
   ): Field<StructPresence<O> extends 'always' ? T | Z : T, StructPresence<O>> =>
     place(base, { number, type, ...(options?.optional ? {} : { always: true }) }, description, options, zero, true);
 
-/** The shape of a moment. */
+/** The shape of a timestamp. */
 export const TIME: Schema = {
   name: 'io.k8s.apimachinery.pkg.apis.meta.v1.Time',
   description: 'A timestamp in RFC 3339 format, with a precision of seconds.',
@@ -243,10 +243,10 @@ const RAW_EXTENSION: Schema = {
   type: 'object',
 };
 
-/** Moments, in seconds or microseconds; null when they were never set. */
+/** Timestamps, in seconds or microseconds; null when unset. */
 export const time = struct<string, null>('time', TIME, null);
 export const microTime = struct<string, null>('micro-time', MICRO_TIME, null);
-/** A whole number or a text. */
+/** An integer or a string. */
 export const intOrString = struct<number | string, number>('int-or-string', INT_OR_STRING, 0);
 /** A decimal number with a suffix, in canonical form. */
 export const quantity = struct<string, string>('quantity', QUANTITY, '0');
@@ -283,7 +283,7 @@ export function message<T, const O extends FieldOptions = Record<never, never>>(
   return place(of, proto, description, options, {}, true);
 }
 
-/** A place whose wire form is one of JSONSchemaProps' unions. */
+/** A field whose wire form is one of JSONSchemaProps' unions. */
 export function union(
   number: number,
   type: 'json-schema-or-bool' | 'json-schema-or-array',
@@ -293,7 +293,7 @@ export function union(
   return place(of, { number, type }, text, {}, null);
 }
 
-/** A list of texts, objects … */
+/** A list of strings, numbers or objects. */
 export function list<const E extends Element, const O extends FieldOptions = Record<never, never>>(
   number: number,
   of: E,
@@ -305,7 +305,7 @@ export function list<const E extends Element, const O extends FieldOptions = Rec
   return place({ type: 'array', items }, { number, type: elementType(of), repeated: true }, description, facts, null);
 }
 
-/** An object of any keys. */
+/** An object with arbitrary keys. */
 export function map<const E extends Element, const O extends FieldOptions = Record<never, never>>(
   number: number,
   of: E,

@@ -13,8 +13,8 @@ import { SCHEME_LIMITS } from './limits.ts';
 const texts = new WeakMap<object, string>();
 
 /**
- * Sets by their texts. When the newer half is full it becomes the older one, and sets of it that are not read again are
- * forgotten.
+ * Sets by their texts. When the newer half is full it becomes the older one, whose sets are evicted unless they are
+ * read again.
  */
 let newer = new Map<string, JsonObject>();
 let older: ReadonlyMap<string, JsonObject> = new Map();
@@ -62,13 +62,13 @@ function freeze(set: JsonObject): JsonObject {
   return Object.freeze(set);
 }
 
-/** Stands in JSON texts where a set was. Nobody outside can know it. */
+/** Placeholder for a set in JSON texts. Clients cannot guess it. */
 const MARK = `fields:${randomUUID()}:`;
 const FIELDS = '"fieldsV1":{';
 
 /**
- * Runs `parse` on the text of an object without its field sets, and puts shared ones into the result. `learns`: the
- * text comes from the store, and sets that are not known yet are taken as they are. Errors: those of `parse`.
+ * Runs `parse` on the text of an object without its field sets, and inserts shared ones into the result. `learns`: the
+ * text comes from the store, so unknown sets are cached unchanged. Errors: those of `parse`.
  */
 export function parseWithFieldSets<T>(
   text: string,
@@ -96,7 +96,7 @@ export function parseWithFieldSets<T>(
   try {
     parsed = parse(short + text.slice(copied));
   } catch {
-    // The error must tell places in the whole text.
+    // The error must report offsets in the whole text.
     return parse(text);
   }
   // Outside of metadata.managedFields a text that looks like a set may be anything.
@@ -107,10 +107,10 @@ function knownSet(text: string, learns: boolean): JsonObject | undefined {
   const known = find(text);
   if (known !== undefined || !learns) return known;
   try {
-    // A piece of a text would keep the whole text in memory.
+    // A substring would keep the whole text in memory.
     return keep(Buffer.from(text).toString(), JSON.parse(text) as JsonObject);
   } catch (error) {
-    // The parser of the whole text says what is wrong with it.
+    // Parsing the whole text reports the error.
     if (error instanceof SyntaxError) return undefined;
     throw error;
   }

@@ -22,7 +22,7 @@ export function mergeDuplicates(root: Source, shape: Schema, faults: string[]): 
       return source.items.map((item, i) => walk(item, items, `${path}[${i}]`, before[i]));
     }
     if (source.type !== 'object' || (properties ?? additionalProperties) === undefined) {
-      // Null leaves a value that is no pointer as it is.
+      // Null leaves a non-pointer value unchanged.
       return sourceValue(source) ?? (schema.proto?.always === true ? (earlier ?? null) : null);
     }
     const object: JsonObject = isObject(earlier) ? earlier : {};
@@ -41,7 +41,7 @@ export function mergeDuplicates(root: Source, shape: Schema, faults: string[]): 
   return value;
 }
 
-/** Where a value is: the schema, the innermost named shape and the path, as Go's messages name them. */
+/** The location of a value: the schema, the innermost named shape and the path, as Go's messages name them. */
 export interface SchemaPlace {
   readonly schema: Schema;
   readonly owner: string;
@@ -59,7 +59,7 @@ export function placeBelow({ schema, owner, path }: SchemaPlace, name: string): 
   return { schema: inner, owner: shape.name ?? owner, path: memberPath(path, name) };
 }
 
-/** Go does not take `1.0` or `1e2` for an integer. Errors: TypeMismatch. */
+/** Go does not accept `1.0` or `1e2` as an integer. Errors: TypeMismatch. */
 export function checkIntegers(source: Source, place: SchemaPlace | undefined): void {
   if (place === undefined) return;
   if (source.type === 'object')

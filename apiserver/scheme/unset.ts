@@ -4,8 +4,8 @@ import { type Schema, shapeOf } from './schema.ts';
 
 /**
  * Fills, in place, the properties of a built-in shape that Kubernetes' encoder always writes: `status: {}`,
- * `creationTimestamp: null`. Objects that come from JSON, YAML and protobuf look alike after it, and like those that a
- * kube-apiserver answers.
+ * `creationTimestamp: null`. Afterwards, objects from JSON, YAML and protobuf are identical, and match those that
+ * kube-apiserver returns.
  */
 export function fillUnset(object: JsonObject, schema: Schema): void {
   for (const [name, value] of unsetOf(schema)) object[name] ??= copyJson(value);
@@ -14,7 +14,10 @@ export function fillUnset(object: JsonObject, schema: Schema): void {
 type Unset = readonly (readonly [name: string, value: Json])[];
 const known = new WeakMap<Schema, Unset>();
 
-/** The properties to fill, with whole values: an object holds what its own shape always writes. */
+/**
+ * Returns the properties to fill, with complete values: an object includes the properties that its own shape always
+ * writes.
+ */
 function unsetOf(lazy: Schema): Unset {
   const schema = shapeOf(lazy);
   const found = known.get(schema);

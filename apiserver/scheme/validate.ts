@@ -32,7 +32,7 @@ export function valueErrors(value: Json, schema: Schema, old?: Json): readonly F
   return findings.errors.slice(0, SCHEME_LIMITS.maxReportedFaults);
 }
 
-/** A value at its place. `old`: what it was before, undefined when that cannot be told. */
+/** A value and its location. `old`: its previous value, or undefined if that cannot be determined. */
 interface Place {
   readonly value: Json;
   readonly schema: Schema;

@@ -24,7 +24,7 @@ export const NO_FIELD = '<nil>';
 const inBody = (path: string, text: string): string => `${path} in body ${text}`;
 const fieldAt = (path: string): string => (path === '' ? NO_FIELD : path);
 
-/** Undefined: the type fits. */
+/** Returns undefined if the type matches. */
 export function typeError(value: Json, schema: Schema, path: string): FieldError | undefined {
   const wanted = schema.intOrString ? ['integer', 'string'] : schema.type === undefined ? [] : [schema.type];
   const refuse = (type: string, found: string): FieldError =>
@@ -47,12 +47,12 @@ export function typeError(value: Json, schema: Schema, path: string): FieldError
 function typeOf(value: Exclude<Json, null>): string {
   if (isArray(value)) return 'array';
   if (typeof value === 'bigint') return 'integer';
-  // A whole number that is no safe integer was written as a fraction or with an exponent.
+  // An integer outside the safe range was written as a fraction or with an exponent.
   if (typeof value === 'number') return Number.isSafeInteger(value) ? 'integer' : 'number';
   return typeof value;
 }
 
-/** The first rule that a text breaks. */
+/** Returns the error of the first rule that a string violates. */
 export function textError(value: string, schema: Schema, path: string): FieldError | undefined {
   const { minLength, maxLength, pattern } = schema;
   const length = minLength === undefined && maxLength === undefined ? 0 : runes(value);
@@ -64,7 +64,7 @@ export function textError(value: string, schema: Schema, path: string): FieldErr
   return undefined;
 }
 
-/** A text that is not of its schema's format. */
+/** Returns the error of a string that does not have its schema's format. */
 export function formatError(value: string, format: string, path: string): FieldError | undefined {
   if (formatAccepts(format, value)) return undefined;
   return fieldTypeInvalid(path, value, inBody(path, `must be of type ${format}: ${JSON.stringify(value)}`));
@@ -77,7 +77,7 @@ function runes(value: string): number {
   return count;
 }
 
-/** All rules that a number breaks. */
+/** Returns the errors of all rules that a number violates. */
 export function numberErrors(value: number | bigint, schema: Schema, path: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   const isInRange = (number: number | bigint, what: string): boolean => {
@@ -85,7 +85,7 @@ export function numberErrors(value: number | bigint, schema: Schema, path: strin
     if (text !== undefined) errors.push(fieldInvalid(NO_FIELD, '', `${what} value must be of ${text} in ${path}`));
     return text === undefined;
   };
-  // A whole number is compared as one: the fraction of a bound does not count then.
+  // An integer is compared as an integer, which ignores the fraction of a bound.
   const limit = (bound: number, what: string): number =>
     isInRange(bound, what) && isWhole(value) ? Math.trunc(bound) : bound;
   const refuse = (text: string): void => {
@@ -141,11 +141,11 @@ function isMultiple(value: number | bigint, factor: number): boolean {
   return Number.isSafeInteger(nearest) && (quotient === nearest || Math.abs(quotient / nearest - 1) < 1e-9);
 }
 
-/** A bound in a message: whole beside a whole number. */
+/** Formats a bound for a message: as an integer if the value is one. */
 const printed = (bound: number, value: number | bigint): string =>
   isWhole(value) && Number.isInteger(bound) ? BigInt(bound).toString() : goFloat(bound);
 
-/** A value that is not among those listed. Null is in no list. */
+/** Returns the error of a value that is not in the enum. Null never matches. */
 export function enumError(value: Json, allowed: readonly Json[] | undefined, path: string): FieldError | undefined {
   if (allowed === undefined || allowed.length === 0) return undefined;
   let known = enums.get(allowed);
@@ -158,7 +158,7 @@ export function enumError(value: Json, allowed: readonly Json[] | undefined, pat
 }
 const enums = new WeakMap<readonly Json[], ReadonlySet<string>>();
 
-/** The sizes of a list. */
+/** Validates the length of a list. */
 export function listErrors(value: readonly Json[], schema: Schema, path: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   const { minItems, maxItems } = schema;
@@ -168,7 +168,7 @@ export function listErrors(value: readonly Json[], schema: Schema, path: string)
   return errors;
 }
 
-/** The size of an object, names that it must have and, where no others are allowed, those it must not have. */
+/** Validates the size of an object, its required properties and, if no others are allowed, its unknown ones. */
 export function objectErrors(value: JsonObject, schema: Schema, path: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   const { minProperties, maxProperties, properties } = schema;

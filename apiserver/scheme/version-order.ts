@@ -1,6 +1,6 @@
 /**
- * Orders versions as Kubernetes prefers them: stable before beta before alpha, the higher number first, what is no such
- * version last by name. Source: apimachinery pkg/version CompareKubeAwareVersionStrings.
+ * Orders versions as Kubernetes prefers them: stable before beta before alpha, the higher number first, and names of
+ * any other form last, alphabetically. Source: apimachinery pkg/version CompareKubeAwareVersionStrings.
  */
 export function compareVersions(a: string, b: string): number {
   const [left, right] = [partsOf(a), partsOf(b)];

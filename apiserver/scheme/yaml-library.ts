@@ -5,8 +5,8 @@ type Yaml = typeof import('yaml');
 let library: Yaml | undefined;
 
 /**
- * The library for YAML, loaded when first needed: most servers never see any, and it takes memory and a good part of
- * the time to start.
+ * Returns the YAML library, loaded on first use: most servers never see YAML, and it costs memory and much of the
+ * startup time.
  */
 export function yaml(): Yaml {
   library ??= createRequire(import.meta.url)('yaml') as Yaml;

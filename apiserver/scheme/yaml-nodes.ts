@@ -82,7 +82,7 @@ export class NodeReader {
     else throw new TextError('yaml: map merge requires map or sequence of maps as the value');
   }
 
-  /** A key as Go prints it: only texts in quotes. */
+  /** Formats a key as Go prints it: only strings are quoted. */
   #printed(key: Node, name: string): string {
     return yaml().isScalar(key) && typeof scalarOf(key) !== 'string' ? name : JSON.stringify(name);
   }

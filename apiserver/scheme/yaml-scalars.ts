@@ -42,7 +42,7 @@ export function plainScalar(text: string): YamlScalar {
   return Number.isInteger(value) && Math.abs(value) < 1e21 ? wholeNumber(String(value)) : value;
 }
 
-/** 0644 is octal, and JavaScript wants 0o644. */
+/** 0644 is octal, which JavaScript writes as 0o644. */
 const octal = (digits: string): string => (/^0\d/.test(digits) ? `0o${digits.slice(1)}` : digits);
 
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;

@@ -6,17 +6,17 @@ import { yaml } from './yaml-library.ts';
 import { NodeReader } from './yaml-nodes.ts';
 
 /**
- * Parses the first YAML document of a text as JSON, as kube-apiserver does (sigs.k8s.io/yaml over yaml.v2). Names that
- * come twice are one fault; the last of them counts. Errors: TextError for malformed text, excessive aliases, keys that
- * are no scalars, nesting too deep.
+ * Parses the first YAML document of a text as JSON, as kube-apiserver does (sigs.k8s.io/yaml over yaml.v2). Duplicate
+ * names are one fault; the last of them is used. Errors: TextError for malformed text, excessive aliases, non-scalar
+ * keys and excessive nesting.
  */
 export function parseYaml(text: string): ParsedText {
   return parseAsJson(text) ?? parseDocument(text);
 }
 
 /**
- * Clients send JSON where YAML is asked for, and JSON is read much faster. Undefined: the text is none, or has a fault
- * that is to be told in the words of YAML.
+ * Clients often send JSON as YAML, and JSON parses much faster. Returns undefined if the text is not JSON, or has an
+ * error that must be reported with YAML's message.
  */
 function parseAsJson(text: string): ParsedText | undefined {
   if (!text.startsWith('{') || text.includes('\u0085') || hasJsonEscape(text) || CONTROL.test(text)) return undefined;
@@ -91,7 +91,7 @@ const CONTROL = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]/;
 function documentsOf(text: string, counter: LineCounter, which: 'first' | 'all'): Iterable<Document.Parsed> {
   const source = text.replace(/\r\n?|\u0085/g, '\n');
   if (CONTROL.test(source)) throw new TextError('yaml: control characters are not allowed');
-  // Every scalar is read as text: what it stands for is decided in yaml-scalars.ts.
+  // Every scalar is read as a string; yaml-scalars.ts determines its type.
   const composer = new (yaml().Composer)({ version: '1.1', schema: 'failsafe', uniqueKeys: false, logLevel: 'silent' });
   boundErrors(composer);
   counter.addNewLine(0);
@@ -151,8 +151,8 @@ function followsJson(error: YAMLParseError, { contents }: Document.Parsed): bool
 }
 
 /**
- * Lines of quoted texts and flow collections may stand as far left as their key, as libyaml and its ports have it; the
- * specification wants them further in.
+ * Lines of quoted strings and flow collections may start as far left as their key, as libyaml and its ports allow; the
+ * specification requires more indentation.
  */
 function lenientLexer(): Lexer {
   const lexer = new (yaml().Lexer)();

@@ -7,8 +7,8 @@ import { expressionTypes, type ObjectTypes } from './expression-types.ts';
 import type { Variable } from './match-resources.ts';
 
 /**
- * The errors in an expression that must return one of these types; an empty one is judged elsewhere. `shown`: as it
- * stands in the object.
+ * Validates an expression that must return one of these types; an empty one is checked elsewhere. `shown`: the
+ * expression as written in the object.
  */
 export function validateExpression(
   source: string,
@@ -29,7 +29,7 @@ export function validateExpression(
   }
 }
 
-/** The type of `variables`, each with the type of its expression, and what is wrong with them. */
+/** Returns the type of `variables`, in which each variable has the type of its expression, and their errors. */
 export function variableTypes(
   variables: readonly Variable[],
   objects: ObjectTypes,
@@ -53,7 +53,7 @@ export function variableTypes(
 }
 
 /**
- * The type of a variable as other expressions see it: the fields of objects are not known to them. Source: apiserver
+ * Returns the type of a variable as other expressions see it: without the fields of objects. Source: apiserver
  * pkg/admission/plugin/cel/composition.go.
  */
 function typeOfVariable(type: Type): Type {

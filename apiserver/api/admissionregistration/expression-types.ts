@@ -61,7 +61,7 @@ const NAMESPACE = objectOf('kubernetes.Namespace', {
 });
 const JSON_PATCH = objectOf('JSONPatch', { op: STRING, path: STRING, from: STRING, value: DYN });
 
-/** The types of the objects that expressions look at. */
+/** The types of the objects that expressions can access. */
 export interface ObjectTypes {
   /** Whether there are parameters, or their type where it is known. */
   readonly params: boolean | Type;

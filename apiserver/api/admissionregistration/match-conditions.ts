@@ -8,8 +8,8 @@ import type { MatchCondition } from './match-resources.ts';
 const MOST_CONDITIONS = 64;
 
 /**
- * Conditions in CEL that all must hold before a webhook or policy is asked. `params`: the expressions may speak of a
- * policy's parameters.
+ * Validates the CEL conditions for calling a webhook or policy. `params`: the expressions may refer to a policy's
+ * parameters.
  */
 export function validateMatchConditions(
   conditions: readonly MatchCondition[] | undefined,

@@ -44,7 +44,7 @@ export const mutatingAdmissionPolicyBinding = kind(
 export type MutatingAdmissionPolicyBinding = Infer<typeof mutatingAdmissionPolicyBinding>;
 
 /**
- * MutatingAdmissionPolicyBinding: where a policy is in force, and with which parameters. Source: Kubernetes
+ * MutatingAdmissionPolicyBinding: the scope and the parameters of a policy. Source: Kubernetes
  * admissionregistration/v1.
  */
 export const mutatingAdmissionPolicyBindings = defineKind(mutatingAdmissionPolicyBinding, {

@@ -6,7 +6,7 @@ import { type MutatingAdmissionPolicy, mutatingAdmissionPolicy } from './mutatin
 import { paramKindText, policyTypes, validateMutation, validatePolicySpec } from './policy-rules.ts';
 import { defaultMatchResources, oneOf, REINVOCATION_POLICIES } from './rules.ts';
 
-/** MutatingAdmissionPolicy: changes written in CEL. Source: Kubernetes admissionregistration/v1. */
+/** MutatingAdmissionPolicy: mutations written in CEL. Source: Kubernetes admissionregistration/v1. */
 export const mutatingAdmissionPolicies = defineKind(mutatingAdmissionPolicy, {
   plural: 'mutatingadmissionpolicies',
   categories: ['api-extensions'],

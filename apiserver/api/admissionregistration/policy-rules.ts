@@ -42,8 +42,8 @@ const RESERVED = new Set(
 );
 
 /**
- * The parts that both kinds of policy have. `matchConditions` false: the conditions are those that were stored, and are
- * not judged again.
+ * Validates the fields that both kinds of policy have. `matchConditions` false: the conditions are unchanged and are
+ * not validated again.
  */
 export function validatePolicySpec(
   spec: PolicySpec,
@@ -113,7 +113,7 @@ function validateVariable({ name, expression }: Variable, field: string): readon
   return errors;
 }
 
-/** The variables of the expressions in a policy. `known`: the types of the objects that it judges. */
+/** Returns the variables of a policy's expressions. `known`: the types of the objects that it matches. */
 export function policyTypes(
   { paramKind, variables = [] }: PolicySpec,
   { patches = false, ...known }: Partial<ObjectTypes> & { readonly patches?: boolean } = {},

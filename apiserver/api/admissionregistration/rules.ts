@@ -5,7 +5,7 @@ import { validateLabelSelector } from '../meta/label-selector.ts';
 import type { MatchResources, NamedRuleWithOperations, RuleWithOperations } from './match-resources.ts';
 
 /**
- * Which requests a webhook or a policy is asked about. Source: Kubernetes
+ * Validation of the rules that select the requests for a webhook or policy. Source: Kubernetes
  * pkg/apis/admissionregistration/{v1,validation}.
  */
 
@@ -15,7 +15,7 @@ export const REINVOCATION_POLICIES = ['IfNeeded', 'Never'];
 const OPERATIONS = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];
 const SCOPES = ['*', 'Cluster', 'Namespaced'];
 
-/** A value of a closed set; an absent one is right. */
+/** Validates that a value, if set, is in a closed set. */
 export const oneOf = (
   value: string | undefined | null,
   values: readonly string[],
@@ -23,7 +23,7 @@ export const oneOf = (
 ): readonly FieldError[] =>
   value === undefined || value === null || values.includes(value) ? [] : [fieldNotSupported(field, value, values)];
 
-/** A rule's resources are in all scopes unless it says otherwise. */
+/** Defaults the scope of each rule to all scopes. */
 export function defaultRules(rules: readonly RuleWithOperations[] | undefined): void {
   for (const rule of rules ?? []) rule.scope ??= '*';
 }
@@ -62,7 +62,7 @@ function validateNamedRule(rule: NamedRuleWithOperations, field: string): readon
   return [...errors, ...validateRule(rule, field)];
 }
 
-/** The operations, groups, versions, resources and scope of a rule. */
+/** Validates the operations, groups, versions, resources and scope of a rule. */
 export function validateRule(rule: RuleWithOperations, field: string): readonly FieldError[] {
   const { operations = [], apiGroups = [], apiVersions = [], resources = [], scope } = rule;
   return [
@@ -82,8 +82,8 @@ function list(values: readonly string[], field: string, what: string): readonly 
   return [fieldInvalid(field, values, `if '*' is present, must not specify other ${what}`)];
 }
 
-// Forms: pods, pods/status, any subresource of pods, one subresource of any resource, everything. Nothing is named
-// beside the wildcard that covers it.
+// Accepts pods, pods/status, any subresource of pods, one subresource of any resource, and everything. Rejects an entry
+// that a wildcard in the list already covers.
 function validateResources(resources: readonly string[], field: string): readonly FieldError[] {
   if (resources.length === 0) return [fieldRequired(field, '')];
   const errors: FieldError[] = [];

@@ -56,7 +56,7 @@ export const validatingAdmissionPolicyBinding = kind(
 export type ValidatingAdmissionPolicyBinding = Infer<typeof validatingAdmissionPolicyBinding>;
 
 /**
- * ValidatingAdmissionPolicyBinding: where a policy is in force, and with which parameters. Source: Kubernetes
+ * ValidatingAdmissionPolicyBinding: the scope and the parameters of a policy. Source: Kubernetes
  * admissionregistration/v1.
  */
 export const validatingAdmissionPolicyBindings = defineKind(validatingAdmissionPolicyBinding, {

@@ -13,7 +13,7 @@ import {
 import { defaultMatchResources } from './rules.ts';
 import { type ValidatingAdmissionPolicy, validatingAdmissionPolicy } from './validating-admission-policy.ts';
 
-/** ValidatingAdmissionPolicy: refusals written in CEL. Source: Kubernetes admissionregistration/v1. */
+/** ValidatingAdmissionPolicy: validations written in CEL. Source: Kubernetes admissionregistration/v1. */
 export const validatingAdmissionPolicies = defineKind(validatingAdmissionPolicy, {
   plural: 'validatingadmissionpolicies',
   categories: ['api-extensions'],

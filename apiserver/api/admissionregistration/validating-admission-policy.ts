@@ -111,7 +111,7 @@ export type ExpressionWarning = Infer<typeof expressionWarning>;
 
 export const typeChecking = shape(
   'io.k8s.api.admissionregistration.v1.TypeChecking',
-  "Result of type checking the policy's expressions.",
+  'Holds the warnings from type checking a ValidatingAdmissionPolicy.',
   {
     expressionWarnings: list(1, expressionWarning, 'Warnings for the expressions that failed type checking.', {
       listType: 'atomic',

@@ -35,7 +35,7 @@ export function defaultWebhooks({ webhooks }: Configuration): void {
   }
 }
 
-/** Rules that came later than the API bind an object only when the stored one keeps them. */
+/** Rules that were added after the API's release apply to an update only if the stored object satisfies them. */
 export function validateWebhooks({ webhooks = [] }: Configuration, old?: Configuration): readonly FieldError[] {
   const before = old?.webhooks ?? [];
   const strict = {
@@ -125,7 +125,7 @@ function validateReviewVersions(
   return errors;
 }
 
-/** Where a webhook is: a URL or a Service, not both. */
+/** Validates the address of a webhook: a URL or a Service, not both. */
 export function validateClientConfig({ url, service }: WebhookClientConfig, field: string): readonly FieldError[] {
   if ((url === undefined) === (service === undefined))
     return [fieldRequired(field, 'exactly one of url or service is required')];
@@ -137,7 +137,7 @@ const URL_FORM = '; desired format: https://host[/path]';
 
 /** Source: apiserver pkg/util/webhook/validation.go. */
 export function validateWebhookUrl(text: string, field: string): readonly FieldError[] {
-  // The parts as RFC 3986 has them: URL() would refuse or mend what Go's parser takes as it is.
+  // Split by RFC 3986, because URL() would reject or normalize input that Go's parser accepts unchanged.
   const [, scheme = '', authority = '', query, fragment] =
     /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/([^/?#]*))?[^?#]*(?:\?([^#]*))?(?:#(.*))?$/s.exec(text) ?? [];
   const errors: FieldError[] = [];
@@ -172,7 +172,7 @@ function urlProblem(text: string, host: string): string | undefined {
 
 function validateService({ name, namespace, port = 0, path }: ServiceReference, field: string): readonly FieldError[] {
   return [
-    // kube-apiserver has the two the wrong way round: a missing namespace is told as a missing name.
+    // kube-apiserver swaps the two: it reports a missing namespace as a missing name.
     ...(namespace === '' ? [fieldRequired(`${field}.name`, '')] : []),
     ...(name === '' ? [fieldRequired(`${field}.namespace`, '')] : []),
     ...(port < 1 || port > 65535

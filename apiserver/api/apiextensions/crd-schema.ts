@@ -46,10 +46,14 @@ const jsonSchemaPropsOrStringArray: Schema = {
   proto: { number: 0, type: 'json-schema-or-strings' },
 };
 
-export const externalDocumentation = shape(`${PACKAGE}.ExternalDocumentation`, 'Link to external documentation.', {
-  description: text(1, 'Summary of the linked documentation.'),
-  url: text(2, 'URL of the documentation.'),
-});
+export const externalDocumentation = shape(
+  `${PACKAGE}.ExternalDocumentation`,
+  'A reference to documentation outside the schema.',
+  {
+    description: text(1, 'Summary of the linked documentation.'),
+    url: text(2, 'URL of the documentation.'),
+  },
+);
 
 export const validationRule = shape(`${PACKAGE}.ValidationRule`, 'A validation rule written in CEL.', {
   rule: text(
@@ -251,7 +255,7 @@ export const webhookConversion = shape(
 
 export const customResourceConversion = shape(
   `${PACKAGE}.CustomResourceConversion`,
-  'Settings for converting custom resources between versions.',
+  'Selects a conversion strategy and, if needed, a webhook.',
   {
     strategy: text(
       1,
@@ -271,7 +275,7 @@ export type CustomResourceConversion = Infer<typeof customResourceConversion>;
 
 export const customResourceDefinitionNames = shape(
   `${PACKAGE}.CustomResourceDefinitionNames`,
-  'Names under which the custom resource is served.',
+  'The plural, singular, short and kind names of a custom resource.',
   {
     plural: text(1, 'Lowercase plural name, used in URLs. The definition must be named `<plural>.<group>`.', {
       required: true,
@@ -304,14 +308,13 @@ export const customResourceValidation = shape(
 
 export const customResourceSubresourceStatus = shape(
   `${PACKAGE}.CustomResourceSubresourceStatus`,
-  'Enables the `/status` subresource. Writes to the main resource then ignore `status`, and writes to ' +
-    '`/status` change only `status`.',
+  'Marker for the `/status` subresource. It has no settings.',
   {},
 );
 
 export const customResourceSubresourceScale = shape(
   `${PACKAGE}.CustomResourceSubresourceScale`,
-  'Enables the `/scale` subresource, which presents the custom resource as an autoscaling/v1 Scale.',
+  'Maps the fields of a custom resource to those of a Scale.',
   {
     specReplicasPath: text(1, 'JSON path of the desired replica count. Must be under `.spec`.', { required: true }),
     statusReplicasPath: text(2, 'JSON path of the observed replica count. Must be under `.status`.', {
@@ -329,7 +332,7 @@ export type CustomResourceSubresourceScale = Infer<typeof customResourceSubresou
 
 export const customResourceSubresources = shape(
   `${PACKAGE}.CustomResourceSubresources`,
-  'Subresources that a version of the custom resource serves.',
+  'Selects the optional `/status` and `/scale` subresources.',
   {
     status: message(
       1,

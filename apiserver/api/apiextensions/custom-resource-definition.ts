@@ -8,7 +8,7 @@ import { type CustomResourceDefinition, customResourceDefinition } from './crd-s
 export const CRD_STORAGE_PATH = 'apiextensions.k8s.io/customresourcedefinitions';
 
 /**
- * CustomResourceDefinition: adds a kind to the API. The room `crd/` and its controllers act on it. Source: Kubernetes
+ * CustomResourceDefinition: adds a kind to the API. The `crd/` module and its controllers act on it. Source: Kubernetes
  * apiextensions.k8s.io/v1.
  */
 export function customResourceDefinitions(

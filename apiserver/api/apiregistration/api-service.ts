@@ -90,7 +90,7 @@ export const apiService = kind(
 );
 export type APIService = Infer<typeof apiService>;
 
-/** APIService: which server answers for a version of a group. Source: kube-aggregator apiregistration/v1. */
+/** APIService: the server that handles a group version. Source: kube-aggregator apiregistration/v1. */
 export const apiServices = defineKind(apiService, {
   plural: 'apiservices',
   categories: ['api-extensions'],

@@ -6,7 +6,7 @@ interface Priority {
 const byVersion = (group: number, versions: Readonly<Record<string, number>> = { v1: 15 }) => ({ group, versions });
 
 /**
- * Which groups and versions clients prefer, as kube-apiserver registers its own. Source:
+ * The order in which clients prefer groups and versions, as kube-apiserver registers them. Source:
  * controlplane/apiserver/aggregator.go.
  */
 const PRIORITIES: Readonly<Record<string, ReturnType<typeof byVersion>>> = {

@@ -22,7 +22,7 @@ export const controllerRevision = kind(
 export type ControllerRevision = Infer<typeof controllerRevision>;
 
 /**
- * ControllerRevision: a former state of a DaemonSet or StatefulSet. Source: Kubernetes apps/v1,
+ * ControllerRevision: a snapshot of the state of a DaemonSet or StatefulSet. Source: Kubernetes apps/v1,
  * registry/apps/controllerrevision.
  */
 export const controllerRevisions = defineKind(controllerRevision, {

@@ -36,7 +36,7 @@ export type RollingUpdateDaemonSet = Infer<typeof rollingUpdateDaemonSet>;
 
 export const daemonSetUpdateStrategy = shape(
   'io.k8s.api.apps.v1.DaemonSetUpdateStrategy',
-  'Strategy for replacing Pods when the Pod template changes.',
+  'Selects between rolling and manual updates of a DaemonSet.',
   {
     type: text(
       1,
@@ -160,7 +160,7 @@ export const daemonSets = defineKind(daemonSet, {
   generationOf: ({ spec }) => spec,
   defaults: (set) => {
     setDaemonSetDefaults(set);
-    // The annotation stands for a field of Kubernetes' internal type, so every DaemonSet has it and its writer owns it.
+    // The annotation represents a field of Kubernetes' internal type, so every DaemonSet has it and its writer owns it.
     if (set.metadata.annotations?.[TEMPLATE_GENERATION] === undefined) setTemplateGeneration(set, 0);
   },
   definition: { internalAnnotations: [TEMPLATE_GENERATION] },
@@ -222,7 +222,7 @@ export const daemonSets = defineKind(daemonSet, {
 const labelsText = (labels: { readonly [key: string]: string } | undefined): string =>
   selectorText({ matchLabels: { ...labels } }) || '<none>';
 
-/** Errors: ApiError 400 for an annotation that is no number. */
+/** Errors: ApiError 400 for an annotation that is not a number. */
 function templateGenerationOf({ metadata }: DaemonSet): number {
   const text = metadata.annotations?.[TEMPLATE_GENERATION] ?? '0';
   if (/^[-+]?\d{1,18}$/.test(text)) return Number(text);

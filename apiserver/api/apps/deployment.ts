@@ -52,7 +52,7 @@ export type RollingUpdateDeployment = Infer<typeof rollingUpdateDeployment>;
 
 export const deploymentStrategy = shape(
   'io.k8s.api.apps.v1.DeploymentStrategy',
-  'Strategy for replacing Pods when the Pod template changes.',
+  'Selects between rolling and all-at-once updates of a Deployment.',
   {
     type: text(
       1,
@@ -172,7 +172,7 @@ export const deployments = defineKind(deployment, {
     }),
     statusOf(deployment, { keepMetadata: ['labels'], validate: validateStatusUpdate }),
   ],
-  // Annotations are copied to the ReplicaSets, so a change of them raises the generation.
+  // Annotations are copied to the ReplicaSets, so changing them increments the generation.
   generationOf: ({ spec, metadata }) => [spec, metadata.annotations ?? null],
   defaults: setDeploymentDefaults,
   prepareForCreate: (object) => dropDisabledTemplateFields(object),

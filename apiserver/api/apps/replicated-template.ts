@@ -13,7 +13,7 @@ import { same } from '../meta/rules.ts';
 const isEmpty = ({ matchLabels = {}, matchExpressions = [] }: LabelSelector): boolean =>
   Object.keys(matchLabels).length + matchExpressions.length === 0;
 
-/** `spec.selector` is set, valid and not empty. `kind`: the name of the kind in the message. */
+/** Validates that `spec.selector` is set, valid and not empty. `kind`: the name of the kind in the message. */
 export function validateWorkloadSelector(selector: LabelSelector | null, kind: string): readonly FieldError[] {
   if (selector === null) return [fieldRequired('spec.selector', '')];
   const errors = [...validateLabelSelector(selector, 'spec.selector')];
@@ -24,7 +24,7 @@ export function validateWorkloadSelector(selector: LabelSelector | null, kind: s
   return errors;
 }
 
-/** A template whose Pods are replaced when they end: selected by the workload, always restarted, without a deadline. */
+/** Validates the template of a replicated workload: it matches the selector, always restarts and has no deadline. */
 export function validateReplicatedTemplate(
   template: PodTemplateSpec,
   selector: LabelSelector | null,
@@ -33,7 +33,7 @@ export function validateReplicatedTemplate(
     return [fieldInvalid('spec.selector', goForm(selector, labelSelector), 'invalid label selector')];
   const errors: FieldError[] = [];
   const { labels } = template.metadata;
-  // No selector selects nothing, an empty one everything.
+  // An absent selector matches nothing, and an empty one everything.
   if (selector === null || (!isEmpty(selector) && !selects(selector, labels)))
     errors.push(
       fieldInvalid('spec.template.metadata.labels', inKeyOrder(labels), '`selector` does not match template `labels`'),
@@ -41,10 +41,7 @@ export function validateReplicatedTemplate(
   return [...errors, ...validatePodTemplate(template, 'spec.template'), ...validateRestarts(template, 'ReplicaSet')];
 }
 
-/**
- * Pods that are replaced when they end are always restarted, and have no deadline. `kind`: the name of the kind in the
- * message.
- */
+/** Validates that replicated Pods always restart and have no deadline. `kind`: the name of the kind in the message. */
 export function validateRestarts(template: PodTemplateSpec, kind: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   const { restartPolicy, activeDeadlineSeconds } = template.spec;
@@ -66,7 +63,7 @@ export function podNameWarnings({ name = '' }: ObjectMeta): readonly string[] {
   ];
 }
 
-/** Warnings of a template, when the spec has changed. */
+/** Returns the warnings for a template if the spec has changed. */
 export const changedTemplateWarnings = <S extends { readonly template: PodTemplateSpec }>(
   next: S,
   old: S | undefined,

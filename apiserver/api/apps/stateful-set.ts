@@ -39,7 +39,7 @@ export type RollingUpdateStatefulSetStrategy = Infer<typeof rollingUpdateStatefu
 
 export const statefulSetUpdateStrategy = shape(
   'io.k8s.api.apps.v1.StatefulSetUpdateStrategy',
-  'Strategy for replacing Pods when the Pod template changes.',
+  'Selects between rolling and manual updates of a StatefulSet.',
   {
     type: text(
       1,
@@ -59,8 +59,7 @@ export type StatefulSetUpdateStrategy = Infer<typeof statefulSetUpdateStrategy>;
 
 export const statefulSetPersistentVolumeClaimRetentionPolicy = shape(
   'io.k8s.api.apps.v1.StatefulSetPersistentVolumeClaimRetentionPolicy',
-  'Policy for deleting the PersistentVolumeClaims created from `volumeClaimTemplates`. ' +
-    'By default they are retained.',
+  'Determines separately for deletion and for scale-down whether claims are kept.',
   {
     whenDeleted: text(1, 'Action on the claims when the StatefulSet is deleted: Retain or Delete. Defaults to Retain.'),
     whenScaled: text(
@@ -75,7 +74,7 @@ export type StatefulSetPersistentVolumeClaimRetentionPolicy = Infer<
 
 export const statefulSetOrdinals = shape(
   'io.k8s.api.apps.v1.StatefulSetOrdinals',
-  "Numbering of the StatefulSet's Pods.",
+  'Sets the ordinal at which Pod names start.',
   {
     start: int32(1, 'Ordinal of the first Pod. Defaults to 0.', { written: true }),
   },
@@ -212,7 +211,7 @@ export const statefulSets = defineKind(statefulSet, {
   strategy: { validateName: labelName },
   generationOf: ({ spec }) => spec,
   defaults: setStatefulSetDefaults,
-  // The feature gate MaxUnavailableStatefulSet is off by default: only stored values of the field stay.
+  // The feature gate MaxUnavailableStatefulSet is off by default: the field is kept only if it is already stored.
   prepareForCreate: (set) => {
     dropDisabledTemplateFields(set);
     delete set.spec.updateStrategy.rollingUpdate?.maxUnavailable;
@@ -292,7 +291,10 @@ function validateStatefulSet({ spec }: StatefulSet, isNew: boolean): readonly Fi
   return [...errors, ...validateRestarts(spec.template, 'StatefulSet')];
 }
 
-/** The template as its Pods will be: host name and subdomain are the controller's, and each claim is a volume. */
+/**
+ * Returns the template as the controller completes it: it sets the hostname and subdomain, and adds a volume for each
+ * claim.
+ */
 function withClaims({ template, volumeClaimTemplates }: StatefulSetSpec): PodTemplateSpec {
   const { hostname: _, subdomain: __, ...spec } = template.spec;
   const names = (volumeClaimTemplates ?? []).map(({ metadata }) => metadata.name ?? '');

@@ -2,8 +2,8 @@ import { type FieldError, fieldInvalid } from '../../errors.ts';
 import { nonNegative } from '../meta/rules.ts';
 
 /**
- * Rules for the numbers of a workload's status: none is negative, and none of `parts` is greater than the number of
- * Pods. `availableOfReady`: how the message names the field that availableReplicas may not exceed.
+ * Validates the counters of a workload's status: none is negative, and none of `parts` exceeds the number of Pods.
+ * `availableOfReady`: the name in the message of the field that availableReplicas must not exceed.
  */
 export function validateStatusCounts<K extends string>(
   status: Partial<Record<K | 'replicas' | 'readyReplicas' | 'availableReplicas', unknown>>,

@@ -15,7 +15,7 @@ export type BoundObjectReference = Infer<typeof boundObjectReference>;
 
 export const tokenRequestSpec = shape(
   'io.k8s.api.authentication.v1.TokenRequestSpec',
-  'Parameters of the requested token.',
+  'Specifies the audiences, lifetime and bound object of a token.',
   {
     audiences: list(1, 'string', 'Intended audiences of the token. Defaults to the audiences of the API server.', {
       listType: 'atomic',

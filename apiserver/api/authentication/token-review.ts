@@ -4,20 +4,16 @@ import { bool, type Infer, kind, list, message, shape, text } from '../../scheme
 import { defineReview, type ReviewHandler } from '../review.ts';
 import { userInfo } from './user-info.ts';
 
-export const tokenReviewSpec = shape(
-  'io.k8s.api.authentication.v1.TokenReviewSpec',
-  'Token to authenticate, and the audiences to check it against.',
-  {
-    token: text(1, 'Bearer token to authenticate.', { required: true }),
-    audiences: list(
-      2,
-      'string',
-      'Audiences that the caller accepts; the token must be valid for at least one. ' +
-        'Defaults to the audiences of the API server.',
-      { listType: 'atomic' },
-    ),
-  },
-);
+export const tokenReviewSpec = shape('io.k8s.api.authentication.v1.TokenReviewSpec', 'Input of a TokenReview.', {
+  token: text(1, 'Bearer token to authenticate.', { required: true }),
+  audiences: list(
+    2,
+    'string',
+    'Audiences that the caller accepts; the token must be valid for at least one. ' +
+      'Defaults to the audiences of the API server.',
+    { listType: 'atomic' },
+  ),
+});
 
 export const tokenReviewStatus = shape('io.k8s.api.authentication.v1.TokenReviewStatus', 'Result of a TokenReview.', {
   authenticated: bool(1, 'Whether the token is valid and identifies a user.'),

@@ -52,7 +52,7 @@ export const nonResourceAttributes = shape(
 
 export const subjectAccessReviewSpec = shape(
   'io.k8s.api.authorization.v1.SubjectAccessReviewSpec',
-  'User and request to authorize. Exactly one of `resourceAttributes` and `nonResourceAttributes` must be set.',
+  'Specifies a user and either a resource request or a non-resource request to authorize.',
   {
     resourceAttributes: message(1, resourceAttributes, 'Resource request to authorize.', { optional: true }),
     nonResourceAttributes: message(2, nonResourceAttributes, 'Non-resource request to authorize.', { optional: true }),

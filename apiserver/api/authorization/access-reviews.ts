@@ -41,8 +41,7 @@ export type LocalSubjectAccessReview = Infer<typeof localSubjectAccessReview>;
 
 export const selfSubjectAccessReviewSpec = shape(
   'io.k8s.api.authorization.v1.SelfSubjectAccessReviewSpec',
-  'Request to authorize for the caller. Exactly one of `resourceAttributes` and ' +
-    '`nonResourceAttributes` must be set.',
+  'Specifies either a resource request or a non-resource request to authorize for the caller.',
   {
     resourceAttributes: message(1, resourceAttributes, 'Resource request to authorize.', { optional: true }),
     nonResourceAttributes: message(2, nonResourceAttributes, 'Non-resource request to authorize.', { optional: true }),

@@ -49,7 +49,7 @@ export const nonResourceRule = shape(
 
 export const selfSubjectRulesReviewSpec = shape(
   'io.k8s.api.authorization.v1.SelfSubjectRulesReviewSpec',
-  'Specifies the namespace to list the rules for.',
+  'Input of a SelfSubjectRulesReview.',
   {
     namespace: text(1, 'Namespace to list the rules for. Required.'),
   },

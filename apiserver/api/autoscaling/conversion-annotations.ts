@@ -2,7 +2,10 @@ import type { ObjectMeta } from '../../scheme/meta-v1.ts';
 
 const PREFIX = 'autoscaling.alpha.kubernetes.io';
 
-/** Where autoscaling/v1 has what it has no field for. Source: Kubernetes apis/autoscaling/annotations.go. */
+/**
+ * The annotations in which autoscaling/v1 stores the data that it has no fields for. Source: Kubernetes
+ * apis/autoscaling/annotations.go.
+ */
 export const ANNOTATIONS = {
   metrics: `${PREFIX}/metrics`,
   statuses: `${PREFIX}/current-metrics`,
@@ -10,7 +13,7 @@ export const ANNOTATIONS = {
   behavior: `${PREFIX}/behavior`,
 } as const;
 
-/** These belong to the conversion: what clients write there is not kept. */
+/** Reserved for the conversion: values that clients write are dropped. */
 export const CONVERSION_ANNOTATIONS: readonly string[] = [
   ...Object.values(ANNOTATIONS),
   `${PREFIX}/scale-down-tolerance`,

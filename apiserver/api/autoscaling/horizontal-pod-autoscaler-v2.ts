@@ -12,25 +12,29 @@ export const crossVersionObjectReference = shape(
 );
 export type CrossVersionObjectReference = Infer<typeof crossVersionObjectReference>;
 
-export const metricTarget = shape('io.k8s.api.autoscaling.v2.MetricTarget', 'Target value of the metric.', {
-  type: text(1, 'Type of the target: Utilization, Value or AverageValue. The corresponding field must be set.', {
-    required: true,
-  }),
-  value: quantity(2, 'Target for the total value of the metric. Must be positive.', { optional: true }),
-  averageValue: quantity(3, 'Target for the value of the metric averaged over the Pods. Must be positive.', {
-    optional: true,
-  }),
-  averageUtilization: int32(
-    4,
-    "Target average usage, as a percentage of the Pods' requests. Valid only for resource metrics.",
-    { optional: true },
-  ),
-});
+export const metricTarget = shape(
+  'io.k8s.api.autoscaling.v2.MetricTarget',
+  'A target expressed as a total value, an average value or an average utilization.',
+  {
+    type: text(1, 'Type of the target: Utilization, Value or AverageValue. The corresponding field must be set.', {
+      required: true,
+    }),
+    value: quantity(2, 'Target for the total value of the metric. Must be positive.', { optional: true }),
+    averageValue: quantity(3, 'Target for the value of the metric averaged over the Pods. Must be positive.', {
+      optional: true,
+    }),
+    averageUtilization: int32(
+      4,
+      "Target average usage, as a percentage of the Pods' requests. Valid only for resource metrics.",
+      { optional: true },
+    ),
+  },
+);
 export type MetricTarget = Infer<typeof metricTarget>;
 
 export const metricIdentifier = shape(
   'io.k8s.api.autoscaling.v2.MetricIdentifier',
-  'Identifies the metric by name and optional label selector.',
+  'A metric name with an optional label selector.',
   {
     name: text(1, 'Name of the metric.', { required: true }),
     selector: message(
@@ -49,7 +53,7 @@ export const objectMetricSource = shape(
   {
     describedObject: message(1, crossVersionObjectReference, 'Object that the metric describes.', { required: true }),
     target: message(2, metricTarget, 'Target value of the metric.', { required: true }),
-    metric: message(3, metricIdentifier, 'Identifies the metric by name and optional label selector.', {
+    metric: message(3, metricIdentifier, 'Metric to read.', {
       required: true,
     }),
   },
@@ -60,7 +64,7 @@ export const podsMetricSource = shape(
   'io.k8s.api.autoscaling.v2.PodsMetricSource',
   'A metric that each Pod of the target reports, averaged over the Pods.',
   {
-    metric: message(1, metricIdentifier, 'Identifies the metric by name and optional label selector.', {
+    metric: message(1, metricIdentifier, 'Metric to read.', {
       required: true,
     }),
     target: message(2, metricTarget, 'Target value of the metric.', { required: true }),
@@ -84,7 +88,7 @@ export const containerResourceMetricSource = shape(
   {
     name: text(1, 'Name of the resource, such as cpu or memory.', { required: true }),
     target: message(2, metricTarget, 'Target value of the metric.', { required: true }),
-    container: text(3, 'Name of the container in the Pods of the target.', { required: true }),
+    container: text(3, 'Container to measure in each Pod of the target.', { required: true }),
   },
 );
 export type ContainerResourceMetricSource = Infer<typeof containerResourceMetricSource>;
@@ -93,7 +97,7 @@ export const externalMetricSource = shape(
   'io.k8s.api.autoscaling.v2.ExternalMetricSource',
   'A metric that belongs to no Kubernetes object, such as the length of an external queue.',
   {
-    metric: message(1, metricIdentifier, 'Identifies the metric by name and optional label selector.', {
+    metric: message(1, metricIdentifier, 'Metric to read.', {
       required: true,
     }),
     target: message(2, metricTarget, 'Target value of the metric.', { required: true }),
@@ -174,7 +178,7 @@ export type HPAScalingRules = Infer<typeof hpaScalingRules>;
 
 export const horizontalPodAutoscalerBehavior = shape(
   'io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerBehavior',
-  'Rate limits and stabilization for scaling up and down.',
+  'Holds separate scaling rules for each direction.',
   {
     scaleUp: message(
       1,
@@ -214,18 +218,22 @@ export const horizontalPodAutoscalerSpec = shape(
 );
 export type HorizontalPodAutoscalerSpec = Infer<typeof horizontalPodAutoscalerSpec>;
 
-export const metricValueStatus = shape('io.k8s.api.autoscaling.v2.MetricValueStatus', 'Current value of the metric.', {
-  value: quantity(1, 'Current total value of the metric.', { optional: true }),
-  averageValue: quantity(2, 'Current value of the metric averaged over the Pods.', { optional: true }),
-  averageUtilization: int32(3, "Current average usage, as a percentage of the Pods' requests.", { optional: true }),
-});
+export const metricValueStatus = shape(
+  'io.k8s.api.autoscaling.v2.MetricValueStatus',
+  'A reading expressed as a total value, an average value or an average utilization.',
+  {
+    value: quantity(1, 'Current total value of the metric.', { optional: true }),
+    averageValue: quantity(2, 'Current value of the metric averaged over the Pods.', { optional: true }),
+    averageUtilization: int32(3, "Current average usage, as a percentage of the Pods' requests.", { optional: true }),
+  },
+);
 export type MetricValueStatus = Infer<typeof metricValueStatus>;
 
 export const objectMetricStatus = shape(
   'io.k8s.api.autoscaling.v2.ObjectMetricStatus',
   'Current value of a metric that describes a single Kubernetes object.',
   {
-    metric: message(1, metricIdentifier, 'Identifies the metric by name and optional label selector.', {
+    metric: message(1, metricIdentifier, 'Metric to read.', {
       required: true,
     }),
     current: message(2, metricValueStatus, 'Current value of the metric.', { required: true }),
@@ -238,7 +246,7 @@ export const podsMetricStatus = shape(
   'io.k8s.api.autoscaling.v2.PodsMetricStatus',
   'Current value of a metric that each Pod of the target reports.',
   {
-    metric: message(1, metricIdentifier, 'Identifies the metric by name and optional label selector.', {
+    metric: message(1, metricIdentifier, 'Metric to read.', {
       required: true,
     }),
     current: message(2, metricValueStatus, 'Current value of the metric.', { required: true }),
@@ -262,7 +270,7 @@ export const containerResourceMetricStatus = shape(
   {
     name: text(1, 'Name of the resource, such as cpu or memory.', { required: true }),
     current: message(2, metricValueStatus, 'Current value of the metric.', { required: true }),
-    container: text(3, 'Name of the container in the Pods of the target.', { required: true }),
+    container: text(3, 'Container to measure in each Pod of the target.', { required: true }),
   },
 );
 export type ContainerResourceMetricStatus = Infer<typeof containerResourceMetricStatus>;
@@ -271,7 +279,7 @@ export const externalMetricStatus = shape(
   'io.k8s.api.autoscaling.v2.ExternalMetricStatus',
   'Current value of a metric from outside the cluster.',
   {
-    metric: message(1, metricIdentifier, 'Identifies the metric by name and optional label selector.', {
+    metric: message(1, metricIdentifier, 'Metric to read.', {
       required: true,
     }),
     current: message(2, metricValueStatus, 'Current value of the metric.', { required: true }),

@@ -47,7 +47,7 @@ export const horizontalPodAutoscalers = defineKind(horizontalPodAutoscaler, {
 });
 
 export const DEFAULT_CPU_PERCENT = 80;
-/** Seconds over which a policy counts. */
+/** The period of the default policies, in seconds. */
 const PERIOD = 15;
 
 export function setAutoscalerDefaults({ spec }: HorizontalPodAutoscaler): void {
@@ -68,14 +68,14 @@ export function setAutoscalerDefaults({ spec }: HorizontalPodAutoscaler): void {
   };
 }
 
-/** The usual policies, for rules without any: an empty list is refused. */
+/** Returns the default policies for rules that omit them. An empty list is rejected instead. */
 const policiesOf = (rules: HPAScalingRules | undefined, usual: HPAScalingPolicy[]) => ({
   policies: rules !== undefined && emptyAt(rules, 'policies') !== undefined ? [] : usual,
 });
 
 const policy = (type: string, value: number): HPAScalingPolicy => ({ type, value, periodSeconds: PERIOD });
 
-/** The share of the CPU that the Pods requested. */
+/** Returns a metric for CPU usage as a percentage of the Pods' requests. */
 export const cpuMetric = (averageUtilization: number): MetricSpec => ({
   type: 'Resource',
   resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization } },
@@ -172,7 +172,7 @@ function metricsText({ spec: { metrics = [] }, status }: HorizontalPodAutoscaler
   return texts.join(', ') + (more > 0 ? ` + ${more} more...` : '');
 }
 
-/** `10/20`, `cpu: 50%/80%`: as it is, and as it should be. */
+/** Returns the current and the target value: `10/20`, `cpu: 50%/80%`. */
 function metricText(metric: MetricSpec, now: MetricStatus | undefined): string {
   const unknown = '<unknown>';
   const usage = metric.resource ?? metric.containerResource;

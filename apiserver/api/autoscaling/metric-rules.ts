@@ -13,9 +13,9 @@ import type {
   ResourceMetricSource,
 } from './horizontal-pod-autoscaler-v2.ts';
 
-/** Rules of the metrics that a HorizontalPodAutoscaler follows. Source: Kubernetes apis/autoscaling/validation. */
+/** Validation of the metrics of a HorizontalPodAutoscaler. Source: Kubernetes apis/autoscaling/validation. */
 
-/** Which apiVersions a reference may have. */
+/** The apiVersions that a reference may have. */
 export type ApiVersionRule = 'any' | 'valid' | 'with-group';
 
 const TYPES = ['ContainerResource', 'External', 'Object', 'Pods', 'Resource'];

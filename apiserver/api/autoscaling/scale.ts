@@ -9,9 +9,13 @@ import { type Infer, int32, kind, message, type Shape, shape, text } from '../..
 import { ageColumn, type ColumnOf, column } from '../columns.ts';
 import { nonNegative } from '../meta/rules.ts';
 
-export const scaleSpec = shape('io.k8s.api.autoscaling.v1.ScaleSpec', 'Desired scale of the object.', {
-  replicas: int32(1, 'Desired number of replicas.', { default: 0 }),
-});
+export const scaleSpec = shape(
+  'io.k8s.api.autoscaling.v1.ScaleSpec',
+  'Holds the replica count that a client requests.',
+  {
+    replicas: int32(1, 'Desired number of replicas.', { default: 0 }),
+  },
+);
 export type ScaleSpec = Infer<typeof scaleSpec>;
 
 export const scaleStatus = shape('io.k8s.api.autoscaling.v1.ScaleStatus', 'Observed scale of the object.', {
@@ -43,16 +47,16 @@ interface Scalable {
   readonly metadata: ObjectMeta;
 }
 
-/** How a kind is seen as a Scale. */
+/** Maps a kind to a Scale. */
 export interface ScaleFacts<T> {
   readonly replicas: (object: T) => number | undefined;
   readonly setReplicas: (object: T, replicas: number) => void;
   readonly observed: (object: T) => number | undefined;
-  /** The Pods that are counted, as a selector in text form. */
+  /** Returns the selector of the counted Pods, in string form. */
   readonly selector: (object: T) => string;
 }
 
-/** `/scale` of a built-in kind: its number of replicas, read and written alike for every kind that has one. */
+/** Returns the `/scale` subresource of a built-in kind, which reads and writes its number of replicas. */
 export function scaleOf<T extends Scalable>(_shape: Shape<T>, facts: ScaleFacts<T>): ViewSubresource {
   return {
     type: 'view',

@@ -40,7 +40,10 @@ export const horizontalPodAutoscalersV1 = defineKind(horizontalPodAutoscaler, {
   })),
 });
 
-/** Parts of the spec and of the status are annotations in this version. An endpoint that keeps one keeps those too. */
+/**
+ * This version stores parts of the spec and status in annotations. An endpoint that preserves a part also preserves its
+ * annotations.
+ */
 function keepAnnotated(part: 'spec' | 'status', next: HorizontalPodAutoscaler, old: HorizontalPodAutoscaler): void {
   Object.assign(next, toV1({ ...toV2(next), [part]: toV2(old)[part] }));
 }

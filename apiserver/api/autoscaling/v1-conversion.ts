@@ -13,10 +13,10 @@ import { cpuMetric, DEFAULT_CPU_PERCENT } from './horizontal-pod-autoscalers.ts'
 import { fromV1Metric, fromV1Status, toV1Metric, toV1Status, type V1Metric } from './v1-metrics.ts';
 
 /**
- * autoscaling/v1 knows one metric, the use of the CPU. What v2 has beyond it goes into annotations there, and comes
- * back from them. Source: Kubernetes apis/autoscaling/v1/conversion.go.
+ * autoscaling/v1 supports only the CPU usage metric. All other data of v2 is converted to and from annotations. Source:
+ * Kubernetes apis/autoscaling/v1/conversion.go.
  */
-/** To `version`, from the other one. Mutates nothing. */
+/** Converts an object from the other version to `version`, without mutating it. */
 export function convertAutoscaler(object: KubeObject, version: string): KubeObject {
   const converted = version === 'v1' ? toV1(object as V2) : toV2(object as V1);
   return converted as KubeObject;
@@ -100,7 +100,7 @@ export function toV2(v1: V1): V2 {
   };
 }
 
-/** Undefined for what cannot be read: the conversion does without it. */
+/** Returns undefined for an annotation that cannot be parsed, which the conversion then ignores. */
 function parsed<T>(text: string | undefined): T | undefined {
   if (text === undefined) return undefined;
   try {
@@ -111,7 +111,7 @@ function parsed<T>(text: string | undefined): T | undefined {
   }
 }
 
-/** The behavior is kept with Go's names (`ScaleUp`); what is null was not set. */
+/** The behavior is stored with Go's field names (`ScaleUp`), and with null for unset fields. */
 function jsonNames(value: Json): Json {
   if (Array.isArray(value)) return value.map(jsonNames);
   if (typeof value !== 'object' || value === null) return value;

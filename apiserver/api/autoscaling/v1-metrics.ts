@@ -7,8 +7,8 @@ import type {
 } from './horizontal-pod-autoscaler-v2.ts';
 
 /**
- * Metrics as annotations of autoscaling/v1 hold them: each fact has a name of its own there. The order of the fields is
- * that of Go, so that both servers write the same text. Source: Kubernetes apis/autoscaling/v1/conversion.go.
+ * Metrics in the form of the autoscaling/v1 annotations, which have their own field names. Fields are in Go's order, so
+ * that both servers write the same text. Source: Kubernetes apis/autoscaling/v1/conversion.go.
  */
 interface V1Source {
   target?: CrossVersionObjectReference;

@@ -19,7 +19,7 @@ import { validateTimeZone } from './time-zone.ts';
 
 export const jobTemplateSpec = shape(
   'io.k8s.api.batch.v1.JobTemplateSpec',
-  'Template of the Jobs that the CronJob creates.',
+  'Metadata and specification from which Jobs are created.',
   {
     metadata: message(1, objectMeta, 'Metadata of the created Jobs, such as labels and annotations.'),
     spec: message(2, jobSpec, 'Specification of the created Jobs.'),
@@ -127,7 +127,7 @@ const ZONE_WARNING =
 
 const MAX_NAME = 52;
 
-/** The names of its Jobs are 11 characters longer, and are labels. */
+/** The names of its Jobs are 11 characters longer, and are used as label values. */
 const validateNameLength = ({ metadata: { name = '' } }: CronJob): readonly FieldError[] =>
   name.length > MAX_NAME ? [fieldInvalid('metadata.name', name, `must be no more than ${MAX_NAME} characters`)] : [];
 
@@ -152,7 +152,7 @@ function validateSpec(spec: CronJobSpec, old: CronJobSpec | undefined): readonly
   ];
 }
 
-/** A schedule that names a time zone itself is only left to those that have always done so. */
+/** A time zone in the schedule is accepted only if the stored schedule already has one. */
 function validateSchedule({ schedule, timeZone }: CronJobSpec, old: CronJobSpec | undefined): readonly FieldError[] {
   const field = 'spec.schedule';
   if (schedule === '') return [fieldRequired(field, '')];

@@ -18,7 +18,7 @@ export type CronSchedule =
 interface Field {
   readonly least: number;
   readonly most: number;
-  /** Names of the values from `least` on. */
+  /** Names of the values, starting at `least`. */
   readonly names: readonly string[];
 }
 

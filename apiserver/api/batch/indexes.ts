@@ -1,12 +1,12 @@
 /**
- * Sets of a Job's indexes as its status and success policy write them: `1,3-5,7`. Source: Kubernetes
+ * Sets of a Job's indexes in the format of its status and success policy: `1,3-5,7`. Source: Kubernetes
  * apis/batch/validation.
  */
 
 /** The first and the last index of a part. */
 type Interval = readonly [first: number, last: number];
 
-/** How many indexes the text names, or why it names none. All must be below `completions`. */
+/** Returns the number of indexes in the text, or its error. All must be less than `completions`. */
 export function countIndexes(text: string, completions: number): number | { readonly problem: string } {
   if (text === '') return 0;
   let total = 0;
@@ -22,7 +22,7 @@ export function countIndexes(text: string, completions: number): number | { read
   return total;
 }
 
-/** The first index that is in both sets. Parts that cannot be read are passed over: `countIndexes` tells of them. */
+/** Returns the first index that is in both sets. Skips invalid parts, which `countIndexes` reports. */
 export function commonIndex(a: string, b: string, completions: number): number | undefined {
   const readable = (text: string): readonly Interval[] =>
     text
@@ -40,7 +40,7 @@ export function commonIndex(a: string, b: string, completions: number): number |
   }
 }
 
-/** An interval, or what is wrong with it. */
+/** Returns an interval or its error. */
 function parseInterval(part: string, completions: number): Interval | string {
   const limits = part.split('-');
   if (limits.length > 2) {

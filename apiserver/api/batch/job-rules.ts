@@ -8,19 +8,19 @@ import { domainPrefixedPath, nonNegative } from '../meta/rules.ts';
 import { type Job, type JobSpec, successPolicy } from './job.ts';
 import { validatePodFailurePolicy, validateSuccessPolicy } from './pod-policies.ts';
 
-/** Rules of Jobs and of the templates of CronJobs. Source: Kubernetes apis/batch/validation. */
+/** Validation of Jobs and of the templates of CronJobs. Source: Kubernetes apis/batch/validation. */
 
-/** Labels that a Job's Pods get, each with its name before it had a prefix. */
+/** The labels of a Job's Pods, each with its legacy name without a prefix. */
 export const CONTROLLER_UID_LABEL = 'batch.kubernetes.io/controller-uid';
 export const JOB_NAME_LABEL = 'batch.kubernetes.io/job-name';
 export const OLD_CONTROLLER_UID_LABEL = 'controller-uid';
 export const OLD_JOB_NAME_LABEL = 'job-name';
 
-/** Bounds that keep the texts of indexes in a status short. */
+/** Limits that keep the index lists in a status short. */
 const MOST = {
   indexedParallelism: 100_000,
   failedIndexes: 100_000,
-  /** From so many completions on, the two bounds below hold for Jobs with a backoff limit per index. */
+  /** From this number of completions, the two limits below apply to Jobs with a backoff limit per index. */
   completions: 100_000,
   parallelismOfLarge: 10_000,
   failedIndexesOfLarge: 10_000,
@@ -36,7 +36,7 @@ export function validateJob(job: Job, prefixedLabels: boolean): readonly FieldEr
   ];
 }
 
-/** The server made the selector and the labels that it selects, unless the client asked for its own. */
+/** Validates the generated selector and its labels, unless the client chose a manual selector. */
 function validateGeneratedSelector({ metadata, spec }: Job, prefixedLabels: boolean): readonly FieldError[] {
   if (spec.manualSelector === true || spec.selector === undefined) return [];
   const { name = '', uid = '' } = metadata;
@@ -65,7 +65,7 @@ function validateHostNames({ metadata: { name = '' }, spec }: Job): readonly Fie
   return [fieldInvalid('metadata.name', name, `will not able to create pod with invalid DNS label: ${longest}`)];
 }
 
-/** The spec of a Job: that of a template, and a selector. */
+/** Validates the spec of a Job, including its selector. */
 export function validateWholeSpec(spec: JobSpec, field: string): readonly FieldError[] {
   const { selector, template } = spec;
   const errors = [...validateJobSpec(spec, field)];
@@ -80,7 +80,7 @@ export function validateWholeSpec(spec: JobSpec, field: string): readonly FieldE
   return errors;
 }
 
-/** The spec in the template of a CronJob, which has no selector yet. */
+/** Validates the spec in the template of a CronJob, which has no selector yet. */
 export function validateJobSpec(spec: JobSpec, field: string): readonly FieldError[] {
   const { podFailurePolicy, completionMode } = spec;
   const errors = [
@@ -168,7 +168,7 @@ function validateReplacement(
   { podReplacementPolicy: policy, podFailurePolicy }: JobSpec,
   field: string,
 ): readonly FieldError[] {
-  // Pods that are only terminating could still end in a way that the failure policy has a rule for.
+  // A terminating Pod could still fail in a way that the failure policy has a rule for.
   const known = podFailurePolicy === undefined ? ['Failed', 'TerminatingOrFailed'] : ['Failed'];
   return policy === undefined || known.includes(policy) ? [] : [fieldNotSupported(field, policy, known)];
 }

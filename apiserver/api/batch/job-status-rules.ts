@@ -11,10 +11,10 @@ import {
 } from './job.ts';
 
 /**
- * Rules of a Job's status. Jobs can be managed by others than the controller of Kubernetes, so the server holds all to
- * the same transitions. Most rules are applied only when their fields have changed: a change of the spec may break them
- * for a moment, and other updates of the status must still work. Source: Kubernetes apis/batch/validation
- * ValidateJobStatusUpdate, registry/batch/job getStatusValidationOptions.
+ * Validates a Job's status. Any controller can manage a Job, so the server enforces the same transitions for all. Most
+ * rules apply only when their fields have changed: a change of the spec may violate them temporarily, and other status
+ * updates must still succeed. Source: Kubernetes apis/batch/validation ValidateJobStatusUpdate, registry/batch/job
+ * getStatusValidationOptions.
  */
 export function validateJobStatusUpdate(next: Job, old: Job): readonly FieldError[] {
   const change = changeOf(next, old);
@@ -38,9 +38,9 @@ export const isConditionTrue = (conditions: readonly JobCondition[] | undefined,
 interface StatusChange {
   readonly next: Job;
   readonly old: Job;
-  /** Whether one of these parts of the status has another value. */
+  /** Reports whether one of these status fields has changed. */
   readonly changes: (...fields: readonly (keyof JobStatus)[]) => boolean;
-  /** Whether one of these conditions was or is true, and is or was not. */
+  /** Reports whether one of these conditions has become true or stopped being true. */
   readonly turns: (...types: readonly ConditionType[]) => boolean;
   readonly is: (type: ConditionType) => boolean;
   readonly isFinished: boolean;
@@ -83,7 +83,7 @@ function validateUncounted(pods: UncountedTerminatedPods | undefined): readonly 
   return errors;
 }
 
-/** Rules of the status of a Job that completed or failed. */
+/** Validation of the status of a Job that completed or failed. */
 function validateOutcome({ next, changes, turns, is }: StatusChange): readonly FieldError[] {
   const { startTime, completionTime } = next.status;
   const errors: FieldError[] = [];
@@ -191,7 +191,7 @@ function validateTransition({ next, old, changes, is }: StatusChange): readonly 
   const { failed = 0, succeeded = 0, completionTime, startTime } = next.status;
   if (failed < (old.status.failed ?? 0))
     errors.push(fieldInvalid('status.failed', failed, 'cannot decrease the failed counter'));
-  // An indexed Job with as many completions as Pods at a time can be made smaller.
+  // An Indexed Job whose completions equal its parallelism can be scaled down.
   const { completionMode, completions, parallelism, suspend } = next.spec;
   const isElastic = completionMode === 'Indexed' && completions === parallelism;
   if (!isElastic && succeeded < (old.status.succeeded ?? 0))

@@ -33,7 +33,7 @@ function validateCompletions(next: JobSpec, old: JobSpec): readonly FieldError[]
   return [fieldInvalid('spec.completions', completions, why)];
 }
 
-/** While a Job is suspended and has no Pods, the nodes and resources of its template can be changed. */
+/** While a Job is suspended and has no Pods, the scheduling fields and resources of its template can change. */
 function validateTemplateChange(next: PodTemplateSpec, { spec, status }: Job): readonly FieldError[] {
   const isIdle =
     (status.startTime === undefined || isConditionTrue(status.conditions, 'Suspended')) && (status.active ?? 0) === 0;
@@ -55,7 +55,7 @@ function withScheduling(spec: PodSpec, from: PodSpec): PodSpec {
   return result;
 }
 
-/** `spec` with the resources of the containers of `from` that have the same name and place. */
+/** Returns `spec` with the resources of the containers in `from` that have the same name and index. */
 function withResources(spec: PodSpec, from: PodSpec): PodSpec {
   const take = (own: readonly Container[] | null | undefined, theirs: readonly Container[] | null | undefined) =>
     own?.length !== theirs?.length

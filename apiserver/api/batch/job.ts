@@ -215,7 +215,7 @@ export type JobCondition = Infer<typeof jobCondition>;
 
 export const uncountedTerminatedPods = shape(
   'io.k8s.api.batch.v1.UncountedTerminatedPods',
-  'Terminated Pods that the controller has not yet added to the `succeeded` and `failed` counters.',
+  'Lists Pods by UID and outcome, so that each is counted exactly once.',
   {
     succeeded: list(1, 'string', 'UIDs of the uncounted Pods that succeeded.', { listType: 'set' }),
     failed: list(2, 'string', 'UIDs of the uncounted Pods that failed.', { listType: 'set' }),

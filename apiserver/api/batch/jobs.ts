@@ -83,7 +83,7 @@ function setJobDefaults(object: Job): void {
   setJobSpecDefaults(spec);
 }
 
-/** Defaults that the template of a CronJob gets, too. */
+/** Sets the defaults that also apply to the template of a CronJob. */
 export function setJobSpecDefaults({ template, podFailurePolicy }: JobSpec): void {
   setPodTemplateDefaults(template);
   for (const { onPodConditions = [] } of podFailurePolicy?.rules ?? [])
@@ -102,8 +102,8 @@ function takeLabels({ metadata, spec }: Job): void {
 }
 
 /**
- * Labels that no other Job's Pods have, and the selector for them. Labels that the client set stay and are validated
- * later.
+ * Generates labels that are unique to the Job's Pods, and their selector. Labels that the client set are kept and
+ * validated later.
  */
 function generateSelector({ metadata: { name = '', uid = '' }, spec }: Job): void {
   const { metadata } = spec.template;
@@ -118,10 +118,10 @@ function generateSelector({ metadata: { name = '', uid = '' }, spec }: Job): voi
   selector.matchLabels = { [CONTROLLER_UID_LABEL]: uid, ...selector.matchLabels };
 }
 
-/** From these bounds on, the indexes that failed may not fit in the status. */
+/** Beyond these limits, the list of failed indexes may not fit in the status. */
 const TRACKED = { completions: 100_000, parallelism: 10_000 } as const;
 
-/** Warnings of a Job's spec, when it has changed. */
+/** Returns the warnings for a Job's spec if it has changed. */
 export function jobSpecWarnings(next: JobSpec, old: JobSpec | undefined, field: string): readonly string[] {
   if (old !== undefined && same(next, old)) return [];
   const isLarge = (next.completions ?? 0) > TRACKED.completions && (next.parallelism ?? 0) > TRACKED.parallelism;

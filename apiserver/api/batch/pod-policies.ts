@@ -20,7 +20,7 @@ import type {
   SuccessPolicyRule,
 } from './job.ts';
 
-/** Rules of a Job's podFailurePolicy and successPolicy. Source: Kubernetes apis/batch/validation. */
+/** Validation of a Job's podFailurePolicy and successPolicy. Source: Kubernetes apis/batch/validation. */
 
 const MOST = { rules: 20, exitCodes: 255, conditions: 20, indexesBytes: 64 * 1024 } as const;
 const ACTIONS = ['Count', 'FailIndex', 'FailJob', 'Ignore'] as const;
@@ -40,7 +40,7 @@ export function validatePodFailurePolicy(spec: JobSpec, field: string): readonly
 const atMost = (list: readonly unknown[], most: number, field: string): readonly FieldError[] =>
   list.length > most ? [fieldTooMany(field, list.length, most)] : [];
 
-/** A value that is set and one of `words`. */
+/** Validates that a value is set and is one of `words`. */
 function oneOf(value: string, words: readonly string[], field: string): readonly FieldError[] {
   if (words.includes(value)) return [];
   if (value !== '') return [fieldNotSupported(field, value, words)];

@@ -1,6 +1,6 @@
 /**
- * The names of time zones by area, with those that are only kept for old programs. Source: the IANA time zone database.
- * Node knows the zones, too, but neither all of these names nor their capital letters.
+ * The names of time zones by area, including those kept for backward compatibility. Source: the IANA time zone
+ * database. Node knows the zones, too, but neither all of these names nor their capital letters.
  */
 const NAMES: Readonly<Record<string, string>> = {
   '': `

@@ -1,19 +1,19 @@
 import { type FieldError, fieldInvalid } from '../../errors.ts';
 import { TIME_ZONES } from './time-zone-names.ts';
 
-/** Why a time zone cannot be loaded, in the words of Go's time.LoadLocation; undefined when it can. */
+/** Returns the error of Go's time.LoadLocation for a time zone, or undefined if it is valid. */
 export function timeZoneProblem(name: string): string | undefined {
   if (name === '' || name === 'UTC' || name === 'Local' || TIME_ZONES.has(name)) return undefined;
   if (name.includes('..') || /^[/\\]/.test(name) || name.includes('\\')) return 'time: invalid location name';
   return isNewZone(name) ? undefined : `unknown time zone ${name}`;
 }
 
-/** Node can know time zones that the list lacks. */
+/** Node.js may support time zones that the list lacks. */
 const isNewZone = (name: string): boolean => Intl.supportedValuesOf('timeZone').includes(name);
 
 const PART = /^[A-Za-z._0-9+][-A-Za-z._0-9+]{0,13}$/;
 
-/** The time zone of a CronJob. Source: Kubernetes apis/batch/validation validateTimeZone. */
+/** Validates the time zone of a CronJob. Source: Kubernetes apis/batch/validation validateTimeZone. */
 export function validateTimeZone(zone: string | undefined, field: string): readonly FieldError[] {
   if (zone === undefined) return [];
   if (zone === '') return [fieldInvalid(field, zone, 'timeZone must be nil or non-empty string')];

@@ -117,8 +117,8 @@ const conditionsOf = ({ status }: CertificateSigningRequest, wanted?: string): C
   (status.conditions ?? []).filter(({ type }) => wanted === undefined || type === wanted);
 
 /**
- * Keeps the approval conditions as they were. When one was added or removed, they stay as they are and validation
- * refuses them.
+ * Restores the old approval conditions. If one was added or removed, leaves them unchanged so that validation rejects
+ * them.
  */
 function keepApproval(next: CertificateSigningRequest, old: CertificateSigningRequest): void {
   for (const type of ['Approved', 'Denied']) {
@@ -128,7 +128,7 @@ function keepApproval(next: CertificateSigningRequest, old: CertificateSigningRe
   }
 }
 
-/** The conditions, with timestamps where the client gave none. */
+/** Returns the conditions with timestamps where the client set none. */
 function withMoments(
   next: CertificateSigningRequest,
   old: CertificateSigningRequest,
@@ -151,7 +151,7 @@ function withMoments(
   return conditions.length === 0 ? {} : { conditions };
 }
 
-/** These are only set when they are true. */
+/** The conditions whose status must be True. */
 const TRUE_ONLY = ['Approved', 'Denied', 'Failed'];
 
 function validateConditions(next: CertificateSigningRequest, old: CertificateSigningRequest): readonly FieldError[] {

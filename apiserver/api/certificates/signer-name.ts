@@ -1,7 +1,9 @@
 import { type FieldError, fieldInvalid, fieldRequired, fieldTooLong } from '../../errors.ts';
 import { dns1123Label, dns1123Subdomain, MAX_LABEL, MAX_SUBDOMAIN } from '../../scheme/names.ts';
 
-/** `example.com/signer`. Source: Kubernetes apis/core/validation ValidateSignerName. */
+/**
+ * Validates a signer name, such as `example.com/signer`. Source: Kubernetes apis/core/validation ValidateSignerName.
+ */
 export function validateSignerName(name: string, field: string): readonly FieldError[] {
   if (name === '') return [fieldRequired(field, '')];
   const [domain = '', path = '', ...more] = name.split('/');

@@ -5,7 +5,7 @@ import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
 import { nonNegative } from '../meta/rules.ts';
 
-export const leaseSpec = shape('io.k8s.api.coordination.v1.LeaseSpec', 'Holder and duration of the Lease.', {
+export const leaseSpec = shape('io.k8s.api.coordination.v1.LeaseSpec', 'Desired state of a Lease.', {
   holderIdentity: text(1, 'Identity of the current holder.', { optional: true }),
   leaseDurationSeconds: int32(
     2,
@@ -16,12 +16,22 @@ export const leaseSpec = shape('io.k8s.api.coordination.v1.LeaseSpec', 'Holder a
   acquireTime: microTime(3, 'Time at which the current holder acquired the Lease.', { optional: true }),
   renewTime: microTime(4, 'Time at which the holder last renewed the Lease.', { optional: true }),
   leaseTransitions: int32(5, 'Number of times the Lease has changed holders.', { optional: true }),
-  strategy: text(6, 'Strategy by which coordinated leader election picks the holder, such as OldestEmulationVersion.', {
-    optional: true,
-  }),
-  preferredHolder: text(7, 'Candidate that the current holder is asked to yield to. Requires `strategy`.', {
-    optional: true,
-  }),
+  strategy: text(
+    6,
+    'Strategy by which coordinated leader election picks the holder, such as OldestEmulationVersion. ' +
+      'Behind a feature gate; dropped unless already in use.',
+    {
+      optional: true,
+    },
+  ),
+  preferredHolder: text(
+    7,
+    'Candidate that the current holder is asked to yield to. Requires `strategy`. ' +
+      'Behind a feature gate; dropped unless already in use.',
+    {
+      optional: true,
+    },
+  ),
 });
 
 export const lease = kind(
@@ -36,7 +46,7 @@ export const lease = kind(
 
 export type Lease = Infer<typeof lease>;
 
-/** Lease: a lock that runs out. Source: Kubernetes coordination.k8s.io/v1. */
+/** Lease: a lock that expires. Source: Kubernetes coordination.k8s.io/v1. */
 export const leases = defineKind(lease, {
   plural: 'leases',
   scope: 'Namespaced',
@@ -49,7 +59,7 @@ export const leases = defineKind(lease, {
   strategy: { allowCreateOnUpdate: true, allowUnconditionalUpdate: false },
   columns: [
     nameColumn,
-    // Former versions stored leases without a spec.
+    // Earlier versions stored leases without a spec.
     column('Holder', 'Identity of the current holder.', ({ spec }) => spec?.holderIdentity ?? ''),
     ageColumn,
   ],

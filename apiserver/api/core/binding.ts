@@ -14,7 +14,7 @@ export const binding = kind(
 );
 export type Binding = Infer<typeof binding>;
 
-/** The place of old for what is `pods/binding` today. */
+/** The legacy equivalent of `pods/binding`. */
 export const bindings = defineKind(binding, {
   plural: 'bindings',
   scope: 'Namespaced',

@@ -33,7 +33,7 @@ export const componentStatus = kind(
 export type ComponentStatus = Infer<typeof componentStatus>;
 
 /**
- * ComponentStatus: how the parts of the control plane are that this server knows of. Source: Kubernetes core/v1,
+ * ComponentStatus: the health of the control plane components that this server knows. Source: Kubernetes core/v1,
  * registry/core/componentstatus.
  */
 export const componentStatuses = defineKind(componentStatus, {

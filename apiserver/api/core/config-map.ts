@@ -59,7 +59,7 @@ function validate({ data = {}, binaryData = {} }: ConfigMap): readonly FieldErro
     for (const text of configMapKey(key)) errors.push(fieldInvalid(`binaryData[${key}]`, key, text));
     sizeBytes += base64Bytes(value);
   }
-  // The whole object is meant, which kube-apiserver writes as a path without a name.
+  // The error applies to the whole object, for which kube-apiserver reports an empty path.
   if (sizeBytes > MAX_DATA_BYTES) errors.push(fieldTooLong('[]', MAX_DATA_BYTES));
   return errors;
 }

@@ -68,7 +68,7 @@ function validatePort(port: EndpointPort, field: string, isNameRequired: boolean
   ];
 }
 
-/** The controller of Kubernetes writes addresses in their canonical form. */
+/** The Kubernetes controller writes addresses in their canonical form. */
 function endpointsWarnings({ metadata, subsets = [] }: Endpoints): readonly string[] {
   if (metadata.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller') return [];
   return subsets.flatMap((subset, i) =>

@@ -37,7 +37,7 @@ function lastSeen(event: Event, nowMs: number): string {
   return last ? ageOf(last, nowMs) : firstSeen(event, nowMs);
 }
 
-// Former versions stored events without a source.
+// Earlier versions stored events without a source.
 function source({ source, reportingComponent = '', reportingInstance = '' }: Event): string {
   const component = source?.component || reportingComponent;
   const instance = source?.host || reportingInstance;

@@ -5,7 +5,7 @@ import { eventColumns } from './event-columns.ts';
 import { validateEvent } from './event-rules.ts';
 import { referenceSelectors } from './references.ts';
 
-/** Event as core/v1 knows it, which is also how events are stored. */
+/** The core/v1 Event, which is also the storage form of events. */
 export const events = defineKind(event, {
   plural: 'events',
   shortNames: ['ev'],
@@ -14,7 +14,7 @@ export const events = defineKind(event, {
     ...referenceSelectors('involvedObject', ({ involvedObject }: Event) => involvedObject),
     reason: ({ reason = '' }) => reason,
     reportingComponent: ({ reportingComponent = '' }) => reportingComponent,
-    // Former versions stored events without a source.
+    // Earlier versions stored events without a source.
     source: ({ source, reportingComponent = '' }) => source?.component || reportingComponent,
     type: ({ type = '' }) => type,
   },

@@ -79,7 +79,7 @@ const IMMUTABLE = [
   'reportingInstance',
 ] as const satisfies readonly (keyof Event)[];
 
-/** Rules of events.k8s.io/v1 for an update: only the series of an event may change. */
+/** Validation of events.k8s.io/v1 for an update: only the series of an event may change. */
 export function validateEventUpdate(next: Event, old: Event): readonly FieldError[] {
   const errors: FieldError[] = same(next.series, old.series) ? [] : [...validateSeries(next)];
   for (const field of IMMUTABLE) {

@@ -16,7 +16,7 @@ function problemOf(certificatePem: Buffer, keyPem: Buffer): string | undefined {
   if (problem !== undefined) return `tls: ${problem}`;
   const certificate = parsed(() => new X509Certificate(certificatePem));
   if (certificate === undefined) return 'x509: malformed certificate';
-  // Without a passphrase OpenSSL would ask the terminal for one.
+  // Without a passphrase, OpenSSL would prompt for one on the terminal.
   const key = parsed(() => createPrivateKey({ key: keyPem, passphrase: '' }));
   if (key === undefined) return 'tls: failed to parse private key';
   if (certificate.checkPrivateKey(key)) return undefined;

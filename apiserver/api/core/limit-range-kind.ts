@@ -11,7 +11,7 @@ export const limitRanges = defineKind(limitRange, {
   strategy: { allowCreateOnUpdate: true },
   defaults: ({ spec }) => spec.limits?.forEach(setItemDefaults),
   prepareForCreate: ({ metadata }) => {
-    // Both are new UUIDs; kube-apiserver draws a second one.
+    // Both are new UUIDs; kube-apiserver generates a second one.
     metadata.name ||= metadata.uid;
   },
   validate: ({ spec }) => validateLimits(spec.limits ?? [], 'spec.limits'),

@@ -6,7 +6,7 @@ import { compareQuantities } from '../../scheme/quantity.ts';
 import type { LimitRangeItem } from './limit-range.ts';
 import { mayOvercommit, quantityOf, validateContainerResourceName, validateResourceName } from './resource-names.ts';
 
-/** Rules of a LimitRange. Source: Kubernetes apis/core/validation ValidateLimitRange. */
+/** Validation of a LimitRange. Source: Kubernetes apis/core/validation ValidateLimitRange. */
 
 type Errors = readonly FieldError[];
 
@@ -56,7 +56,7 @@ function validateClaimBounds({ type, min = {}, max = {} }: LimitRangeItem, field
   return [fieldRequired(`${field}.limits`, why)];
 }
 
-/** How the amounts of one resource relate. */
+/** Validates the relations between the amounts of one resource. */
 function validateRelations(item: LimitRangeItem, name: string, field: string): Errors {
   const of = (part: Part): string | undefined =>
     item.type === 'Pod' && part.startsWith('default') ? undefined : ownOf(item[part] ?? {}, name);

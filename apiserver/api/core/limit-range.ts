@@ -19,7 +19,7 @@ export const limitRangeItem = shape(
 );
 export type LimitRangeItem = Infer<typeof limitRangeItem>;
 
-export const limitRangeSpec = shape('io.k8s.api.core.v1.LimitRangeSpec', 'Constraints that the LimitRange enforces.', {
+export const limitRangeSpec = shape('io.k8s.api.core.v1.LimitRangeSpec', 'Desired state of a LimitRange.', {
   limits: list(1, limitRangeItem, 'Constraints to enforce, at most one entry for each type.', {
     required: true,
     listType: 'atomic',

@@ -54,15 +54,15 @@ export const namespace = kind(
   },
 );
 
-/** The label that every namespace carries its own name in. */
+/** The label that holds the name of each namespace. */
 const NAME_LABEL = 'kubernetes.io/metadata.name';
-/** Keeps a namespace until its content is gone. */
+/** The finalizer that keeps a namespace until its contents are deleted. */
 const FINALIZER = 'kubernetes';
 const STANDARD_FINALIZERS = [FINALIZER, 'orphan', 'foregroundDeletion'];
 
 export type Namespace = Infer<typeof namespace>;
 
-/** The only way to change `spec`: namespace deletion takes its finalizer away there. */
+/** The only way to change `spec`. The namespace controller removes its finalizer through it. */
 const finalize: Subresource = {
   ...statusOf(namespace, {
     keep: ['status'],

@@ -4,13 +4,13 @@ import type { KubeObject } from '../../scheme/json.ts';
 import type { Node } from './node.ts';
 import { SIMULATED, simulated } from './simulated-node.ts';
 
-/** The kinds of addresses of a Node, best first. Source: kube-apiserver --kubelet-preferred-address-types. */
+/** The address types of a Node, in order of preference. Source: kube-apiserver --kubelet-preferred-address-types. */
 export const ADDRESS_TYPES: readonly string[] = ['Hostname', 'InternalDNS', 'InternalIP', 'ExternalDNS', 'ExternalIP'];
 const KUBELET_PORT = 10250;
 
 /**
- * Where a node's kubelet listens. Errors: ApiError 404 without the Node, 400 for a simulated one, 500 when it tells no
- * address. `askedFor`: the resource of the request. Source: kubelet/client GetConnectionInfo.
+ * Returns the address of a node's kubelet. Errors: ApiError 404 if the Node does not exist, 400 if it is simulated, 500
+ * if it reports no address. `askedFor`: the resource of the request. Source: kubelet/client GetConnectionInfo.
  */
 export async function kubeletOf(
   nodeName: string,
@@ -30,7 +30,7 @@ export async function kubeletOf(
   return { server: 'kubelet', scheme: 'https', host, port: String(port) };
 }
 
-/** For a missing Node, the real server names the resource that was asked for. */
+/** For a missing Node, kube-apiserver names the requested resource. */
 async function readNode(name: string, read: ReadObject, resource: string): Promise<KubeObject> {
   try {
     return await read({ group: '', version: 'v1', plural: 'nodes' }, '', name);

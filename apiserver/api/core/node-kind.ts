@@ -24,7 +24,7 @@ export const nodes = defineKind(node, {
   fieldSelectors: { 'spec.unschedulable': ({ spec }) => String(spec.unschedulable ?? false) },
   keepsStatusOnCreate: true,
   defaults: setNodeDefaults,
-  // The configuration of kubelets through the API was removed: only what is there stays.
+  // Dynamic kubelet configuration was removed: the field is kept only if it is already stored.
   prepareForCreate: ({ spec, status }) => {
     delete spec.configSource;
     delete status.config;
@@ -74,7 +74,7 @@ export const nodes = defineKind(node, {
 
 function setNodeDefaults({ spec, status }: Node): void {
   if (status.capacity !== undefined) status.allocatable ??= { ...status.capacity };
-  // Clients from before dual stack know the first CIDR only; when the two fields differ, theirs counts.
+  // Clients that predate dual-stack set only `podCIDR`, so it takes precedence when the two fields differ.
   const { podCIDR = '', podCIDRs = [] } = spec;
   if (podCIDR !== '' && podCIDR !== podCIDRs[0]) spec.podCIDRs = [podCIDR];
   else if (podCIDR === '' && podCIDRs[0] !== undefined) spec.podCIDR = podCIDRs[0];

@@ -9,12 +9,17 @@ const DEPRECATED: Readonly<Record<string, string>> = {
   'node-role.kubernetes.io/master': 'use "node-role.kubernetes.io/control-plane" instead',
 };
 
-/** Why a label of nodes should not be used any more; undefined: it may. Source: Kubernetes api/node/util.go. */
+/**
+ * Returns the deprecation message for a node label, or undefined if it is not deprecated. Source: Kubernetes
+ * api/node/util.go.
+ */
 export const deprecatedNodeLabel = (label: string): string | undefined =>
   Object.hasOwn(DEPRECATED, label) ? DEPRECATED[label] : undefined;
 
 const TOPOLOGY: readonly string[] = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
 
-/** The labels that say where a node is, which its Pods get too. Source: plugin/pkg/admission/podtopologylabels. */
+/**
+ * Returns the topology labels of a node, which are copied to its Pods. Source: plugin/pkg/admission/podtopologylabels.
+ */
 export const topologyOf = (labels: Readonly<Record<string, string>> = {}): readonly [string, string][] =>
   Object.entries(labels).filter(([label]) => TOPOLOGY.includes(label));

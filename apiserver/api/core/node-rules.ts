@@ -20,7 +20,7 @@ import {
 } from './node.ts';
 import { validateResourceAmount } from './resource-names.ts';
 
-/** Rules of Nodes. Source: Kubernetes core/validation ValidateNode, ValidateNodeUpdate. */
+/** Validation of Nodes. Source: Kubernetes core/validation ValidateNode, ValidateNodeUpdate. */
 
 export function validateNode({ metadata, spec, status }: Node): readonly FieldError[] {
   const capacity = status.nodeInfo.swap?.capacity;
@@ -135,7 +135,7 @@ function validatePodCidrs(cidrs: readonly string[]): readonly FieldError[] {
   return errors;
 }
 
-/** The controller manager gives a node its CIDRs once. */
+/** The controller manager assigns a node's CIDRs only once. */
 function validatePodCidrChange(next: readonly string[], old: readonly string[]): readonly FieldError[] {
   if (old.length === 0) return [];
   const error = fieldForbidden('spec.podCIDRs', 'node updates may not change podCIDR except from "" to valid');

@@ -20,7 +20,7 @@ export type Taint = Infer<typeof taint>;
 
 export const configMapNodeConfigSource = shape(
   'io.k8s.api.core.v1.ConfigMapNodeConfigSource',
-  'Reference to a ConfigMap that holds kubelet configuration. Deprecated and no longer used.',
+  'Identifies a key of a ConfigMap.',
   {
     namespace: text(1, 'Namespace of the ConfigMap.', { required: true }),
     name: text(2, 'Name of the ConfigMap.', { required: true }),
@@ -33,7 +33,7 @@ export type ConfigMapNodeConfigSource = Infer<typeof configMapNodeConfigSource>;
 
 export const nodeConfigSource = shape(
   'io.k8s.api.core.v1.NodeConfigSource',
-  'Source of dynamic kubelet configuration. Deprecated and no longer used.',
+  'Selects where kubelet configuration is read from.',
   {
     configMap: message(
       2,
@@ -97,21 +97,25 @@ export type DaemonEndpoint = Infer<typeof daemonEndpoint>;
 
 export const nodeDaemonEndpoints = shape(
   'io.k8s.api.core.v1.NodeDaemonEndpoints',
-  'Endpoints of the daemons that run on the node.',
+  "Lists the ports of a node's daemons.",
   {
     kubeletEndpoint: message(1, daemonEndpoint, 'Endpoint on which the kubelet listens.'),
   },
 );
 export type NodeDaemonEndpoints = Infer<typeof nodeDaemonEndpoints>;
 
-export const nodeSwapStatus = shape('io.k8s.api.core.v1.NodeSwapStatus', 'Swap memory of the node.', {
-  capacity: int64(1, 'Total swap memory, in bytes.', { optional: true }),
-});
+export const nodeSwapStatus = shape(
+  'io.k8s.api.core.v1.NodeSwapStatus',
+  'Describes the swap space that is configured on a node.',
+  {
+    capacity: int64(1, 'Total swap memory, in bytes.', { optional: true }),
+  },
+);
 export type NodeSwapStatus = Infer<typeof nodeSwapStatus>;
 
 export const nodeSystemInfo = shape(
   'io.k8s.api.core.v1.NodeSystemInfo',
-  'Identifiers and software versions that the node reports.',
+  'Describes the machine, operating system and Kubernetes components of a node.',
   {
     machineID: text(1, 'Machine ID, from `/etc/machine-id`.', { required: true }),
     systemUUID: text(2, 'UUID of the hardware, as reported by the firmware.', { required: true }),
@@ -148,7 +152,7 @@ export type AttachedVolume = Infer<typeof attachedVolume>;
 
 export const nodeConfigStatus = shape(
   'io.k8s.api.core.v1.NodeConfigStatus',
-  'State of dynamic kubelet configuration. Deprecated and no longer used.',
+  'Reports the assigned, active and fallback kubelet configurations.',
   {
     assigned: message(1, nodeConfigSource, 'Configuration that the node was assigned.', { optional: true }),
     active: message(2, nodeConfigSource, 'Configuration that the node is using.', { optional: true }),
@@ -165,7 +169,7 @@ export type NodeConfigStatus = Infer<typeof nodeConfigStatus>;
 
 export const nodeRuntimeHandlerFeatures = shape(
   'io.k8s.api.core.v1.NodeRuntimeHandlerFeatures',
-  'Features that the runtime handler supports.',
+  'Optional capabilities of a runtime handler.',
   {
     recursiveReadOnlyMounts: bool(1, 'Whether the handler supports recursive read-only mounts.', { optional: true }),
     userNamespaces: bool(2, 'Whether the handler supports user namespaces.', { optional: true }),
@@ -183,17 +187,13 @@ export const nodeRuntimeHandler = shape(
 );
 export type NodeRuntimeHandler = Infer<typeof nodeRuntimeHandler>;
 
-export const nodeFeatures = shape(
-  'io.k8s.api.core.v1.NodeFeatures',
-  "Features that the node's container runtime supports, independently of the handler.",
-  {
-    supplementalGroupsPolicy: bool(
-      1,
-      'Whether the runtime supports `supplementalGroupsPolicy` and reports the user of containers.',
-      { optional: true },
-    ),
-  },
-);
+export const nodeFeatures = shape('io.k8s.api.core.v1.NodeFeatures', 'Optional capabilities of a container runtime.', {
+  supplementalGroupsPolicy: bool(
+    1,
+    'Whether the runtime supports `supplementalGroupsPolicy` and reports the user of containers.',
+    { optional: true },
+  ),
+});
 export type NodeFeatures = Infer<typeof nodeFeatures>;
 
 export const nodeStatus = shape('io.k8s.api.core.v1.NodeStatus', 'Observed state of a Node.', {

@@ -77,9 +77,7 @@ export const persistentVolumeClaims = defineKind(persistentVolumeClaim, {
   ],
 });
 
-/**
- * A claim that has a volume may ask for more storage and for another class of properties; otherwise it stays as it was.
- */
+/** A bound claim may request more storage and another VolumeAttributesClass; the rest of its spec is immutable. */
 function validateChangedClaim(next: PersistentVolumeClaim, old: PersistentVolumeClaim): readonly FieldError[] {
   const errors = [...validateClaimSpec(next.spec, 'spec', leniencyOf(old.spec))];
   const [now, before] = [next.spec, old.spec].map((spec) => copyJson(spec as Json)) as [
@@ -121,13 +119,13 @@ function assign<K extends keyof PersistentVolumeClaimSpec>(
 const annotationOf = ({ metadata }: PersistentVolumeClaim): string | undefined =>
   metadata.annotations?.[CLASS_ANNOTATION];
 
-/** A claim without a class may get one, be it that its annotation named the same. */
+/** A claim without a class may be given one, if it matches the class in its annotation. */
 function mayNameClass(next: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
   const [name, annotation] = [next.spec.storageClassName, annotationOf(old)];
   return name !== undefined && old.spec.storageClassName === undefined && (annotation ?? name) === name;
 }
 
-/** The annotation stays, unless the field takes its place. */
+/** The annotation is immutable, unless the field replaces it. */
 function validateChangedClass(next: PersistentVolumeClaim, old: PersistentVolumeClaim): readonly FieldError[] {
   const [now, before] = [annotationOf(next), annotationOf(old)];
   const isMoved = before !== undefined && mayNameClass(next, old) && (now ?? before) === before;
@@ -181,7 +179,7 @@ function validateStatus(
   return errors;
 }
 
-/** Only storage and what others define has a size. */
+/** Only storage and third-party resources have a size. */
 function validateSized(name: string, field: string): readonly FieldError[] {
   const errors = qualifiedName(name).map((why) => fieldInvalid(field, name, why));
   if (errors.length > 0 || name === 'storage' || !isNativeResource(name)) return errors;

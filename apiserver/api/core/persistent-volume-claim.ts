@@ -20,7 +20,7 @@ export type PersistentVolumeClaimCondition = Infer<typeof persistentVolumeClaimC
 
 export const modifyVolumeStatus = shape(
   'io.k8s.api.core.v1.ModifyVolumeStatus',
-  "Progress of a change to the volume's VolumeAttributesClass. Unset when no change is under way.",
+  'Reports the target and the state of a volume modification.',
   {
     targetVolumeAttributesClassName: text(1, 'Name of the VolumeAttributesClass that is being applied.'),
     status: text(2, 'State of the change: Pending, InProgress, or Infeasible if the driver rejected it.', {

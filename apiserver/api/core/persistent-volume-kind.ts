@@ -56,12 +56,12 @@ export const persistentVolumes = defineKind(persistentVolume, {
 
 export const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
-/** The annotation of old goes before the field. */
+/** The legacy annotation takes precedence over the field. */
 function classOf({ metadata, spec }: PersistentVolume): string {
   return metadata.annotations?.[CLASS_ANNOTATION] ?? spec.storageClassName ?? '';
 }
 
-/** When the phase changes, the moment is noted, unless the client did. */
+/** Records the time of a phase change, unless the client set it. */
 function noteTransition({ status }: PersistentVolume, { status: old }: PersistentVolume, nowMs: number): void {
   const { lastPhaseTransitionTime: since } = status;
   if (status.phase === old.phase) {

@@ -17,7 +17,7 @@ import { validateSources } from './persistent-volume-source-rules.ts';
 import { positiveAmount, validateCapacity } from './resource-names.ts';
 import { validateNodeSelector } from './selector-rules.ts';
 
-/** Rules of PersistentVolumes. Source: Kubernetes apis/core/validation. */
+/** Validation of PersistentVolumes. Source: Kubernetes apis/core/validation. */
 
 type Errors = readonly FieldError[];
 
@@ -49,7 +49,9 @@ function validateSpec(spec: PersistentVolumeSpec, field: string, name: string, l
   ];
 }
 
-/** A volume that a VolumeAttachment describes itself: a CSI driver's, without what only objects of their own have. */
+/**
+ * Validates the inline volume of a VolumeAttachment: a CSI volume without the fields that only a PersistentVolume has.
+ */
 export function validateInlineVolume(spec: PersistentVolumeSpec, field: string): Errors {
   const { accessModes = [], persistentVolumeReclaimPolicy: policy, volumeMode } = spec;
   const why = 'may not be specified in the context of inline volumes';
@@ -100,7 +102,7 @@ function validateAffinity(affinity: PersistentVolumeSpec['nodeAffinity'], field:
   return validateNodeSelector(affinity.required, `${field}.required`, { lenient });
 }
 
-/** Values that were not checked when the volume was made are not checked later. */
+/** Values that were not validated when the volume was created are not validated on update. */
 const hasOddLabelValues = ({ nodeAffinity }: PersistentVolumeSpec): boolean =>
   nodeAffinity?.required !== undefined &&
   validateNodeSelector(nodeAffinity.required, '').length >
@@ -156,7 +158,7 @@ function validateMountOptions({ annotations }: PersistentVolume['metadata'], spe
   return [fieldForbidden(`metadata.annotations.${MOUNT_OPTIONS}`, why)];
 }
 
-/** Where a volume is cannot be changed, but a CSI volume may get its first secret for growing. */
+/** The source of a volume is immutable, except that a CSI volume may be given its first expansion secret. */
 export function validateChangedVolume(next: PersistentVolume, old: PersistentVolume): Errors {
   const errors = validateVolume(next, old);
   const mount = validateMountOptions(next.metadata, next.spec).length;
@@ -179,11 +181,11 @@ export function validateChangedVolume(next: PersistentVolume, old: PersistentVol
   changes.push(...validateChangedAffinity(next.spec.nodeAffinity, old.spec.nodeAffinity));
   if (old.spec.volumeAttributesClassName !== undefined && next.spec.volumeAttributesClassName === undefined)
     changes.push(fieldForbidden('spec.volumeAttributesClassName', 'update from non-nil value to nil is forbidden'));
-  // The real server judges the changed volume twice, the second time without its mount options.
+  // kube-apiserver validates the changed volume twice, the second time without its mount options.
   return [...errors, ...errors.slice(0, errors.length - mount), ...changes];
 }
 
-/** In the order of Kubernetes' struct, which the text of the refusal shows. */
+/** In the order of Kubernetes' struct, which the error message shows. */
 const SOURCE_NAMES = [
   'gcePersistentDisk',
   'awsElasticBlockStore',
@@ -228,7 +230,7 @@ const GA_LABELS: Readonly<Record<string, string>> = {
   'beta.kubernetes.io/arch': 'kubernetes.io/arch',
 };
 
-/** The nodes of a volume stay, but labels that were renamed may be called by their new names. */
+/** Node affinity is immutable, except that deprecated labels may be replaced by their new names. */
 function validateChangedAffinity(
   next: PersistentVolumeSpec['nodeAffinity'],
   old: PersistentVolumeSpec['nodeAffinity'],

@@ -33,7 +33,7 @@ type Errors = readonly FieldError[];
 interface SourceRule {
   readonly name: keyof PersistentVolumeSpec;
   readonly judge: (spec: PersistentVolumeSpec, field: string, volume: string) => Errors;
-  /** As the error about a second source names this one. */
+  /** The name of this source in the error about a second source. */
   readonly also: string;
 }
 
@@ -52,7 +52,7 @@ function source<K extends keyof PersistentVolumeSpec>(
   };
 }
 
-/** In the order in which the real server looks at them. */
+/** In the order in which kube-apiserver checks them. */
 const SOURCES: readonly SourceRule[] = [
   source('hostPath', validateHostPath),
   source('gcePersistentDisk', validateGceDisk, { own: 'persistentDisk' }),
@@ -96,13 +96,13 @@ const SOURCES: readonly SourceRule[] = [
   source('csi', validateCsi),
 ];
 
-/** Exactly one source, and that one right. `volume`: the name of the PersistentVolume. */
+/** Validates that exactly one source is set and that it is valid. `volume`: the name of the PersistentVolume. */
 export function validateSources(spec: PersistentVolumeSpec, field: string, volume: string): Errors {
   const errors: FieldError[] = [];
   let found = 0;
   for (const { name, also, judge } of SOURCES) {
     if (spec[name] === undefined) continue;
-    // The real server does not refuse a FlexVolume beside another source.
+    // kube-apiserver does not reject a FlexVolume combined with another source.
     if (found > 0 && name !== 'flexVolume') {
       errors.push(fieldForbidden(`${field}.${also}`, 'may not specify more than 1 volume type'));
       continue;
@@ -174,7 +174,7 @@ function validateCsi(source: CSIPersistentVolumeSource, field: string): Errors {
     ...validateDriverName(source.driver, `${field}.driver`),
     ...requiredText(source.volumeHandle, `${field}.volumeHandle`),
   ];
-  // The real server does not look at nodeStageSecretRef.
+  // kube-apiserver does not validate nodeStageSecretRef.
   for (const name of [
     'controllerPublishSecretRef',
     'controllerExpandSecretRef',

@@ -32,7 +32,7 @@ import {
 
 export const glusterfsPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.GlusterfsPersistentVolumeSource',
-  'A GlusterFS volume. Deprecated and no longer supported by the kubelet.',
+  'Identifies a GlusterFS volume and its servers.',
   {
     endpoints: text(1, 'Name of the Endpoints object that lists the GlusterFS servers.', { required: true }),
     path: text(2, 'Name of the GlusterFS volume.', { required: true }),
@@ -48,7 +48,7 @@ export type GlusterfsPersistentVolumeSource = Infer<typeof glusterfsPersistentVo
 
 export const rbdPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.RBDPersistentVolumeSource',
-  'A Ceph RADOS block device (RBD). Deprecated and no longer supported by the kubelet.',
+  'Identifies an RBD image and the credentials to access it.',
   {
     monitors: list(1, 'string', 'Addresses of the Ceph monitors. At least one is required.', {
       required: true,
@@ -71,14 +71,14 @@ export type RBDPersistentVolumeSource = Infer<typeof rbdPersistentVolumeSource>;
 
 export const iscsiPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.ISCSIPersistentVolumeSource',
-  'An iSCSI disk that is attached to the node and mounted into the Pod.',
+  'Identifies an iSCSI target and logical unit, and how to authenticate to it.',
   {
     targetPortal: text(
       1,
       'Address of the iSCSI target, as `host` or `host:port`. Port 3260 is used if none is given.',
       { required: true },
     ),
-    iqn: text(2, 'iSCSI qualified name (IQN) of the target.', { required: true }),
+    iqn: text(2, 'Qualified name (IQN) of the iSCSI target.', { required: true }),
     lun: int32(3, 'Logical unit number (LUN) on the target, from 0 to 255.', { required: true }),
     iscsiInterface: text(4, 'Name of the iSCSI interface to use. Defaults to `default`, which uses TCP.', {
       default: 'default',
@@ -103,7 +103,7 @@ export type ISCSIPersistentVolumeSource = Infer<typeof iscsiPersistentVolumeSour
 
 export const cinderPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.CinderPersistentVolumeSource',
-  'An OpenStack Cinder volume. Deprecated: operations are redirected to the Cinder CSI driver.',
+  'Identifies a Cinder volume and how to mount it.',
   {
     volumeID: text(1, 'ID of the volume in Cinder.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
@@ -117,7 +117,7 @@ export type CinderPersistentVolumeSource = Infer<typeof cinderPersistentVolumeSo
 
 export const cephFSPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.CephFSPersistentVolumeSource',
-  'A CephFS filesystem. Deprecated and no longer supported by the kubelet.',
+  'Identifies a CephFS directory and the credentials to access it.',
   {
     monitors: list(1, 'string', 'Addresses of the Ceph monitors. At least one is required.', {
       required: true,
@@ -136,7 +136,7 @@ export type CephFSPersistentVolumeSource = Infer<typeof cephFSPersistentVolumeSo
 
 export const flexPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.FlexPersistentVolumeSource',
-  'A volume provided by a FlexVolume plugin. Deprecated: use a CSI driver instead.',
+  'Names a FlexVolume driver and the options to pass to it.',
   {
     driver: text(1, 'Name of the FlexVolume driver.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
@@ -151,7 +151,7 @@ export type FlexPersistentVolumeSource = Infer<typeof flexPersistentVolumeSource
 
 export const azureFilePersistentVolumeSource = shape(
   'io.k8s.api.core.v1.AzureFilePersistentVolumeSource',
-  'An Azure Files share. Deprecated: operations are redirected to the Azure Files CSI driver.',
+  'Identifies an Azure file share and the credentials to access it.',
   {
     secretName: text(1, "Name of the Secret that holds the storage account's name and key.", { required: true }),
     shareName: text(2, 'Name of the Azure file share.', { required: true }),
@@ -166,7 +166,7 @@ export type AzureFilePersistentVolumeSource = Infer<typeof azureFilePersistentVo
 
 export const scaleIOPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.ScaleIOPersistentVolumeSource',
-  'A ScaleIO volume. Deprecated and no longer supported by the kubelet.',
+  'Identifies a ScaleIO volume and the gateway that manages it.',
   {
     gateway: text(1, 'Address of the ScaleIO API gateway.', { required: true }),
     system: text(2, 'Name of the storage system in ScaleIO.', { required: true }),
@@ -189,7 +189,7 @@ export type ScaleIOPersistentVolumeSource = Infer<typeof scaleIOPersistentVolume
 
 export const localVolumeSource = shape(
   'io.k8s.api.core.v1.LocalVolumeSource',
-  'A disk, partition or directory that is local to one node. The volume must set `nodeAffinity`.',
+  'Identifies local storage by its path on the node.',
   {
     path: text(1, 'Absolute path of the directory or block device on the node.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.', { optional: true }),
@@ -199,7 +199,7 @@ export type LocalVolumeSource = Infer<typeof localVolumeSource>;
 
 export const storageOSPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.StorageOSPersistentVolumeSource',
-  'A StorageOS volume. Deprecated and no longer supported by the kubelet.',
+  'Identifies a StorageOS volume and the credentials to access it.',
   {
     volumeName: text(1, 'Name of the volume in StorageOS.'),
     volumeNamespace: text(2, 'StorageOS namespace of the volume. If unset, the namespace of the Pod is used.'),
@@ -214,7 +214,7 @@ export type StorageOSPersistentVolumeSource = Infer<typeof storageOSPersistentVo
 
 export const csiPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.CSIPersistentVolumeSource',
-  'A volume that is managed by a CSI driver.',
+  'Identifies a CSI volume and the Secrets that its driver needs.',
   {
     driver: text(1, 'Name of the CSI driver.', { required: true }),
     volumeHandle: text(2, 'Identifier that the driver assigned to the volume and uses in all calls.', {

@@ -5,7 +5,7 @@ import { type Binding, binding } from './binding.ts';
 import type { Pod } from './pod.ts';
 import { setPodCondition } from './pod-conditions.ts';
 
-/** `/binding`: the scheduler gives a Pod to a node. Source: Kubernetes registry/core/pod/storage BindingREST. */
+/** `/binding`: the scheduler assigns a Pod to a node. Source: Kubernetes registry/core/pod/storage BindingREST. */
 export const bindingOf = (): Subresource => ({
   type: 'action',
   name: 'binding',
@@ -41,7 +41,7 @@ function assign(pod: Pod, { metadata, target }: Binding, now: string): void {
   setPodCondition(pod.status, { type: 'PodScheduled', status: 'True' }, now);
 }
 
-/** These refusals are no Status of their own in kube-apiserver: it answers them as errors of the server. */
+/** kube-apiserver has no specific Status for these errors and returns them as internal errors. */
 function checkTarget({ kind = '', name = '' }: Binding['target']): void {
   const problems: string[] = [];
   if (kind !== '' && kind !== 'Node')

@@ -25,7 +25,7 @@ export function readinessGatesText({ spec, status }: Pod): string {
   return `${gates.filter(({ conditionType }) => isTrue(conditionType)).length}/${gates.length}`;
 }
 
-/** Marks rows of Pods that have ended: clients may leave them out. */
+/** Marks the rows of terminated Pods, which clients may hide. */
 export function endOf({ status: { phase } }: Pod): readonly JsonObject[] {
   if (phase !== 'Succeeded' && phase !== 'Failed') return [];
   const message = phase === 'Failed' ? 'The pod failed.' : 'The pod has completed successfully.';
@@ -37,11 +37,11 @@ interface Summary {
   readonly total: number;
   readonly reason: string;
   readonly restarts: number;
-  /** RFC 3339, so that later moments are greater texts; '' for none. */
+  /** In RFC 3339, so that string order is time order; '' for none. */
   readonly lastRestart: string;
 }
 
-/** Three cells are made of the same walk over the containers. */
+/** Three cells are computed in one pass over the containers. */
 const known = new WeakMap<Pod, Summary>();
 
 function summaryOf(pod: Pod): Summary {
@@ -87,11 +87,11 @@ interface Initial {
   readonly lastRestart: string;
   /** The restarts of sidecars alone: those of other init containers no longer count once the Pod runs. */
   readonly sidecars: { readonly restarts: number; readonly lastRestart: string };
-  /** Why the Pod is not initialized; undefined when nothing speaks against it. */
+  /** The reason why the Pod is not initialized; undefined if it is. */
   readonly reason: string | undefined;
 }
 
-/** Init containers run one after the other: the first that is not done tells the state. */
+/** Init containers run in order, so the first unfinished one determines the state. */
 function initialize({ spec, status }: Pod, names: ReadonlySet<string>): Initial {
   const count = { ready: 0, restarts: 0, lastRestart: '' };
   const sidecars = { restarts: 0, lastRestart: '' };

@@ -1,7 +1,8 @@
 import type { PodCondition, PodStatus } from './pod.ts';
 
 /**
- * Sets a condition; its moment of transition moves with its status only. Source: Kubernetes api/pod UpdatePodCondition.
+ * Sets a condition. Its transition time changes only when its status does. Source: Kubernetes api/pod
+ * UpdatePodCondition.
  */
 export function setPodCondition(
   status: PodStatus,

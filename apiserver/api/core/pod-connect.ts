@@ -9,7 +9,7 @@ import { isSimulatedAddress } from './simulated-node.ts';
 import { addressOf, proxiedPath, splitPortName } from './workload-address.ts';
 
 /**
- * Subresources of Pods that the kubelet or the Pod itself answers. Source: Kubernetes registry/core/pod strategy and
+ * Subresources of Pods that the kubelet or the Pod itself serves. Source: Kubernetes registry/core/pod strategy and
  * rest.
  */
 export const podConnections = (): readonly Subresource[] => [
@@ -92,7 +92,7 @@ async function locateLog(request: ConnectRequest): Promise<Destination | Written
   const passed = logQuery(query, name);
   const pod = await podOf(request);
   const container = containerOf(pod, query.get('container') ?? '');
-  // A Pod without a node has written nothing.
+  // A Pod without a node has no log.
   if (!pod.spec.nodeName) return undefined;
   if (isSimulatedAddress(pod.status.hostIP ?? '')) return { text: simulatedLog(pod, container, passed) };
   const kubelet = await kubeletOf(pod.spec.nodeName, request);
@@ -120,7 +120,7 @@ function nodeNameOf({ spec, metadata }: Pod): string {
   return spec.nodeName;
 }
 
-/** The container that is meant; the only one when none is named. */
+/** Returns the requested container, or the only one if the request names none. */
 function containerOf({ spec, metadata }: Pod, wanted: string): string {
   const containers = spec.containers ?? [];
   const all = [...(spec.initContainers ?? []), ...containers, ...(spec.ephemeralContainers ?? [])].map(

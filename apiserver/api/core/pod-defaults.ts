@@ -6,8 +6,8 @@ import type { PodSpec } from './pod-spec/pod-spec.ts';
 import { type Amounts, amountsOfContainers, isHugePage, isPodResource } from './pod-spec/resources.ts';
 
 /**
- * Defaults of Pods: those of templates, and what templates leave open. Source: Kubernetes apis/core/v1/defaults.go
- * SetDefaults_Pod.
+ * Sets the defaults of a Pod: those of templates, plus those that apply only to Pods. Source: Kubernetes
+ * apis/core/v1/defaults.go SetDefaults_Pod.
  */
 export function setPodDefaults({ metadata, spec, status }: Pod): void {
   dropInitContainerAnnotations(metadata);
@@ -22,12 +22,12 @@ export function setPodDefaults({ metadata, spec, status }: Pod): void {
   if (spec.hostNetwork) setHostPorts(containers);
 }
 
-/** On the host's network a port is the host's, too. */
+/** With host networking, hostPort defaults to containerPort. */
 function setHostPorts(containers: readonly Container[]): void {
   for (const { ports = [] } of containers) for (const port of ports) port.hostPort ||= port.containerPort;
 }
 
-/** Resources of the Pod as a whole, when some of them are given: the rest follows from the containers. */
+/** If some Pod-level resources are set, derives the others from the containers. */
 function setPodResourceDefaults(spec: PodSpec): void {
   const { resources } = spec;
   if (resources === undefined) return;
@@ -51,7 +51,7 @@ const only = (amounts: Amounts, isWanted: (name: string) => boolean): { [name: s
     [...amounts].filter(([name]) => isWanted(name)).map(([name, quantity]) => [name, formatQuantity(quantity)]),
   );
 
-/** `podIP` is the first of `podIPs`. Where they differ it wins, because older clients know only that field. */
+/** `podIP` is the first of `podIPs`. If they differ it takes precedence, because older clients set only that field. */
 function alignPodIps(status: PodStatus): void {
   const first = status.podIPs?.[0]?.ip;
   if (status.podIP && status.podIP !== first) status.podIPs = [{ ip: status.podIP }];

@@ -35,7 +35,7 @@ export const evictionOf = (): Subresource => ({
 interface Deletion {
   readonly options: JsonObject;
   readonly dryRun: boolean;
-  /** The client insists on a version of the Pod. */
+  /** The resource version that the client requires the Pod to have. */
   readonly resourceVersion: string | undefined;
 }
 
@@ -100,7 +100,9 @@ const SEVERAL_BUDGETS: KubeObject = {
   code: 500,
 };
 
-/** Says on the Pod why it goes, and deletes it. `isHeld`: only as it was judged. */
+/**
+ * Records the reason for the eviction on the Pod, and deletes it. `isHeld`: delete only the version that was checked.
+ */
 async function remove(
   pod: Pod,
   { options, dryRun, resourceVersion }: Deletion,
@@ -133,7 +135,7 @@ async function remove(
   await cluster.delete(PODS, object, { ...options, preconditions });
 }
 
-/** Errors: ApiError 409, with the words of the real server for evictions. */
+/** Errors: ApiError 409, with kube-apiserver's messages for evictions. */
 function checkPreconditions({ name = '', uid, resourceVersion }: Pod['metadata'], wanted: JsonObject): void {
   const refuse = (what: string, expected: unknown, found: unknown, end: string): never => {
     const why = `the ${what} in the precondition (${expected}) does not match the ${what} in record (${found}). The object might have been ${end}`;
@@ -158,7 +160,7 @@ function mayGoUnready({ status }: Pod, { spec, status: budget }: PodDisruptionBu
   return budget.currentHealthy >= budget.desiredHealthy && budget.desiredHealthy > 0;
 }
 
-/** Counts the Pod against its budget. Errors: ApiError 429 when that has nothing left. */
+/** Counts the Pod against its budget. Errors: ApiError 429 if the budget is exhausted. */
 async function takeFrom(
   budget: PodDisruptionBudget,
   { metadata: { name = '' } }: Pod,

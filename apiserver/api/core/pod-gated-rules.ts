@@ -7,8 +7,8 @@ import type { Errors } from './pod-spec/text-rules.ts';
 import { type NodeSelectorTerm, nodeSelectorTerm } from './selectors.ts';
 
 /**
- * As long as a Pod is held back from the scheduler, its choice of nodes may become narrower. Takes the old choice over
- * into `next`, so that what else has changed can be seen. Source: Kubernetes ValidatePodUpdate.
+ * While a Pod has scheduling gates, its node selection may be narrowed. Copies the old selection into `next`, so that
+ * any other change can be detected. Source: Kubernetes ValidatePodUpdate.
  */
 export function validateGatedChange(next: PodSpec, old: PodSpec): Errors {
   const errors = [...validateNodeSelector(next, old), ...validateNodeAffinity(next.affinity?.nodeAffinity, old)];

@@ -47,7 +47,7 @@ export const pods = defineKind(pod, {
   generationOf: ({ spec }) => spec,
   fieldSelectors: {
     'spec.nodeName': ({ spec }) => spec.nodeName ?? '',
-    // The name that clients of before v1 use.
+    // The name that clients used before v1.
     'spec.host': ({ spec }) => spec.nodeName ?? '',
     'spec.restartPolicy': ({ spec }) => spec.restartPolicy ?? '',
     'spec.schedulerName': ({ spec }) => spec.schedulerName ?? '',
@@ -55,7 +55,7 @@ export const pods = defineKind(pod, {
     'spec.hostNetwork': ({ spec }) => String(spec.hostNetwork ?? false),
     'status.phase': ({ status }) => status.phase ?? '',
     'status.podIP': ({ status }) => status.podIPs?.[0]?.ip ?? '',
-    // kube-apiserver takes this selector and finds nothing by it.
+    // kube-apiserver accepts this selector but matches nothing with it.
     'status.podIPs': () => '',
     'status.nominatedNodeName': ({ status }) => status.nominatedNodeName ?? '',
   },
@@ -91,7 +91,7 @@ export const pods = defineKind(pod, {
   rowConditions: endOf,
 });
 
-/** A new Pod waits for a node. Source: registry/core/pod strategy PrepareForCreate. */
+/** Sets the initial status of a new Pod. Source: registry/core/pod strategy PrepareForCreate. */
 function beginStatus(pod: Pod, context: RequestContext | undefined): void {
   const { spec, status, metadata } = pod;
   status.phase = 'Pending';
@@ -122,7 +122,7 @@ function keepStatusFacts({ status }: Pod, { status: old }: Pod): void {
   }
 }
 
-/** Pods that no kubelet looks after go at once. Source: registry/core/pod strategy CheckGracefulDelete. */
+/** Pods that no kubelet manages are deleted immediately. Source: registry/core/pod strategy CheckGracefulDelete. */
 function gracePeriodOf({ spec, status }: Pod, requested: number | undefined): number {
   const hasEnded = status.phase === 'Failed' || status.phase === 'Succeeded';
   if (!spec.nodeName || hasEnded) return 0;

@@ -18,7 +18,7 @@ export function logQuery(query: URLSearchParams, name: string): URLSearchParams 
     errors.push(fieldForbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'));
   else if (sinceSeconds !== undefined && sinceSeconds < 1)
     errors.push(fieldInvalid('sinceSeconds', sinceSeconds, 'must be greater than 0'));
-  // kube-apiserver takes it only with a feature that is off.
+  // kube-apiserver accepts it only with a feature gate that is off by default.
   if (query.has('stream')) errors.push(fieldForbidden('stream', 'may not be specified'));
   if (errors.length > 0) throw invalid({ group: '', kind: 'PodLogOptions' }, name, errors);
   const passed = new URLSearchParams();

@@ -15,13 +15,13 @@ import { type Container, ephemeralContainer } from './pod-spec/containers.ts';
 import { dropDisabledFields } from './pod-spec/disabled-fields.ts';
 
 /**
- * Subresources that change one part of a Pod's spec which the Pod itself holds fixed. Source: Kubernetes
- * registry/core/pod strategy.
+ * Subresources that change one part of a Pod's spec that is otherwise immutable. Source: Kubernetes registry/core/pod
+ * strategy.
  */
 
 const VERBS = ['get', 'update', 'patch'] as const;
 
-/** `/ephemeralcontainers`: containers for looking into a running Pod; they are added and never changed. */
+/** `/ephemeralcontainers`: debugging containers for a running Pod, which can be added but never changed. */
 export const ephemeralContainersOf = (): Subresource => ({
   type: 'part',
   name: 'ephemeralcontainers',
@@ -56,7 +56,7 @@ function validateEphemeral(next: Pod, old: Pod): readonly FieldError[] {
   return errors;
 }
 
-/** `/resize`: other amounts of CPU and memory for containers that go on running. */
+/** `/resize`: changes the CPU and memory of running containers. */
 export const resizeOf = (): Subresource => ({
   type: 'part',
   name: 'resize',
@@ -64,7 +64,7 @@ export const resizeOf = (): Subresource => ({
   prepareForUpdate: (next, old) => {
     const [pod, before] = [next as Pod, old as Pod];
     const { containers, initContainers, resources } = pod.spec;
-    // Other containers than before are refused by validation, which must see them.
+    // Validation rejects a changed list of containers, so it must see the list as submitted.
     if (containers?.length !== before.spec.containers?.length) return;
     if (initContainers?.length !== before.spec.initContainers?.length) return;
     keepRest(pod, before);

@@ -3,11 +3,11 @@ import type { PodSpec } from './pod-spec/pod-spec.ts';
 import { type Amounts, parseAmounts, sumAmounts } from './pod-spec/resources.ts';
 
 /**
- * How well the Pod is served when its node runs short. Guaranteed: every container has limits, and asks for just these;
- * BestEffort: none asks for anything. Source: Kubernetes apis/core/helper/qos ComputePodQOS.
+ * Returns the quality of service class of a Pod. Guaranteed: every container has limits and equal requests; BestEffort:
+ * no container has either. Source: Kubernetes apis/core/helper/qos ComputePodQOS.
  */
 export function qosClassOf(spec: PodSpec): 'Guaranteed' | 'Burstable' | 'BestEffort' {
-  // Resources of the Pod as a whole decide when there are any.
+  // Pod-level resources take precedence if any are set.
   const all =
     spec.resources === undefined
       ? [...(spec.containers ?? []), ...(spec.initContainers ?? [])].map(({ resources }) => resources)
@@ -16,7 +16,7 @@ export function qosClassOf(spec: PodSpec): 'Guaranteed' | 'Burstable' | 'BestEff
   const limits = sumAmounts(all.map((one) => countedOf(one.limits)));
   if (requests.size === 0 && limits.size === 0) return 'BestEffort';
   const areAllLimited = all.every((one) => {
-    // A Pod without limits of its own is judged by the sums alone.
+    // A Pod without limits of its own is classified by the sums alone.
     const isPodWithoutLimits = spec.resources !== undefined && Object.keys(one.limits ?? {}).length === 0;
     return isPodWithoutLimits || countedOf(one.limits).size === COUNTED.length;
   });

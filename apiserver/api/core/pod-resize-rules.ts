@@ -10,8 +10,7 @@ import type { Errors } from './pod-spec/text-rules.ts';
 import { isSidecar } from './pod-spec/visit.ts';
 
 /**
- * The errors in a change of CPU and memory for a running Pod. Source: Kubernetes apis/core/validation
- * ValidatePodResize.
+ * Validates a change to the CPU and memory of a running Pod. Source: Kubernetes apis/core/validation ValidatePodResize.
  */
 export function validateResize(next: Pod, old: Pod): readonly FieldError[] {
   if (Object.hasOwn(old.metadata.annotations ?? {}, MIRROR))

@@ -18,7 +18,7 @@ import type { Errors } from './pod-spec/text-rules.ts';
 import { validatePodSpec } from './pod-spec/validation.ts';
 import { validateTolerations } from './toleration-rules.ts';
 
-/** The errors in a new Pod. Source: Kubernetes apis/core/validation ValidatePodCreate. */
+/** Validates a new Pod. Source: Kubernetes apis/core/validation ValidatePodCreate. */
 export function validateNewPod(pod: Pod): readonly FieldError[] {
   const { spec, metadata } = pod;
   const errors = [...validateWholePod(pod)];
@@ -84,7 +84,7 @@ const UPDATABLE = [
   '`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)',
 ].join(',');
 
-/** The errors in a change of a Pod: nearly all of its spec is fixed. Source: Kubernetes ValidatePodUpdate. */
+/** Validates an update of a Pod, nearly all of whose spec is immutable. Source: Kubernetes ValidatePodUpdate. */
 export function validatePodChange(next: Pod, old: Pod): readonly FieldError[] {
   const errors = [...validateWholePod(next), ...validateAnnotationChange(next, old)];
   for (const kind of ['containers', 'initContainers'] as const) {
@@ -117,7 +117,7 @@ const validateImages = (containers: readonly Container[], field: string): Errors
 
 const MAX_INT32 = 2 ** 31 - 1;
 
-/** A deadline may be set and come nearer. */
+/** A deadline may be set or lowered. */
 function validateDeadline(next: number | undefined, old: number | undefined): Errors {
   const field = 'spec.activeDeadlineSeconds';
   if (next === undefined)
@@ -150,7 +150,7 @@ function onlyRemovedGates(next: readonly PodSchedulingGate[], old: readonly PodS
   );
 }
 
-/** The new spec with the old values of all that may change. */
+/** Returns the new spec with the old values of all mutable fields. */
 function withoutUpdatable(next: PodSpec, old: PodSpec): PodSpec {
   const rest = copyJson(next as Json) as PodSpec;
   for (const kind of ['containers', 'initContainers'] as const)

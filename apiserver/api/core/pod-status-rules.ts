@@ -11,7 +11,7 @@ import type { PodSpec } from './pod-spec/pod-spec.ts';
 import { type Errors, qualified, unixId } from './pod-spec/text-rules.ts';
 
 /**
- * The errors in a status that a kubelet or a controller writes. Source: Kubernetes apis/core/validation
+ * Validates a status that a kubelet or a controller writes. Source: Kubernetes apis/core/validation
  * ValidatePodStatusUpdate.
  */
 export function validatePodStatus(next: Pod, old: Pod): readonly FieldError[] {
@@ -68,11 +68,11 @@ function validateNomination({ nominatedNodeName: name = '' }: PodStatus, { spec,
 interface Transitions {
   readonly field: string;
   readonly spec: PodSpec;
-  /** Undefined: none of them is ever started again. */
+  /** Undefined if none of them is ever restarted. */
   readonly containers: readonly Container[] | undefined;
 }
 
-/** A container that has ended runs again only when its rules say so. */
+/** A terminated container may run again only if its restart policy allows it. */
 function validateTransitions(
   next: readonly ContainerStatus[],
   old: readonly ContainerStatus[],

@@ -11,7 +11,7 @@ import { everyContainer } from './pod-spec/visit.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-/** Selectors get the Pod's own values of the labels that `matchLabelKeys` names. */
+/** Adds to the selectors the Pod's own values of the labels that `matchLabelKeys` names. */
 export function addOwnLabels({ metadata: { labels = {} }, spec }: Pod): void {
   for (const affinity of [spec.affinity?.podAffinity, spec.affinity?.podAntiAffinity])
     for (const term of termsOf(affinity)) {
@@ -43,9 +43,7 @@ function addValues(
 
 const APP_ARMOR = 'container.apparmor.security.beta.kubernetes.io/';
 
-/**
- * AppArmor profiles that are given as annotations become fields. Answers the annotations that clients should give up.
- */
+/** Converts AppArmor annotations to fields. Returns the annotations that clients should stop using. */
 export function takeAppArmorAnnotations({ metadata: { annotations = {} }, spec }: Pod): readonly string[] {
   if (spec.os?.name === 'windows') return [];
   const ofPod = spec.securityContext?.appArmorProfile;

@@ -17,12 +17,12 @@ export const podTemplate = kind(
   'PodTemplate stores a template for Pods as an object of its own.',
   {
     metadata: message(1, objectMeta, 'Standard object metadata, such as the name, labels and annotations.'),
-    template: message(2, podTemplateSpec, 'Template from which Pods are created.'),
+    template: message(2, podTemplateSpec, 'Metadata and specification of the Pods to create.'),
   },
 );
 export type PodTemplate = Infer<typeof podTemplate>;
 
-/** PodTemplate: a template that stands alone. Source: Kubernetes core/v1, registry/core/podtemplate. */
+/** PodTemplate: a standalone Pod template. Source: Kubernetes core/v1, registry/core/podtemplate. */
 export const podTemplates = defineKind(podTemplate, {
   plural: 'podtemplates',
   scope: 'Namespaced',
@@ -36,7 +36,7 @@ export const podTemplates = defineKind(podTemplate, {
   strategy: { returnsDeleted: true },
   columns: [
     nameColumn,
-    // Shown always, unlike those of workloads.
+    // Always shown, unlike those of workloads.
     ...containerColumns(({ template }: PodTemplate) => template.spec).map((one) => ({ ...one, priority: 0 })),
     column('Pod Labels', 'Labels of the Pods created from the template.', ({ template }) => {
       return selectorText({ matchLabels: template.metadata.labels }) || '<none>';

@@ -81,20 +81,16 @@ export type ContainerState = Infer<typeof containerState>;
 
 export const imageVolumeStatus = shape(
   'io.k8s.api.core.v1.ImageVolumeStatus',
-  'Status of a volume that is backed by an image.',
+  'Identifies the image behind an image volume.',
   {
     imageRef: text(1, 'Digest of the image that the volume uses.', { required: true, omitted: true }),
   },
 );
 export type ImageVolumeStatus = Infer<typeof imageVolumeStatus>;
 
-export const volumeStatus = shape(
-  'io.k8s.api.core.v1.VolumeStatus',
-  'Status details that are specific to the type of the volume.',
-  {
-    image: message(1, imageVolumeStatus, 'Status of a volume that is backed by an image.', { optional: true }),
-  },
-);
+export const volumeStatus = shape('io.k8s.api.core.v1.VolumeStatus', 'Holds at most one type-specific volume status.', {
+  image: message(1, imageVolumeStatus, 'Status of a volume that is backed by an image.', { optional: true }),
+});
 export type VolumeStatus = Infer<typeof volumeStatus>;
 
 export const volumeMountStatus = shape(
@@ -109,16 +105,22 @@ export const volumeMountStatus = shape(
       'Whether submounts are also read-only: Enabled or Disabled. Unset for a writable mount.',
       { optional: true },
     ),
-    volumeStatus: message(5, volumeStatus, 'Status details that are specific to the type of the volume.', {
-      optional: true,
-    }),
+    volumeStatus: message(
+      5,
+      volumeStatus,
+      'Status details that are specific to the type of the volume. ' +
+        'Behind a feature gate; dropped unless already in use.',
+      {
+        optional: true,
+      },
+    ),
   },
 );
 export type VolumeMountStatus = Infer<typeof volumeMountStatus>;
 
 export const linuxContainerUser = shape(
   'io.k8s.api.core.v1.LinuxContainerUser',
-  "Linux user and groups that the container's first process started with.",
+  'Numeric user and group IDs of a Linux process.',
   {
     uid: int64(1, 'User ID of the process.', { required: true }),
     gid: int64(2, 'Primary group ID of the process.', { required: true }),
@@ -129,7 +131,7 @@ export type LinuxContainerUser = Infer<typeof linuxContainerUser>;
 
 export const containerUser = shape(
   'io.k8s.api.core.v1.ContainerUser',
-  "Identity that the container's first process started with.",
+  "Holds the operating system's view of a container's user.",
   {
     linux: message(1, linuxContainerUser, "Linux user and groups that the container's first process started with.", {
       optional: true,
@@ -172,7 +174,7 @@ export const containerStatus = shape('io.k8s.api.core.v1.ContainerStatus', 'Obse
   ready: bool(4, 'Whether the container is running and passing its readiness probe, if it has one.', {
     required: true,
   }),
-  restartCount: int32(5, 'Number of times the container has been restarted.', { required: true }),
+  restartCount: int32(5, "Count of the container's restarts.", { required: true }),
   image: text(6, 'Image that the container runs. It may differ from the spec because the runtime resolves the name.', {
     required: true,
   }),
@@ -230,7 +232,7 @@ export type ContainerExtendedResourceRequest = Infer<typeof containerExtendedRes
 
 export const podExtendedResourceClaimStatus = shape(
   'io.k8s.api.core.v1.PodExtendedResourceClaimStatus',
-  "ResourceClaim that the scheduler generated for the Pod's extended resource requests.",
+  'Names a generated ResourceClaim and maps extended resources to its requests.',
   {
     requestMappings: list(
       1,
@@ -317,7 +319,8 @@ export const podStatus = shape(
     nodeAllocatableResourceClaimStatuses: list(
       21,
       nodeAllocatableResourceClaimStatus,
-      'Node resources, such as CPU and memory, that the Pod receives through ResourceClaims.',
+      'Node resources, such as CPU and memory, that the Pod receives through ResourceClaims. ' +
+        'Behind a feature gate; dropped unless already in use.',
       { listType: 'atomic' },
     ),
   },

@@ -3,7 +3,7 @@ import type { Json } from '../../scheme/json.ts';
 import { isStandardQuotaResource } from './resource-names.ts';
 import type { ResourceQuotaSpec, ScopedResourceSelectorRequirement } from './resource-quota.ts';
 
-/** Rules of the scopes of a ResourceQuota. Source: Kubernetes apis/core/validation and apis/core/helper. */
+/** Validation of the scopes of a ResourceQuota. Source: Kubernetes apis/core/validation and apis/core/helper. */
 
 type Errors = readonly FieldError[];
 
@@ -20,7 +20,7 @@ const RESOURCES: Readonly<Record<string, readonly string[]>> = {
   BestEffort: PODS,
   VolumeAttributesClass: ['persistentvolumeclaims', 'requests.storage'],
 };
-/** Scopes that an object is in or not, without values. */
+/** Scopes that take no values. */
 const PLAIN = ['BestEffort', 'NotBestEffort', 'Terminating', 'NotTerminating', 'CrossNamespacePodAffinity'];
 const CONFLICTS = [
   ['BestEffort', 'NotBestEffort'],
@@ -41,7 +41,7 @@ export function validateScopes({ scopes = [], scopeSelector, hard = {} }: Resour
     errors.push(...validateOperator(requirement, place));
   }
   const chosen = matchExpressions.map(({ scopeName }) => scopeName);
-  // The real server shows the other field's scopes here.
+  // kube-apiserver shows the other field's scopes here.
   return [...errors, ...conflicts(chosen, place, scopes.length === 0 ? null : scopes)];
 }
 
@@ -63,7 +63,7 @@ const conflicts = (scopes: readonly string[], field: string, found: Json | reado
     fieldInvalid(field, found, 'conflicting scopes'),
   );
 
-/** As the real server shows it: with the names of Go. */
+/** Formats a requirement as kube-apiserver does, with Go's field names. */
 const goRequirement = ({ scopeName, operator, values }: ScopedResourceSelectorRequirement): Json => ({
   ScopeName: scopeName,
   Operator: operator,

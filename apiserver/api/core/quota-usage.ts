@@ -17,18 +17,18 @@ import type { Service } from './service.ts';
 export interface QuotaRules<T> {
   /** The usage of one object. */
   readonly usage: (object: T, nowMs: number) => Amounts;
-  /** Which bounds are about this resource. */
+  /** Reports whether a quota entry applies to this resource. */
   readonly isBound: (name: string) => boolean;
   /** Whether an object is in a scope; absent: in none. */
   readonly isInScope?: (requirement: ScopedResourceSelectorRequirement, object: T) => boolean;
-  /** Why an object cannot be measured by these bounds. */
+  /** Returns the reason why an object cannot be measured against these quota entries. */
   readonly problem?: (bounds: readonly string[], object: T) => string | undefined;
 }
 
 const ONE: Quantity = { nanos: 1_000_000_000n, format: 'decimal' };
 const times = (count: number): Quantity => ({ nanos: BigInt(count) * ONE.nanos, format: 'decimal' });
 
-/** Resources whose number has a short name too. */
+/** Resources whose object count also has a short name. */
 const ALIASES = ['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets'];
 
 /** `resource`: `pods`, `deployments.apps`. */
@@ -44,7 +44,9 @@ export function quotaRulesOf(resource: string): QuotaRules<unknown> {
   return { usage: () => new Map(names.map((name) => [name, ONE])), isBound: (name) => names.includes(name) };
 }
 
-/** Whether an object counts in this quota: it has bounds for it, and the object is in all of its scopes. */
+/**
+ * Reports whether an object counts in a quota: the quota limits its resource, and the object is in all of its scopes.
+ */
 export function countsIn(quota: ResourceQuota, rules: QuotaRules<unknown>, object: unknown): boolean {
   return (
     Object.keys(quota.status.hard ?? {}).some(rules.isBound) &&
@@ -161,7 +163,7 @@ function podIsInScope(requirement: ScopedResourceSelectorRequirement, { spec }: 
   }
 }
 
-/** Whether one of the names is what the requirement wants; without a name, whether it wants none. */
+/** Reports whether one of the names satisfies the requirement or, without names, whether it requires none. */
 function isAmong({ operator, values = [] }: ScopedResourceSelectorRequirement, names: readonly string[]): boolean {
   if (operator === 'Exists') return names.length > 0;
   if (operator === 'DoesNotExist') return names.length === 0;

@@ -41,7 +41,7 @@ export const localObjectReference = shape(
 );
 export type LocalObjectReference = Infer<typeof localObjectReference>;
 
-export const eventSource = shape('io.k8s.api.core.v1.EventSource', 'Component that reported the event, and its host.', {
+export const eventSource = shape('io.k8s.api.core.v1.EventSource', 'Identifies the origin of an event.', {
   component: text(1, 'Name of the component that reported the event.'),
   host: text(2, 'Name of the node on which the component runs.'),
 });

@@ -90,7 +90,10 @@ export type ReplicationController = Infer<typeof replicationController>;
 
 const textOf = ({ spec }: ReplicationController): string => selectorText({ matchLabels: spec.selector });
 
-/** ReplicationController: a ReplicaSet of old. Source: Kubernetes core/v1, registry/core/replicationcontroller. */
+/**
+ * ReplicationController: the predecessor of ReplicaSet. Source: Kubernetes core/v1,
+ * registry/core/replicationcontroller.
+ */
 export const replicationControllers = defineKind(replicationController, {
   plural: 'replicationcontrollers',
   shortNames: ['rc'],

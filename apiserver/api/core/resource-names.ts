@@ -3,8 +3,8 @@ import { qualifiedName } from '../../scheme/names.ts';
 import { parseQuantity, type Quantity } from '../../scheme/quantity.ts';
 
 /**
- * The names of what is measured (`cpu`, `requests.memory`, `example.com/gpu`) and the amounts they take. Source:
- * Kubernetes apis/core/helper and apis/core/validation.
+ * Validation of resource names (`cpu`, `requests.memory`, `example.com/gpu`) and their amounts. Source: Kubernetes
+ * apis/core/helper and apis/core/validation.
  */
 
 type Errors = readonly FieldError[];
@@ -30,25 +30,25 @@ const QUOTA: ReadonlySet<string> = new Set([
 ]);
 
 const isHugePages = (name: string): boolean => name.startsWith('hugepages-');
-/** Kubernetes' own, not one of a vendor (`example.com/gpu`). */
+/** Reports whether Kubernetes defines a resource, as opposed to a vendor (`example.com/gpu`). */
 export const isNativeResource = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/');
-/** More may be promised than there is. */
+/** Reports whether a resource can be overcommitted. */
 export const mayOvercommit = (name: string): boolean => isNativeResource(name) && !isHugePages(name);
-/** One that a device plugin offers. */
+/** Reports whether a resource is an extended resource, such as one of a device plugin. */
 export const isExtendedResource = (name: string): boolean =>
   !isNativeResource(name) && !name.startsWith('requests.') && qualifiedName(`requests.${name}`).length === 0;
-/** One that Kubernetes defines for quotas. */
+/** Reports whether Kubernetes defines a resource for quotas. */
 export const isStandardQuotaResource = (name: string): boolean =>
   QUOTA.has(name) || isHugePages(name) || name.startsWith('requests.hugepages-');
 
-/** A name of any resource: qualified, or one that Kubernetes knows. */
+/** Validates a resource name, which must be qualified or standard. */
 export function validateResourceName(name: string, field: string): Errors {
   const errors = qualifiedName(name).map((text) => fieldInvalid(field, name, text));
   if (errors.length > 0 || name.includes('/') || name === 'storage' || isStandardQuotaResource(name)) return errors;
   return [fieldInvalid(field, name, 'must be a standard resource type or fully qualified')];
 }
 
-/** A name of what a container can have. */
+/** Validates the name of a container resource. */
 export function validateContainerResourceName(name: string, field: string): Errors {
   const errors = validateResourceName(name, field);
   if (name.split('/').length === 1)
@@ -60,7 +60,7 @@ export function validateContainerResourceName(name: string, field: string): Erro
     : [...errors, fieldInvalid(field, name, "doesn't follow extended resource name standard")];
 }
 
-/** A name of what a ResourceQuota can bound. */
+/** Validates the name of a resource that a ResourceQuota limits. */
 export function validateQuotaResourceName(name: string, field: string): Errors {
   const errors = validateResourceName(name, field);
   return name.includes('/') || isStandardQuotaResource(name)
@@ -74,7 +74,7 @@ const UNIT = 1_000_000_000n;
 export const quantityOf = (text: string | undefined): Quantity =>
   parseQuantity(text ?? '0') ?? { nanos: 0n, format: 'decimal' };
 
-/** Not below zero, and whole where things are counted. */
+/** Validates that an amount is not negative, and is an integer for a countable resource. */
 export function validateResourceAmount(name: string, amount: string, field: string): Errors {
   const { nanos } = quantityOf(amount);
   const errors = nanos < 0n ? [fieldInvalid(field, amount, 'must be greater than or equal to 0')] : [];
@@ -82,14 +82,14 @@ export function validateResourceAmount(name: string, amount: string, field: stri
   return isCounted && nanos % UNIT !== 0n ? [...errors, fieldInvalid(field, amount, 'must be an integer')] : errors;
 }
 
-/** Above zero. */
+/** Validates that an amount is greater than zero. */
 export const positiveAmount = (amount: string, field: string): Errors =>
   quantityOf(amount).nanos > 0n ? [] : [fieldInvalid(field, amount, 'must be greater than zero')];
 
-/** Not below zero, with the words for capacities. */
+/** Validates that a capacity is not negative. */
 export function validateCapacity(amount: string, field: string): Errors {
   const { nanos } = quantityOf(amount);
-  // The real server shows the value in whole units, rounded away from zero.
+  // kube-apiserver shows the value in whole units, rounded away from zero.
   const units = -((-nanos + UNIT - 1n) / UNIT);
   return units < 0n ? [fieldInvalid(field, units, 'must be a valid resource quantity')] : [];
 }

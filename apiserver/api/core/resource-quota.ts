@@ -45,29 +45,21 @@ export const scopeSelector = shape(
 );
 export type ScopeSelector = Infer<typeof scopeSelector>;
 
-export const resourceQuotaSpec = shape(
-  'io.k8s.api.core.v1.ResourceQuotaSpec',
-  'Limits that the ResourceQuota enforces, and the objects that it counts.',
-  {
-    hard: map(
-      1,
-      'quantity',
-      'Maximum total of each resource in the namespace, such as `requests.cpu` or `count/pods`.',
-    ),
-    scopes: list(
-      2,
-      'string',
-      'Scopes that an object must all match to be counted. If empty, all objects count. Immutable.',
-      { enum: SCOPES, listType: 'atomic' },
-    ),
-    scopeSelector: message(
-      3,
-      scopeSelector,
-      'Scope requirements that an object must meet, in addition to `scopes`, to be counted.',
-      { optional: true },
-    ),
-  },
-);
+export const resourceQuotaSpec = shape('io.k8s.api.core.v1.ResourceQuotaSpec', 'Desired state of a ResourceQuota.', {
+  hard: map(1, 'quantity', 'Maximum total of each resource in the namespace, such as `requests.cpu` or `count/pods`.'),
+  scopes: list(
+    2,
+    'string',
+    'Scopes that an object must all match to be counted. If empty, all objects count. Immutable.',
+    { enum: SCOPES, listType: 'atomic' },
+  ),
+  scopeSelector: message(
+    3,
+    scopeSelector,
+    'Scope requirements that an object must meet, in addition to `scopes`, to be counted.',
+    { optional: true },
+  ),
+});
 export type ResourceQuotaSpec = Infer<typeof resourceQuotaSpec>;
 
 export const resourceQuotaStatus = shape(

@@ -57,7 +57,7 @@ export const secrets = defineKind(secret, {
   ],
 });
 
-/** stringData is for writing only: it goes into data. */
+/** Merges the write-only stringData into data. */
 function mergeStringData(object: Secret): void {
   const { stringData } = object;
   if (stringData === undefined) return;

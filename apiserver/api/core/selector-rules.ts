@@ -9,7 +9,7 @@ import type {
   TopologySelectorTerm,
 } from './selectors.ts';
 
-/** Rules of selectors of nodes. Source: Kubernetes apis/core/validation. */
+/** Validation of node selectors. Source: Kubernetes apis/core/validation. */
 
 type Errors = readonly FieldError[];
 
@@ -80,9 +80,9 @@ function validateField({ key, operator, values = [] }: NodeSelectorRequirement, 
 export const labelName = (key: string, field: string): Errors =>
   qualifiedName(key).map((text) => fieldInvalid(field, key, text));
 
-/** Terms that say the same are refused. */
+/** Validates topology terms, and rejects duplicates. */
 export function validateTopologies(terms: readonly TopologySelectorTerm[], field: string): Errors {
-  // The real server begins with as many empty terms as there are terms, so that an empty one counts as repeated.
+  // kube-apiserver starts with one empty term for each term, so an empty term counts as a duplicate.
   const seen = new Map([['[]', terms.length]]);
   return terms.flatMap((term, i) => {
     const requirements = term.matchLabelExpressions ?? [];

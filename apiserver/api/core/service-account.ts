@@ -40,7 +40,7 @@ export type ServiceAccount = Infer<typeof serviceAccount>;
 /** The lifetime of a token whose request names none. */
 export const DEFAULT_TOKEN_SECONDS = 3600;
 
-/** Answers a TokenRequest for an account that exists. Errors: ApiError. */
+/** Handles a TokenRequest for an existing account. Errors: ApiError. */
 export type CreateToken = (
   request: TokenRequest,
   account: ServiceAccount,

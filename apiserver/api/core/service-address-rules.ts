@@ -5,14 +5,14 @@ import type { Service } from './service.ts';
 import { isHeadless, NO_CLUSTER_IP } from './service-traits.ts';
 
 /**
- * Rules of clusterIP, clusterIPs, ipFamilies and ipFamilyPolicy. Source: Kubernetes core/validation
+ * Validation of clusterIP, clusterIPs, ipFamilies and ipFamilyPolicy. Source: Kubernetes core/validation
  * ValidateServiceClusterIPsRelatedFields.
  */
 
 const FAMILIES = ['IPv4', 'IPv6'] as const;
 const POLICIES = ['PreferDualStack', 'RequireDualStack', 'SingleStack'] as const;
 
-/** The fields agree with one another. Run before addresses are taken, and again with the other rules. */
+/** Validates that the fields are consistent. Runs before addresses are allocated, and again with the other rules. */
 export function validateAddresses(service: Service, old: Service | undefined): readonly FieldError[] {
   const { spec } = service;
   if (spec.type === 'ExternalName') return [];
@@ -60,7 +60,9 @@ function validateClusterIps(ips: readonly string[], existing: readonly string[] 
   });
 }
 
-/** The first address and family stay for as long as the Service has any; the second ones come and go. */
+/**
+ * The primary address and family are immutable while the Service has any; the secondary ones can be added and removed.
+ */
 export function validateAddressChange(next: Service, old: Service): readonly FieldError[] {
   if (next.spec.type === 'ExternalName' || old.spec.type === 'ExternalName') return [];
   const [headless, wasHeadless] = [isHeadless(next), isHeadless(old)];

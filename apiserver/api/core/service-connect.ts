@@ -8,7 +8,9 @@ import type { Pod } from './pod.ts';
 import type { Service } from './service.ts';
 import { addressOf, proxiedPath, splitPortName } from './workload-address.ts';
 
-/** The proxies of Services and Nodes. Source: Kubernetes registry/core/service and registry/core/node ResourceLocation. */
+/**
+ * The proxies of Services and Nodes. Source: Kubernetes registry/core/service and registry/core/node ResourceLocation.
+ */
 const proxy = (kind: OptionsKindName, locate: (request: ConnectRequest) => Promise<Destination>): Subresource => ({
   type: 'connect',
   name: 'proxy',
@@ -20,7 +22,7 @@ const proxy = (kind: OptionsKindName, locate: (request: ConnectRequest) => Promi
 export const serviceProxy = (): Subresource => proxy('ServiceProxyOptions', locateService);
 export const nodeProxy = (): Subresource => proxy('NodeProxyOptions', locateNode);
 
-/** One of the Pods behind the port of a Service. */
+/** Returns one of the Pods that back a Service port. */
 async function locateService(request: ConnectRequest): Promise<Destination> {
   const { name: id, namespace, read } = request;
   const { scheme, name, port = '' } = splitPortName(id) ?? {};
@@ -28,7 +30,7 @@ async function locateService(request: ConnectRequest): Promise<Destination> {
   const portName = /^\d+$/.test(port) ? await nameOfPort(request, name, Number(port)) : port;
   const endpoints = (await read({ group: '', version: 'v1', plural: 'endpoints' }, namespace, name).catch(
     (error: unknown) => {
-      // The real server names the resource that was asked for.
+      // kube-apiserver names the requested resource.
       throw isNotFound(error) ? notFound({ group: '', resource: 'services' }, name) : error;
     },
   )) as Endpoints;
@@ -60,7 +62,9 @@ async function nameOfPort({ namespace, read }: ConnectRequest, name: string, por
   return found.name ?? '';
 }
 
-/** Requests go on to Pods of the namespace alone: anybody who may write Endpoints could name any address. */
+/**
+ * Requests are proxied only to Pods of the namespace, because any user who can write Endpoints could name any address.
+ */
 async function isOfPod({ ip, targetRef }: EndpointAddress, { namespace, read }: ConnectRequest): Promise<boolean> {
   if (targetRef?.name === undefined || targetRef.namespace !== namespace) return false;
   try {
@@ -79,7 +83,7 @@ async function locateNode(request: ConnectRequest): Promise<Destination> {
   const { scheme, name, port = '' } = splitPortName(request.name) ?? {};
   if (name === undefined) throw badRequest(`invalid node request ${JSON.stringify(request.name)}`);
   const kubelet = await kubeletOf(name, request, 'nodes');
-  // Where a host name leads to is checked when the connection is made.
+  // The address of a hostname is checked at connection time.
   if (isIP(kubelet.host) !== 0) addressOf(kubelet.host);
   const place = { host: kubelet.host, path: proxiedPath(request), isProxied: true };
   if (port === '' || port === kubelet.port) return { ...kubelet, ...place };

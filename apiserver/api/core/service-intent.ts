@@ -10,12 +10,11 @@ import {
 } from './service-traits.ts';
 
 /**
- * The meaning of a change to one of several fields that belong together. Both functions change `next`. Source:
- * Kubernetes registry/core/service strategy.go dropTypeDependentFields, storage.go patchAllocatedValues and
- * normalizeClusterIPs.
+ * Interprets a change to one of several related fields. Both functions mutate `next`. Source: Kubernetes
+ * registry/core/service strategy.go dropTypeDependentFields, storage.go patchAllocatedValues and normalizeClusterIPs.
  */
 
-/** Clears what the new type has no use for, unless the client changed it too: then it is judged. */
+/** Clears the fields that the new type does not use. A field that the client also changed is left for validation. */
 export function dropFieldsOfOldType(next: Service, old: Service): void {
   const { spec } = next;
   const { spec: before } = old;
@@ -47,9 +46,7 @@ export function dropFieldsOfOldType(next: Service, old: Service): void {
   if (spec.type !== 'LoadBalancer') next.status.loadBalancer = {};
 }
 
-/**
- * Fills what the Service was given and the client did not send again, so that the same manifest can be applied twice.
- */
+/** Restores the allocated values that the client omitted, so that the same manifest can be applied twice. */
 export function keepGivenValues(next: Service, old: Service): void {
   const { spec } = next;
   const { spec: before } = old;
@@ -63,7 +60,7 @@ export function keepGivenValues(next: Service, old: Service): void {
     spec.healthCheckNodePort = before.healthCheckNodePort ?? 0;
 }
 
-/** Ports are known by their names. */
+/** Ports are matched by name. */
 function keepNodePorts(next: Service, old: Service): void {
   const sent = new Set(nodePortsOf(next));
   const byName = new Map((old.spec.ports ?? []).map(({ name = '', nodePort }) => [name, nodePort]));
@@ -73,7 +70,7 @@ function keepNodePorts(next: Service, old: Service): void {
   }
 }
 
-/** Old clients know `clusterIP` only: `clusterIPs` follows it. */
+/** Old clients set only `clusterIP`, so `clusterIPs` follows it. */
 export function alignClusterIps({ spec }: Service, old: Service | undefined): void {
   const { clusterIP = '' } = spec;
   if (old === undefined) {

@@ -16,7 +16,7 @@ import { validateAddressChange, validateAddresses } from './service-address-rule
 import { validateTraffic } from './service-traffic-rules.ts';
 import { isHeadless, needsHealthCheck } from './service-traits.ts';
 
-/** Rules of Services. Source: Kubernetes core/validation validateService, ValidateServiceUpdate. */
+/** Validation of Services. Source: Kubernetes core/validation validateService, ValidateServiceUpdate. */
 
 const TYPES = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort'] as const;
 const BALANCER_ONLY = "may only be used when `type` is 'LoadBalancer'";
@@ -79,7 +79,7 @@ function validateType(service: Service): readonly FieldError[] {
   const given = { clusterIPs: clusterIPs.length > 0, ipFamilies: ipFamilies.length > 0, ipFamilyPolicy };
   for (const [field, isGiven] of Object.entries(given))
     if (isGiven) errors.push(fieldForbidden(`spec.${field}`, 'may not be set for ExternalName services'));
-  // A dot at the end says that the name is whole.
+  // A trailing dot marks a fully qualified name.
   const name = externalName.replace(/\.$/, '');
   if (name === '') return [...errors, fieldRequired('spec.externalName', '')];
   return [...errors, ...dns1123Subdomain(name).map((text) => fieldInvalid('spec.externalName', name, text))];
@@ -132,7 +132,7 @@ function validateAffinity({ spec }: Service): readonly FieldError[] {
   return [fieldInvalid(`${field}.clientIP.timeoutSeconds`, seconds, why)];
 }
 
-/** Node ports and ports are each unique per protocol; a Service inside the cluster has no node ports. */
+/** Node ports and ports are each unique per protocol; a ClusterIP Service has no node ports. */
 function validateRepeatedPorts({ spec }: Service): readonly FieldError[] {
   const ports = spec.ports ?? [];
   const at = (i: number): string => `spec.ports[${i}]`;
@@ -156,13 +156,13 @@ function validateRepeatedPorts({ spec }: Service): readonly FieldError[] {
 
 const RANGES = 'service.beta.kubernetes.io/load-balancer-source-ranges';
 
-/** The field, or the annotation from before it. Blanks round the values are accepted. */
+/** Validates the field or its legacy annotation. Whitespace around the values is accepted. */
 function validateSourceRanges({ spec, metadata }: Service, old: Service | undefined): readonly FieldError[] {
   const ranges = spec.loadBalancerSourceRanges ?? [];
   const text = metadata.annotations?.[RANGES];
   const isBalancer = spec.type === 'LoadBalancer';
   if (ranges.length > 0) {
-    // kube-apiserver writes the field's name so.
+    // kube-apiserver spells the field's name this way.
     const field = 'spec.LoadBalancerSourceRanges';
     const existing = (old?.spec.loadBalancerSourceRanges ?? []).map((range) => range.trim());
     return [

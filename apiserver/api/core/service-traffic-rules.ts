@@ -6,7 +6,7 @@ import { portNumber } from '../meta/ports.ts';
 import type { LoadBalancerIngress, Service } from './service.ts';
 import { isReachedFromOutside, needsHealthCheck } from './service-traits.ts';
 
-/** Rules of where traffic goes, and of what a load balancer reports. Source: Kubernetes core/validation. */
+/** Validation of traffic policies and of the load balancer status. Source: Kubernetes core/validation. */
 
 const POLICIES = ['Cluster', 'Local'] as const;
 const DISTRIBUTIONS = ['PreferClose', 'PreferSameZone', 'PreferSameNode'] as const;
@@ -44,7 +44,7 @@ function validateHealthCheck(service: Service): readonly FieldError[] {
   return healthCheckNodePort === 0 ? [] : [fieldInvalid(field, healthCheckNodePort, why)];
 }
 
-/** The status holds what the load balancer answers at. */
+/** Validates the load balancer addresses in the status. */
 export function validateServiceStatus({ status, spec }: Service, old: Service): readonly FieldError[] {
   const field = 'status.loadBalancer.ingress';
   const ingress = status.loadBalancer.ingress ?? [];

@@ -7,17 +7,17 @@ export const NO_CLUSTER_IP = 'None';
 
 export const needsClusterIp = ({ spec }: Service): boolean => spec.type !== 'ExternalName';
 
-/** It has no address of its own. */
+/** Reports whether a Service has no cluster IP. */
 export const isHeadless = ({ spec }: Service): boolean =>
   spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === NO_CLUSTER_IP;
 
 export const usesNodePorts = ({ spec }: Service): boolean => spec.type === 'NodePort' || spec.type === 'LoadBalancer';
 
-/** Ports of nodes are given to it without being asked for. */
+/** Reports whether node ports are allocated automatically for a Service. */
 export const getsNodePorts = ({ spec }: Service): boolean =>
   spec.type === 'NodePort' || (spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false);
 
-/** Load balancers ask a port of each node whether Pods of the Service run there. */
+/** Reports whether load balancers need a node port to check for local Pods of the Service. */
 export const needsHealthCheck = ({ spec }: Service): boolean =>
   spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
 

@@ -27,7 +27,7 @@ export type ServicePort = Infer<typeof servicePort>;
 
 export const clientIPConfig = shape(
   'io.k8s.api.core.v1.ClientIPConfig',
-  'Settings of session affinity by client IP address.',
+  'Holds the timeout of ClientIP session affinity.',
   {
     timeoutSeconds: int32(
       1,
@@ -40,7 +40,7 @@ export type ClientIPConfig = Infer<typeof clientIPConfig>;
 
 export const sessionAffinityConfig = shape(
   'io.k8s.api.core.v1.SessionAffinityConfig',
-  "Settings of the Service's session affinity.",
+  'Holds the settings for each type of session affinity.',
   {
     clientIP: message(1, clientIPConfig, 'Settings of session affinity by client IP address.', { optional: true }),
   },

@@ -1,12 +1,12 @@
 import { badRequest } from '../../errors.ts';
 import type { Pod } from './pod.ts';
 
-/** On a Pod: what its containers have written. */
+/** The Pod annotation that holds the log of its containers. */
 const LOGS = 'simulation.keelson/logs';
 
 /**
- * The log of a container on a simulated node: the text of the Pod's annotation, or a line that says that nothing runs
- * there. `query` is that for a kubelet. Errors: ApiError 400 with a kubelet's text before the container has started.
+ * Returns the log of a container on a simulated node: the Pod's annotation, or a line stating that nothing runs there.
+ * `query` is the query for a kubelet. Errors: ApiError 400 with a kubelet's message before the container has started.
  */
 export function simulatedLog({ metadata, spec, status }: Pod, container: string, query: URLSearchParams): string {
   const { name = '' } = metadata;
@@ -27,7 +27,7 @@ export function simulatedLog({ metadata, spec, status }: Pod, container: string,
   return asked(text, { query, startedAt: startedAt ?? '' });
 }
 
-/** The lines that the client asked for; all were written when the container started. */
+/** Returns the requested lines. All are dated at the start of the container. */
 function asked(
   text: string,
   { query, startedAt }: { readonly query: URLSearchParams; readonly startedAt: string },

@@ -7,8 +7,7 @@ const OPERATORS = ['Equal', 'Exists'];
 const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
 /**
- * The errors in the tolerations of a Pod or a RuntimeClass. Source: Kubernetes apis/core/validation
- * ValidateTolerations.
+ * Validates the tolerations of a Pod or a RuntimeClass. Source: Kubernetes apis/core/validation ValidateTolerations.
  */
 export const validateTolerations = (tolerations: readonly Toleration[], field: string): readonly FieldError[] =>
   tolerations.flatMap((toleration, i) => validateToleration(toleration, `${field}[${i}]`));
@@ -33,7 +32,7 @@ function validateToleration(toleration: Toleration, field: string): readonly Fie
   } else if (operator === 'Exists') {
     if (value !== '') invalid('operator', value, "value must be empty when `operator` is 'Exists'");
   } else {
-    // Comparisons belong to a feature that is off in a default server; the list of what is known still names them then.
+    // Comparisons need a feature gate that is off by default, but the list of supported values still names them.
     const isComparison = operator === 'Lt' || operator === 'Gt';
     const known = isComparison ? [...OPERATORS, 'Lt', 'Gt'] : OPERATORS;
     errors.push(fieldNotSupported(`${field}.operator`, operator, known));

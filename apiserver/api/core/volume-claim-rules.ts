@@ -7,7 +7,7 @@ import { positiveAmount, quantityOf } from './resource-names.ts';
 import type { PersistentVolumeClaimSpec, TypedLocalObjectReference, TypedObjectReference } from './volume-claims.ts';
 
 /**
- * Rules of what claims ask for; the templates of claims in Pods and StatefulSets have them too. Source: Kubernetes
+ * Validation of the spec of a claim, also used for the claim templates of Pods and StatefulSets. Source: Kubernetes
  * apis/core/validation and api/persistentvolumeclaim/util.go.
  */
 
@@ -19,7 +19,7 @@ interface Leniency {
   readonly apiGroup?: boolean;
 }
 
-/** A claim has a file system unless it asks for a raw device. */
+/** Defaults the volume mode to Filesystem. */
 export function setClaimDefaults(spec: PersistentVolumeClaimSpec): void {
   spec.volumeMode ??= 'Filesystem';
 }
@@ -55,7 +55,7 @@ function validateSources(
   if (dataSource !== undefined) errors.push(...validateSource(dataSource, `${field}.dataSource`, lenient));
   if (dataSourceRef !== undefined) errors.push(...validateSource(dataSourceRef, `${field}.dataSourceRef`, lenient));
   if (dataSource === undefined || dataSourceRef === undefined) return errors;
-  // The real server shows a path for the value: a struct without public fields.
+  // kube-apiserver shows a path as the value, which is a struct without exported fields.
   if (dataSourceRef.namespace)
     errors.push(fieldInvalid(field, {}, 'may not be specified when dataSourceRef.namespace is specified'));
   else if (!same(dataSource, dataSourceRef)) errors.push(fieldInvalid(field, {}, 'must match dataSourceRef'));
@@ -88,12 +88,12 @@ export const leniencyOf = ({ selector, dataSource, dataSourceRef }: PersistentVo
 });
 
 /**
- * `dataSource` and `dataSourceRef` say the same: a claim that sets one gets the other. A source of a kind that was
- * never taken by `dataSource` alone is dropped.
+ * Keeps `dataSource` and `dataSourceRef` in sync: setting one sets the other. Drops a lone `dataSource` of a kind that
+ * it never supported.
  */
 export function prepareDataSources(spec: PersistentVolumeClaimSpec, old?: PersistentVolumeClaimSpec): void {
   const had = old?.dataSource !== undefined || old?.dataSourceRef !== undefined;
-  // Sources in other namespaces belong to a feature that is off in a default server.
+  // Sources in other namespaces need a feature gate that is off by default.
   if (spec.dataSourceRef?.namespace && old?.dataSourceRef === undefined) delete spec.dataSourceRef;
   if (!had && spec.dataSourceRef === undefined && !isClaimOrSnapshot(spec.dataSource)) delete spec.dataSource;
   const { dataSource, dataSourceRef } = spec;

@@ -14,15 +14,15 @@ import type {
   VsphereVirtualDiskVolumeSource,
 } from './volume-sources.ts';
 
-/** Rules of the volume sources that Pods and PersistentVolumes share. Source: Kubernetes apis/core/validation. */
+/** Validation of the volume sources that Pods and PersistentVolumes share. Source: Kubernetes apis/core/validation. */
 
 type Errors = readonly FieldError[];
 
-/** The text of `name` in the object at `field` must not be empty. */
+/** Validates that the string `name` of the object at `field` is not empty. */
 export const requiredText = (value: string | undefined, field: string, why = ''): Errors =>
   value === undefined || value === '' ? [fieldRequired(field, why)] : [];
 
-/** No part of the path leads upwards. */
+/** Validates that a path has no `..` segment. */
 export const noBacksteps = (path: string, field: string): Errors =>
   path.split('/').includes('..') ? [fieldInvalid(field, path, "must not contain '..'")] : [];
 
@@ -88,7 +88,7 @@ export function validateQuobyte({ registry, tenant = '', volume }: QuobyteVolume
   return [...errors, ...requiredText(volume, `${field}.volume`)];
 }
 
-/** As Go's net.SplitHostPort takes it: one colon, or the host in brackets. */
+/** Matches Go's net.SplitHostPort: one colon, or the host in brackets. */
 const isHostAndPort = (pair: string): boolean => /^(?:\[[^[\]]*\]|[^:[\]]*):[^:[\]]*$/.test(pair);
 
 export function validateFibreChannel({ targetWWNs = [], wwids = [], lun }: FCVolumeSource, field: string): Errors {

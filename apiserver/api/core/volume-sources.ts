@@ -2,7 +2,7 @@ import { bool, type Infer, int32, list, shape, text } from '../../scheme/shapes.
 
 export const awsElasticBlockStoreVolumeSource = shape(
   'io.k8s.api.core.v1.AWSElasticBlockStoreVolumeSource',
-  'An AWS Elastic Block Store volume. Deprecated: operations are redirected to the EBS CSI driver.',
+  'Identifies an EBS volume and how to mount it.',
   {
     volumeID: text(1, 'ID of the EBS volume in AWS.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
@@ -14,7 +14,7 @@ export type AWSElasticBlockStoreVolumeSource = Infer<typeof awsElasticBlockStore
 
 export const azureDiskVolumeSource = shape(
   'io.k8s.api.core.v1.AzureDiskVolumeSource',
-  'An Azure data disk. Deprecated: operations are redirected to the Azure Disk CSI driver.',
+  'Identifies a disk in Azure and how to mount it.',
   {
     diskName: text(1, 'Name of the data disk in Azure.', { required: true }),
     diskURI: text(2, 'URI of the data disk in Azure.', { required: true }),
@@ -39,7 +39,7 @@ export type AzureDiskVolumeSource = Infer<typeof azureDiskVolumeSource>;
 
 export const fcVolumeSource = shape(
   'io.k8s.api.core.v1.FCVolumeSource',
-  'A Fibre Channel disk that is attached to the node and mounted into the Pod.',
+  'Identifies a Fibre Channel volume by target and LUN, or by WWID.',
   {
     targetWWNs: list(1, 'string', 'World Wide Names of the targets. Requires `lun`; cannot be combined with `wwids`.', {
       listType: 'atomic',
@@ -56,7 +56,7 @@ export type FCVolumeSource = Infer<typeof fcVolumeSource>;
 
 export const flockerVolumeSource = shape(
   'io.k8s.api.core.v1.FlockerVolumeSource',
-  'A Flocker dataset. Deprecated and no longer supported by the kubelet.',
+  'Identifies a Flocker dataset by name or UUID.',
   {
     datasetName: text(1, 'Name of the dataset. Exactly one of `datasetName` and `datasetUUID` must be set.'),
     datasetUUID: text(2, 'UUID of the dataset. Exactly one of `datasetName` and `datasetUUID` must be set.'),
@@ -66,7 +66,7 @@ export type FlockerVolumeSource = Infer<typeof flockerVolumeSource>;
 
 export const gcePersistentDiskVolumeSource = shape(
   'io.k8s.api.core.v1.GCEPersistentDiskVolumeSource',
-  'A Google Compute Engine persistent disk. Deprecated: operations are redirected to the GCE PD CSI driver.',
+  'Identifies a persistent disk in Google Compute Engine and how to mount it.',
   {
     pdName: text(1, 'Name of the persistent disk in Google Compute Engine.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
@@ -78,8 +78,7 @@ export type GCEPersistentDiskVolumeSource = Infer<typeof gcePersistentDiskVolume
 
 export const hostPathVolumeSource = shape(
   'io.k8s.api.core.v1.HostPathVolumeSource',
-  'A file or directory on the node, mounted directly into the Pod. ' +
-    "It exposes the node's filesystem, so use it with care.",
+  'Identifies a path on the node and its expected file type.',
   {
     path: text(1, 'Path of the file or directory on the node. Symbolic links are followed.', { required: true }),
     type: text(
@@ -97,9 +96,9 @@ export type HostPathVolumeSource = Infer<typeof hostPathVolumeSource>;
 
 export const nfsVolumeSource = shape(
   'io.k8s.api.core.v1.NFSVolumeSource',
-  'An NFS export that is mounted into the Pod.',
+  'Identifies an NFS server and an exported path.',
   {
-    server: text(1, 'Hostname or IP address of the NFS server.', { required: true }),
+    server: text(1, 'Address of the NFS server, as a DNS name or an IP address.', { required: true }),
     path: text(2, 'Absolute path that the NFS server exports.', { required: true }),
     readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
   },
@@ -108,7 +107,7 @@ export type NFSVolumeSource = Infer<typeof nfsVolumeSource>;
 
 export const photonPersistentDiskVolumeSource = shape(
   'io.k8s.api.core.v1.PhotonPersistentDiskVolumeSource',
-  'A Photon Controller persistent disk. Deprecated and no longer supported by the kubelet.',
+  'Identifies a disk in Photon Controller.',
   {
     pdID: text(1, 'ID of the disk in Photon Controller.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
@@ -118,7 +117,7 @@ export type PhotonPersistentDiskVolumeSource = Infer<typeof photonPersistentDisk
 
 export const portworxVolumeSource = shape(
   'io.k8s.api.core.v1.PortworxVolumeSource',
-  'A Portworx volume. Deprecated: operations are redirected to the Portworx CSI driver.',
+  'Identifies a volume in Portworx and how to mount it.',
   {
     volumeID: text(1, 'ID of the volume in Portworx.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
@@ -129,13 +128,13 @@ export type PortworxVolumeSource = Infer<typeof portworxVolumeSource>;
 
 export const quobyteVolumeSource = shape(
   'io.k8s.api.core.v1.QuobyteVolumeSource',
-  'A Quobyte volume. Deprecated and no longer supported by the kubelet.',
+  'Identifies a Quobyte volume and its registry.',
   {
     registry: text(1, 'Addresses of the Quobyte registry, as comma-separated `host:port` pairs.', { required: true }),
     volume: text(2, 'Name of an existing Quobyte volume.', { required: true }),
     readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
-    user: text(4, 'User to map volume access to. Defaults to the user of the service account.'),
-    group: text(5, 'Group to map volume access to. If unset, no group is used.'),
+    user: text(4, 'Quobyte user that accesses the volume. If unset, the user of the service account is used.'),
+    group: text(5, 'Quobyte group that accesses the volume. If unset, no group is used.'),
     tenant: text(6, 'Quobyte tenant that owns the volume.'),
   },
 );
@@ -143,7 +142,7 @@ export type QuobyteVolumeSource = Infer<typeof quobyteVolumeSource>;
 
 export const vsphereVirtualDiskVolumeSource = shape(
   'io.k8s.api.core.v1.VsphereVirtualDiskVolumeSource',
-  'A vSphere virtual disk. Deprecated: operations are redirected to the vSphere CSI driver.',
+  'Identifies a VMDK file and its storage policy.',
   {
     volumePath: text(1, 'Path of the virtual disk (VMDK) in vSphere.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),

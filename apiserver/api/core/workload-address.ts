@@ -18,8 +18,8 @@ export function splitPortName(
 }
 
 /**
- * An address that requests may be passed on to: of a host in a network, never the server's own loopback or link.
- * Errors: ApiError 400. Source: registry/core/pod ResourceLocation.
+ * Returns an address that requests may be proxied to: never a loopback or link-local one. Errors: ApiError 400. Source:
+ * registry/core/pod ResourceLocation.
  */
 export function addressOf(ip: string): string {
   if (isSimulatedAddress(ip)) throw simulated(`address ${ip}`);
@@ -27,14 +27,14 @@ export function addressOf(ip: string): string {
   return ip;
 }
 
-/** What is asked of the server that a proxy leads to. */
+/** Returns the path to request from the proxy target. */
 export function proxiedPath({ path, query }: Pick<ConnectRequest, 'path' | 'query'>): string {
   const text = query.toString();
   return `${path || '/'}${text === '' ? '' : `?${text}`}`;
 }
 
 /**
- * Whether an address is a host's in a network: no loopback, link-local, multicast, broadcast or unspecified one. Source:
+ * Reports whether an address is global unicast: not loopback, link-local, multicast, broadcast or unspecified. Source:
  * Go's net.IP IsGlobalUnicast.
  */
 export function isGlobalUnicast(ip: string): boolean {

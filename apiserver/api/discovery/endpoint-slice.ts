@@ -4,7 +4,7 @@ import { objectReference } from '../core/references.ts';
 
 export const endpointConditions = shape(
   'io.k8s.api.discovery.v1.EndpointConditions',
-  'Whether the endpoint is ready, serving or terminating.',
+  'Readiness and termination flags of an endpoint.',
   {
     ready: bool(
       1,
@@ -34,7 +34,7 @@ export type ForNode = Infer<typeof forNode>;
 
 export const endpointHints = shape(
   'io.k8s.api.discovery.v1.EndpointHints',
-  'Hints for topology-aware routing that indicate which clients should use the endpoint.',
+  'Lists the zones and nodes that an endpoint is intended for.',
   {
     forZones: list(1, forZone, 'Zones whose clients should use the endpoint. At most 8.', { listType: 'atomic' }),
     forNodes: list(2, forNode, 'Nodes whose clients should use the endpoint. At most 8.', { listType: 'atomic' }),

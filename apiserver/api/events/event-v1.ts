@@ -52,7 +52,7 @@ const RENAMED = [
   ['reportingController', 'reportingComponent'],
 ] as const satisfies readonly (readonly [keyof EventV1, keyof Event])[];
 
-/** Event as events.k8s.io/v1 knows it; stored as core/v1. */
+/** The events.k8s.io/v1 Event, which is stored as core/v1. */
 export const eventsV1 = defineKind(eventV1, {
   plural: 'events',
   shortNames: ['ev'],

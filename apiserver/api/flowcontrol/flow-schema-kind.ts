@@ -5,8 +5,7 @@ import { flowSchema, flowSchemaSpec } from './flow-schema.ts';
 import { validateFlowSchema, validateFlowStatus } from './flow-schema-rules.ts';
 
 /**
- * FlowSchema: which requests share a priority level. Source: Kubernetes flowcontrol/v1,
- * registry/flowcontrol/flowschema.
+ * FlowSchema: assigns requests to a priority level. Source: Kubernetes flowcontrol/v1, registry/flowcontrol/flowschema.
  */
 export const flowSchemas = defineKind(flowSchema, {
   plural: 'flowschemas',

@@ -2,7 +2,7 @@ import type { FlowSchemaSpec, PolicyRulesWithSubjects, ResourcePolicyRule, Subje
 import type { PriorityLevelConfigurationSpec } from './priority-level-configuration.ts';
 
 /**
- * The FlowSchemas and priority levels that every cluster begins with. Source: apiserver pkg/apis/flowcontrol/bootstrap.
+ * The FlowSchemas and priority levels that every cluster starts with. Source: apiserver pkg/apis/flowcontrol/bootstrap.
  */
 
 const group = (name: string): Subject => ({ kind: 'Group', group: { name } });

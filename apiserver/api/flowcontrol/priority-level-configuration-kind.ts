@@ -6,7 +6,7 @@ import { priorityLevelConfiguration, priorityLevelConfigurationSpec } from './pr
 import { defaultPriorityLevel, validatePriorityLevel } from './priority-level-rules.ts';
 
 /**
- * PriorityLevelConfiguration: how many requests run at once, and how others wait. Source: Kubernetes flowcontrol/v1.
+ * PriorityLevelConfiguration: the concurrency limit and queues of a priority level. Source: Kubernetes flowcontrol/v1.
  */
 export const priorityLevelConfigurations = defineKind(priorityLevelConfiguration, {
   plural: 'prioritylevelconfigurations',

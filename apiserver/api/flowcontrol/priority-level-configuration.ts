@@ -22,7 +22,7 @@ export type QueuingConfiguration = Infer<typeof queuingConfiguration>;
 
 export const limitResponse = shape(
   'io.k8s.api.flowcontrol.v1.LimitResponse',
-  'Handling of the requests that cannot be executed immediately.',
+  'Selects between queuing and rejecting excess requests.',
   {
     type: text(1, 'Whether excess requests wait or fail: Queue or Reject.', { required: true }),
     queuing: message(2, queuingConfiguration, 'Queuing parameters. Allowed only when `type` is Queue.', {

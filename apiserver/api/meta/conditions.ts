@@ -17,7 +17,7 @@ const REASON = /^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/;
 const REASON_TEXT =
   "a condition reason must start with alphabetic character, optionally followed by a string of alphanumeric characters or '_,:', and must end with an alphanumeric character or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName',  or 'ReasonA,ReasonB',  or 'ReasonA:ReasonB', regex used for validation is '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?')";
 
-/** The conditions of a status. Source: apimachinery apis/meta/v1/validation ValidateConditions. */
+/** Validates the conditions of a status. Source: apimachinery apis/meta/v1/validation ValidateConditions. */
 export function validateConditions(
   conditions: readonly Condition[] | undefined | null,
   field: string,

@@ -2,7 +2,7 @@ interface Named {
   readonly metadata: { readonly name?: string | undefined; readonly creationTimestamp?: string | null | undefined };
 }
 
-/** Of several default classes, the newest, and then the first by name. */
+/** Returns the newest of several default classes, breaking ties by name. */
 export const newestOf = <T extends Named>(classes: readonly T[]): string | undefined =>
   [...classes].sort((a, b) => {
     const [older, newer] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''];

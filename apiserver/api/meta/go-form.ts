@@ -3,9 +3,10 @@ import { isArray, isObject, type Json, type JsonObject } from '../../scheme/json
 import { type Schema, shapeOf } from '../../scheme/schema.ts';
 
 /**
- * Values as kube-apiserver shows them in messages. It validates objects of internal types: their fields have Go's names
- * and another order, and are written when they are empty, too. What belongs to all kinds (metadata, selectors, moments)
- * looks as in JSON, with its fields and keys in Go's order. Source: Kubernetes pkg/apis/<group>/types.go.
+ * Returns a value as kube-apiserver shows it in messages. It validates objects of internal types, whose fields have
+ * Go's names and a different order, and are printed even when empty. Types common to all kinds (metadata, selectors,
+ * timestamps) appear as in JSON, with their fields and keys in Go's order. Source: Kubernetes
+ * pkg/apis/<group>/types.go.
  */
 export function goForm(value: unknown, schema: Schema): Json {
   const shape = shapeOf(schema);
@@ -98,7 +99,7 @@ const goNameOf = (field: string): string =>
   SPECIAL[field] ??
   field.replace(ABBREVIATION, (word) => word.toUpperCase()).replace(/^./, (letter) => letter.toUpperCase());
 
-/** Structs whose fields stand in another order than in v1, or have another name (`monitors:CephMonitors`). */
+/** Structs whose fields are in a different order than in v1, or have a different name (`monitors:CephMonitors`). */
 const ORDERS: Readonly<Record<string, string>> = {
   PodSpec: `volumes initContainers containers ephemeralContainers restartPolicy terminationGracePeriodSeconds activeDeadlineSeconds dnsPolicy
     nodeSelector serviceAccountName automountServiceAccountToken nodeName securityContext imagePullSecrets hostname subdomain setHostnameAsFQDN

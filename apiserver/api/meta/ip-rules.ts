@@ -3,7 +3,7 @@ import { isAmong } from '../../scheme/lists.ts';
 import { contains, formatCidr, formatIp, type IpAddress, type IpFamily, parseCidr, parseIp } from './ip.ts';
 
 /**
- * Rules of fields that hold IP addresses and CIDRs. Source: apimachinery pkg/util/validation/ip.go, with
+ * Validation of fields that hold IP addresses and CIDRs. Source: apimachinery pkg/util/validation/ip.go, with
  * StrictIPCIDRValidation.
  */
 
@@ -78,7 +78,7 @@ const LOOPBACK = [rangeOf('127.0.0.0/8'), rangeOf('::1/128')];
 const LINK_LOCAL = [rangeOf('169.254.0.0/16'), rangeOf('fe80::/10')];
 const LINK_LOCAL_MULTICAST = [rangeOf('224.0.0.0/24'), rangeOf('ff02::/16')];
 
-/** An address that traffic can be sent to: no loopback, no link-local one. Source: ValidateEndpointIP. */
+/** Validates an endpoint address, which must not be loopback or link-local. Source: ValidateEndpointIP. */
 export function endpointIp(field: string, value: string): readonly FieldError[] {
   const ip = parseIp(value);
   if (ip === undefined) return [fieldInvalid(field, value, 'must be a valid IP address')];
@@ -92,7 +92,7 @@ export function endpointIp(field: string, value: string): readonly FieldError[] 
   return [];
 }
 
-/** Warnings of an address that is accepted but not spelled as it should be. */
+/** Returns the warnings for an address that is accepted but not in canonical form. */
 export function ipWarnings(field: string, value: string): readonly string[] {
   const ip = parseIp(value);
   if (ip === undefined) return [];
@@ -120,7 +120,7 @@ export function cidrWarnings(field: string, value: string): readonly string[] {
   return warnings;
 }
 
-/** Undefined for a text that is no address. */
+/** Returns undefined for a string that is not an address. */
 export const familyOf = (value: string): IpFamily | undefined => parseIp(value)?.family;
 
 const isNonStandard = ({ hasLeadingZeros, isMapped }: IpAddress): boolean => hasLeadingZeros || isMapped;

@@ -12,7 +12,7 @@ export interface IpAddress {
   readonly value: bigint;
   /** An IPv4 address in the IPv6 form. */
   readonly isMapped: boolean;
-  /** A number has zeros before it: strict readers refuse the address. */
+  /** A number has leading zeros, which strict parsers reject. */
   readonly hasLeadingZeros: boolean;
 }
 
@@ -31,7 +31,7 @@ export interface IpRange {
 const MAPPED = 0xffffn;
 const WIDTH = { IPv4: 32, IPv6: 128 } as const;
 
-/** Undefined: the text is no address. */
+/** Returns undefined for a string that is not an address. */
 export function parseIp(text: string): IpAddress | undefined {
   if (text.length > 64) return undefined;
   if (!text.includes(':')) {
@@ -45,7 +45,7 @@ export function parseIp(text: string): IpAddress | undefined {
   return { ...found, family: 'IPv6', isMapped };
 }
 
-/** Undefined: the text is no CIDR. */
+/** Returns undefined for a string that is not a CIDR. */
 export function parseCidr(text: string): IpRange | undefined {
   const slash = text.indexOf('/');
   const prefix = text.slice(slash + 1);

@@ -3,7 +3,10 @@ import { parseJson, TextError } from '../../scheme/json-text.ts';
 import type { Schema } from '../../scheme/schema.ts';
 import type { Shape } from '../../scheme/shapes.ts';
 
-/** Decodes an annotation that holds a JSON list of `item`s. Unknown fields are ignored, and no text is an empty list. */
+/**
+ * Decodes an annotation that holds a JSON list of `item`s. Unknown fields are ignored, and an empty string is an empty
+ * list.
+ */
 export function listInAnnotation<T>(
   text: string | undefined,
   item: Shape<T>,

@@ -1,6 +1,6 @@
 import { type FieldError, fieldInvalid, fieldNotSupported, fieldRequired } from '../../errors.ts';
 
-/** Rules of port numbers, port names and protocols. Source: apimachinery pkg/util/validation, core/validation. */
+/** Validation of port numbers, port names and protocols. Source: apimachinery pkg/util/validation, core/validation. */
 
 export const portNumber = (value: number | undefined, field: string): readonly FieldError[] =>
   value !== undefined && value >= 1 && value <= 65535

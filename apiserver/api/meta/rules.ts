@@ -5,15 +5,15 @@ import { dns1123Subdomain, pathSegment } from '../../scheme/names.ts';
 import type { Schema } from '../../scheme/schema.ts';
 import { goForm } from './go-form.ts';
 
-/** Rules that many kinds share, with kube-apiserver's words. Source: apimachinery pkg/api/validation. */
+/** Validation rules that many kinds share, with kube-apiserver's messages. Source: apimachinery pkg/api/validation. */
 
-/** A number that is not negative; an absent one is valid. */
+/** Validates that a number, if set, is not negative. */
 export const nonNegative = (value: number | undefined | null, field: string): readonly FieldError[] =>
   value === undefined || value === null || value >= 0
     ? []
     : [fieldInvalid(field, value, 'must be greater than or equal to 0')];
 
-/** Refuses a changed value. `schema`: that of the value, when it is an object. */
+/** Rejects a changed value. `schema`: the schema of the value, if it is an object. */
 export const immutable = (next: unknown, old: unknown, field: string, schema: Schema = {}): readonly FieldError[] =>
   same(next, old) ? [] : [fieldInvalid(field, goForm(next, schema), 'field is immutable')];
 
@@ -23,7 +23,7 @@ export const same = (a: unknown, b: unknown): boolean => sameJson((a ?? null) as
 const PERCENT = '[0-9]+%';
 const PERCENT_RE = /^[0-9]+%$/;
 
-/** A whole number that is not negative, or a percentage. */
+/** Validates a non-negative integer or a percentage. */
 export function countOrPercent(value: number | string | undefined, field: string): readonly FieldError[] {
   if (typeof value !== 'string') return nonNegative(value, field);
   if (PERCENT_RE.test(value)) return [];
@@ -40,7 +40,7 @@ export const percentOf = (value: number | string | undefined): number | undefine
 /** The number in a count or a percentage; 0 for any other text. */
 export const sizeOf = (value: number | string | undefined): number => percentOf(value) ?? (Number(value) || 0);
 
-/** A percentage is not more than 100%. */
+/** Validates that a percentage does not exceed 100%. */
 export const atMostAll = (value: number | string | undefined, field: string): readonly FieldError[] =>
   (percentOf(value) ?? 0) > 100 ? [fieldInvalid(field, value, 'must not be greater than 100%')] : [];
 

@@ -27,7 +27,7 @@ function hunkText(hunk: readonly DiffStep[], a: readonly string[], b: readonly s
   return [head, ...lines].map((line) => `${line}\n`).join('');
 }
 
-/** As the diff format counts: from 1, and the length unless it is one line. */
+/** Formats a range as the diff format does: 1-based, with the length unless it is one line. */
 function placeOf([from, to]: LineRange): string {
   const size = to - from;
   if (size === 1) return String(from + 1);

@@ -3,7 +3,7 @@ import { type Infer, kind, message, shape, text } from '../../scheme/shapes.ts';
 
 export const ingressClassParametersReference = shape(
   'io.k8s.api.networking.v1.IngressClassParametersReference',
-  'Reference to an object with additional configuration for the ingress controller.',
+  'Reference to a cluster-scoped or namespaced object of any kind.',
   {
     apiGroup: text(1, 'API group of the referenced object. Empty for the core group.', { optional: true }),
     kind: text(2, 'Kind of the referenced object.', { required: true }),

@@ -4,7 +4,7 @@ import { typedLocalObjectReference } from '../core/volume-claims.ts';
 
 export const serviceBackendPort = shape(
   'io.k8s.api.networking.v1.ServiceBackendPort',
-  'Port of the Service, by name or by number.',
+  'Identifies a Service port. Exactly one of `name` and `number` must be set.',
   {
     name: text(1, 'Name of the Service port. Cannot be combined with `number`.'),
     number: int32(2, 'Number of the Service port. Cannot be combined with `name`.'),
@@ -64,7 +64,7 @@ export type HTTPIngressPath = Infer<typeof httpIngressPath>;
 
 export const httpIngressRuleValue = shape(
   'io.k8s.api.networking.v1.HTTPIngressRuleValue',
-  'Routes HTTP requests to backends by URL path.',
+  'A list of URL paths and their backends.',
   {
     paths: list(1, httpIngressPath, 'Paths and their backends. At least one is required.', {
       required: true,

@@ -9,7 +9,7 @@ import { type IPAddress, ipAddress, parentReference } from './ip-address.ts';
 import { requiredSegment } from './typed-reference.ts';
 
 /**
- * IPAddress: its name is the address, so that an address is taken once. Source: Kubernetes networking/v1,
+ * IPAddress: its name is the address, so that each address is allocated only once. Source: Kubernetes networking/v1,
  * registry/networking/ipaddress.
  */
 export const ipAddresses = defineKind(ipAddress, {

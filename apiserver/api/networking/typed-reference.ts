@@ -18,7 +18,7 @@ export function validateTypedReference(reference: TypedReference, field: string)
   ];
 }
 
-/** A text that is set and can be a segment of a URL's path. */
+/** Validates a required string that must be a valid URL path segment. */
 export function requiredSegment(value: string | undefined, field: string): readonly FieldError[] {
   if (value === undefined || value === '') return [fieldRequired(field, '')];
   return pathSegment(value, false).map((text) => fieldInvalid(field, value, text));

@@ -13,13 +13,9 @@ import { defineKind } from '../define-kind.ts';
 import { goForm } from '../meta/go-form.ts';
 import { immutable } from '../meta/rules.ts';
 
-export const overhead = shape(
-  'io.k8s.api.node.v1.Overhead',
-  'Resources that each Pod of the class consumes in addition to those of its containers.',
-  {
-    podFixed: map(1, 'quantity', 'Fixed amount of each resource that is added to every Pod.'),
-  },
-);
+export const overhead = shape('io.k8s.api.node.v1.Overhead', "The resource cost of running a Pod's sandbox.", {
+  podFixed: map(1, 'quantity', 'Fixed amount of each resource that is added to every Pod.'),
+});
 export type Overhead = Infer<typeof overhead>;
 
 export const scheduling = shape(

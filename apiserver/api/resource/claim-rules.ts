@@ -19,7 +19,7 @@ import {
   validateToleration,
 } from './rules.ts';
 
-/** Rules of the spec of a claim. Source: Kubernetes pkg/apis/resource/{v1/defaults.go,validation}. */
+/** Validation of the spec of a claim. Source: Kubernetes pkg/apis/resource/{v1/defaults.go,validation}. */
 
 export function defaultClaim({ devices }: ResourceClaimSpec): void {
   for (const { exactly, firstAvailable = [] } of devices.requests ?? []) {

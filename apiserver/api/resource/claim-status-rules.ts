@@ -34,7 +34,7 @@ import {
   validateRaw,
 } from './rules.ts';
 
-/** The devices that a claim was given, and the Pods that use them. Source: Kubernetes pkg/apis/resource/validation. */
+/** Validation of a claim's allocation and consumers. Source: Kubernetes pkg/apis/resource/validation. */
 
 const MOST_CONSUMERS = 256;
 const MOST_CONDITIONS = 8;

@@ -2,7 +2,7 @@ import { type Infer, int64, message, rawExtension, shape, text, time } from '../
 
 export const celDeviceSelector = shape(
   'io.k8s.api.resource.v1.CELDeviceSelector',
-  'Selects devices with a CEL expression.',
+  'Holds an expression that is evaluated for each candidate device.',
   {
     expression: text(
       1,
@@ -66,7 +66,7 @@ export type DeviceTaint = Infer<typeof deviceTaint>;
 
 export const opaqueDeviceConfiguration = shape(
   'io.k8s.api.resource.v1.OpaqueDeviceConfiguration',
-  'Configuration for one driver, in a format that the driver defines.',
+  'Pairs a driver name with parameters that Kubernetes does not interpret.',
   {
     driver: text(1, 'Name of the driver that the configuration is for.', { required: true }),
     parameters: rawExtension(2, 'Driver-specific parameters, as a JSON object of at most 10 KiB.', { required: true }),

@@ -5,7 +5,7 @@ import { defaultClaim, validateClaimSpec } from './claim-rules.ts';
 import { dropDeallocatedDevices, validateClaimStatus } from './claim-status-rules.ts';
 import { type ResourceClaim, resourceClaim, resourceClaimSpec } from './resource-claim.ts';
 
-/** ResourceClaim: devices that Pods ask for. Source: Kubernetes resource/v1, registry/resource/resourceclaim. */
+/** ResourceClaim: devices that Pods request. Source: Kubernetes resource/v1, registry/resource/resourceclaim. */
 export const resourceClaims = defineKind(resourceClaim, {
   plural: 'resourceclaims',
   scope: 'Namespaced',

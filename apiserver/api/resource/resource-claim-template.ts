@@ -32,7 +32,7 @@ export const resourceClaimTemplate = kind(
 export type ResourceClaimTemplate = Infer<typeof resourceClaimTemplate>;
 
 /**
- * ResourceClaimTemplate: claims that are made for each Pod. Source: Kubernetes resource/v1,
+ * ResourceClaimTemplate: a template for the claims created for each Pod. Source: Kubernetes resource/v1,
  * registry/resource/resourceclaimtemplate.
  */
 export const resourceClaimTemplates = defineKind(resourceClaimTemplate, {

@@ -19,7 +19,7 @@ import { deviceSelector, deviceToleration } from './device-selectors.ts';
 
 export const capacityRequirements = shape(
   'io.k8s.api.resource.v1.CapacityRequirements',
-  'Capacity that the request needs from each device.',
+  'Minimum amounts of device capacities.',
   {
     requests: map(
       1,
@@ -151,7 +151,7 @@ export type DeviceClaimConfiguration = Infer<typeof deviceClaimConfiguration>;
 
 export const deviceClaim = shape(
   'io.k8s.api.resource.v1.DeviceClaim',
-  'Device requests of a claim, with their constraints and configuration.',
+  'Describes a set of devices to allocate together.',
   {
     requests: list(1, deviceRequest, 'Requests for devices, all of which must be satisfied. At most 32.', {
       written: true,
@@ -238,7 +238,7 @@ export type DeviceAllocationConfiguration = Infer<typeof deviceAllocationConfigu
 
 export const deviceAllocationResult = shape(
   'io.k8s.api.resource.v1.DeviceAllocationResult',
-  'Allocated devices and their configuration.',
+  'Lists the outcome of allocation for each request.',
   {
     results: list(1, deviceRequestAllocationResult, 'Allocated devices, one entry for each.', { listType: 'atomic' }),
     config: list(
@@ -281,7 +281,7 @@ export type ResourceClaimConsumerReference = Infer<typeof resourceClaimConsumerR
 
 export const networkDeviceData = shape(
   'io.k8s.api.resource.v1.NetworkDeviceData',
-  'Network details of an allocated device, as reported by its driver.',
+  'The interface name and addresses of a network device.',
   {
     interfaceName: text(1, "Name of the device's network interface in the Pod."),
     ips: list(2, 'string', 'IP addresses of the interface with their prefix lengths, such as `192.0.2.5/24`.', {

@@ -44,7 +44,7 @@ export const resourceSlices = defineKind(resourceSlice, {
   ],
 });
 
-/** The moment of a taint that tells none is that of the request. */
+/** Sets the time of each taint that has none to the time of the request. */
 function addTaintTimes({ spec }: ResourceSlice, nowMs: number): void {
   const now = `${new Date(nowMs).toISOString().slice(0, 19)}Z`;
   for (const { taints = [] } of spec.devices ?? []) for (const taint of taints) taint.timeAdded ??= now;

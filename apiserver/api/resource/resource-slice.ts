@@ -31,10 +31,18 @@ export const deviceAttribute = shape(
     bool: bool(3, 'Boolean value.', { optional: true }),
     string: text(4, 'String value, at most 64 bytes long.', { optional: true }),
     version: text(5, 'Semantic version, such as 1.2.3, at most 64 bytes long.', { optional: true }),
-    ints: list(6, 'int64', 'List of integer values.', { listType: 'atomic' }),
-    bools: list(7, 'bool', 'List of boolean values.', { listType: 'atomic' }),
-    strings: list(8, 'string', 'List of string values.', { listType: 'atomic' }),
-    versions: list(9, 'string', 'List of semantic versions.', { listType: 'atomic' }),
+    ints: list(6, 'int64', 'List of integer values. Behind a feature gate; dropped unless already in use.', {
+      listType: 'atomic',
+    }),
+    bools: list(7, 'bool', 'List of boolean values. Behind a feature gate; dropped unless already in use.', {
+      listType: 'atomic',
+    }),
+    strings: list(8, 'string', 'List of string values. Behind a feature gate; dropped unless already in use.', {
+      listType: 'atomic',
+    }),
+    versions: list(9, 'string', 'List of semantic versions. Behind a feature gate; dropped unless already in use.', {
+      listType: 'atomic',
+    }),
   },
 );
 export type DeviceAttribute = Infer<typeof deviceAttribute>;
@@ -195,7 +203,8 @@ export const device = shape(
     nodeAllocatableResourceMappings: map(
       13,
       nodeAllocatableResourceMapping,
-      'Node resources, such as CPU and memory, that allocating the device consumes, by resource name.',
+      'Node resources, such as CPU and memory, that allocating the device consumes, by resource name. ' +
+        'Behind a feature gate; dropped unless already in use.',
     ),
   },
 );
@@ -213,8 +222,8 @@ export type CounterSet = Infer<typeof counterSet>;
 
 export const resourceSliceSpec = shape(
   'io.k8s.api.resource.v1.ResourceSliceSpec',
-  'Specifies devices of one pool and where they are available. ' +
-    'Exactly one of `nodeName`, `nodeSelector`, `allNodes` and `perDeviceNodeSelection` must be set.',
+  'Specifies devices of one pool. Their location is given by exactly one of `allNodes`, `nodeName`, ' +
+    '`nodeSelector` and `perDeviceNodeSelection`.',
   {
     driver: text(1, 'Name of the driver that manages the devices. Immutable.', { required: true }),
     pool: message(2, resourcePool, 'Pool that the devices belong to.', { required: true }),

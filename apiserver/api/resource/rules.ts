@@ -160,7 +160,7 @@ export function validateRaw(value: unknown, mostBytes: number, field: string): r
 
 const MOST_BINDING_CONDITIONS = 4;
 
-/** Conditions that a device waits for before its Pod is bound, and those that end the waiting. */
+/** Validates the conditions that a device must reach before its Pod is bound, and those that signal failure. */
 export function validateBindingConditions(
   given: readonly string[] | undefined,
   givenFailures: readonly string[] | undefined,

@@ -209,7 +209,7 @@ function validateAttribute(attribute: DeviceAttribute, field: string): readonly 
   return errors;
 }
 
-/** An attribute as messages have it. */
+/** Returns an attribute in the form that error messages show. */
 const goAttribute = (attribute: DeviceAttribute): Record<string, unknown> => ({
   IntValue: attribute.int ?? null,
   BoolValue: attribute.bool ?? null,

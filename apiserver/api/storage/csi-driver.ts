@@ -22,7 +22,7 @@ export type TokenRequest = Infer<typeof tokenRequest>;
 
 export const csiDriverSpec = shape(
   'io.k8s.api.storage.v1.CSIDriverSpec',
-  'Capabilities and requirements of the CSI driver.',
+  'Determines how Kubernetes calls a CSI driver.',
   {
     attachRequired: bool(
       1,
@@ -80,7 +80,8 @@ export const csiDriverSpec = shape(
     ),
     preventPodSchedulingIfMissing: bool(
       11,
-      "Whether to keep Pods that use the driver's volumes off nodes where the driver is not installed.",
+      "Whether to keep Pods that use the driver's volumes off nodes where the driver is not installed. " +
+        'Behind a feature gate; dropped unless already in use.',
       { optional: true },
     ),
   },

@@ -11,7 +11,7 @@ import { nonNegative, same } from '../meta/rules.ts';
 
 export const volumeNodeResources = shape(
   'io.k8s.api.storage.v1.VolumeNodeResources',
-  "Limit on the driver's volumes on the node.",
+  'Holds the maximum number of volumes on a node.',
   {
     count: int32(
       1,
@@ -33,7 +33,7 @@ export const csiNodeDriver = shape('io.k8s.api.storage.v1.CSINodeDriver', 'A CSI
 });
 export type CSINodeDriver = Infer<typeof csiNodeDriver>;
 
-export const csiNodeSpec = shape('io.k8s.api.storage.v1.CSINodeSpec', 'CSI drivers that are installed on the node.', {
+export const csiNodeSpec = shape('io.k8s.api.storage.v1.CSINodeSpec', 'Desired state of a CSINode.', {
   drivers: list(1, csiNodeDriver, 'CSI drivers that are installed on the node, one entry for each.', {
     required: true,
     listType: 'map',

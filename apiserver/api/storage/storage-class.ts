@@ -65,7 +65,7 @@ export const storageClasses = defineKind(storageClass, {
   validate: validateStorageClass,
   validateUpdate: (next, old) => [
     ...validateStorageClass(next),
-    // An empty map and none are the same, but the message tells which it was.
+    // An empty map equals an absent one, but the message distinguishes them.
     ...immutable(next.parameters ?? (old.parameters && emptyAt(next, 'parameters')), old.parameters, 'parameters'),
     ...immutable(next.provisioner, old.provisioner, 'provisioner'),
     ...immutable(next.reclaimPolicy, old.reclaimPolicy, 'reclaimPolicy'),

@@ -39,7 +39,7 @@ export type VolumeAttachmentSpec = Infer<typeof volumeAttachmentSpec>;
 export const volumeError = shape('io.k8s.api.storage.v1.VolumeError', 'An error from an attach or detach operation.', {
   time: time(1, 'Time at which the error occurred.'),
   message: text(2, 'Description of the error. It may be logged, so it must not contain sensitive data.'),
-  errorCode: int32(3, 'gRPC status code that the driver returned.', { optional: true }),
+  errorCode: int32(3, 'Status code that the driver returned over gRPC.', { optional: true }),
 });
 export type VolumeError = Infer<typeof volumeError>;
 
@@ -144,7 +144,7 @@ function validateError(error: VolumeError | undefined, field: string): readonly 
   if (error === undefined) return [];
   const { message = '', errorCode = 0 } = error;
   return [
-    // The real server names the bound of the metadata here.
+    // kube-apiserver reports the limit of the metadata here.
     ...(Buffer.byteLength(message) > MOST_MESSAGE_BYTES ? [fieldTooLong(`${field}.message`, MOST_METADATA_BYTES)] : []),
     ...(errorCode < 0
       ? [fieldInvalid(`${field}.errorCode`, errorCode, 'must be between 0 and 2147483647, inclusive')]

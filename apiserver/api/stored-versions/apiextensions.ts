@@ -29,7 +29,7 @@ schema = revised(schema, 'spec.conversion', {
   conversionReviewVersions: list(3, 'string', ''),
 });
 
-/** The fields of a v1beta1 spec that hold for all versions, with their names in each version of v1. */
+/** The fields of a v1beta1 spec that apply to all versions, with their names in each version of v1. */
 const SHARED_FIELDS = {
   validation: 'schema',
   subresources: 'subresources',

@@ -14,7 +14,7 @@ import type { Affinity, PodAffinity, PodAffinityTerm, TopologySpreadConstraint }
 import { type Errors, label } from './text-rules.ts';
 
 /**
- * Rules of where a Pod wants to run. Source: Kubernetes apis/core/validation validateAffinity,
+ * Validation of a Pod's affinity. Source: Kubernetes apis/core/validation validateAffinity,
  * validateTopologySpreadConstraints.
  */
 
@@ -55,7 +55,7 @@ const validateTerm = (term: PodAffinityTerm, field: string): Errors => [
   ...labelName(term.topologyKey, `${field}.topologyKey`),
 ];
 
-/** Keys whose values are taken from the Pod's own labels: none is in the selector already. */
+/** Validates the keys whose values come from the Pod's own labels: none may already be in the selector. */
 function validateLabelKeys(
   {
     matchLabelKeys = [],
@@ -82,7 +82,7 @@ function validateLabelKeys(
   ];
 }
 
-/** The server adds each key to the selector once: a second time it was the client's. */
+/** The server adds each key to the selector once, so a second occurrence comes from the client. */
 function repeatedKeys(matchLabelKeys: readonly string[], selector: LabelSelector | undefined, field: string): Errors {
   const seen = new Set(Object.keys(selector?.matchLabels ?? {}));
   const places = new Map(matchLabelKeys.map((key, i) => [key, i]));

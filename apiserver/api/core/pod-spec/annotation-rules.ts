@@ -7,14 +7,13 @@ import { validateProfileAnnotations } from './profile-rules.ts';
 import { toleration } from './scheduling.ts';
 import type { Errors } from './text-rules.ts';
 
-/** On a Pod that a kubelet has from a file: the API shows it and cannot change it. */
+/** Marks the mirror of a static Pod, which the API shows but cannot change. */
 export const MIRROR = 'kubernetes.io/config.mirror';
 const TOLERATIONS = 'scheduler.alpha.kubernetes.io/tolerations';
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 
 /**
- * Rules of annotations that mean something for a Pod. Source: Kubernetes apis/core/validation
- * ValidatePodSpecificAnnotations.
+ * Validates the annotations that affect a Pod. Source: Kubernetes apis/core/validation ValidatePodSpecificAnnotations.
  */
 export function validatePodAnnotations(metadata: ObjectMeta, spec: PodSpec, field: string): Errors {
   const { annotations = {} } = metadata;

@@ -30,7 +30,7 @@ export interface Surroundings {
 }
 
 /**
- * Rules of containers. Source: Kubernetes apis/core/validation validateContainers, validateInitContainers,
+ * Validation of containers. Source: Kubernetes apis/core/validation validateContainers, validateInitContainers,
  * validateEphemeralContainers.
  */
 export function validateContainers(pod: Surroundings, field: string): Errors {
@@ -62,7 +62,7 @@ export function validateInitContainers(pod: Surroundings, field: string): Errors
     if (name !== '') names.add(name);
     return [
       ...validateContainer(container, pod, place),
-      // The rules of an init container without a policy are not looked into.
+      // The restart rules of an init container without a policy are not validated.
       ...validateRestartRules(container, place).slice(0, container.restartPolicy === undefined ? 1 : undefined),
       ...(isRepeated ? [fieldDuplicate(`${place}.name`, name)] : []),
       ...repeatedHostPorts([container], field),
@@ -80,7 +80,7 @@ const validateSidecar = (container: Container, { spec }: Surroundings, field: st
   ];
 };
 
-/** A container that runs to its end has nothing to be probed. */
+/** A container that runs to completion cannot have probes. */
 function validateRunOnce(container: Container, field: string): Errors {
   const parts = ['lifecycle', 'livenessProbe', 'readinessProbe', 'startupProbe'] as const;
   const why = 'may not be set for init containers without restartPolicy=Always';
@@ -95,7 +95,7 @@ function validateRunOnce(container: Container, field: string): Errors {
   ];
 }
 
-/** Fields of a container that one for looking into a Pod does not have. */
+/** The container fields that an ephemeral container must not set. */
 const NOT_EPHEMERAL = [
   'ports',
   'resources',
@@ -145,7 +145,7 @@ function forbiddenParts(container: EphemeralContainer, field: string): Errors {
   return [...NOT_EPHEMERAL.filter(isSet), ...mounts].map((part) => fieldForbidden(`${field}.${part}`, why));
 }
 
-/** Only Pods are that strict: templates were not, when it began. */
+/** Applies only to Pods: templates were exempt when the rule was introduced. */
 export const validateImageText = ({ image = '' }: Pick<Container, 'image'>, field: string): Errors =>
   image.trim() === image ? [] : [fieldInvalid(`${field}.image`, image, 'must not have leading or trailing whitespace')];
 
@@ -171,7 +171,7 @@ function validateContainer(container: Container, { spec, volumes, claims }: Surr
   ];
 }
 
-/** One of the texts that are known; none at all is another fault. */
+/** Validates that a value is one of the known ones. A missing value is a different error. */
 export const oneOf = (value: string | undefined, known: readonly string[], field: string): Errors => {
   if (value === undefined || value === '') return [fieldRequired(field, '')];
   return known.includes(value) ? [] : [fieldNotSupported(field, value, known)];

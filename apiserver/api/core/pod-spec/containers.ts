@@ -67,7 +67,7 @@ export type ContainerResizePolicy = Infer<typeof containerResizePolicy>;
 
 export const containerRestartRuleOnExitCodes = shape(
   'io.k8s.api.core.v1.ContainerRestartRuleOnExitCodes',
-  'Exit codes for which the restart rule applies.',
+  "Matches a container's exit code against a set of values.",
   {
     operator: text(1, 'Relation of the exit code to `values`: In or NotIn.', { required: true, omitted: true }),
     values: list(2, 'int32', 'Exit codes to compare with. At most 255.', { listType: 'set' }),
@@ -133,7 +133,7 @@ export const volumeDevice = shape(
 );
 export type VolumeDevice = Infer<typeof volumeDevice>;
 
-/** What a container has in common with one that is added later. */
+/** The fields that regular and ephemeral containers share. */
 export const containerFields = fields({
   name: text(1, 'Name of the container. Must be a DNS label, unique among all containers of the Pod. Immutable.', {
     required: true,
@@ -195,7 +195,7 @@ export const containerFields = fields({
       'At most 20; the first match applies.',
     { listType: 'atomic' },
   ),
-  volumeMounts: list(9, volumeMount, "Volumes to mount into the container's filesystem. Immutable in a Pod.", {
+  volumeMounts: list(9, volumeMount, 'Volumes that the container mounts, and their paths. Immutable in a Pod.', {
     listType: 'map',
     listMapKeys: ['mountPath'],
     merge: 'mountPath',

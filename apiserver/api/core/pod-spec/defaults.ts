@@ -7,12 +7,12 @@ import type { DownwardAPIVolumeFile } from './projections.ts';
 import type { Volume } from './volumes.ts';
 
 /**
- * Defaults of what Pods and the templates of workloads share. Workloads compare templates with each other, so both
- * sides must get the same ones. Source: Kubernetes apis/core/v1/defaults.go.
+ * Sets the defaults that Pods and workload templates share. Controllers compare templates, so both sides must get the
+ * same defaults. Source: Kubernetes apis/core/v1/defaults.go.
  */
 export function setPodSpecDefaults(spec: PodSpec): void {
   spec.dnsPolicy ??= 'ClusterFirst';
-  // `serviceAccount` is the name that the field had before; clients find either.
+  // `serviceAccount` is the former name of the field; both are kept in sync.
   const account = spec.serviceAccountName || spec.serviceAccount;
   if (account) Object.assign(spec, { serviceAccountName: account, serviceAccount: account });
   spec.restartPolicy ??= 'Always';
@@ -62,9 +62,9 @@ const PART = '[a-z0-9]+(?:(?:\\.|__?|-+)[a-z0-9]+)*';
 /** An image without a digest: host, path and tag. Source: distribution reference. */
 const IMAGE = new RegExp(`^(?:[A-Za-z0-9.-]+(?::[0-9]+)?/)?${PART}(?:/${PART})*(?::\\w[\\w.-]{0,127})?$`);
 
-/** An image that is named `latest`, or by nothing, may change: it is pulled each time. */
+/** An image with the tag `latest` or without a tag may change, so it is always pulled. */
 export function pullPolicyOf(image = ''): string {
-  // A text that is no reference names no version either: kube-apiserver takes it for a fixed one.
+  // An invalid reference has no tag either; kube-apiserver treats it as a fixed image.
   if (image.includes('@') || !IMAGE.test(image)) return 'IfNotPresent';
   const tag = /:([^/:]*)$/.exec(image)?.[1] ?? 'latest';
   return tag === 'latest' ? 'Always' : 'IfNotPresent';

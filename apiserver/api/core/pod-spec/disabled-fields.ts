@@ -2,8 +2,8 @@ import type { PodSpec, PodTemplateSpec } from './pod-spec.ts';
 import { everyContainer } from './visit.ts';
 
 /**
- * Drops fields of features that a kube-apiserver has only when it is told so, unless the old object uses them already.
- * Source: Kubernetes api/pod dropDisabledFields.
+ * Drops the fields of feature gates that are off by default, unless the old object already uses them. Source:
+ * Kubernetes api/pod dropDisabledFields.
  */
 export function dropDisabledFields(spec: PodSpec, old?: PodSpec): void {
   if (old?.schedulingGroup === undefined) delete spec.schedulingGroup;
@@ -26,7 +26,7 @@ interface Workload {
   readonly spec: { readonly template?: PodTemplateSpec | undefined };
 }
 
-/** The same for the template of a workload. */
+/** Like `dropDisabledFields`, for the template of a workload. */
 export function dropDisabledTemplateFields({ spec }: Workload, old?: Workload): void {
   if (spec.template) dropDisabledFields(spec.template.spec, old?.spec.template?.spec);
 }

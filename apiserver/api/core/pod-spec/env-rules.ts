@@ -6,8 +6,7 @@ import type { FileKeySelector, ObjectFieldSelector, ResourceFieldSelector } from
 import { type Errors, envName, label, qualified } from './text-rules.ts';
 
 /**
- * Rules of environment variables and of the fields they can be taken from. Source: Kubernetes apis/core/validation
- * ValidateEnv and its kin.
+ * Validates environment variables and their sources. Source: Kubernetes apis/core/validation ValidateEnv and its kin.
  */
 
 export const validateEnv = (variables: readonly EnvVar[], field: string): Errors =>
@@ -48,7 +47,7 @@ function validateSource(source: EnvVarSource, value: string, field: string): Err
   return errors;
 }
 
-/** Fields of a Pod that can be named at all, with what was their name before v1. */
+/** All Pod fields that can be referenced, including their names from before v1. */
 const POD_FIELDS = new Set([
   ...ENV_FIELDS,
   'metadata.annotations',
@@ -60,7 +59,7 @@ const POD_FIELDS = new Set([
 ]);
 const SUBSCRIPTED = /^(.+?)\['(.*)'\]$/s;
 
-/** `metadata.labels['app']`, `status.podIP`. `known`: those that are given here. */
+/** Validates a reference such as `metadata.labels['app']` or `status.podIP`. `known`: the fields allowed here. */
 export function validateFieldRef(
   { apiVersion = '', fieldPath }: ObjectFieldSelector,
   known: readonly string[],
@@ -86,7 +85,7 @@ const RESOURCE_FIELDS = ['limits', 'requests'].flatMap((part) =>
 );
 const SIZES = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei'];
 
-/** `limits.cpu` of a container; a volume must say of which. */
+/** Validates a reference such as `limits.cpu`. In a volume it must name the container. */
 export function validateResourceRef(
   { containerName = '', resource, divisor }: ResourceFieldSelector,
   field: string,

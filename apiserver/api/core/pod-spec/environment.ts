@@ -27,12 +27,17 @@ export const envVarSource = shape(
     configMapKeyRef: message(
       3,
       configMapKeySelector,
-      "Takes the value from a key of a ConfigMap in the Pod's namespace.",
+      'Takes the value from a ConfigMap key. The ConfigMap must be in the same namespace as the Pod.',
       { optional: true },
     ),
-    secretKeyRef: message(4, secretKeySelector, "Takes the value from a key of a Secret in the Pod's namespace.", {
-      optional: true,
-    }),
+    secretKeyRef: message(
+      4,
+      secretKeySelector,
+      'Takes the value from a Secret key. The Secret must be in the same namespace as the Pod.',
+      {
+        optional: true,
+      },
+    ),
     fileKeyRef: message(5, fileKeySelector, "Takes the value from an environment file in one of the Pod's volumes.", {
       optional: true,
     }),
@@ -55,7 +60,7 @@ export type EnvVar = Infer<typeof envVar>;
 
 export const configMapEnvSource = shape(
   'io.k8s.api.core.v1.ConfigMapEnvSource',
-  'A ConfigMap whose keys become environment variables.',
+  "Selects all keys of a ConfigMap in the Pod's namespace.",
   {
     ...inline(1, localObjectReferenceFields),
     optional: bool(2, 'Whether the ConfigMap or the selected keys may be missing. Defaults to false.', {
@@ -67,7 +72,7 @@ export type ConfigMapEnvSource = Infer<typeof configMapEnvSource>;
 
 export const secretEnvSource = shape(
   'io.k8s.api.core.v1.SecretEnvSource',
-  'A Secret whose keys become environment variables.',
+  "Selects all keys of a Secret in the Pod's namespace.",
   {
     ...inline(1, localObjectReferenceFields),
     optional: bool(2, 'Whether the Secret or the selected keys may be missing. Defaults to false.', { optional: true }),

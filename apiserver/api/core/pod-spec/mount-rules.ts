@@ -15,7 +15,7 @@ import type { Volume } from './volumes.ts';
 export type Volumes = ReadonlyMap<string, Volume>;
 
 /**
- * Rules of what containers mount, as file systems and as raw devices. Source: Kubernetes apis/core/validation
+ * Validates a container's volume mounts and raw block devices. Source: Kubernetes apis/core/validation
  * ValidateVolumeMounts.
  */
 export function validateMounts(container: Container, volumes: Volumes, field: string): Errors {
@@ -36,7 +36,7 @@ export function validateMounts(container: Container, volumes: Volumes, field: st
     if (devices.has(name)) invalid('name', name, 'must not already exist in volumeDevices');
     if ([...devices.values()].includes(mountPath))
       invalid('mountPath', mountPath, 'must not already exist as a path in volumeDevices');
-    // The real server leaves the index out from here on.
+    // kube-apiserver omits the index from the remaining field paths.
     if (subPath !== '') errors.push(...descendingPath(subPath, `${place}.subPath`));
     if (subPathExpr !== '') {
       if (subPath !== '') invalid('subPathExpr', subPathExpr, 'subPathExpr and subPath are mutually exclusive');

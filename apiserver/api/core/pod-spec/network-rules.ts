@@ -6,7 +6,8 @@ import { type Errors, subdomain } from './text-rules.ts';
 import { everyContainer } from './visit.ts';
 
 /**
- * Rules of a Pod's names and network. Source: Kubernetes apis/core/validation validatePodDNSConfig and its neighbours.
+ * Validation of a Pod's names and network. Source: Kubernetes apis/core/validation validatePodDNSConfig and its
+ * neighbours.
  */
 
 const MAX_NAMESERVERS = 3;
@@ -56,7 +57,7 @@ export const validateHostAliases = (aliases: readonly HostAlias[], field: string
     ...hostnames.flatMap((name, j) => subdomain(name, `${field}[${i}].hostnames[${j}]`)),
   ]);
 
-/** On the host's network a container's port is the host's. */
+/** With host networking, hostPort must equal containerPort. */
 export function validateHostPorts(spec: PodSpec, field: string, isPod: boolean): Errors {
   if (!spec.hostNetwork) return [];
   const why = 'must match `containerPort` when `hostNetwork` is true';
@@ -69,7 +70,7 @@ export function validateHostPorts(spec: PodSpec, field: string, isPod: boolean):
   );
 }
 
-/** A Pod with users of its own shares no other namespace with its host. */
+/** A Pod with its own user namespace cannot share any other namespace with the host. */
 export function validateHostUsers(spec: PodSpec, field: string): Errors {
   if (spec.hostUsers !== false) return [];
   const why = 'when `hostUsers` is false';

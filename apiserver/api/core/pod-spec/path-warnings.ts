@@ -8,7 +8,7 @@ interface Path {
 }
 
 /**
- * Files of one volume that are in each other's way. Source: Kubernetes api/pod/warnings.go
+ * Warns of files in one volume whose paths overlap. Source: Kubernetes api/pod/warnings.go
  * warningsForOverlappingVirtualPaths.
  */
 export const overlapWarnings = (volumes: readonly Volume[]): readonly string[] => volumes.flatMap(ofVolume);

@@ -20,7 +20,7 @@ export type PodDNSConfigOption = Infer<typeof podDNSConfigOption>;
 
 export const podDNSConfig = shape(
   'io.k8s.api.core.v1.PodDNSConfig',
-  'DNS settings of the Pod, merged with those that `dnsPolicy` produces.',
+  "Name servers, search domains and options for a Pod's resolver.",
   {
     nameservers: list(1, 'string', 'IP addresses of additional DNS servers. At most 3.', { listType: 'atomic' }),
     searches: list(2, 'string', 'Additional DNS search domains. At most 32.', { listType: 'atomic' }),
@@ -56,8 +56,7 @@ export type PodSchedulingGate = Infer<typeof podSchedulingGate>;
 
 export const podResourceClaim = shape(
   'io.k8s.api.core.v1.PodResourceClaim',
-  'A ResourceClaim that a Pod uses. Exactly one of `resourceClaimName` and ' +
-    '`resourceClaimTemplateName` must be set.',
+  'Gives a Pod access to either an existing ResourceClaim or one generated from a template.',
   {
     name: text(1, 'Name by which containers refer to the claim. Must be a DNS label, unique in the Pod.', {
       required: true,

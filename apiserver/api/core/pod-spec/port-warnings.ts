@@ -2,7 +2,10 @@ import type { ContainerPort } from './containers.ts';
 import type { PodSpec } from './pod-spec.ts';
 import { everyContainer } from './visit.ts';
 
-/** Each port is compared with so many earlier ones of its number; every pair would be a quadratic number of warnings. */
+/**
+ * Each port is compared with at most this many earlier ones of its number; all pairs would give a quadratic number of
+ * warnings.
+ */
 const MAX_COMPARED = 16;
 
 /** Warns of ports that are defined more than once. Source: Kubernetes api/pod/warnings.go. */

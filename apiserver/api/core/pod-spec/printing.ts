@@ -1,7 +1,7 @@
 import { type ColumnOf, column } from '../../columns.ts';
 import type { PodSpec } from './pod-spec.ts';
 
-/** The columns of workloads that tell the containers of their template; with `-o wide` only. */
+/** Returns the columns that show the containers of a workload's template, only with `-o wide`. */
 export const containerColumns = <T>(specOf: (object: T) => PodSpec): readonly ColumnOf<T>[] => [
   column('Containers', 'Names of the containers in the Pod template.', (object) => namesOf(specOf(object), 'name'), {
     priority: 1,

@@ -7,8 +7,7 @@ import type { HTTPGetAction, Lifecycle, LifecycleHandler, Probe } from './probes
 import type { Errors } from './text-rules.ts';
 
 /**
- * Rules of probes and of what runs when a container starts and stops. Source: Kubernetes apis/core/validation
- * validateProbe, validateLifecycle.
+ * Validation of probes and lifecycle hooks. Source: Kubernetes apis/core/validation validateProbe, validateLifecycle.
  */
 
 /** `graceSeconds`: how long the Pod may take to stop. */
@@ -55,7 +54,7 @@ function validateProbe(probe: Probe, graceSeconds: number | undefined, field: st
   ];
 }
 
-/** Exactly one way to act. */
+/** Validates that a handler has exactly one action. */
 function validateHandler(
   handler: Partial<Pick<Probe, 'exec' | 'httpGet' | 'tcpSocket' | 'grpc'> & Pick<LifecycleHandler, 'sleep'>>,
   graceSeconds: number | undefined,

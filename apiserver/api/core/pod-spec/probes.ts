@@ -12,15 +12,11 @@ import {
 } from '../../../scheme/shapes.ts';
 import { STOP_SIGNALS } from './stop-signals.ts';
 
-export const execAction = shape(
-  'io.k8s.api.core.v1.ExecAction',
-  'Runs a command in the container. Exit code 0 counts as success.',
-  {
-    command: list(1, 'string', 'Executable and arguments to run. The command is not run in a shell.', {
-      listType: 'atomic',
-    }),
-  },
-);
+export const execAction = shape('io.k8s.api.core.v1.ExecAction', 'A command for a probe or hook to run.', {
+  command: list(1, 'string', 'Executable and arguments to run. The command is not run in a shell.', {
+    listType: 'atomic',
+  }),
+});
 export type ExecAction = Infer<typeof execAction>;
 
 export const httpHeader = shape('io.k8s.api.core.v1.HTTPHeader', 'A custom header for an HTTP probe or hook.', {
@@ -29,45 +25,33 @@ export const httpHeader = shape('io.k8s.api.core.v1.HTTPHeader', 'A custom heade
 });
 export type HTTPHeader = Infer<typeof httpHeader>;
 
-export const httpGetAction = shape(
-  'io.k8s.api.core.v1.HTTPGetAction',
-  'Sends an HTTP GET request to the container. A status code from 200 to 399 counts as success.',
-  {
-    path: text(1, 'URL path to request. Defaults to `/`.'),
-    port: intOrString(2, 'Port to connect to: a number from 1 to 65535 or the name of a container port.', {
-      required: true,
-    }),
-    host: text(3, "Host to connect to. Defaults to the Pod's IP address."),
-    scheme: text(4, 'Scheme of the request: HTTP or HTTPS. Defaults to HTTP.', { enum: ['HTTP', 'HTTPS'] }),
-    httpHeaders: list(5, httpHeader, 'Custom headers to send. A name may be repeated.', { listType: 'atomic' }),
-  },
-);
+export const httpGetAction = shape('io.k8s.api.core.v1.HTTPGetAction', 'An HTTP request for a probe or hook to send.', {
+  path: text(1, 'URL path to request. Defaults to `/`.'),
+  port: intOrString(2, 'Port to connect to: a number from 1 to 65535 or the name of a container port.', {
+    required: true,
+  }),
+  host: text(3, "Host to connect to. Defaults to the Pod's IP address."),
+  scheme: text(4, 'Scheme of the request: HTTP or HTTPS. Defaults to HTTP.', { enum: ['HTTP', 'HTTPS'] }),
+  httpHeaders: list(5, httpHeader, 'Custom headers to send. A name may be repeated.', { listType: 'atomic' }),
+});
 export type HTTPGetAction = Infer<typeof httpGetAction>;
 
-export const tcpSocketAction = shape(
-  'io.k8s.api.core.v1.TCPSocketAction',
-  'Opens a TCP connection to the container. An established connection counts as success.',
-  {
-    port: intOrString(1, 'Port to connect to: a number from 1 to 65535 or the name of a container port.', {
-      required: true,
-    }),
-    host: text(2, "Host to connect to. Defaults to the Pod's IP address."),
-  },
-);
+export const tcpSocketAction = shape('io.k8s.api.core.v1.TCPSocketAction', 'The host and port of a TCP check.', {
+  port: intOrString(1, 'Port to connect to: a number from 1 to 65535 or the name of a container port.', {
+    required: true,
+  }),
+  host: text(2, "Host to connect to. Defaults to the Pod's IP address."),
+});
 export type TCPSocketAction = Infer<typeof tcpSocketAction>;
 
-export const grpcAction = shape(
-  'io.k8s.api.core.v1.GRPCAction',
-  "Calls the container's standard gRPC health checking service.",
-  {
-    port: int32(1, 'Port of the gRPC server, from 1 to 65535.', { required: true }),
-    service: text(
-      2,
-      "Service name to send in the health check request. If empty, the server's overall health is checked.",
-      { written: true, optional: true, default: '' },
-    ),
-  },
-);
+export const grpcAction = shape('io.k8s.api.core.v1.GRPCAction', 'The port and service of a gRPC health check.', {
+  port: int32(1, 'Port of the gRPC server, from 1 to 65535.', { required: true }),
+  service: text(
+    2,
+    "Service name to send in the health check request. If empty, the server's overall health is checked.",
+    { written: true, optional: true, default: '' },
+  ),
+});
 export type GRPCAction = Infer<typeof grpcAction>;
 
 /** ProbeHandler */
@@ -116,7 +100,7 @@ export const probe = shape(
 );
 export type Probe = Infer<typeof probe>;
 
-export const sleepAction = shape('io.k8s.api.core.v1.SleepAction', 'Pauses for a fixed duration.', {
+export const sleepAction = shape('io.k8s.api.core.v1.SleepAction', 'The duration of a sleep hook.', {
   seconds: int64(1, "Duration of the pause, in seconds. Must not exceed the Pod's termination grace period.", {
     required: true,
   }),
@@ -147,7 +131,7 @@ export type LifecycleHandler = Infer<typeof lifecycleHandler>;
 
 export const lifecycle = shape(
   'io.k8s.api.core.v1.Lifecycle',
-  'Hooks that run after the container starts and before it stops.',
+  "Actions that the kubelet takes at the start and end of a container's run.",
   {
     postStart: message(
       1,

@@ -15,7 +15,7 @@ import { descendingPath, type Errors } from './text-rules.ts';
 import { everyContainer } from './visit.ts';
 
 /**
- * Rules of seccomp and AppArmor profiles, in fields and in the annotations that came before them. Source: Kubernetes
+ * Validation of seccomp and AppArmor profiles, in fields and in the legacy annotations. Source: Kubernetes
  * apis/core/validation.
  */
 
@@ -91,7 +91,7 @@ function seccompText(value: string, field: string): Errors {
   return [fieldInvalid(field, value, 'must be a valid seccomp profile')];
 }
 
-/** A Pod that sets both a field and its annotation must set them alike. */
+/** A Pod that sets both a field and its annotation must give them the same value. */
 export function validateProfilesMatch({ annotations = {} }: ObjectMeta, spec: PodSpec, field: string): Errors {
   const { securityContext, os } = spec;
   const containers = everyContainer(spec, field);

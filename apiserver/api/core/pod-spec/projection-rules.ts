@@ -7,7 +7,8 @@ import { type Errors, fileMode, filePath } from './text-rules.ts';
 import type { DownwardAPIVolumeSource, ProjectedVolumeSource } from './volumes.ts';
 
 /**
- * Rules of volumes whose files come from the API. Source: Kubernetes apis/core/validation validateProjectionSources.
+ * Validation of volumes whose files come from the API. Source: Kubernetes apis/core/validation
+ * validateProjectionSources.
  */
 
 export const validateItems = (items: readonly KeyToPath[], field: string): Errors =>
@@ -37,7 +38,7 @@ function validateFile({ path, fieldRef, resourceFieldRef, mode }: DownwardAPIVol
   return [...errors, ...fileMode(mode, `${field}.mode`)];
 }
 
-/** Several sources in one directory: no two files have one path. */
+/** Validates a projected volume, in which no two files may have the same path. */
 export function validateProjected({ defaultMode, sources }: ProjectedVolumeSource, field: string): Errors {
   const paths = new Set<string>();
   const once = (path: string, shown: string): Errors => {
@@ -109,6 +110,6 @@ function validateToken(
   };
   if (expirationSeconds < MIN_TOKEN_SECONDS) refuse('may not specify a duration less than 10 minutes');
   if (expirationSeconds > MAX_TOKEN_SECONDS) refuse('may not specify a duration larger than 2^32 seconds');
-  // The real server names the volume here, not the source.
+  // kube-apiserver names the volume here, not the source.
   return [...errors, ...(path === '' ? [fieldRequired(`${volume}.path`, '')] : filePath(path, `${volume}.path`))];
 }

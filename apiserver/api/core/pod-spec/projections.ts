@@ -5,7 +5,7 @@ import { keyToPath, objectFieldSelector, resourceFieldSelector } from './field-s
 
 export const secretProjection = shape(
   'io.k8s.api.core.v1.SecretProjection',
-  'Projects the keys of a Secret as files.',
+  'Selects a Secret, and optionally some of its keys, for a projected volume.',
   {
     ...inline(1, localObjectReferenceFields),
     items: list(
@@ -49,7 +49,7 @@ export type DownwardAPIVolumeFile = Infer<typeof downwardAPIVolumeFile>;
 
 export const downwardAPIProjection = shape(
   'io.k8s.api.core.v1.DownwardAPIProjection',
-  'Projects information about the Pod as files.',
+  'Selects downward API files for a projected volume.',
   {
     items: list(1, downwardAPIVolumeFile, 'Files to create, each with the information that it holds.', {
       listType: 'atomic',
@@ -60,7 +60,7 @@ export type DownwardAPIProjection = Infer<typeof downwardAPIProjection>;
 
 export const configMapProjection = shape(
   'io.k8s.api.core.v1.ConfigMapProjection',
-  'Projects the keys of a ConfigMap as files.',
+  'Selects a ConfigMap, and optionally some of its keys, for a projected volume.',
   {
     ...inline(1, localObjectReferenceFields),
     items: list(
@@ -78,7 +78,7 @@ export type ConfigMapProjection = Infer<typeof configMapProjection>;
 
 export const serviceAccountTokenProjection = shape(
   'io.k8s.api.core.v1.ServiceAccountTokenProjection',
-  "Projects a token of the Pod's ServiceAccount as a file. The kubelet renews the token before it expires.",
+  'The audience, lifetime and path of a projected token.',
   {
     audience: text(1, 'Intended audience of the token. Defaults to the audience of the API server.'),
     expirationSeconds: int64(2, 'Requested lifetime of the token in seconds, at least 600. Defaults to 3600.', {

@@ -24,15 +24,15 @@ import { amountsOfContainers, isHugePage, isPodResource } from './resources.ts';
 import { type Errors, label } from './text-rules.ts';
 
 /**
- * Rules of what containers, and Pods as a whole, ask for. Source: Kubernetes apis/core/validation
+ * Validation of the resources of containers and Pods. Source: Kubernetes apis/core/validation
  * validateResourceRequirements.
  */
 
 type NameRule = (name: string, field: string) => Errors;
 
 /**
- * `claims`: the names of the Pod's resource claims. `nameRule`: of the resources; default: those that containers can
- * have.
+ * `claims`: the names of the Pod's resource claims. `nameRule`: validates resource names; by default, those of
+ * containers.
  */
 export function validateResources(
   { limits = {}, requests = {}, claims = [] }: ResourceRequirements,
@@ -79,7 +79,7 @@ function isWholePages(name: string, amount: string): boolean {
 /** Each error lists the Pod's claims, so the list needs a bound. */
 const MAX_LISTED_CLAIMS = 32;
 
-/** The claims of a container are the Pod's; one may be used once, or once for each of its requests. */
+/** A container may use only the Pod's claims, each either once or once per request. */
 function validateClaimNames(claims: readonly ResourceClaim[], names: readonly string[], field: string): Errors {
   const seen = new Set<string>();
   const requestCounts = new Map<string, number>();
@@ -105,7 +105,7 @@ function validateClaimNames(claims: readonly ResourceClaim[], names: readonly st
   });
 }
 
-/** The resources of the Pod as a whole hold its containers. */
+/** Pod-level resources must cover those of the containers. */
 export function validatePodResources(spec: PodSpec, names: readonly string[], field: string): Errors {
   const { resources, os } = spec;
   if (resources === undefined) return [];

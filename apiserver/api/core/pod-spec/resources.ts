@@ -5,7 +5,7 @@ import type { PodSpec } from './pod-spec.ts';
 /** Amounts of resources by their names. */
 export type Amounts = ReadonlyMap<string, Quantity>;
 
-/** Quantities were read before: one that is none is left out. */
+/** Parses quantities that were validated earlier, and skips invalid ones. */
 export function parseAmounts(amounts: { readonly [name: string]: string } | undefined): Amounts {
   const parsed = new Map<string, Quantity>();
   for (const [name, text] of Object.entries(amounts ?? {})) {
@@ -31,8 +31,8 @@ function combine(all: readonly Amounts[], join: (a: Quantity, b: Quantity) => Qu
 }
 
 /**
- * The total requests or limits of the containers. Init containers run one after the other, beside the sidecars that
- * were started before them, so the greatest of these moments counts. Source: component-helpers resource
+ * Returns the total requests or limits of the containers. Init containers run one at a time, alongside the sidecars
+ * started before them, so the peak of these stages counts. Source: component-helpers resource
  * AggregateContainerRequests.
  */
 export function amountsOfContainers(spec: PodSpec, which: 'requests' | 'limits'): Amounts {

@@ -16,8 +16,7 @@ const MAX_RULES = 20;
 const MAX_EXIT_CODES = 255;
 
 /**
- * When a container is started again by rules of its own. Source: Kubernetes apis/core/validation
- * validateContainerRestartPolicy.
+ * Validates the restart rules of a container. Source: Kubernetes apis/core/validation validateContainerRestartPolicy.
  */
 export function validateRestartRules(
   { restartPolicy, restartPolicyRules: rules = [] }: Container,
@@ -49,7 +48,7 @@ export function validateRestartRules(
 const RESIZABLE = ['cpu', 'memory'];
 const RESIZE_POLICIES = ['NotRequired', 'RestartContainer'];
 
-/** Whether a container must be started again when it gets more or less of something. */
+/** Validates the policies that determine whether a resize restarts a container. */
 export function validateResizePolicy(
   policies: readonly ContainerResizePolicy[],
   podRestartPolicy: string | undefined,
@@ -60,7 +59,7 @@ export function validateResizePolicy(
     const errors: FieldError[] = [];
     if (seen.has(resourceName)) errors.push(fieldDuplicate(`${field}[${i}]`, resourceName));
     seen.add(resourceName);
-    // The real server names the list, not the place in it.
+    // kube-apiserver names the list, not the index.
     for (const [value, known] of [
       [resourceName, RESIZABLE],
       [restartPolicy, RESIZE_POLICIES],

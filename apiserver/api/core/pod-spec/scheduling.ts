@@ -16,7 +16,7 @@ export const preferredSchedulingTerm = shape(
 );
 export type PreferredSchedulingTerm = Infer<typeof preferredSchedulingTerm>;
 
-export const nodeAffinity = shape('io.k8s.api.core.v1.NodeAffinity', 'Scheduling rules based on the labels of nodes.', {
+export const nodeAffinity = shape('io.k8s.api.core.v1.NodeAffinity', 'Required and preferred node affinity terms.', {
   requiredDuringSchedulingIgnoredDuringExecution: message(
     1,
     nodeSelector,
@@ -84,39 +84,30 @@ export const weightedPodAffinityTerm = shape(
       'Weight of the preference, from 1 to 100. The scheduler favors the nodes with the highest total weight.',
       { required: true },
     ),
-    podAffinityTerm: message(
-      2,
-      podAffinityTerm,
-      'Selects a set of Pods, and the topology domain in which to run with them or apart from them.',
-      { required: true },
-    ),
+    podAffinityTerm: message(2, podAffinityTerm, 'Term that the weight applies to.', { required: true }),
   },
 );
 export type WeightedPodAffinityTerm = Infer<typeof weightedPodAffinityTerm>;
 
-export const podAffinity = shape(
-  'io.k8s.api.core.v1.PodAffinity',
-  'Scheduling rules that place the Pod in the same topology domain as certain other Pods.',
-  {
-    requiredDuringSchedulingIgnoredDuringExecution: list(
-      1,
-      podAffinityTerm,
-      'Terms that must all be satisfied for the Pod to be scheduled on a node. Later changes do not evict the Pod.',
-      { listType: 'atomic' },
-    ),
-    preferredDuringSchedulingIgnoredDuringExecution: list(
-      2,
-      weightedPodAffinityTerm,
-      'Weighted terms that favor nodes near the matching Pods. The scheduler may still choose another node.',
-      { listType: 'atomic' },
-    ),
-  },
-);
+export const podAffinity = shape('io.k8s.api.core.v1.PodAffinity', 'Required and preferred Pod affinity terms.', {
+  requiredDuringSchedulingIgnoredDuringExecution: list(
+    1,
+    podAffinityTerm,
+    'Terms that must all be satisfied for the Pod to be scheduled on a node. Later changes do not evict the Pod.',
+    { listType: 'atomic' },
+  ),
+  preferredDuringSchedulingIgnoredDuringExecution: list(
+    2,
+    weightedPodAffinityTerm,
+    'Weighted terms that favor nodes near the matching Pods. The scheduler may still choose another node.',
+    { listType: 'atomic' },
+  ),
+});
 export type PodAffinity = Infer<typeof podAffinity>;
 
 export const podAntiAffinity = shape(
   'io.k8s.api.core.v1.PodAntiAffinity',
-  'Scheduling rules that keep the Pod out of the topology domains of certain other Pods.',
+  'Required and preferred Pod anti-affinity terms.',
   {
     requiredDuringSchedulingIgnoredDuringExecution: list(
       1,
@@ -136,7 +127,7 @@ export type PodAntiAffinity = Infer<typeof podAntiAffinity>;
 
 export const affinity = shape(
   'io.k8s.api.core.v1.Affinity',
-  'Scheduling rules based on the labels of nodes and of other Pods.',
+  "Groups a Pod's node affinity, Pod affinity and Pod anti-affinity.",
   {
     nodeAffinity: message(1, nodeAffinity, 'Scheduling rules based on the labels of nodes.', { optional: true }),
     podAffinity: message(
@@ -188,8 +179,7 @@ export const topologySpreadConstraint = shape(
   {
     maxSkew: int32(
       1,
-      'Maximum difference between the number of matching Pods in a domain and in the domain with the fewest. ' +
-        'Must be greater than 0.',
+      'Largest allowed gap in matching Pods between a domain and the domain with the fewest. Must be greater than 0.',
       { required: true },
     ),
     topologyKey: text(

@@ -1,13 +1,9 @@
 import { bool, type Infer, int64, list, message, shape, text } from '../../../scheme/shapes.ts';
 
-export const capabilities = shape(
-  'io.k8s.api.core.v1.Capabilities',
-  "Linux capabilities to add to or drop from the container runtime's default set.",
-  {
-    add: list(1, 'string', 'Capabilities to add, such as NET_ADMIN.', { listType: 'atomic' }),
-    drop: list(2, 'string', 'Capabilities to drop. ALL drops every capability.', { listType: 'atomic' }),
-  },
-);
+export const capabilities = shape('io.k8s.api.core.v1.Capabilities', 'Lists of added and dropped Linux capabilities.', {
+  add: list(1, 'string', 'Capabilities to add, such as NET_ADMIN.', { listType: 'atomic' }),
+  drop: list(2, 'string', 'Capabilities to drop. ALL drops every capability.', { listType: 'atomic' }),
+});
 export type Capabilities = Infer<typeof capabilities>;
 
 export const seLinuxOptions = shape('io.k8s.api.core.v1.SELinuxOptions', 'An SELinux context to apply to containers.', {
@@ -20,7 +16,7 @@ export type SELinuxOptions = Infer<typeof seLinuxOptions>;
 
 export const windowsSecurityContextOptions = shape(
   'io.k8s.api.core.v1.WindowsSecurityContextOptions',
-  'Security settings that apply only on Windows.',
+  'The user, GMSA and HostProcess settings of Windows containers.',
   {
     gmsaCredentialSpecName: text(1, 'Name of the credential spec of a group Managed Service Account (GMSA).', {
       optional: true,
@@ -43,29 +39,25 @@ export const windowsSecurityContextOptions = shape(
 );
 export type WindowsSecurityContextOptions = Infer<typeof windowsSecurityContextOptions>;
 
-export const seccompProfile = shape(
-  'io.k8s.api.core.v1.SeccompProfile',
-  'Seccomp profile that restricts the system calls a container can make.',
-  {
-    type: text(
-      1,
-      'Source of the profile: RuntimeDefault for that of the container runtime, Localhost for one on the node, ' +
-        'or Unconfined for none.',
-      { required: true, enum: ['Localhost', 'RuntimeDefault', 'Unconfined'] },
-    ),
-    localhostProfile: text(
-      2,
-      "Path of the profile, relative to the kubelet's seccomp directory. " +
-        'Required when `type` is Localhost, and forbidden otherwise.',
-      { optional: true },
-    ),
-  },
-);
+export const seccompProfile = shape('io.k8s.api.core.v1.SeccompProfile', 'Selects a seccomp profile by its source.', {
+  type: text(
+    1,
+    'Source of the profile: RuntimeDefault for that of the container runtime, Localhost for one on the node, ' +
+      'or Unconfined for none.',
+    { required: true, enum: ['Localhost', 'RuntimeDefault', 'Unconfined'] },
+  ),
+  localhostProfile: text(
+    2,
+    "Path of the profile, relative to the kubelet's seccomp directory. " +
+      'Required when `type` is Localhost, and forbidden otherwise.',
+    { optional: true },
+  ),
+});
 export type SeccompProfile = Infer<typeof seccompProfile>;
 
 export const appArmorProfile = shape(
   'io.k8s.api.core.v1.AppArmorProfile',
-  'AppArmor profile that confines a container.',
+  'Selects an AppArmor profile by its source.',
   {
     type: text(
       1,
@@ -84,7 +76,7 @@ export type AppArmorProfile = Infer<typeof appArmorProfile>;
 
 export const securityContext = shape(
   'io.k8s.api.core.v1.SecurityContext',
-  "Security settings of a container. They override the corresponding settings in the Pod's `securityContext`.",
+  'Privileges and access controls of a single container.',
   {
     capabilities: message(
       1,
@@ -116,8 +108,7 @@ export const securityContext = shape(
     ),
     runAsNonRoot: bool(
       5,
-      'Whether containers must run as a non-root user. ' +
-        'If true, the kubelet does not start a container that would run as UID 0.',
+      'Whether to forbid running as root. If true, a container whose user would be UID 0 fails to start.',
       { optional: true },
     ),
     readOnlyRootFilesystem: bool(6, "Whether to mount the container's root filesystem read-only. Defaults to false.", {
@@ -125,7 +116,7 @@ export const securityContext = shape(
     }),
     allowPrivilegeEscalation: bool(
       7,
-      'Whether a process can gain more privileges than its parent, for example through setuid. ' +
+      'Whether processes may raise their privileges, for example through setuid binaries. ' +
         'Cannot be false for a privileged container or one with CAP_SYS_ADMIN.',
       { optional: true },
     ),
@@ -154,7 +145,7 @@ export type Sysctl = Infer<typeof sysctl>;
 
 export const podSecurityContext = shape(
   'io.k8s.api.core.v1.PodSecurityContext',
-  "Security settings for the Pod and all of its containers. A container's own `securityContext` takes precedence.",
+  'Privileges and access controls that apply to a whole Pod.',
   {
     seLinuxOptions: message(
       1,
@@ -175,8 +166,7 @@ export const podSecurityContext = shape(
     ),
     runAsNonRoot: bool(
       3,
-      'Whether containers must run as a non-root user. ' +
-        'If true, the kubelet does not start a container that would run as UID 0.',
+      'Whether to forbid running as root. If true, a container whose user would be UID 0 fails to start.',
       { optional: true },
     ),
     supplementalGroups: list(4, 'int64', 'Additional group IDs of the first process in each container.', {

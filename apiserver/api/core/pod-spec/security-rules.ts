@@ -7,7 +7,7 @@ import { type Errors, unixId } from './text-rules.ts';
 import { validateWindowsOptions } from './windows-rules.ts';
 
 /**
- * Rules of a container's security context. `hostUsers`: its users are the node's. Source: Kubernetes
+ * Validates a container's security context. `hostUsers`: the Pod uses the node's user namespace. Source: Kubernetes
  * ValidateSecurityContext.
  */
 export function validateSecurityContext(context: SecurityContext, field: string, hostUsers: boolean): Errors {
@@ -34,7 +34,7 @@ export function validateSecurityContext(context: SecurityContext, field: string,
   ];
 }
 
-/** Rules of a Pod's security context. Source: Kubernetes validatePodSpecSecurityContext. */
+/** Validation of a Pod's security context. Source: Kubernetes validatePodSpecSecurityContext. */
 export function validatePodSecurityContext(spec: PodSpec, field: string): Errors {
   const context = spec.securityContext;
   if (context === undefined) return [];
@@ -110,10 +110,10 @@ const IPC = new Set([
   'kernel.msg',
 ]);
 
-/** The kernel's namespace that a setting belongs to. Source: component-helpers node/util/sysctl. */
+/** Returns the kernel namespace that a sysctl belongs to. Source: component-helpers node/util/sysctl. */
 function namespaceOf(sysctl: string): 'net' | 'ipc' | undefined {
   const slash = sysctl.search(/[./]/);
-  // Written with slashes, dots are parts of names.
+  // In the form with slashes, dots are part of the names.
   const name = sysctl[slash] === '/' ? sysctl.replace(/[./]/g, (one) => (one === '/' ? '.' : '/')) : sysctl;
   const known = name.split('*')[0] ?? '';
   if (IPC.has(known) || known.startsWith('fs.mqueue.')) return 'ipc';

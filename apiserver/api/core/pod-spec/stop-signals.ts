@@ -1,4 +1,4 @@
-/** The signals that can stop a container, in the order of kube-apiserver's documents. */
+/** The signals that can stop a container, in the order of kube-apiserver's OpenAPI documents. */
 export const STOP_SIGNALS: readonly string[] = [
   'SIGABRT',
   'SIGALRM',

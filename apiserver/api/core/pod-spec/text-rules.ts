@@ -2,7 +2,7 @@ import { type FieldError, fieldInvalid } from '../../../errors.ts';
 import { dns1123Label, dns1123Subdomain, qualifiedName } from '../../../scheme/names.ts';
 import { noBacksteps } from '../volume-source-rules.ts';
 
-/** Rules of the texts in a Pod's spec. Source: apimachinery pkg/util/validation and apis/core/validation. */
+/** Validation of the strings in a Pod's spec. Source: apimachinery pkg/util/validation and apis/core/validation. */
 
 export type Errors = readonly FieldError[];
 
@@ -15,7 +15,7 @@ export const label = judged(dns1123Label);
 export const subdomain = judged(dns1123Subdomain);
 export const qualified = judged(qualifiedName);
 
-/** A path that stays below the place that it is relative to. */
+/** Validates a relative path that must not leave its base directory. */
 export const descendingPath = (path: string, field: string): Errors => [
   ...(path.startsWith('/') ? [fieldInvalid(field, path, 'must be a relative path')] : []),
   ...noBacksteps(path, field),
@@ -34,13 +34,13 @@ export const fileMode = (mode: number | undefined, field: string): Errors =>
 
 const ENV_NAME = "a valid environment variable name must consist only of printable ASCII characters other than '='";
 
-/** Names of environment variables, and what they may begin with. */
+/** Validates the name or the prefix of an environment variable. */
 export function envName(name: string, field: string): Errors {
   if (name === '') return [fieldInvalid(field, name, 'environment variable name must be non-empty')];
   return /^[ -<>-~]+$/.test(name) ? [] : [fieldInvalid(field, name, ENV_NAME)];
 }
 
-/** Numbers of users and groups. */
+/** Validates a user or group ID. */
 export const unixId = (id: number | undefined, field: string): Errors =>
   id === undefined || (id >= 0 && id <= 2147483647)
     ? []

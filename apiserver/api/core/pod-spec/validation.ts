@@ -43,7 +43,7 @@ import { everyContainer } from './visit.ts';
 import { validateVolumes } from './volume-rules.ts';
 import { validateHostProcesses, validateOs } from './windows-rules.ts';
 
-/** The errors in the template of a workload. Source: Kubernetes apis/core/validation ValidatePodTemplateSpec. */
+/** Validates the Pod template of a workload. Source: Kubernetes apis/core/validation ValidatePodTemplateSpec. */
 export function validatePodTemplate({ metadata, spec }: PodTemplateSpec, field: string): readonly FieldError[] {
   const why = 'ephemeral containers not allowed in pod template';
   return [
@@ -57,8 +57,8 @@ export function validatePodTemplate({ metadata, spec }: PodTemplateSpec, field: 
 }
 
 /**
- * The errors in the spec of a Pod or a template. `pod`: the metadata of a Pod; templates have none yet. Source:
- * Kubernetes ValidatePodSpec.
+ * Validates the spec of a Pod or a template. `pod`: the metadata of a Pod; templates have none yet. Source: Kubernetes
+ * ValidatePodSpec.
  */
 export function validatePodSpec(spec: PodSpec, field: string, pod?: ObjectMeta): readonly FieldError[] {
   const at = (part: string): string => `${field}.${part}`;
@@ -96,7 +96,7 @@ export function validatePodSpec(spec: PodSpec, field: string, pod?: ObjectMeta):
 
 const MAX_INT32 = 2 ** 31 - 1;
 
-/** The plain fields, in the order in which kube-apiserver looks at them. */
+/** Validates the scalar fields, in the order in which kube-apiserver checks them. */
 function validateNames(spec: PodSpec, field: string): Errors {
   const at = (part: string): string => `${field}.${part}`;
   const named = (part: 'serviceAccountName' | 'nodeName' | 'priorityClassName' | 'runtimeClassName'): Errors => {
@@ -159,7 +159,7 @@ function validateResourceClaims(claims: readonly PodResourceClaim[], field: stri
   });
 }
 
-/** Variables out of files: these lie in a volume that containers share. */
+/** Validates variables that come from files, which must be in a volume that the containers share. */
 function validateFileKeys(spec: PodSpec, field: string): Errors {
   const volumes = byName(spec.volumes);
   return everyContainer(spec, field).flatMap(({ container, field: place }) =>

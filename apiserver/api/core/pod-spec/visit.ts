@@ -1,7 +1,9 @@
 import type { Container } from './containers.ts';
 import type { PodSpec } from './pod-spec.ts';
 
-/** The containers of all three kinds with their places, in the order in which kube-apiserver looks at them. */
+/**
+ * Returns the containers of all three kinds with their field paths, in the order in which kube-apiserver checks them.
+ */
 export function everyContainer(
   spec: PodSpec,
   field: string,
@@ -14,5 +16,5 @@ export function everyContainer(
   );
 }
 
-/** An init container that goes on running beside the others. */
+/** Reports whether an init container keeps running alongside the main containers. */
 export const isSidecar = ({ restartPolicy }: Pick<Container, 'restartPolicy'>): boolean => restartPolicy === 'Always';

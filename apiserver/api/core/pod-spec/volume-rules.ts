@@ -28,14 +28,14 @@ import { validateDownwardApi, validateItems, validateProjected } from './project
 import { descendingPath, type Errors, fileMode, label } from './text-rules.ts';
 import type { CSIVolumeSource, FlexVolumeSource, ISCSIVolumeSource, StorageOSVolumeSource, Volume } from './volumes.ts';
 
-/** Where a volume is: a template's Pods have no names yet. */
+/** The context of a volume. The Pods of a template have no names yet. */
 interface Place {
   readonly isPod: boolean;
   readonly podName: string;
 }
 
 /**
- * Rules of volumes and all their sources. Answers the valid ones, too. Source: Kubernetes apis/core/validation
+ * Validates volumes and their sources, and also returns the valid volumes. Source: Kubernetes apis/core/validation
  * ValidateVolumes.
  */
 export function validateVolumes(
@@ -74,7 +74,7 @@ type Judge<K extends SourceName> = (
 ) => Errors;
 interface Row {
   readonly name: SourceName;
-  /** The source's name in messages, where the real server has another one there. */
+  /** The source's name in messages, if kube-apiserver uses a different one there. */
   readonly refusedAs: string;
   readonly judge: (volume: Volume, field: string, place: Place) => Errors;
 }
@@ -103,7 +103,7 @@ const needs =
 const needsMonitors = ({ monitors }: { readonly monitors: readonly string[] | null }, field: string): Errors =>
   (monitors ?? []).length === 0 ? [fieldRequired(`${field}.monitors`, '')] : [];
 
-/** In the order in which the real server looks at them: the first one counts. */
+/** In the order in which kube-apiserver checks them; the first one that is set is used. */
 const SOURCES: readonly Row[] = [
   row('emptyDir', ({ sizeLimit }, field) =>
     quantityOf(sizeLimit).nanos < 0n

@@ -31,7 +31,7 @@ import { downwardAPIVolumeFile, volumeProjection } from './projections.ts';
 
 export const emptyDirVolumeSource = shape(
   'io.k8s.api.core.v1.EmptyDirVolumeSource',
-  'A directory that is initially empty and is deleted when the Pod leaves its node.',
+  'The storage medium and size limit of an emptyDir volume.',
   {
     medium: text(1, "Storage medium of the directory: Memory for a tmpfs, or empty (the default) for the node's disk."),
     sizeLimit: quantity(
@@ -45,7 +45,7 @@ export type EmptyDirVolumeSource = Infer<typeof emptyDirVolumeSource>;
 
 export const gitRepoVolumeSource = shape(
   'io.k8s.api.core.v1.GitRepoVolumeSource',
-  'A clone of a Git repository. Deprecated and disabled: clone into an emptyDir from an init container instead.',
+  'Identifies a Git repository and the revision to clone.',
   {
     repository: text(1, 'URL of the repository to clone.', { required: true }),
     revision: text(2, 'Commit to check out.'),
@@ -60,7 +60,7 @@ export type GitRepoVolumeSource = Infer<typeof gitRepoVolumeSource>;
 
 export const secretVolumeSource = shape(
   'io.k8s.api.core.v1.SecretVolumeSource',
-  'A volume that presents the keys of a Secret as files.',
+  'Selects a Secret, and the paths and permissions of its files.',
   {
     secretName: text(1, "Name of a Secret in the Pod's namespace."),
     items: list(
@@ -81,14 +81,14 @@ export type SecretVolumeSource = Infer<typeof secretVolumeSource>;
 
 export const iscsiVolumeSource = shape(
   'io.k8s.api.core.v1.ISCSIVolumeSource',
-  'An iSCSI disk that is attached to the node and mounted into the Pod.',
+  'Identifies an iSCSI target and logical unit, and how to authenticate to it.',
   {
     targetPortal: text(
       1,
       'Address of the iSCSI target, as `host` or `host:port`. Port 3260 is used if none is given.',
       { required: true },
     ),
-    iqn: text(2, 'iSCSI qualified name (IQN) of the target.', { required: true }),
+    iqn: text(2, 'Qualified name (IQN) of the iSCSI target.', { required: true }),
     lun: int32(3, 'Logical unit number (LUN) on the target, from 0 to 255.', { required: true }),
     iscsiInterface: text(4, 'Name of the iSCSI interface to use. Defaults to `default`, which uses TCP.', {
       default: 'default',
@@ -116,7 +116,7 @@ export type ISCSIVolumeSource = Infer<typeof iscsiVolumeSource>;
 
 export const glusterfsVolumeSource = shape(
   'io.k8s.api.core.v1.GlusterfsVolumeSource',
-  'A GlusterFS volume. Deprecated and no longer supported by the kubelet.',
+  'Identifies a GlusterFS volume and its servers.',
   {
     endpoints: text(1, 'Name of the Endpoints object that lists the GlusterFS servers.', { required: true }),
     path: text(2, 'Name of the GlusterFS volume.', { required: true }),
@@ -127,7 +127,7 @@ export type GlusterfsVolumeSource = Infer<typeof glusterfsVolumeSource>;
 
 export const persistentVolumeClaimVolumeSource = shape(
   'io.k8s.api.core.v1.PersistentVolumeClaimVolumeSource',
-  "A volume backed by a PersistentVolumeClaim in the Pod's namespace.",
+  'Identifies a claim and whether to mount it read-only.',
   {
     claimName: text(1, "Name of a PersistentVolumeClaim in the Pod's namespace.", { required: true }),
     readOnly: bool(2, 'Whether to mount the volume read-only. Defaults to false.'),
@@ -137,7 +137,7 @@ export type PersistentVolumeClaimVolumeSource = Infer<typeof persistentVolumeCla
 
 export const rbdVolumeSource = shape(
   'io.k8s.api.core.v1.RBDVolumeSource',
-  'A Ceph RADOS block device (RBD). Deprecated and no longer supported by the kubelet.',
+  'Identifies an RBD image and the credentials to access it.',
   {
     monitors: list(1, 'string', 'Addresses of the Ceph monitors. At least one is required.', {
       required: true,
@@ -163,7 +163,7 @@ export type RBDVolumeSource = Infer<typeof rbdVolumeSource>;
 
 export const flexVolumeSource = shape(
   'io.k8s.api.core.v1.FlexVolumeSource',
-  'A volume provided by a FlexVolume plugin. Deprecated: use a CSI driver instead.',
+  'Names a FlexVolume driver and the options to pass to it.',
   {
     driver: text(1, 'Name of the FlexVolume driver.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
@@ -181,7 +181,7 @@ export type FlexVolumeSource = Infer<typeof flexVolumeSource>;
 
 export const cinderVolumeSource = shape(
   'io.k8s.api.core.v1.CinderVolumeSource',
-  'An OpenStack Cinder volume. Deprecated: operations are redirected to the Cinder CSI driver.',
+  'Identifies a Cinder volume and how to mount it.',
   {
     volumeID: text(1, 'ID of the volume in Cinder.', { required: true }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
@@ -198,7 +198,7 @@ export type CinderVolumeSource = Infer<typeof cinderVolumeSource>;
 
 export const cephFSVolumeSource = shape(
   'io.k8s.api.core.v1.CephFSVolumeSource',
-  'A CephFS filesystem. Deprecated and no longer supported by the kubelet.',
+  'Identifies a CephFS directory and the credentials to access it.',
   {
     monitors: list(1, 'string', 'Addresses of the Ceph monitors. At least one is required.', {
       required: true,
@@ -220,7 +220,7 @@ export type CephFSVolumeSource = Infer<typeof cephFSVolumeSource>;
 
 export const downwardAPIVolumeSource = shape(
   'io.k8s.api.core.v1.DownwardAPIVolumeSource',
-  'A volume that presents information about the Pod as files.',
+  'Selects the downward API files of a volume and their permissions.',
   {
     items: list(1, downwardAPIVolumeFile, 'Files to create, each with the information that it holds.', {
       listType: 'atomic',
@@ -236,7 +236,7 @@ export type DownwardAPIVolumeSource = Infer<typeof downwardAPIVolumeSource>;
 
 export const azureFileVolumeSource = shape(
   'io.k8s.api.core.v1.AzureFileVolumeSource',
-  'An Azure Files share. Deprecated: operations are redirected to the Azure Files CSI driver.',
+  'Identifies an Azure file share and the credentials to access it.',
   {
     secretName: text(1, "Name of the Secret that holds the storage account's name and key.", { required: true }),
     shareName: text(2, 'Name of the Azure file share.', { required: true }),
@@ -247,7 +247,7 @@ export type AzureFileVolumeSource = Infer<typeof azureFileVolumeSource>;
 
 export const configMapVolumeSource = shape(
   'io.k8s.api.core.v1.ConfigMapVolumeSource',
-  'A volume that presents the keys of a ConfigMap as files.',
+  'Selects a ConfigMap, and the paths and permissions of its files.',
   {
     ...inline(1, localObjectReferenceFields),
     items: list(
@@ -270,7 +270,7 @@ export type ConfigMapVolumeSource = Infer<typeof configMapVolumeSource>;
 
 export const projectedVolumeSource = shape(
   'io.k8s.api.core.v1.ProjectedVolumeSource',
-  'A volume that combines files from several sources, such as Secrets, ConfigMaps and tokens, in one directory.',
+  'Lists the sources of a projected volume and their default permissions.',
   {
     sources: list(1, volumeProjection, 'Sources of the files in the volume.', { written: true, listType: 'atomic' }),
     defaultMode: int32(
@@ -284,7 +284,7 @@ export type ProjectedVolumeSource = Infer<typeof projectedVolumeSource>;
 
 export const scaleIOVolumeSource = shape(
   'io.k8s.api.core.v1.ScaleIOVolumeSource',
-  'A ScaleIO volume. Deprecated and no longer supported by the kubelet.',
+  'Identifies a ScaleIO volume and the gateway that manages it.',
   {
     gateway: text(1, 'Address of the ScaleIO API gateway.', { required: true }),
     system: text(2, 'Name of the storage system in ScaleIO.', { required: true }),
@@ -309,7 +309,7 @@ export type ScaleIOVolumeSource = Infer<typeof scaleIOVolumeSource>;
 
 export const storageOSVolumeSource = shape(
   'io.k8s.api.core.v1.StorageOSVolumeSource',
-  'A StorageOS volume. Deprecated and no longer supported by the kubelet.',
+  'Identifies a StorageOS volume and the credentials to access it.',
   {
     volumeName: text(1, 'Name of the volume in StorageOS.'),
     volumeNamespace: text(2, 'StorageOS namespace of the volume. If unset, the namespace of the Pod is used.'),
@@ -327,7 +327,7 @@ export type StorageOSVolumeSource = Infer<typeof storageOSVolumeSource>;
 
 export const csiVolumeSource = shape(
   'io.k8s.api.core.v1.CSIVolumeSource',
-  'An ephemeral volume that a CSI driver provides for the lifetime of the Pod.',
+  'Names a CSI driver and the settings to pass to it.',
   {
     driver: text(1, 'Name of the CSI driver.', { required: true }),
     readOnly: bool(2, 'Whether to mount the volume read-only. Defaults to false.', { optional: true }),
@@ -345,7 +345,7 @@ export type CSIVolumeSource = Infer<typeof csiVolumeSource>;
 
 export const ephemeralVolumeSource = shape(
   'io.k8s.api.core.v1.EphemeralVolumeSource',
-  'A volume backed by a PersistentVolumeClaim that is created for the Pod and deleted with it.',
+  'Holds the claim template of a generic ephemeral volume.',
   {
     volumeClaimTemplate: message(
       1,
@@ -359,7 +359,7 @@ export type EphemeralVolumeSource = Infer<typeof ephemeralVolumeSource>;
 
 export const imageVolumeSource = shape(
   'io.k8s.api.core.v1.ImageVolumeSource',
-  'A read-only volume with the contents of an OCI image or artifact.',
+  'Identifies an OCI image or artifact and when to pull it.',
   {
     reference: text(1, "Reference to the image or artifact, in the same format as a container's `image`."),
     pullPolicy: text(
@@ -522,7 +522,7 @@ export const volume = shape(
   'A named volume that the containers of a Pod can mount. ' +
     'At most one source may be set; the default is an emptyDir.',
   {
-    name: text(1, 'Name of the volume. Must be a DNS label, unique in the Pod.', { required: true }),
+    name: text(1, 'Name by which containers mount the volume: a DNS label, unique in the Pod.', { required: true }),
     ...inline(2, volumeSourceFields),
   },
 );

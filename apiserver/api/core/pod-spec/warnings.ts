@@ -21,7 +21,7 @@ export const podTemplateWarnings = (
   field: string,
 ): readonly string[] => podWarnings(metadata, spec, `${field}.`);
 
-/** The same for a Pod or a template. `prefix`: what stands before `spec` and `metadata`. */
+/** Returns the warnings for a Pod or a template. `prefix`: the path before `spec` and `metadata`. */
 export function podWarnings(metadata: ObjectMeta, spec: PodSpec, prefix: string): readonly string[] {
   const at = `${prefix}spec`;
   const grace = spec.terminationGracePeriodSeconds ?? 0;
@@ -123,7 +123,7 @@ const annotationWarnings = ({ annotations = {} }: ObjectMeta, field: string): re
     .filter(([key]) => Object.hasOwn(annotations, key))
     .map(([key, why]) => `${field}.annotations[${key}]: ${why}`);
 
-/** Annotations that do nothing without the field that took their place. */
+/** Warns of annotations that have no effect without the field that replaced them. */
 function seccompWarnings({ annotations = {} }: ObjectMeta, spec: PodSpec, field: string): readonly string[] {
   const keys = [
     ...(spec.securityContext?.seccompProfile === undefined ? ['seccomp.security.alpha.kubernetes.io/pod'] : []),
@@ -136,7 +136,7 @@ function seccompWarnings({ annotations = {} }: ObjectMeta, spec: PodSpec, field:
     .map((key) => `${field}.annotations[${key}]: non-functional in v1.27+; use the "seccompProfile" field instead`);
 }
 
-/** Volumes of storage systems that Kubernetes no longer speaks to. */
+/** Volume types that Kubernetes no longer supports. */
 const OLD_VOLUMES = {
   photonPersistentDisk: 'deprecated in v1.11, non-functional in v1.16+',
   gitRepo: 'deprecated in v1.11, and disabled by default in v1.33+',
@@ -179,7 +179,7 @@ const fractionWarnings = (amounts: { readonly [name: string]: string } | undefin
     return isWhole ? [] : [`${field}[${name}]: fractional byte value "${amount}" is invalid, must be an integer`];
   });
 
-/** A variable may be built upon its former value; one that only hides it gets lost in an apply. */
+/** A variable may refer to its earlier value. One that merely hides it is lost in an apply. */
 function hiddenVariables({ env = [] }: Container, field: string): readonly string[] {
   const isRepeated = repeats(env.map(({ name }) => name));
   return env.flatMap(({ name, value = '', valueFrom }, i) => {

@@ -5,8 +5,8 @@ import { type Errors, subdomain } from './text-rules.ts';
 import { everyContainer } from './visit.ts';
 
 /**
- * Rules of what differs between Linux and Windows. Source: Kubernetes apis/core/validation validateOS, validateLinux,
- * validateWindows.
+ * Validation of the fields that are specific to Linux or Windows. Source: Kubernetes apis/core/validation validateOS,
+ * validateLinux, validateWindows.
  */
 
 const MAX_CREDENTIAL_BYTES = 64 * 1024;
@@ -55,7 +55,7 @@ function userNameFaults(name: string): readonly string[] {
   return faults;
 }
 
-/** Windows containers that run as processes of their host: all of a Pod, or none. */
+/** Either all containers of a Pod are Windows HostProcess containers, or none is. */
 export function validateHostProcesses(spec: PodSpec, field: string): Errors {
   const ofPod = spec.securityContext?.windowsOptions?.hostProcess;
   const containers = everyContainer(spec, field);
