@@ -12,6 +12,16 @@ export const WORKLOAD_LIMITS = {
   silentNodeMs: 50_000,
   /** Silent nodes are looked for no more often than this. */
   silenceLookMs: 1_000,
+  /** Changes of nodes are collected for this long before the health of the zones is computed. */
+  zoneCheckMs: 1_000,
+  /** Time between two failed nodes of a zone that get the NoExecute taint. Source: --node-eviction-rate. */
+  evictionMs: 10_000,
+  /** The same in a large, unhealthy zone. Source: --secondary-node-eviction-rate. */
+  slowEvictionMs: 100_000,
+  /** A zone is unhealthy when this share of its nodes is not ready. Source: --unhealthy-zone-threshold. */
+  unhealthyZoneShare: 0.55,
+  /** Eviction stops in an unhealthy zone of at most this size. Source: --large-cluster-size-threshold. */
+  largeZoneNodes: 50,
   /** A simulated node is welcomed with an event while no more nodes than these are known: thousands come at once. */
   welcomedNodes: 100,
   /** Pods whose node does not exist stay this long. Source: pkg/controller/podgc quarantineTime. */

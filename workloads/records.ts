@@ -14,6 +14,7 @@ import { approvingController } from './controllers/certificates/approving.ts';
 import { cleaningController } from './controllers/certificates/cleaning.ts';
 import { signingController } from './controllers/certificates/signing.ts';
 import { accountTokensController } from './controllers/core/account-tokens.ts';
+import { nodeEvictionController } from './controllers/core/node-eviction.ts';
 import { nodeLifecycleController } from './controllers/core/node-lifecycle.ts';
 import { replicationControllerController } from './controllers/core/replication-controller.ts';
 import { resourceQuotaController } from './controllers/core/resource-quota.ts';
@@ -51,7 +52,7 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'ephemeral-volume': () => ephemeralVolumeController,
   horizontalpodautoscaling: ({ scales }) => autoscalingController(scales, simulatedUsage),
   job: () => [jobController, jobOrphansController],
-  'node-lifecycle': ({ clock }) => nodeLifecycleController(clock),
+  'node-lifecycle': ({ clock }) => [nodeLifecycleController(clock), nodeEvictionController()],
   'persistentvolume-binder': () => claimBindingController,
   'persistentvolume-state': () => volumeStateController,
   'pv-protection': () => volumeProtectionController,

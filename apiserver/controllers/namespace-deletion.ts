@@ -13,8 +13,8 @@ const FINALIZER = 'kubernetes';
 const CONTENT_RETRY_MS = 1_000;
 
 /**
- * Empties namespaces that are being deleted (also of custom resources and of what aggregated servers keep), tells in their conditions what still holds them, and takes the `kubernetes`
- * finalizer away when nothing is left. Source: KCM namespace controller, pkg/controller/namespace/deletion.
+ * Empties namespaces that are being deleted, including custom and aggregated resources. Reports the obstacles in their
+ * conditions, and removes the `kubernetes` finalizer when nothing is left. Source: pkg/controller/namespace/deletion.
  */
 export function namespaceDeletion(
   { registry, catalog }: Pick<ControllerServices, 'registry' | 'catalog'>,
@@ -28,19 +28,29 @@ export function namespaceDeletion(
       if (namespace?.metadata.deletionTimestamp === undefined) return;
       if (namespace.spec.finalizers?.includes(FINALIZER) !== true) return;
       const { resources = [], stale = [] } = remote?.discover() ?? {};
-      const remains = await Promise.all([
-        definitionsReadable(),
-        ...contentOf().map((definition) => deleteContent(definition, name)),
-        ...resources.map((resource) => deleteRemoteContent(resource, name)),
-      ]);
-      const left = remains.filter(({ objects, error }) => objects.length > 0 || error !== undefined);
+      const remains = await deleteInOrder(name, resources);
+      const left = remains.filter(isLeft);
       const isHeld = left.length > 0 || stale.length > 0;
       // A namespace that goes without delay never needs to say why it does not.
-      if (isHeld || (namespace.status.conditions ?? []).length > 0) await tell(tools, namespace, { left, stale });
+      if (isHeld || (namespace.status.conditions ?? []).length > 0) await report(tools, namespace, { left, stale });
       if (isHeld) tools.again(CONTENT_RETRY_MS);
       else await finalize(tools, namespace);
     },
   });
+
+  /** Pods go first, so that none outlives its NetworkPolicies, Secrets or roles. */
+  async function deleteInOrder(namespace: string, aggregated: readonly RemoteResource[]): Promise<readonly Remains[]> {
+    const isPods = ({ group, plural }: ResourceDefinition): boolean => group === '' && plural === 'pods';
+    const deleteAll = (definitions: readonly ResourceDefinition[]): Promise<Remains>[] =>
+      definitions.map((definition) => deleteContent(definition, namespace));
+    const pods = await Promise.all(deleteAll(contentOf().filter(isPods)));
+    if (pods.some(isLeft)) return pods;
+    return Promise.all([
+      definitionsReadable(),
+      ...deleteAll(contentOf().filter((definition) => !isPods(definition))),
+      ...aggregated.map((resource) => deleteRemoteContent(resource, namespace)),
+    ]);
+  }
 
   /** One version of each stored, namespaced, deletable resource. */
   function contentOf(): readonly ResourceDefinition[] {
@@ -97,7 +107,9 @@ export function namespaceDeletion(
   }
 }
 
-async function tell(tools: Tools, namespace: Namespace, obstacles: Obstacles): Promise<void> {
+const isLeft = ({ objects, error }: Remains): boolean => objects.length > 0 || error !== undefined;
+
+async function report(tools: Tools, namespace: Namespace, obstacles: Obstacles): Promise<void> {
   const change = ({ status }: Namespace): void => {
     status.conditions = conditionsOf(obstacles, status.conditions ?? [], tools.clock.wallMs());
   };

@@ -5,6 +5,7 @@ import { EventRecorder } from '../../../apiserver/controllers/events.ts';
 import { controllerOf } from '../../../apiserver/controllers/runner.ts';
 import { SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
 import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.ts';
+import { nodeEvictionController } from '../../../workloads/controllers/core/node-eviction.ts';
 import { nodeLifecycleController } from '../../../workloads/controllers/core/node-lifecycle.ts';
 import { taintEvictionController } from '../../../workloads/controllers/core/taint-eviction.ts';
 import { nodeHeartbeat } from '../../../workloads/nodes/node-heartbeat.ts';
@@ -36,7 +37,7 @@ describe('a node that is silent', () => {
     };
     const namespace = { kind: 'Namespace', apiVersion: 'v1', metadata: { name: 'kube-node-lease' }, status: {} };
     await registry.create(cluster.definition('', 'namespaces'), '', namespace);
-    for (const record of [nodeHeartbeat(simulatedNodes(1)), nodeLifecycleController(clock), taintEvictionController])
+    for (const record of [nodeHeartbeat(simulatedNodes(2)), nodeLifecycleController(clock), nodeEvictionController(), taintEvictionController])
       stops.push(await controllerOf(record, services).start());
     const [nodes, pods] = [cluster.definition('', 'nodes'), cluster.definition('', 'pods')];
     const node = (): KubeObject | undefined => registry.cache(nodes).get('', 'node-1')?.object();

@@ -80,8 +80,12 @@ async function schedule(
   const nowMs = tools.clock.wallMs();
   const times = scheduleOf(cron.spec.schedule, cron.spec.timeZone);
   const next = times.next(nowMs);
-  // A little later, so that the clock has surely passed it.
-  if (next !== undefined) tools.again(next - nowMs + 100);
+  if (next === undefined) {
+    const message = `invalid schedule: ${cron.spec.schedule} : time difference between two schedules is less than 1 second`;
+    return tools.event(cron, { type: 'Warning', reason: 'InvalidSchedule', message });
+  }
+  // The margin ensures that the clock has passed the scheduled time.
+  tools.again(next - nowMs + 100);
   const due = latestDue(tools, cron, { times, nowMs });
   if (due === undefined) return;
   const deadline = cron.spec.startingDeadlineSeconds;

@@ -9,10 +9,11 @@ import { each } from '../../../apiserver/client/watches.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { NodeSilence } from './node-silence.ts';
+import { evictionKey, isEvictionTaint, NOT_READY, readyCondition, setTaints, UNREACHABLE } from './node-state.ts';
 import { isReady } from './pod-state.ts';
 
 /**
- * Notices nodes that are silent, and taints nodes by their conditions, so that Pods leave them and new ones go elsewhere.
+ * Marks silent nodes as Unknown, and keeps the NoSchedule taints that match a node's conditions.
  * Source: pkg/controller/nodelifecycle.
  */
 export function nodeLifecycleController(clock: Clock): ControllerRecord {
@@ -35,7 +36,7 @@ export function nodeLifecycleController(clock: Clock): ControllerRecord {
           reason: 'RegisteredNode',
           message: `Node ${name} event: Registered Node ${name} in Controller`,
         });
-      const ready = node.status.conditions?.find(({ type }) => type === 'Ready');
+      const ready = readyCondition(node);
       const isSilent = silence.isSilent(name, ready?.lastHeartbeatTime ?? '');
       await taint(tools, isSilent && ready?.status !== 'Unknown' ? await giveUp(tools, node) : node);
     },
@@ -91,8 +92,8 @@ async function giveUp(tools: Tools, node: Node): Promise<Node> {
 
 /** The taint that belongs to a condition in a state. */
 const TAINTS: readonly (readonly [type: string, status: string, key: string])[] = [
-  ['Ready', 'False', 'node.kubernetes.io/not-ready'],
-  ['Ready', 'Unknown', 'node.kubernetes.io/unreachable'],
+  ['Ready', 'False', NOT_READY],
+  ['Ready', 'Unknown', UNREACHABLE],
   ['MemoryPressure', 'True', 'node.kubernetes.io/memory-pressure'],
   ['DiskPressure', 'True', 'node.kubernetes.io/disk-pressure'],
   ['PIDPressure', 'True', 'node.kubernetes.io/pid-pressure'],
@@ -104,22 +105,18 @@ const OWN = [...TAINTS.map(([, , key]) => key), UNSCHEDULABLE];
 async function taint(tools: Tools, node: Node): Promise<void> {
   const now = timestamp(tools.clock.wallMs());
   if (same(taintsOf(node, now), node.spec.taints ?? [])) return;
-  await tools.update<Node>(nodeShape, node, (draft) => {
-    const taints = taintsOf(draft, now);
-    if (taints.length > 0) draft.spec.taints = taints;
-    else delete draft.spec.taints;
-  });
+  await tools.update<Node>(nodeShape, node, (draft) => setTaints(draft, taintsOf(draft, now)));
 }
 
-/** Those of others stay; a node that is not ready also loses the Pods that do not stand it. */
-function taintsOf({ spec, status }: Node, now: string): Taint[] {
+/** Returns the desired taints. An eviction taint is swapped or removed here, but only `node-eviction.ts` adds one. */
+function taintsOf(node: Node, now: string): Taint[] {
+  const { spec, status } = node;
   const keys = TAINTS.filter(([type, state]) =>
     status.conditions?.some((one) => one.type === type && one.status === state),
   );
-  const wanted: Taint[] = keys.flatMap(([type, , key]) => [
-    { key, effect: 'NoSchedule' },
-    ...(type === 'Ready' ? [{ key, effect: 'NoExecute' }] : []),
-  ]);
+  const wanted: Taint[] = keys.map(([, , key]) => ({ key, effect: 'NoSchedule' }));
+  const key = evictionKey(node);
+  if (key !== undefined && spec.taints?.some(isEvictionTaint)) wanted.push({ key, effect: 'NoExecute' });
   if (spec.unschedulable === true) wanted.push({ key: UNSCHEDULABLE, effect: 'NoSchedule' });
   const before = spec.taints ?? [];
   const isSame = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect;

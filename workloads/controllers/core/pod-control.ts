@@ -59,18 +59,23 @@ export async function deletePod(tools: Tools, owner: Stored, pod: Pod): Promise<
   }
 }
 
-/** Says on a Pod why it must go, and deletes it. A Pod that is gone is fine. */
-export async function evictPod(
-  tools: Tools,
-  pod: Pod,
-  why: { readonly reason: string; readonly message: string },
-  gracePeriodSeconds?: number,
-): Promise<void> {
-  const now = timestamp(tools.clock.wallMs());
-  const condition = { type: 'DisruptionTarget', status: 'True', ...why };
-  const mark = ({ status }: Pod): void => setPodCondition(status, condition, now);
+/** The cause in a DisruptionTarget condition. */
+export interface Disruption {
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** Sets the DisruptionTarget condition of a Pod that is being updated. */
+export function markDisrupted({ metadata, status }: Pod, why: Disruption, now: string): void {
+  const condition = { type: 'DisruptionTarget', observedGeneration: metadata.generation, status: 'True', ...why };
+  setPodCondition(status, condition, now);
+}
+
+/** Records the cause in a condition and deletes the Pod. Succeeds if the Pod no longer exists. */
+export async function evictPod(tools: Tools, pod: Pod, why: Disruption): Promise<void> {
+  const mark = (draft: Pod): void => markDisrupted(draft, why, timestamp(tools.clock.wallMs()));
   await unless(tools.update<Pod>(podShape, pod, mark, { subresource: 'status' }), isNotFound);
-  await tools.remove(podShape, pod, gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds });
+  await tools.remove(podShape, pod);
 }
 
 /** Does `work` in batches that double as long as all goes well, so that what cannot succeed is not tried a thousand times. Errors: the first one. */

@@ -3,39 +3,35 @@ import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { keyOf, related } from '../../../apiserver/client/watches.ts';
-import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { tolerates } from '../../scheduler/node-match.ts';
+import { collectOrphan, failAndRemove, isOutOfService } from './pod-collection.ts';
 import { evictPod } from './pod-control.ts';
 import { hasEnded } from './pod-state.ts';
 
 /**
- * Deletes Pods that do not stand the NoExecute taints of their node, or no longer, and those whose node is gone.
+ * Deletes Pods that do not tolerate the NoExecute taints of their node, and removes those that no kubelet will finish.
  * Source: pkg/controller/tainteviction, pkg/controller/podgc.
  */
 export const taintEvictionController = defineController({
   name: 'taint-eviction',
   component: 'taint-eviction-controller',
   watches: [
-    related(podShape, (pod, _, { now, before }) =>
-      now === undefined ||
-      !pod.spec.nodeName ||
-      (before !== undefined &&
-        before.spec.nodeName === now.spec.nodeName &&
-        same(before.spec.tolerations, now.spec.tolerations))
-        ? []
-        : [keyOf(pod)],
-    ),
+    related(podShape, (pod, _, { now, before }) => (now !== undefined && isNews(now, before) ? [keyOf(pod)] : [])),
     related(nodeShape, ({ metadata: { name } }, caches, { now, before }) =>
-      now !== undefined && same(before?.spec.taints ?? [], now.spec.taints ?? [])
+      now !== undefined &&
+      same(before?.spec.taints ?? [], now.spec.taints ?? []) &&
+      isOutOfService(now) === (before !== undefined && isOutOfService(before))
         ? []
         : (caches.of(podShape)?.list() ?? []).filter(({ spec }) => spec.nodeName === name).map(keyOf),
     ),
   ],
   async reconcile({ namespace, name }, tools) {
     const pod = tools.get(podShape, namespace, name);
-    if (pod === undefined || !pod.spec.nodeName) return;
+    if (pod === undefined) return;
+    if (!pod.spec.nodeName) return pod.metadata.deletionTimestamp ? failAndRemove(tools, pod) : undefined;
     const node = tools.get(nodeShape, '', pod.spec.nodeName);
-    if (node === undefined) return collect(tools, pod);
+    if (node === undefined) return collectOrphan(tools, pod);
+    if (pod.metadata.deletionTimestamp && isOutOfService(node)) return failAndRemove(tools, pod);
     if (pod.metadata.deletionTimestamp || hasEnded(pod)) return;
     const leftMs = leftOn(
       pod,
@@ -57,7 +53,14 @@ export const taintEvictionController = defineController({
   },
 });
 
-/** How long the Pod stands the taints; undefined: for ever. */
+/** Reports whether a change of a Pod can affect its eviction or removal. */
+function isNews({ metadata, spec }: Pod, before: Pod | undefined): boolean {
+  if (metadata.deletionTimestamp && !before?.metadata.deletionTimestamp) return true;
+  if (!spec.nodeName) return false;
+  return before?.spec.nodeName !== spec.nodeName || !same(before.spec.tolerations, spec.tolerations);
+}
+
+/** Returns how much longer the Pod tolerates the taints, or undefined if there is no limit. */
 function leftOn({ spec }: Pod, taints: readonly Taint[], nowMs: number): number | undefined {
   let leftMs: number | undefined;
   for (const taint of taints) {
@@ -70,16 +73,4 @@ function leftOn({ spec }: Pod, taints: readonly Taint[], nowMs: number): number 
     leftMs = Math.min(leftMs ?? Number.POSITIVE_INFINITY, Math.max(0, untilMs - nowMs));
   }
   return leftMs;
-}
-
-/** A Pod without its node will never end by itself. The node may be there and not known yet, so the store is asked, a while later. */
-async function collect(tools: Tools, pod: Pod): Promise<void> {
-  const sinceMs = Date.parse(pod.status.startTime ?? pod.metadata.creationTimestamp ?? '') || 0;
-  const leftMs = sinceMs + WORKLOAD_LIMITS.lostNodeMs - tools.clock.wallMs();
-  if (leftMs > 0) {
-    tools.again(leftMs);
-    return;
-  }
-  if ((await tools.live(nodeShape, '', pod.spec.nodeName ?? '')) !== undefined) return;
-  await evictPod(tools, pod, { reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' }, 0);
 }

@@ -1,0 +1,35 @@
+import { type Node, node as nodeShape } from '../../../apiserver/api/core/node.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import type { Tools } from '../../../apiserver/client/record.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { isNodeReady } from './node-state.ts';
+import { type Disruption, markDisrupted } from './pod-control.ts';
+import { hasEnded } from './pod-state.ts';
+
+/** Removal of Pods that no kubelet will finish. Source: pkg/controller/podgc. */
+
+/** Reports whether an operator has declared that a node is shut down, so that its Pods cannot be running. */
+export const isOutOfService = (node: Node): boolean =>
+  !isNodeReady(node) && node.spec.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service') === true;
+
+/** Removes a Pod whose node is not in the cache. The node may be new, so this waits and then reads the store. */
+export async function collectOrphan(tools: Tools, pod: Pod): Promise<void> {
+  const sinceMs = Date.parse(pod.status.startTime ?? pod.metadata.creationTimestamp ?? '') || 0;
+  const leftMs = sinceMs + WORKLOAD_LIMITS.lostNodeMs - tools.clock.wallMs();
+  if (leftMs > 0) return tools.again(leftMs);
+  if ((await tools.live(nodeShape, '', pod.spec.nodeName ?? '')) !== undefined) return;
+  await failAndRemove(tools, pod, { reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' });
+}
+
+/** Deletes a Pod without a grace period. It is marked as failed first, because its Job waits for a final phase. */
+export async function failAndRemove(tools: Tools, pod: Pod, why?: Disruption): Promise<void> {
+  const fail = (draft: Pod): void => {
+    if (hasEnded(draft)) return;
+    draft.status.phase = 'Failed';
+    draft.status.observedGeneration = draft.metadata.generation;
+    if (why !== undefined) markDisrupted(draft, why, timestamp(tools.clock.wallMs()));
+  };
+  if (!hasEnded(pod)) await unless(tools.update(podShape, pod, fail, { subresource: 'status' }), isNotFound);
+  await tools.remove(podShape, pod, { gracePeriodSeconds: 0 });
+}
