@@ -37,7 +37,12 @@ describe('a node that is silent', () => {
     };
     const namespace = { kind: 'Namespace', apiVersion: 'v1', metadata: { name: 'kube-node-lease' }, status: {} };
     await registry.create(cluster.definition('', 'namespaces'), '', namespace);
-    for (const record of [nodeHeartbeat(simulatedNodes(2)), nodeLifecycleController(clock), nodeEvictionController(), taintEvictionController])
+    for (const record of [
+      nodeHeartbeat(simulatedNodes(2)),
+      nodeLifecycleController(clock),
+      nodeEvictionController(),
+      taintEvictionController,
+    ])
       stops.push(await controllerOf(record, services).start());
     const [nodes, pods] = [cluster.definition('', 'nodes'), cluster.definition('', 'pods')];
     const node = (): KubeObject | undefined => registry.cache(nodes).get('', 'node-1')?.object();

@@ -22,13 +22,20 @@ describe('removal of Pods', () => {
     await cluster.create(PODS, { metadata: { name: 'stuck', finalizers }, spec: { nodeName: 'dead', containers } });
     const taints = [{ key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' }];
     await cluster.patch('/api/v1/nodes/dead', { spec: { taints } });
-    const pod = await cluster.until(`${PODS}/stuck`, (one) => one.metadata.deletionGracePeriodSeconds === 0, 'released');
+    const pod = await cluster.until(
+      `${PODS}/stuck`,
+      (one) => one.metadata.deletionGracePeriodSeconds === 0,
+      'released',
+    );
     assert.equal(pod.status.phase, 'Failed');
     assert.equal(pod.status.conditions.find(({ type }: Body) => type === 'DisruptionTarget').observedGeneration, 1);
   });
 
   it('fails a Pod that is deleted before it has a node', async () => {
-    await cluster.create(PODS, { metadata: { name: 'early', finalizers }, spec: { schedulerName: 'none', containers } });
+    await cluster.create(PODS, {
+      metadata: { name: 'early', finalizers },
+      spec: { schedulerName: 'none', containers },
+    });
     await cluster.remove(`${PODS}/early`);
     await cluster.until(`${PODS}/early`, ({ status }) => status.phase === 'Failed', 'it has failed');
   });

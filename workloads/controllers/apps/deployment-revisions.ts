@@ -30,13 +30,15 @@ const MAX_NAME = 253;
 
 export type Annotations = Record<string, string>;
 
-export const revisionOf = ({ metadata }: ReplicaSet): number => Number(metadata.annotations?.[REVISION] ?? 0) || 0;
+/** Returns a revision number, which has 64 bits; 0 if the text is not a number. */
+export const parseRevision = (text = ''): bigint => (/^[+-]?\d{1,19}$/.test(text) ? BigInt(text) : 0n);
+export const revisionOf = ({ metadata }: ReplicaSet): bigint => parseRevision(metadata.annotations?.[REVISION]);
 const bornOf = ({ metadata }: ReplicaSet): number => Date.parse(metadata.creationTimestamp ?? '') || 0;
 
 /** Oldest first. */
 export const byAge = (a: ReplicaSet, b: ReplicaSet): number =>
   bornOf(a) - bornOf(b) || ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1);
-export const byRevision = (a: ReplicaSet, b: ReplicaSet): number => revisionOf(a) - revisionOf(b) || byAge(a, b);
+export const byRevision = (a: ReplicaSet, b: ReplicaSet): number => Number(revisionOf(a) - revisionOf(b)) || byAge(a, b);
 
 /** Whether two templates make the same Pods; the label that the controller adds does not count. */
 export const isSameTemplate = (a: PodTemplateSpec, b: PodTemplateSpec): boolean => same(withoutHash(a), withoutHash(b));
@@ -85,12 +87,12 @@ export function newReplicaSet(
 }
 
 /** What the newest ReplicaSet is to be annotated with: what the Deployment says, its revision, and the revisions that it was before. */
-export function annotationsFor(deployment: Deployment, before: Annotations | undefined, revision: number): Annotations {
+export function annotationsFor(deployment: Deployment, before: Annotations | undefined, revision: bigint): Annotations {
   const next: Annotations = { ...before };
   for (const [key, value] of Object.entries(deployment.metadata.annotations ?? {}))
     if (!OWN.includes(key)) next[key] = value;
   const old = next[REVISION];
-  if (Number(old ?? 0) >= revision) return next;
+  if (parseRevision(old) >= revision) return next;
   next[REVISION] = String(revision);
   if (old === undefined) return next;
   // An old revision became the newest one again.

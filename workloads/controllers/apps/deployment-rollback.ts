@@ -1,6 +1,6 @@
 import { type Deployment, deployment } from '../../../apiserver/api/apps/deployment.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
-import { annotationsFrom, isSameTemplate, ROLLBACK_TO, revisionOf, templateOf } from './deployment-revisions.ts';
+import { annotationsFrom, isSameTemplate, parseRevision, ROLLBACK_TO, revisionOf, templateOf } from './deployment-revisions.ts';
 import type { Revisions } from './deployment-sets.ts';
 
 /**
@@ -8,16 +8,16 @@ import type { Revisions } from './deployment-sets.ts';
  * itself. Source: pkg/controller/deployment/rollback.go.
  */
 export async function rollBack(tools: Tools, one: Deployment, { all }: Revisions): Promise<void> {
-  const asked = Number(one.metadata.annotations?.[ROLLBACK_TO]);
-  const [, last = 0] = all.map(revisionOf).sort((a, b) => b - a);
-  const revision = asked === 0 ? last : asked;
-  const target = revision === 0 ? undefined : all.find((set) => revisionOf(set) === revision);
+  const asked = parseRevision(one.metadata.annotations?.[ROLLBACK_TO]);
+  const [, last = 0n] = all.map(revisionOf).sort((a, b) => Number(b - a));
+  const revision = asked === 0n ? last : asked;
+  const target = revision === 0n ? undefined : all.find((set) => revisionOf(set) === revision);
   const warn = (reason: string, message: string): void => tools.event(one, { type: 'Warning', reason, message });
   const isSame = target !== undefined && isSameTemplate(target.spec.template, one.spec.template);
   if (target === undefined)
     warn(
       'DeploymentRollbackRevisionNotFound',
-      revision === 0 ? 'Unable to find last revision.' : 'Unable to find the revision to rollback to.',
+      revision === 0n ? 'Unable to find last revision.' : 'Unable to find the revision to rollback to.',
     );
   else if (isSame)
     warn(

@@ -29,7 +29,7 @@ export async function revisions(
   { create = false }: { readonly create?: boolean } = {},
 ): Promise<Revisions> {
   const { newest, old } = split(one, sets);
-  const revision = Math.max(0, ...old.map(revisionOf)) + 1;
+  const revision = old.map(revisionOf).reduce((a, b) => (a > b ? a : b), 0n) + 1n;
   const current =
     newest !== undefined
       ? await refresh(tools, one, { newest, revision })
@@ -43,7 +43,7 @@ export async function revisions(
 async function refresh(
   tools: Tools,
   one: Deployment,
-  { newest, revision }: { readonly newest: ReplicaSet; readonly revision: number },
+  { newest, revision }: { readonly newest: ReplicaSet; readonly revision: bigint },
 ): Promise<ReplicaSet> {
   const annotations = annotationsFor(one, newest.metadata.annotations, revision);
   const isCurrent =
@@ -70,7 +70,7 @@ async function refresh(
 async function make(
   tools: Tools,
   one: Deployment,
-  { old, revision }: { readonly old: readonly ReplicaSet[]; readonly revision: number },
+  { old, revision }: { readonly old: readonly ReplicaSet[]; readonly revision: bigint },
 ): Promise<ReplicaSet> {
   const wanted = newReplicaSet(one);
   const size = sizeOfNewest(one, old, 0);

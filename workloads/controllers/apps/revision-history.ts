@@ -1,17 +1,19 @@
 import { type ControllerRevision, controllerRevision } from '../../../apiserver/api/apps/controller-revision.ts';
+import { statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
 import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { isAlreadyThere, unless } from '../../../apiserver/client/calls.ts';
+import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
 import type { Stored } from '../../../apiserver/client/informer.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
-import type { Json, JsonObject } from '../../../apiserver/scheme/json.ts';
+import { wholeNumber } from '../../../apiserver/scheme/exact-json.ts';
+import { isArray, isObject, type Json, type JsonObject } from '../../../apiserver/scheme/json.ts';
 import type { LabelSelector } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { claim, controllerReference } from '../claim.ts';
-import { templateHash } from './template-hash.ts';
+import { revisionHash, templateHash } from './template-hash.ts';
 
-/** The label by which a Pod says of which revision it is. */
+/** The label that names a Pod's revision. */
 export const REVISION_HASH = 'controller-revision-hash';
 
 /** A workload whose templates are kept in ControllerRevisions: a StatefulSet or a DaemonSet. */
@@ -21,9 +23,14 @@ interface Revised extends Stored {
     readonly template: PodTemplateSpec;
     readonly revisionHistoryLimit?: number | undefined;
   };
+  readonly status: { collisionCount?: number | undefined };
 }
 
-/** All revisions of a workload, oldest first; the last one has the current template and is made when it is missing. Source: pkg/controller/history. */
+/**
+ * Returns the revisions of a workload, oldest first. The last one has the current template, and is created if needed.
+ * Revisions are matched by content and never by hash, because another controller may have named them differently.
+ * Source: pkg/controller/history.
+ */
 export async function revisionsOf<T extends Revised>(
   tools: Tools,
   shape: Shape<T>,
@@ -31,43 +38,65 @@ export async function revisionsOf<T extends Revised>(
 ): Promise<readonly [...(readonly ControllerRevision[]), ControllerRevision]> {
   const { selector, template } = owner.spec;
   const known = await claim(tools, shape, owner, { shape: controllerRevision, selector });
-  known.sort((a, b) => Number(a.revision) - Number(b.revision));
-  const data = { spec: { template: { ...(template as JsonObject), $patch: 'replace' } } };
-  const equal = known.findLast((one) => same(one.data, data));
-  const last = Number(known.at(-1)?.revision ?? 0);
-  if (equal === undefined) return [...known, await make(tools, shape, owner, { data, revision: last + 1 })];
+  known.sort((a, b) => Number(BigInt(a.revision) - BigInt(b.revision)));
+  const equal = known.findLast((one) => hasTemplate(one, template));
+  // Like every int64 field, it holds a bigint beyond 2^53.
+  const next = wholeNumber(BigInt(known.at(-1)?.revision ?? 0) + 1n) as number;
+  if (equal === undefined) return [...known, await createRevision(tools, shape, owner, next)];
   const others = known.filter((one) => one !== equal);
   if (equal === known.at(-1)) return [...others, equal];
   // An old template is the current one again.
   const renewed = await tools.update<ControllerRevision>(controllerRevision, equal, (draft) => {
-    draft.revision = last + 1;
+    draft.revision = next;
   });
   return [...others, renewed];
 }
 
-async function make<T extends Revised>(
+const dataOf = (template: PodTemplateSpec): JsonObject => ({
+  spec: { template: { ...(template as JsonObject), $patch: 'replace' } },
+});
+
+const hasTemplate = ({ data }: ControllerRevision, template: PodTemplateSpec): boolean =>
+  same(withoutNullTimes(data), withoutNullTimes(dataOf(template)));
+
+/** Kubernetes before 1.34 wrote a null creationTimestamp into each template. */
+function withoutNullTimes(value: Json): Json {
+  if (isArray(value)) return value.map(withoutNullTimes);
+  if (!isObject(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([name, inner]) =>
+      inner === undefined || (name === 'creationTimestamp' && inner === null) ? [] : [[name, withoutNullTimes(inner)]],
+    ),
+  );
+}
+
+async function createRevision<T extends Revised>(
   tools: Tools,
   shape: Shape<T>,
   owner: T,
-  { data, revision }: { readonly data: JsonObject; readonly revision: number },
+  revision: number,
 ): Promise<ControllerRevision> {
-  const { name = '', namespace = '' } = owner.metadata;
-  for (let collisions = 0; ; collisions++) {
-    const hash = templateHash(data, collisions || undefined);
-    const wanted = {
-      metadata: {
-        name: `${name.slice(0, 223)}-${hash}`,
-        namespace,
-        labels: { ...owner.spec.template.metadata.labels, [REVISION_HASH]: hash },
-        ownerReferences: [controllerReference(shape, owner)],
-      },
-      data: copyJson(data),
-      revision,
-    };
-    const created = await unless(tools.create<ControllerRevision>(controllerRevision, wanted), isAlreadyThere);
-    if (created !== undefined) return created;
-    const taken = await tools.live(controllerRevision, namespace, wanted.metadata.name);
-    if (taken !== undefined && same(taken.data, data)) return taken;
+  const { name: prefix = '', namespace = '', annotations } = owner.metadata;
+  const { template } = owner.spec;
+  const { collisionCount } = owner.status;
+  const data = copyJson(dataOf(template));
+  const [label, hash] =
+    shape.name === statefulSet.name
+      ? ['controller.kubernetes.io/hash', revisionHash(data, collisionCount)]
+      : [REVISION_HASH, templateHash(template, collisionCount)];
+  const name = `${prefix.slice(0, 223)}-${hash}`;
+  const labels = { ...template.metadata.labels, [label]: hash };
+  const ownerReferences = [controllerReference(shape, owner)];
+  const metadata = { name, namespace, labels, annotations: { ...annotations }, ownerReferences };
+  try {
+    return await tools.create<ControllerRevision>(controllerRevision, { metadata, data, revision });
+  } catch (error) {
+    const taken = isAlreadyThere(error) ? await tools.live(controllerRevision, namespace, name) : undefined;
+    if (taken === undefined) throw error;
+    if (hasTemplate(taken, template)) return taken;
+    const count = ({ status }: T): void => void (status.collisionCount = (collisionCount ?? 0) + 1);
+    await tools.update(shape, owner, count, { subresource: 'status' });
+    throw error;
   }
 }
 

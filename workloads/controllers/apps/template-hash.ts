@@ -1,27 +1,28 @@
+import { type PodTemplateSpec, podTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
-import { isArray, isObject } from '../../../apiserver/scheme/json.ts';
+import { rawText } from '../../../apiserver/scheme/raw-extension.ts';
+import { goDump } from './go-dump.ts';
 
-/** Letters and digits that make no words. Source: apimachinery pkg/util/rand. */
+/** The hashes in the names of ReplicaSets and ControllerRevisions. A higher collision count gives another hash. */
+
+const FNV_OFFSET = 0x811c9dc5;
+const FNV_PRIME = 0x01000193;
+/** Letters and digits that form no words. Source: apimachinery pkg/util/rand. */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 
-/**
- * A short name for a template: equal templates have the same. `collisions` leads to another one when the first is taken. The text differs from
- * kube-controller-manager's, which prints Go structures; both find a ReplicaSet by its template, never by this name.
- */
-export function templateHash(template: unknown, collisions: number | undefined): string {
-  const bytes = Buffer.from(`${canonical(template as Json)}${collisions ?? ''}`);
-  let hash = 0x811c9dc5;
-  for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
-  return [...String(hash)].map((digit) => ALPHABET[digit.charCodeAt(0) % ALPHABET.length]).join('');
+/** Returns the hash of a Deployment's or DaemonSet's template (FNV-1a). Source: pkg/controller ComputeHash. */
+export function templateHash(template: PodTemplateSpec, collisionCount: number | undefined): string {
+  const count = Buffer.alloc(collisionCount === undefined ? 0 : 8);
+  if (collisionCount !== undefined) count.writeInt32LE(collisionCount);
+  const bytes = Buffer.concat([Buffer.from(goDump(podTemplateSpec, template as Json)), count]);
+  return encode(bytes.reduce((hash, byte) => Math.imul(hash ^ byte, FNV_PRIME), FNV_OFFSET));
 }
 
-/** JSON with sorted keys. */
-function canonical(value: Json | undefined): string {
-  if (isArray(value)) return `[${value.map(canonical).join(',')}]`;
-  if (!isObject(value)) return typeof value === 'bigint' ? String(value) : (JSON.stringify(value) ?? 'null');
-  const fields = Object.keys(value).filter((key) => value[key] !== undefined);
-  return `{${fields
-    .sort()
-    .map((key) => `${JSON.stringify(key)}:${canonical(value[key])}`)
-    .join(',')}}`;
+/** Returns the hash of a StatefulSet's revision (FNV-1). Source: pkg/controller/history HashControllerRevision. */
+export function revisionHash(data: Json, collisionCount = 0): string {
+  const bytes = Buffer.from(`${rawText(data)}${collisionCount}`);
+  return encode(bytes.reduce((hash, byte) => Math.imul(hash, FNV_PRIME) ^ byte, FNV_OFFSET));
 }
+
+const encode = (hash: number): string =>
+  [...String(hash >>> 0)].map((digit) => ALPHABET[digit.charCodeAt(0) % ALPHABET.length]).join('');

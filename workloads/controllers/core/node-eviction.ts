@@ -93,6 +93,7 @@ async function taint(tools: Tools, node: Node): Promise<void> {
 }
 
 async function untaint(tools: Tools, node: Node): Promise<void> {
-  const change = (draft: Node): void => setTaints(draft, draft.spec.taints?.filter((one) => !isEvictionTaint(one)) ?? []);
+  const change = (draft: Node): void =>
+    setTaints(draft, draft.spec.taints?.filter((one) => !isEvictionTaint(one)) ?? []);
   await unless(tools.update(nodeShape, node, change), isNotFound);
 }

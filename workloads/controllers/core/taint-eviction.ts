@@ -1,7 +1,7 @@
 import { node as nodeShape, type Taint } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
+import { defineController } from '../../../apiserver/client/record.ts';
 import { keyOf, related } from '../../../apiserver/client/watches.ts';
 import { tolerates } from '../../scheduler/node-match.ts';
 import { collectOrphan, failAndRemove, isOutOfService } from './pod-collection.ts';
