@@ -54,6 +54,8 @@ export interface RequestContext {
   readonly signal: CancelSignal;
   /** Adds a `Warning: 299 - "text"` header; duplicates are dropped. */
   warn(text: string): void;
+  /** Set for a controller inside this server, which needs no authorization. Never set for an HTTP request. */
+  readonly isInternal?: true;
   /** Absent: the request is not recorded. */
   readonly audit?: AuditTrail | undefined;
 }

@@ -6,6 +6,8 @@ export const WORKLOAD_LIMITS = {
   bindingsAtOnce: 128,
   /** Nodes that are compared for one Pod, when more have room. */
   comparedNodes: 100,
+  /** Devices that are tried for one Pod on one node before the node is rejected. */
+  deviceSearchSteps: 10_000,
   /** Pods without a node are tried again this long after room was made. */
   waitingPodsMs: 100,
   /** A node that was not heard of for this long is unreachable. Source: --node-monitor-grace-period. */

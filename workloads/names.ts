@@ -20,6 +20,7 @@ export const WORKLOAD_CONTROLLERS = [
   'pvc-protection',
   'replicaset',
   'replicationcontroller',
+  'resourceclaim',
   'resourcequota',
   'scheduler',
   'serviceaccount-token',

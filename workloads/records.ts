@@ -23,6 +23,7 @@ import { endpointSliceMirroringController } from './controllers/network/endpoint
 import { endpointSliceController } from './controllers/network/endpoint-slices.ts';
 import { endpointsController } from './controllers/network/endpoints.ts';
 import { disruptionController } from './controllers/policy/disruption.ts';
+import { claimReleaseController, claimTemplateController } from './controllers/resource/resource-claims.ts';
 import { claimBindingController, volumeStateController } from './controllers/storage/binding.ts';
 import { ephemeralVolumeController } from './controllers/storage/ephemeral.ts';
 import {
@@ -59,6 +60,7 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'pvc-protection': () => claimProtectionController,
   replicaset: () => replicaSetController,
   replicationcontroller: () => replicationControllerController,
+  resourceclaim: () => [claimTemplateController, claimReleaseController],
   resourcequota: resourceQuotaController,
   scheduler: ({ clock }) => schedulerController(clock),
   'serviceaccount-token': ({ credentials }) => accountTokensController(credentials),

@@ -35,6 +35,7 @@ export function systemContext(component: string): RequestContext {
     query: new URLSearchParams(),
     userAgent: PROGRAMS[component] ?? 'kube-controller-manager',
     auditId: '',
+    isInternal: true,
     signal: new Cancellation(),
     warn: () => undefined,
   };

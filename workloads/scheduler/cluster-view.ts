@@ -130,6 +130,11 @@ export class ClusterView {
     this.#nominations.set(uid, room);
   }
 
+  /** Returns the Pods that wait for their victims to leave. */
+  nominees(): readonly Pod[] {
+    return [...this.#nominations].flatMap(([uid, room]) => room.nominated.get(uid)?.pod ?? []);
+  }
+
   /** Puts a Pod on a node. */
   place(pod: Pod, nodeName: string): void {
     this.release(pod);
@@ -227,9 +232,12 @@ const isOtherNeighbour = (before: Pod | undefined, now: Pod | undefined): boolea
 const isNewlyPlaced = (before: Pod | undefined, now: Pod | undefined): boolean =>
   Boolean(now?.spec.nodeName) && !before?.spec.nodeName;
 
-/** Host ports as `protocol/address/port`. */
+/** Returns the host ports of containers and sidecars as `protocol/address/port`. */
 export const portsOf = ({ spec }: Pod): readonly string[] =>
-  (spec.containers ?? []).flatMap(({ ports = [] }) =>
+  [
+    ...(spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always'),
+    ...(spec.containers ?? []),
+  ].flatMap(({ ports = [] }) =>
     ports
       .filter(({ hostPort }) => hostPort)
       .map(

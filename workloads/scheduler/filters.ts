@@ -1,10 +1,12 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import type { PodAffinityTerm } from '../../apiserver/api/core/pod-spec/scheduling.ts';
+import { claimsOf } from '../controllers/storage/pod-claims.ts';
 import { type ClusterView, type NodeRoom, type PlacedPod, portsOf } from './cluster-view.ts';
+import type { ClaimedDevices } from './devices/claims.ts';
+import { changeBy, isInhabited, type Moves, type Neighbourhood, neighbourhoodOf, repellentsOf } from './neighbours.ts';
 import { untolerated, wantsNode } from './node-match.ts';
 import { type Amounts, requestsOf } from './requests.ts';
-import { concerns, countByDomain, domainOf, type NamespaceLabels, type Spread, skewOn, spreadOf } from './topology.ts';
-import { type ClaimedVolumes, volumeRefusals } from './volumes.ts';
+import { domainOf, type NamespaceLabels, type Spread, skewOn, spreadOf } from './topology.ts';
+import { type ClaimedVolumes, isInZoneOf, volumeRefusals } from './volumes.ts';
 
 /** What is worked out once for a Pod before the nodes are looked at. */
 export interface Wishes {
@@ -16,34 +18,27 @@ export interface Wishes {
   readonly spreads: readonly Spread[];
   readonly near: readonly Neighbourhood[];
   readonly apart: readonly Neighbourhood[];
-  /** Domains, as `key=value`, that Pods which stand there keep this one away from. */
-  readonly forbidden: ReadonlySet<string>;
+  /** The Pods whose anti-affinity rejects this one. */
+  readonly repellents: readonly Neighbourhood[];
   readonly volumes: ClaimedVolumes;
+  /** The Pods that use one of its ReadWriteOncePod claims. */
+  readonly rivals: readonly Pod[];
+  readonly devices: ClaimedDevices;
   /** Those that can refuse a node for this Pod. */
   readonly filters: readonly Filter[];
-}
-
-interface Neighbourhood {
-  readonly term: PodAffinityTerm;
-  readonly counts: ReadonlyMap<string, number>;
-  /** No Pod anywhere is meant, and this one is: the first of a group may go anywhere. */
-  readonly isFirst: boolean;
 }
 
 export function wishesOf(
   view: ClusterView,
   pod: Pod,
-  { labelsOf, volumes }: { readonly labelsOf: NamespaceLabels; readonly volumes: ClaimedVolumes },
+  { labelsOf, volumes, devices }: Pick<Wishes, 'volumes' | 'devices'> & { readonly labelsOf: NamespaceLabels },
 ): Wishes {
   const { affinity, topologySpreadConstraints = [] } = pod.spec;
-  const neighbours = (terms: readonly PodAffinityTerm[] | undefined): readonly Neighbourhood[] =>
-    (terms ?? []).map((term) => {
-      const counts = countByDomain(view, term.topologyKey, ({ pod: other }) =>
-        concerns(term, pod, { other, labelsOf }),
-      );
-      const isNobody = [...counts.values()].every((count) => count === 0);
-      return { term, counts, isFirst: isNobody && concerns(term, pod, { other: pod, labelsOf }) };
-    });
+  const [near = [], apart = []] = [affinity?.podAffinity, affinity?.podAntiAffinity].map((rules) =>
+    rules?.requiredDuringSchedulingIgnoredDuringExecution?.map((term) =>
+      neighbourhoodOf(view, term, { pod, labelsOf }),
+    ),
+  );
   const wishes = {
     pod,
     requests: requestsOf(pod.spec),
@@ -52,27 +47,24 @@ export function wishesOf(
     spreads: topologySpreadConstraints
       .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule')
       .map((constraint) => spreadOf(view, pod, constraint)),
-    near: neighbours(affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
-    apart: neighbours(affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
-    forbidden: forbiddenFor(view, pod, labelsOf),
+    near,
+    apart,
+    repellents: repellentsOf(view, pod, labelsOf),
     volumes,
+    rivals: volumes.exclusive.length === 0 ? [] : placedPods(view).filter((other) => isRival(other, { pod, volumes })),
+    devices,
   };
   const filters = FILTERS.filter(({ concerns: isAsked }) => isAsked?.(wishes) ?? true).map(({ refuses }) => refuses);
   return { ...wishes, filters };
 }
 
-function forbiddenFor(view: ClusterView, pod: Pod, labelsOf: NamespaceLabels): ReadonlySet<string> {
-  const forbidden = new Set<string>();
-  for (const { room, placed } of view.repellent.values()) {
-    const terms = placed.pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-    for (const term of terms) {
-      const domain = domainOf(room.node, term.topologyKey);
-      if (domain !== undefined && concerns(term, placed.pod, { other: pod, labelsOf }))
-        forbidden.add(`${term.topologyKey}=${domain}`);
-    }
-  }
-  return forbidden;
-}
+const placedPods = ({ rooms }: ClusterView): readonly Pod[] =>
+  [...rooms.values()].flatMap(({ pods }) => [...pods.values()].map(({ pod }) => pod));
+
+const isRival = (other: Pod, { pod, volumes }: Pick<Wishes, 'pod' | 'volumes'>): boolean =>
+  other.metadata.namespace === pod.metadata.namespace &&
+  other.metadata.uid !== pod.metadata.uid &&
+  claimsOf(other).some(({ name }) => volumes.exclusive.includes(name));
 
 /** Why a Pod cannot go to a node. `final`: deleting other Pods would not help. */
 export interface Refusal {
@@ -80,7 +72,7 @@ export interface Refusal {
   readonly final: boolean;
 }
 
-type Filter = (wishes: Wishes, room: NodeRoom) => Refusal | undefined;
+type Filter = (wishes: Wishes, room: NodeRoom, moves: Moves) => Refusal | undefined;
 
 interface FilterEntry {
   /** Whether it can refuse any node for a Pod; default: it can. Thousands of Pods wish for nothing but room. */
@@ -89,6 +81,8 @@ interface FilterEntry {
 }
 
 const refuse = (reason: string, { final }: { readonly final: boolean }): Refusal => ({ reasons: [reason], final });
+
+const EXCLUSIVE_CLAIM = 'PersistentVolumeClaim with ReadWriteOncePod access mode';
 
 /** In the order of the real scheduler's; the first refusal counts. Source: pkg/scheduler/framework/plugins. */
 const FILTERS: readonly FilterEntry[] = [
@@ -125,6 +119,18 @@ const FILTERS: readonly FilterEntry[] = [
   },
   { refuses: fitsIn },
   {
+    concerns: ({ volumes }) => volumes.exclusive.length > 0,
+    refuses: (wishes, _, moves) =>
+      wishes.rivals.length + changeBy(moves, (other) => isRival(other, wishes)) > 0
+        ? refuse(`node(s) unavailable due to ${EXCLUSIVE_CLAIM} already in-use by another pod`, { final: false })
+        : undefined,
+  },
+  {
+    concerns: ({ volumes }) => volumes.exceedsLimit !== undefined,
+    refuses: ({ volumes }, room) =>
+      volumes.exceedsLimit?.(room) ? refuse('node(s) exceed max volume count', { final: false }) : undefined,
+  },
+  {
     concerns: ({ volumes }) => volumes.bound.length + volumes.delayed.length > 0,
     refuses: ({ volumes }, { node }) => {
       const reasons = node === undefined ? [] : volumeRefusals(volumes, node);
@@ -132,45 +138,62 @@ const FILTERS: readonly FilterEntry[] = [
     },
   },
   {
+    concerns: ({ volumes }) => volumes.bound.length > 0,
+    refuses: ({ volumes }, { node }) =>
+      node !== undefined && !volumes.bound.every((volume) => isInZoneOf(node, volume))
+        ? refuse('node(s) had no available volume zone', { final: true })
+        : undefined,
+  },
+  {
     concerns: ({ spreads }) => spreads.length > 0,
-    refuses: ({ spreads }, room) => {
+    refuses: ({ spreads }, room, moves) => {
       const final = spreads.some((spread) => skewOn(spread, room) === undefined);
       const text = "node(s) didn't match pod topology spread constraints";
       if (final) return refuse(`${text} (missing required label)`, { final });
-      const isUneven = spreads.some((spread) => (skewOn(spread, room) ?? 0) > spread.constraint.maxSkew);
+      const isUneven = spreads.some(
+        (spread) => (skewOn(spread, room, changeBy(moves, spread.matches)) ?? 0) > spread.constraint.maxSkew,
+      );
       return isUneven ? refuse(text, { final }) : undefined;
     },
   },
   {
     concerns: ({ near }) => near.length > 0,
-    refuses: ({ near }, { node }) =>
-      near.every(({ term, counts, isFirst }) => {
-        const domain = domainOf(node, term.topologyKey);
-        return domain !== undefined && (isFirst || (counts.get(domain) ?? 0) > 0);
-      })
+    // A nominated Pod may never arrive, so it satisfies no affinity.
+    refuses: ({ near }, { node }, { leaving }) =>
+      near.every((one) =>
+        one.isFirst ? domainOf(node, one.topologyKey) !== undefined : isInhabited(one, node, { leaving, arriving: [] }),
+      )
         ? undefined
         : refuse("node(s) didn't match pod affinity rules", { final: true }),
   },
   {
     concerns: ({ apart }) => apart.length > 0,
-    refuses: ({ apart }, { node }) =>
-      apart.some(({ term, counts }) => (counts.get(domainOf(node, term.topologyKey) ?? '') ?? 0) > 0)
+    refuses: ({ apart }, { node }, moves) =>
+      apart.some((one) => isInhabited(one, node, moves))
         ? refuse("node(s) didn't match pod anti-affinity rules", { final: false })
         : undefined,
   },
   {
-    concerns: ({ forbidden }) => forbidden.size > 0,
-    refuses: ({ forbidden }, { node }) =>
-      Object.entries(node?.metadata.labels ?? {}).some(([key, value]) => forbidden.has(`${key}=${value}`))
+    concerns: ({ repellents }) => repellents.length > 0,
+    refuses: ({ repellents }, { node }, moves) =>
+      repellents.some((one) => isInhabited(one, node, moves))
         ? refuse("node(s) didn't satisfy existing pods anti-affinity rules", { final: false })
         : undefined,
   },
+  {
+    concerns: ({ devices }) => devices.claims.length > 0,
+    refuses: ({ devices }, { node }) => {
+      const found = node && devices.on(node);
+      return typeof found === 'string' ? refuse(found, { final: true }) : undefined;
+    },
+  },
 ];
 
-/** Undefined: the Pod may go to the node. */
-export function refusalOf(wishes: Wishes, room: NodeRoom): Refusal | undefined {
+/** Returns undefined if the Pod fits the node. `leaving`: Pods that were taken off the node after `wishesOf`. */
+export function refusalOf(wishes: Wishes, room: NodeRoom, leaving: readonly Pod[] = []): Refusal | undefined {
+  const moves = { leaving, arriving: goingFirst(wishes.pod, room).map(({ pod }) => pod) };
   for (const refuses of wishes.filters) {
-    const refusal = refuses(wishes, room);
+    const refusal = refuses(wishes, room, moves);
     if (refusal !== undefined) return refusal;
   }
   return undefined;

@@ -1,7 +1,7 @@
 import type { Node, Taint } from '../../apiserver/api/core/node.ts';
 import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import type { Toleration } from '../../apiserver/api/core/pod-spec/scheduling.ts';
-import type { NodeSelectorRequirement, NodeSelectorTerm } from '../../apiserver/api/core/selectors.ts';
+import type { NodeSelector, NodeSelectorRequirement, NodeSelectorTerm } from '../../apiserver/api/core/selectors.ts';
 
 /** Which nodes a Pod wants and stands. Source: component-helpers scheduling/corev1. */
 
@@ -10,8 +10,12 @@ export function wantsNode({ nodeSelector = {}, affinity }: PodSpec, node: Node):
   const labels = node.metadata.labels ?? {};
   if (!Object.entries(nodeSelector).every(([key, value]) => labels[key] === value)) return false;
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  return required === undefined || (required.nodeSelectorTerms ?? []).some((term) => fitsTerm(term, node));
+  return fitsSelector(required, node);
 }
+
+/** Reports whether a node matches a selector. Without a selector, every node does. */
+export const fitsSelector = (selector: NodeSelector | undefined, node: Node): boolean =>
+  selector === undefined || (selector.nodeSelectorTerms ?? []).some((term) => fitsTerm(term, node));
 
 /** A term without conditions fits no node. */
 export function fitsTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, { metadata }: Node): boolean {

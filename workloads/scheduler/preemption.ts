@@ -69,12 +69,14 @@ function evictionOn(
       view.release(pod);
       gone.add(pod);
     }
-    if (refusalOf(wishes, room) !== undefined) return undefined;
+    if (refusalOf(wishes, room, lower) !== undefined) return undefined;
     // Those that budgets keep come back first and then the important ones, as long as there is room.
     for (const pod of [...lower.filter((one) => kept.has(one)), ...lower.filter((one) => !kept.has(one))]) {
       view.place(pod, room.name);
-      if (refusalOf(wishes, room) === undefined) gone.delete(pod);
-      else view.release(pod);
+      gone.delete(pod);
+      if (refusalOf(wishes, room, [...gone]) === undefined) continue;
+      view.release(pod);
+      gone.add(pod);
     }
     const victims = lower.filter((pod) => gone.has(pod));
     return victims.length === 0

@@ -71,29 +71,28 @@ export interface Spread {
   readonly counts: ReadonlyMap<string, number>;
   /** The least of them. */
   readonly least: number;
+  /** Whether there are fewer domains than `minDomains`, which makes the least 0. */
+  readonly lacksDomains: boolean;
+  readonly matches: (pod: Pod) => boolean;
   /** 1 when the Pod counts itself. */
   readonly self: 0 | 1;
 }
 
 export function spreadOf(view: ClusterView, pod: Pod, constraint: TopologySpreadConstraint): Spread {
   const selector = withKeys(constraint, pod);
-  const { namespace } = pod.metadata;
+  const matches = ({ metadata }: Pod): boolean =>
+    metadata.namespace === pod.metadata.namespace && !metadata.deletionTimestamp && selects(selector, metadata.labels);
   const counts = new Map<string, number>();
   for (const { node, pods } of view.rooms.values()) {
     const domain = domainOf(node, constraint.topologyKey);
     if (node === undefined || domain === undefined || !isDomain(constraint, pod, node)) continue;
     let count = counts.get(domain) ?? 0;
-    for (const { pod: other } of pods.values())
-      if (
-        other.metadata.namespace === namespace &&
-        !other.metadata.deletionTimestamp &&
-        selects(selector, other.metadata.labels)
-      )
-        count++;
+    for (const placed of pods.values()) if (matches(placed.pod)) count++;
     counts.set(domain, count);
   }
-  const least = counts.size === 0 || counts.size < (constraint.minDomains ?? 1) ? 0 : Math.min(...counts.values());
-  return { constraint, counts, least, self: selects(selector, pod.metadata.labels) ? 1 : 0 };
+  const lacksDomains = counts.size < (constraint.minDomains ?? 1);
+  const least = lacksDomains ? 0 : Math.min(...counts.values());
+  return { constraint, counts, least, lacksDomains, matches, self: selects(selector, pod.metadata.labels) ? 1 : 0 };
 }
 
 /** Nodes that the Pod cannot use are no domains, unless the constraint says so. */
@@ -102,8 +101,15 @@ function isDomain(constraint: TopologySpreadConstraint, { spec }: Pod, node: Nod
   return constraint.nodeTaintsPolicy !== 'Honor' || untolerated(spec, node, ['NoSchedule', 'NoExecute']) === undefined;
 }
 
-/** How uneven the Pods would lie with this one on the node; undefined: the node has no domain. */
-export function skewOn({ constraint, counts, least, self }: Spread, { node }: NodeRoom): number | undefined {
+/**
+ * Returns the skew with the Pod on the node and `change` more matching Pods there, or undefined if the node has no
+ * domain.
+ */
+export function skewOn(spread: Spread, { node }: NodeRoom, change = 0): number | undefined {
+  const { constraint, counts, least, lacksDomains, self } = spread;
   const domain = domainOf(node, constraint.topologyKey);
-  return domain === undefined ? undefined : (counts.get(domain) ?? 0) + self - least;
+  if (domain === undefined) return undefined;
+  const own = (counts.get(domain) ?? 0) + change;
+  if (change <= 0 || lacksDomains) return own + self - Math.min(least, own);
+  return own + self - Math.min(own, ...[...counts].filter(([other]) => other !== domain).map(([, count]) => count));
 }

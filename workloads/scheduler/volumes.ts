@@ -9,7 +9,9 @@ import { storageClass as classShape } from '../../apiserver/api/storage/storage-
 import type { Tools } from '../../apiserver/client/record.ts';
 import { isDelayed, reserve, reservedFor, SELECTED_NODE, volumesFor } from '../controllers/storage/binding.ts';
 import { claimsOf } from '../controllers/storage/pod-claims.ts';
-import { fitsTerm } from './node-match.ts';
+import type { NodeRoom } from './cluster-view.ts';
+import { fitsSelector } from './node-match.ts';
+import { volumeLimitCheck } from './volume-limits.ts';
 
 /** The claims of a Pod, sorted by what the scheduler has to do about them. */
 export interface ClaimedVolumes {
@@ -17,6 +19,9 @@ export interface ClaimedVolumes {
   readonly bound: readonly PersistentVolume[];
   /** Claims that are bound when a node is chosen, with the volumes that would do; none: the class makes one. */
   readonly delayed: readonly DelayedClaim[];
+  /** The names of the ReadWriteOncePod claims. */
+  readonly exclusive: readonly string[];
+  readonly exceedsLimit?: ((room: NodeRoom) => boolean) | undefined;
 }
 
 interface DelayedClaim {
@@ -25,7 +30,7 @@ interface DelayedClaim {
   readonly isProvisioned: boolean;
 }
 
-const NONE: ClaimedVolumes = { bound: [], delayed: [] };
+const NONE: ClaimedVolumes = { bound: [], delayed: [], exclusive: [] };
 
 /**
  * What the claims of a Pod ask of its node, or as text why it cannot go to any; '' while claims are being bound for the
@@ -35,6 +40,7 @@ export function claimedVolumes(pod: Pod, tools: Tools): ClaimedVolumes | string 
   const names = claimsOf(pod);
   if (names.length === 0) return NONE;
   const [bound, delayed]: [PersistentVolume[], DelayedClaim[]] = [[], []];
+  const exclusive: string[] = [];
   let [isUnbound, isBinding] = [false, false];
   for (const { name, isEphemeral } of names) {
     const claim = tools.get(claimShape, pod.metadata.namespace ?? '', name);
@@ -46,6 +52,7 @@ export function claimedVolumes(pod: Pod, tools: Tools): ClaimedVolumes | string 
     if (claim.status.phase === 'Lost')
       return `persistentvolumeclaim "${name}" bound to non-existent persistentvolume "${volumeName}"`;
     if (claim.metadata.deletionTimestamp) return `persistentvolumeclaim "${name}" is being deleted`;
+    if (claim.spec.accessModes?.includes('ReadWriteOncePod')) exclusive.push(name);
     const volume = volumeName ? tools.get(volumeShape, '', volumeName) : undefined;
     if (claim.status.phase === 'Bound' && volume !== undefined) bound.push(volume);
     else if (isDelayed(tools, claim)) delayed.push(delayedClaim(tools, claim));
@@ -53,7 +60,7 @@ export function claimedVolumes(pod: Pod, tools: Tools): ClaimedVolumes | string 
     else isUnbound = true;
   }
   if (isUnbound) return 'pod has unbound immediate PersistentVolumeClaims';
-  return isBinding ? '' : { bound, delayed };
+  return isBinding ? '' : { bound, delayed, exclusive, exceedsLimit: volumeLimitCheck(pod, tools) };
 }
 
 function delayedClaim(tools: Tools, claim: PersistentVolumeClaim): DelayedClaim {
@@ -84,8 +91,25 @@ function suits({ claim, volumes, isProvisioned }: DelayedClaim, node: Node): boo
   return isProvisioned || volumes.some((volume) => reaches(node, volume));
 }
 
-const reaches = (node: Node, { spec }: PersistentVolume): boolean =>
-  spec.nodeAffinity?.required?.nodeSelectorTerms?.some((term) => fitsTerm(term, node)) ?? true;
+const reaches = (node: Node, { spec }: PersistentVolume): boolean => fitsSelector(spec.nodeAffinity?.required, node);
+
+/** Each label of a volume's location, with the label that replaced it. */
+const LOCATION_LABELS = ['zone', 'region'].flatMap((name) => {
+  const current = `topology.kubernetes.io/${name}`;
+  return [
+    [current, current],
+    [`failure-domain.beta.kubernetes.io/${name}`, current],
+  ] as const;
+});
+
+/** Reports whether a node is in the volume's zone and region. Source: pkg/scheduler volumezone. */
+export function isInZoneOf({ metadata: { labels = {} } }: Node, volume: PersistentVolume): boolean {
+  if (LOCATION_LABELS.every(([key]) => labels[key] === undefined)) return true;
+  return LOCATION_LABELS.every(
+    ([key, current]) =>
+      volume.metadata.labels?.[key]?.split('__').includes(labels[key] ?? labels[current] ?? '') ?? true,
+  );
+}
 
 /**
  * Has the claims bound for `node`: to a volume that is there, or to one that the provisioner of their class makes. The

@@ -1,6 +1,6 @@
 import { ExpressionError } from '../../cel/errors.ts';
 import { CEL_LIMITS } from '../../cel/limits.ts';
-import { compileExpression } from '../../cel/program.ts';
+import { compileExpression, type Program } from '../../cel/program.ts';
 import { BOOL, DYN, mapOf, opaque, STRING, type Type, typeText } from '../../cel/types.ts';
 import { type FieldError, fieldForbidden, fieldInvalid } from '../../errors.ts';
 
@@ -19,9 +19,13 @@ const DEVICE: Type = {
   }),
 };
 
+/** Compiles a device selector. Errors: ExpressionError. */
+export const compileDeviceExpression = (source: string): Program =>
+  compileExpression(source, { variables: { device: DEVICE } });
+
 export function validateDeviceExpression(source: string, field: string): readonly FieldError[] {
   try {
-    const program = compileExpression(source, { variables: { device: DEVICE } });
+    const program = compileDeviceExpression(source);
     const type = typeText(program.type);
     if (type !== 'bool' && type !== 'dyn')
       return [fieldInvalid(field, source, `must evaluate to bool or the unknown type, not ${type}`)];

@@ -65,7 +65,11 @@ describe('revisions of workloads', () => {
     await cluster.create(`${APPS}/daemonsets`, { metadata: { name: 'later' }, spec: workload('later') });
     await cluster.until(`${APPS}/daemonsets/later`, ({ status }) => status.observedGeneration === 1, 'it is seen');
     await cluster.create(`${APPS}/statefulsets`, set);
-    const { status } = await cluster.until(`${APPS}/statefulsets/old`, (one) => one.status.updateRevision, 'it is seen');
+    const { status } = await cluster.until(
+      `${APPS}/statefulsets/old`,
+      (one) => one.status.updateRevision,
+      'it is seen',
+    );
     assert.equal(status.updateRevision, 'old-other');
   });
 
@@ -81,4 +85,3 @@ describe('revisions of workloads', () => {
     await cluster.until(`${APPS}/deployments/big`, isAt('3546343826724305833'), 'the next revision');
   });
 });
-

@@ -38,7 +38,8 @@ const bornOf = ({ metadata }: ReplicaSet): number => Date.parse(metadata.creatio
 /** Oldest first. */
 export const byAge = (a: ReplicaSet, b: ReplicaSet): number =>
   bornOf(a) - bornOf(b) || ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1);
-export const byRevision = (a: ReplicaSet, b: ReplicaSet): number => Number(revisionOf(a) - revisionOf(b)) || byAge(a, b);
+export const byRevision = (a: ReplicaSet, b: ReplicaSet): number =>
+  Number(revisionOf(a) - revisionOf(b)) || byAge(a, b);
 
 /** Whether two templates make the same Pods; the label that the controller adds does not count. */
 export const isSameTemplate = (a: PodTemplateSpec, b: PodTemplateSpec): boolean => same(withoutHash(a), withoutHash(b));

@@ -1,6 +1,13 @@
 import { type Deployment, deployment } from '../../../apiserver/api/apps/deployment.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
-import { annotationsFrom, isSameTemplate, parseRevision, ROLLBACK_TO, revisionOf, templateOf } from './deployment-revisions.ts';
+import {
+  annotationsFrom,
+  isSameTemplate,
+  parseRevision,
+  ROLLBACK_TO,
+  revisionOf,
+  templateOf,
+} from './deployment-revisions.ts';
 import type { Revisions } from './deployment-sets.ts';
 
 /**

@@ -94,7 +94,9 @@ function quantity(text: string): string {
   const isSmall = digits.length <= (isBinary ? 14 - 3 * ' KMGTPE'.indexOf(suffix.charAt(0)) : 18);
   const value = isBinary ? nanos / 1_000_000_000n : `${nanos < 0n ? '-' : ''}${digits}`;
   const keepsText = isSmall && (isBinary ? BigInt(digits) % 8n !== 0n : !digits.endsWith('000'));
-  const small = isSmall ? `value:(int64)${value} scale:(resource.Scale)${power}` : 'value:(int64)0 scale:(resource.Scale)0';
+  const small = isSmall
+    ? `value:(int64)${value} scale:(resource.Scale)${power}`
+    : 'value:(int64)0 scale:(resource.Scale)0';
   return [
     `{i:(resource.int64Amount){${small}}`,
     `d:(resource.infDecAmount){Dec:(*inf.Dec)${isSmall ? NIL : bigDecimal(nanos)}}`,

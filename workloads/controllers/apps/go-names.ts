@@ -4,7 +4,8 @@
  */
 
 /** First words that Go writes in capitals. */
-const INITIALISMS = /^(?:api|aws|csi|dns|fc|fs|gce|gmsa|grpc|http|ip|iqn|iscsi|nfs|os|pd|rbd|se|ssl|tcp|tty|uid)(?![a-z])/;
+const INITIALISMS =
+  /^(?:api|aws|csi|dns|fc|fs|gce|gmsa|grpc|http|ip|iqn|iscsi|nfs|os|pd|rbd|se|ssl|tcp|tty|uid)(?![a-z])/;
 
 const FIELD_NAMES: Readonly<Record<string, string>> = {
   metadata: 'ObjectMeta',

@@ -1,0 +1,125 @@
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
+import { resourceClaimTemplate } from '../../../apiserver/api/resource/resource-claim-template.ts';
+import { isNotFound, unless } from '../../../apiserver/client/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/client/record.ts';
+import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { messageOf } from '../core/pod-control.ts';
+import { hasEnded } from '../core/pod-state.ts';
+import { ALLOCATED_FINALIZER, type PodResourceClaim, removeConsumers, resourceClaimsOf } from './pod-claims.ts';
+
+/** The life cycle of the ResourceClaims of Pods. Source: pkg/controller/resourceclaim. */
+
+const COMPONENT = 'resource-claim-controller';
+const ENTRY = 'resource.kubernetes.io/pod-claim-name';
+
+const missingClaims = (pod: Pod): readonly PodResourceClaim[] =>
+  pod.metadata.deletionTimestamp ? [] : resourceClaimsOf(pod).filter(({ name }) => name === undefined);
+const awaitsClaims = (pod: Pod): boolean => missingClaims(pod).length > 0;
+
+/** Reports whether a Pod will never run again. */
+const isDone = (pod: Pod): boolean => hasEnded(pod) || (Boolean(pod.metadata.deletionTimestamp) && !pod.spec.nodeName);
+
+/** Creates the claims of Pods from their templates. */
+export const claimTemplateController = defineController({
+  name: 'resourceclaim-template',
+  component: COMPONENT,
+  watches: [
+    related(podShape, (pod) => (awaitsClaims(pod) ? [keyOf(pod)] : [])),
+    related(resourceClaimTemplate, ({ metadata }, caches) =>
+      (caches.of(podShape)?.list(metadata.namespace) ?? []).filter(awaitsClaims).map(keyOf),
+    ),
+    related(resourceClaim, () => []),
+  ],
+  async reconcile({ namespace, name }, tools) {
+    const pod = tools.get(podShape, namespace, name);
+    if (pod === undefined) return;
+    for (const missing of missingClaims(pod)) {
+      const known = tools
+        .controlledBy(resourceClaim, pod)
+        .find((one) => one.metadata.annotations?.[ENTRY] === missing.entry);
+      const claim = known ?? (await createClaim(tools, pod, missing));
+      if (claim === undefined) continue;
+      const record = ({ status }: Pod): void => {
+        const others = (status.resourceClaimStatuses ?? []).filter((one) => one.name !== missing.entry);
+        status.resourceClaimStatuses = [...others, { name: missing.entry, resourceClaimName: claim.metadata.name }];
+      };
+      await unless(tools.update(podShape, pod, record, { subresource: 'status' }), isNotFound);
+    }
+  },
+});
+
+async function createClaim(
+  tools: Tools,
+  pod: Pod,
+  { entry, template = '' }: PodResourceClaim,
+): Promise<ResourceClaim | undefined> {
+  const { namespace = '', name = '', uid = '' } = pod.metadata;
+  const warn = (cause: string): undefined =>
+    void tools.event(pod, {
+      type: 'Warning',
+      reason: 'FailedResourceClaimCreation',
+      message: `PodResourceClaim ${entry}: ${cause}`,
+    });
+  const found = tools.get(resourceClaimTemplate, namespace, template)?.spec;
+  if (found === undefined)
+    return warn(`resource claim template "${template}": resourceclaimtemplate.resource.k8s.io "${template}" not found`);
+  const metadata = {
+    namespace,
+    generateName: `${name}-${entry}-`.slice(0, 57),
+    labels: { ...found.metadata.labels },
+    annotations: { ...found.metadata.annotations, [ENTRY]: entry },
+    ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid, controller: true }],
+  };
+  try {
+    return await tools.create<ResourceClaim>(resourceClaim, { metadata, spec: found.spec });
+  } catch (error) {
+    warn(messageOf(error));
+    throw error;
+  }
+}
+
+/** Frees the devices of claims whose Pods are done, and deletes the claims that were created for those Pods. */
+export const claimReleaseController = defineController({
+  name: 'resourceclaim',
+  component: COMPONENT,
+  watches: [
+    each(resourceClaim),
+    related(podShape, (pod, _, { now }) =>
+      now === undefined || isDone(now)
+        ? resourceClaimsOf(pod).flatMap(({ name }) => (name === undefined ? [] : { ...keyOf(pod), name }))
+        : [],
+    ),
+  ],
+  async reconcile({ namespace, name }, tools) {
+    const claim = tools.get(resourceClaim, namespace, name);
+    if (claim !== undefined) await unless(release(tools, claim), isNotFound);
+  },
+});
+
+async function release(tools: Tools, claim: ResourceClaim): Promise<void> {
+  const { namespace = '', finalizers = [], deletionTimestamp, ownerReferences } = claim.metadata;
+  const { reservedFor = [], allocation } = claim.status;
+  // A Pod that is missing from the cache must really be gone.
+  await tools.fresh(podShape);
+  const isGone = ({ name, uid }: { readonly name: string; readonly uid: string }): boolean => {
+    const pod = tools.get(podShape, namespace, name);
+    return pod?.metadata.uid !== uid || isDone(pod);
+  };
+  const stale = reservedFor
+    .filter((one) => !one.apiGroup && one.resource === 'pods' && isGone(one))
+    .map(({ uid }) => uid);
+  if (stale.length === 0 && reservedFor.length > 0) return;
+  const isProtected = finalizers.includes(ALLOCATED_FINALIZER);
+  if (stale.length > 0 || (isProtected && deletionTimestamp && allocation !== undefined))
+    await removeConsumers(tools, claim, stale);
+  // The scheduler adds the finalizer before the allocation, so an unallocated claim keeps it until there is a cause.
+  if (isProtected && (stale.length > 0 || deletionTimestamp))
+    await tools.update<ResourceClaim>(resourceClaim, claim, ({ metadata, status }) => {
+      if (status.allocation === undefined)
+        metadata.finalizers = (metadata.finalizers ?? []).filter((one) => one !== ALLOCATED_FINALIZER);
+    });
+  const owner = ownerReferences?.find(({ kind, controller }) => kind === 'Pod' && controller);
+  if (owner !== undefined && !deletionTimestamp && stale.length === reservedFor.length && isGone(owner))
+    await tools.remove(resourceClaim, claim);
+}

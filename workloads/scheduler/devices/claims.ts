@@ -1,0 +1,84 @@
+import type { Node } from '../../../apiserver/api/core/node.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { deviceClass } from '../../../apiserver/api/resource/device-class.ts';
+import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
+import { resourceSlice } from '../../../apiserver/api/resource/resource-slice.ts';
+import { CostExceeded, EvaluationError } from '../../../apiserver/cel/errors.ts';
+import type { Tools } from '../../../apiserver/client/record.ts';
+import { isControlledBy } from '../../controllers/claim.ts';
+import { resourceClaimsOf } from '../../controllers/resource/pod-claims.ts';
+import { fitsSelector } from '../node-match.ts';
+import { Inventory } from './inventory.ts';
+import { type Alternative, type Choice, chooseDevices } from './search.ts';
+import { deviceFilter } from './selection.ts';
+
+export const CLAIM_ELSEWHERE = 'resourceclaim not available on the node';
+/** Source: resource/v1 ResourceClaimReservedForMaxSize. */
+const MAX_CONSUMERS = 256;
+
+/** The ResourceClaims of a Pod. */
+export interface ClaimedDevices {
+  readonly claims: readonly ResourceClaim[];
+  /** Returns the devices for the claims that have none yet, or the reason why the node does not fit. */
+  readonly on: (node: Node) => readonly Choice[] | string;
+}
+
+const NONE: ClaimedDevices = { claims: [], on: () => [] };
+
+/**
+ * Returns the ResourceClaims of a Pod, or the reason why no node fits; '' while a claim is created from its template.
+ * Source: pkg/scheduler dynamicresources.
+ */
+export function claimedDevices(pod: Pod, tools: Tools): ClaimedDevices | string {
+  if (pod.spec.resourceClaims === undefined) return NONE;
+  const claims = usableClaims(pod, tools);
+  if (typeof claims === 'string') return claims;
+  const requests = requestsOf(claims, tools);
+  if (typeof requests === 'string') return requests;
+  const inventory = new Inventory(tools.list(resourceSlice), tools.list(resourceClaim));
+  const on: ClaimedDevices['on'] = (node) => {
+    if (!claims.every(({ status }) => fitsSelector(status.allocation?.nodeSelector, node))) return CLAIM_ELSEWHERE;
+    try {
+      return chooseDevices(requests, inventory.on(node), inventory) ?? 'cannot allocate all claims';
+    } catch (error) {
+      if (!(error instanceof EvaluationError || error instanceof CostExceeded)) throw error;
+      return `CEL runtime error: ${error.message}`;
+    }
+  };
+  return { claims, on };
+}
+
+function usableClaims(pod: Pod, tools: Tools): readonly ResourceClaim[] | string {
+  const { namespace = '', name: podName, uid } = pod.metadata;
+  const claims = new Set<ResourceClaim>();
+  for (const { name, template } of resourceClaimsOf(pod)) {
+    if (name === undefined) return '';
+    const claim = tools.get(resourceClaim, namespace, name);
+    if (claim === undefined) return `could not find ResourceClaim "${namespace}/${name}"`;
+    if (claim.metadata.deletionTimestamp) return `resourceclaim "${name}" is being deleted`;
+    if (template !== undefined && !isControlledBy(claim, pod))
+      return `ResourceClaim ${namespace}/${name} was not created for Pod ${namespace}/${podName} (Pod is not owner)`;
+    const others = (claim.status.reservedFor ?? []).filter((consumer) => consumer.uid !== uid);
+    if (others.length >= MAX_CONSUMERS) return 'resourceclaim in use';
+    claims.add(claim);
+  }
+  return [...claims];
+}
+
+function requestsOf(claims: readonly ResourceClaim[], tools: Tools): readonly (readonly Alternative[])[] | string {
+  const requests: Alternative[][] = [];
+  for (const claim of claims.filter(({ status }) => status.allocation === undefined))
+    for (const { name, exactly, firstAvailable = [] } of claim.spec.devices.requests ?? []) {
+      const ways = exactly
+        ? [{ ...exactly, name }]
+        : firstAvailable.map((one) => ({ ...one, name: `${name}/${one.name}` }));
+      const alternatives: Alternative[] = [];
+      for (const way of ways) {
+        const found = tools.get(deviceClass, '', way.deviceClassName);
+        if (found === undefined) return `request ${way.name}: device class ${way.deviceClassName} does not exist`;
+        alternatives.push({ ...way, claim, accepts: deviceFilter(way, found.spec.selectors) });
+      }
+      requests.push(alternatives);
+    }
+  return requests;
+}

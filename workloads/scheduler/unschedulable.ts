@@ -1,0 +1,114 @@
+import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
+import { setPodCondition } from '../../apiserver/api/core/pod-conditions.ts';
+import { podDisruptionBudget as budgetShape } from '../../apiserver/api/policy/pod-disruption-budget.ts';
+import { timestamp } from '../../apiserver/client/calls.ts';
+import type { Tools } from '../../apiserver/client/record.ts';
+import { evictPod } from '../controllers/core/pod-control.ts';
+import { podCondition } from '../controllers/core/pod-state.ts';
+import type { ClusterView, NodeRoom } from './cluster-view.ts';
+import type { Refusal, Wishes } from './filters.ts';
+import { awaitsVictims, leastEviction, PREEMPTED } from './preemption.ts';
+
+/** Pods that name another scheduler are left alone. */
+export const SCHEDULER = 'default-scheduler';
+
+export const awaitsNode = ({ spec, metadata }: Pod): boolean =>
+  !spec.nodeName &&
+  !metadata.deletionTimestamp &&
+  (spec.schedulerName || SCHEDULER) === SCHEDULER &&
+  (spec.schedulingGates ?? []).length === 0;
+
+/** Reports why no node fits a Pod, and preempts other Pods if that helps. */
+export async function refuse(
+  tools: Tools,
+  view: ClusterView,
+  { wishes, refusals }: { readonly wishes: Wishes; readonly refusals: ReadonlyMap<NodeRoom, Refusal> },
+): Promise<void> {
+  const { pod } = wishes;
+  if (awaitsVictims(view, pod)) return;
+  const eviction = leastEviction(view, wishes, { refusals, budgets: tools.list(budgetShape) });
+  const message = textOf(refusals, eviction !== undefined);
+  // It may still keep the room of a node that another one has taken.
+  const isNews = !isReported(pod, message) || Boolean(pod.status.nominatedNodeName);
+  if (isNews || eviction !== undefined) {
+    await tools.update<Pod>(
+      podShape,
+      pod,
+      (draft) => {
+        if (!awaitsNode(draft)) return;
+        markUnschedulable(tools, draft, message);
+        if (eviction === undefined) delete draft.status.nominatedNodeName;
+        else draft.status.nominatedNodeName = eviction.room.name;
+      },
+      { subresource: 'status' },
+    );
+    view.nominate(pod, eviction?.room.name);
+    tools.event(pod, { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', message });
+  }
+  for (const victim of eviction?.victims ?? []) {
+    if (victim.metadata.deletionTimestamp) continue;
+    const why = `${SCHEDULER}: preempting to accommodate a higher priority pod`;
+    await evictPod(tools, victim, { reason: PREEMPTED, message: why });
+    const text = `Preempted by pod ${pod.metadata.uid} on node ${eviction?.room.name}`;
+    tools.event(victim, { type: 'Normal', reason: 'Preempted', action: 'Preempting', message: text });
+  }
+}
+
+/** Reports a reason that holds for every node. */
+export async function postpone(
+  tools: Tools,
+  view: ClusterView,
+  { pod, reason }: { readonly pod: Pod; readonly reason: string },
+): Promise<void> {
+  const message = textOfAll(view, reason);
+  if (isReported(pod, message)) return;
+  await tools.update<Pod>(
+    podShape,
+    pod,
+    (draft) => {
+      if (awaitsNode(draft)) markUnschedulable(tools, draft, message);
+    },
+    { subresource: 'status' },
+  );
+  tools.event(pod, { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', message });
+}
+
+function isReported(pod: Pod, message: string): boolean {
+  const condition = podCondition(pod, 'PodScheduled');
+  return condition?.message === message && condition.observedGeneration === pod.metadata.generation;
+}
+
+function markUnschedulable({ clock }: Tools, { metadata, status }: Pod, message: string): void {
+  const observedGeneration = metadata.generation;
+  const condition = { type: 'PodScheduled', observedGeneration, status: 'False', reason: 'Unschedulable', message };
+  setPodCondition(status, condition, timestamp(clock.wallMs()));
+}
+
+function textOfAll(view: ClusterView, reason: string): string {
+  const count = [...view.inTurn()].filter(({ node }) => node !== undefined).length;
+  if (count === 0) return 'no nodes available to schedule pods';
+  const none = `0/${count} nodes are available:`;
+  return `${none} ${reason}. preemption: ${none} ${count} Preemption is not helpful for scheduling.`;
+}
+
+/** Source: pkg/scheduler/framework FitError. */
+function textOf(refusals: ReadonlyMap<NodeRoom, Refusal>, helps: boolean): string {
+  const all = [...refusals.values()];
+  if (all.length === 0) return 'no nodes available to schedule pods';
+  const none = `0/${all.length} nodes are available:`;
+  const found = `${none} ${histogram(all.flatMap(({ reasons }) => reasons))}.`;
+  if (helps) return found;
+  const whyNot = all.map(({ final }) =>
+    final ? 'Preemption is not helpful for scheduling' : 'No preemption victims found for incoming pod',
+  );
+  return `${found} preemption: ${none} ${histogram(whyNot)}.`;
+}
+
+function histogram(reasons: readonly string[]): string {
+  const counts = new Map<string, number>();
+  for (const reason of reasons) counts.set(reason, (counts.get(reason) ?? 0) + 1);
+  return [...counts]
+    .map(([reason, count]) => `${count} ${reason}`)
+    .sort()
+    .join(', ');
+}

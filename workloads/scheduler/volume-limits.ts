@@ -1,0 +1,56 @@
+import { persistentVolume as volumeShape } from '../../apiserver/api/core/persistent-volume.ts';
+import { persistentVolumeClaim as claimShape } from '../../apiserver/api/core/persistent-volume-claim.ts';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { csiNode } from '../../apiserver/api/storage/csi-node.ts';
+import { storageClass as classShape } from '../../apiserver/api/storage/storage-class.ts';
+import { volumeAttachment } from '../../apiserver/api/storage/volume-attachment.ts';
+import type { Tools } from '../../apiserver/client/record.ts';
+import { claimsOf } from '../controllers/storage/pod-claims.ts';
+import type { NodeRoom } from './cluster-view.ts';
+
+interface CsiVolume {
+  readonly driver: string;
+  readonly volumeHandle: string;
+}
+
+/**
+ * Returns a function that reports whether the Pod's volumes would exceed a limit in a node's CSINode, or undefined if
+ * the Pod has no CSI volume. Source: pkg/scheduler nodevolumelimits.
+ */
+export function volumeLimitCheck(pod: Pod, tools: Tools): ((room: NodeRoom) => boolean) | undefined {
+  const own = csiVolumesOf(pod, tools);
+  if (own.length === 0) return undefined;
+  let attached: ReadonlyMap<string, readonly CsiVolume[]> | undefined;
+  return (room) =>
+    (tools.get(csiNode, '', room.name)?.spec.drivers ?? []).some(({ name, allocatable }) => {
+      if (allocatable?.count === undefined) return false;
+      const handles = (volumes: readonly CsiVolume[]): readonly string[] =>
+        volumes.filter(({ driver }) => driver === name).map(({ volumeHandle }) => volumeHandle);
+      const inUse = new Set(handles([...room.pods.values()].flatMap((placed) => csiVolumesOf(placed.pod, tools))));
+      if (handles(own).every((handle) => inUse.has(handle))) return false;
+      attached ??= attachedByNode(tools);
+      return new Set([...inUse, ...handles(attached.get(room.name) ?? []), ...handles(own)]).size > allocatable.count;
+    });
+}
+
+/** A claim without a volume counts for the provisioner of its class. */
+function csiVolumesOf(pod: Pod, tools: Tools): readonly CsiVolume[] {
+  return claimsOf(pod).flatMap(({ name }): CsiVolume | readonly CsiVolume[] => {
+    const claim = tools.get(claimShape, pod.metadata.namespace ?? '', name);
+    if (claim === undefined) return [];
+    const volume = tools.get(volumeShape, '', claim.spec.volumeName ?? '');
+    if (volume !== undefined) return volume.spec.csi ?? [];
+    const driver = tools.get(classShape, '', claim.spec.storageClassName ?? '')?.provisioner;
+    return driver === undefined ? [] : { driver, volumeHandle: claim.metadata.uid ?? '' };
+  });
+}
+
+/** A volume stays attached for a while after its Pod is gone. */
+function attachedByNode(tools: Tools): ReadonlyMap<string, readonly CsiVolume[]> {
+  const byNode = new Map<string, CsiVolume[]>();
+  for (const { spec } of tools.list(volumeAttachment)) {
+    const csi = tools.get(volumeShape, '', spec.source.persistentVolumeName ?? '')?.spec.csi;
+    if (csi !== undefined) byNode.set(spec.nodeName, [...(byNode.get(spec.nodeName) ?? []), csi]);
+  }
+  return byNode;
+}
