@@ -31,7 +31,8 @@ const log = (line: string): void => {
 };
 
 /**
- * Runs the chosen measurements. `keep` gets each result as soon as it is there, so that an interrupted run keeps them.
+ * Runs the chosen measurements. `keep` gets each result as soon as it is available, so that an interrupted run keeps
+ * them.
  */
 async function measure(options: Options, keep: (found: Partial<Results>) => void): Promise<void> {
   const { names, against } = options;
@@ -52,7 +53,7 @@ async function measure(options: Options, keep: (found: Partial<Results>) => void
   });
 }
 
-/** Leaves out what needs etcd's own program where there is none. Throws UsageError when nothing else was chosen. */
+/** Drops the loads that need etcd's benchmark tool if it is missing. Throws UsageError if no other load was chosen. */
 function withoutTool(chosen: readonly Workload[]): readonly Workload[] {
   if (process.env[TOOL_VARIABLE] !== undefined) return chosen;
   const left = chosen.filter(({ needsTool }) => needsTool !== true);

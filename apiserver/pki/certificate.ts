@@ -37,7 +37,7 @@ export interface KeyPair {
 
 const DAY_MS = 86_400_000;
 export const CA_VALIDITY_MS = 3650 * DAY_MS;
-/** How long serving and client certificates are good for; they are issued anew when less than a tenth is left. */
+/** The validity of serving and client certificates. They are renewed when less than a tenth of it is left. */
 export const LEAF_VALIDITY_MS = 365 * DAY_MS;
 /** Certificates begin in the past so that a clock which lags a little accepts them. */
 const BACKDATE_MS = 5 * 60_000;
@@ -179,7 +179,7 @@ function parsed(pair: KeyPair): ParsedPair {
   return fresh;
 }
 
-/** A certificate for a key that the requester holds. The fields that name things are as they come in the request. */
+/** A certificate for a key that the requester holds. Its names are copied from the request. */
 export interface Requested {
   readonly subject: Buffer;
   readonly publicKey: KeyObject;
@@ -191,7 +191,7 @@ export interface Requested {
   readonly notAfterMs: number;
 }
 
-/** Signs a certificate for what was requested; PEM. */
+/** Signs the requested certificate and returns it as PEM. */
 export function signRequested(ca: KeyPair, requested: Requested): string {
   const { key, certificate: caCertificate } = parsed(ca);
   const { keyUsage, extendedUsages, alternativeNames: names } = requested;
@@ -278,7 +278,7 @@ function alternativeNames(hosts: readonly string[]): Buffer {
   );
 }
 
-/** Node 20 takes milliseconds for the first text that it compares with IPv6: most hosts are seen to be none. */
+/** Node 20's first IPv6 check takes milliseconds, so rule out most hosts cheaply first. */
 const isAddress = (host: string): boolean => isIPv4(host) || host === '::1' || (host.includes(':') && isIPv6(host));
 
 /** The 4 or 16 bytes of an IP address. */

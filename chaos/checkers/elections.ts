@@ -27,7 +27,7 @@ export interface Term {
   readonly until: number;
 }
 
-/** A write that a leader made under the guard of its token, and that was accepted. */
+/** An accepted write that a leader guarded with its fencing token. */
 export interface FencedWrite extends AcknowledgedUpdate {
   /** The leaseTransitions of its term. */
   readonly token: number;
@@ -43,9 +43,9 @@ export interface ElectionRecord {
 }
 
 /**
- * Leader election over a lease. A version of the lease is one holder's; its transitions never fall, and do not stay
- * when the holder changes; no two acknowledged updates overlap in the versions that they replaced; never two leaders at
- * once; and what leaders did is in the order of their tokens.
+ * Checks leader election over a lease. Each version of the lease has one holder. Its transition count never decreases,
+ * and increases when the holder changes. No two acknowledged updates overlap in the versions that they replaced. There
+ * are never two leaders at the same time, and leaders' writes are in the order of their tokens.
  */
 export function checkElection({ versions, updates, terms, writes }: ElectionRecord): Violations {
   return [
@@ -75,7 +75,7 @@ function checkTransitions(versions: readonly LeaseVersion[]): Violations {
   return violations;
 }
 
-/** By the API server's serialization: between a version and the one that it replaced lies no other. */
+/** Checks the API server's serialization: no version exists between a version and the one that it replaced. */
 function checkSerial(what: string, updates: readonly AcknowledgedUpdate[]): Violations {
   const violations: string[] = [];
   let last: AcknowledgedUpdate | undefined;

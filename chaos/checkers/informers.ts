@@ -5,7 +5,7 @@ export interface HeldObject {
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: number;
-  /** Everything else that matters about it, as text. */
+  /** All other relevant state, as a string. */
   readonly value: string;
   /**
    * The resourceVersion that the writer replaced; 0: it created the object. Undefined: another client wrote this
@@ -33,7 +33,7 @@ export interface AcknowledgedChange {
   readonly value: string;
 }
 
-/** One change of one object as the watches told it. */
+/** One change of one object as the watches reported it. */
 interface Change {
   readonly kind: 'put' | 'delete';
   readonly object: HeldObject;
@@ -48,10 +48,10 @@ interface Stretch {
 }
 
 /**
- * The guarantees of an informer. Its revision never falls. Every change comes once, and fits the previous content of
- * the cache. Within the periods that its watches covered, no change is missing that another informer received or that
- * was acknowledged to its writer. Every list equals the state to which these changes lead. `trueState`: the objects at
- * the end, which every cache must equal.
+ * Checks the guarantees of an informer. Its revision never decreases. Every change arrives once, and is consistent with
+ * the previous content of the cache. Within the periods that its watches covered, no change is missing that another
+ * informer received or that was acknowledged to its writer. Every list equals the state to which these changes lead.
+ * `trueState`: the objects at the end, which every cache must equal.
  */
 export function checkInformers(
   records: readonly InformerRecord[],
@@ -71,7 +71,10 @@ export function checkInformers(
   return violations;
 }
 
-/** One informer's history again, step by step, with what is wrong by itself or does not fit what others were told. */
+/**
+ * Replays one informer's history, and records steps that are inconsistent in themselves or with what other informers
+ * received.
+ */
 class Replay {
   readonly violations: string[] = [];
   readonly stretches: Stretch[] = [];
@@ -171,7 +174,7 @@ function checkMissing(
   return violations;
 }
 
-/** A list inside of a stretch that some watch covered is what that stretch began with and the changes since. */
+/** Checks that a list within a period covered by a watch equals the period's initial state plus the changes since. */
 function checkLists(
   records: readonly InformerRecord[],
   stretches: readonly Stretch[],

@@ -7,8 +7,7 @@ export interface LeaseRecord {
   readonly client: number;
   readonly ttlSeconds: number;
   /**
-   * When each grant or renewal that was acknowledged had been asked for: the lease lasts at least `ttlSeconds` from the
-   * last on.
+   * The request time of each acknowledged grant or renewal. The lease lasts at least `ttlSeconds` from the last one.
    */
   readonly renewedMs: readonly number[];
   /**
@@ -23,7 +22,7 @@ export interface LeaseRecord {
 }
 
 export interface LeaseBounds {
-  /** How much faster than true time a member's clock may run: 0.1 stands for 10 %. */
+  /** How much faster than true time a member's clock may run: 0.1 means 10 %. */
   readonly drift: number;
   /** From the end of a lease to its disappearance, when a leader could be elected and reach a majority. */
   readonly graceMs: number;

@@ -23,9 +23,9 @@ export type Linearizability<Input, Output> =
 const MAX_STEPS = 20_000_000;
 
 /**
- * Whether each part has an order of its operations that keeps real time and that its model could have answered (Wing
- * and Gong 1993, with Lowe's memory of configurations that were tried: 2017). Operations of unknown outcome may be
- * placed or left out.
+ * Checks that each partition's operations have an order that respects real time and that its model allows (Wing and
+ * Gong 1993, with Lowe's memoization of visited configurations, 2017). Operations of unknown outcome may be placed or
+ * left out.
  */
 export function checkLinearizability<State, Input, Output>(
   parts: readonly Part<State, Input, Output>[],
@@ -74,7 +74,7 @@ interface Frame<State> {
   /** The call that was placed; undefined for an operation of unknown outcome. */
   readonly call: Moment | undefined;
   readonly state: State;
-  /** Where the search goes on when this does not lead anywhere. */
+  /** Where the search resumes after backtracking. */
   readonly resumeUnknown: number;
   readonly beforeUnknown: State | undefined;
   /** Nothing else needed to be tried in its place. */
@@ -147,8 +147,7 @@ class Search<State, Input, Output> {
         placed = this.#place(at.operation, at, 0);
         if (!placed) at = at.next;
       } else {
-        // All calls that may come next were tried: those of unknown outcome are left, where they began before this
-        // return.
+        // All calls that may come next were tried. Try those of unknown outcome that began before this return.
         const operation = this.#helpful()[unknown++];
         if (operation !== undefined)
           placed = this.#startOf(operation) < (at?.at ?? 0) && this.#place(operation, undefined, unknown);
@@ -188,7 +187,7 @@ class Search<State, Input, Output> {
       }
       const spare = this.#makers.get(UNWANTED);
       if (spare !== undefined) this.#offer(spare, helpful);
-      // A value that a later operation will read must not be spent on an operation that replaces it at once.
+      // A value that a later operation will read must not be spent on an operation that replaces it immediately.
       const keeps = hints.keeps(input, output);
       for (const group of this.#makers.values()) if (keeps || group.isInitial) this.#offer(group, helpful);
     }
@@ -238,7 +237,7 @@ class Search<State, Input, Output> {
     }
   }
 
-  /** Lets the operation be the next one, if its answer fits and this has not been tried before. */
+  /** Linearizes the operation next, if its response is valid and the resulting configuration is new. */
   #place(operation: number, call: Moment | undefined, resumeUnknown: number): boolean {
     const { input, output } = this.#operations[operation] as Operation<Input, Output>;
     const after = this.#model.step(this.#state, input, output);
@@ -269,7 +268,10 @@ class Search<State, Input, Output> {
     return true;
   }
 
-  /** Reads that fit the current state are placed at once: no order gains by delaying them. Returns their number. */
+  /**
+   * Places the reads that match the current state immediately, because no order benefits from delaying them. Returns
+   * their number.
+   */
   #placeReads(): number {
     let count = 0;
     const key = this.#model.keyOf(this.#state);

@@ -7,8 +7,8 @@ export interface GuardedWrite {
   /** The key that is the lock; for a queue, the common prefix of the keys of all clients that wait. */
   readonly lock: string;
   /**
-   * True: the client that came first among those that wait has the lock, as in etcd's lock service. Otherwise the
-   * client that created the one key has it.
+   * If true, the longest-waiting client holds the lock, as in etcd's lock service. Otherwise the client that created
+   * the single key holds it.
    */
   readonly isQueue?: boolean;
   /** The value of the lock key while its owner held it: the owner's name. */

@@ -5,7 +5,7 @@ export interface NamespaceLook {
   readonly name: string;
   /**
    * `kept`: its creation was acknowledged, and it was not deleted; `deleted`: its deletion was acknowledged; `unknown`:
-   * an answer is missing.
+   * a response is missing.
    */
   readonly fate: 'kept' | 'deleted' | 'unknown';
   readonly isThere: boolean;

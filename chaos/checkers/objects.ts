@@ -16,7 +16,7 @@ export interface AcknowledgedVersion extends SeenVersion {
   readonly end: number;
 }
 
-/** A delete that was not refused. `end` Infinity: its outcome is unknown. */
+/** A delete that was not rejected. `end` is Infinity if its outcome is unknown. */
 export interface PossibleDelete {
   readonly name: string;
   readonly start: number;
@@ -54,9 +54,9 @@ export function checkVersions(seen: readonly SeenVersion[]): Violations {
 }
 
 /**
- * A list is one moment: nothing in it is newer than it says itself to be, nothing twice, two lists of one moment are
- * the same, and every version that was acknowledged with a resourceVersion at or below its own is there, or a later
- * one, or was perhaps deleted.
+ * Checks that a list is a snapshot: it has no object newer than its resourceVersion and no duplicates, and two lists at
+ * one resourceVersion are equal. Every version acknowledged at or below that resourceVersion is included, superseded,
+ * or possibly deleted.
  */
 export function checkLists(
   lists: readonly SeenList[],

@@ -11,7 +11,7 @@ export interface RaftSample {
   /** The log has the entries [firstIndex, lastIndex]. */
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** The term of an entry of the log, undefined outside of it; asked only while the sample is added. */
+  /** Returns the term of a log entry, or undefined outside the log. Called only while the sample is being added. */
   readonly termOf: (index: number) => number | undefined;
   /** The index that the state machine has applied, and the term of that entry. */
   readonly applied: number;
@@ -33,11 +33,11 @@ interface Committed {
 }
 
 /**
- * The five properties of Raft (paper, figure 3), fed with samples as a run goes on. Election safety: one leader in a
- * term. Leader append-only: a leader keeps its log. Log matching: an entry has the same one before it in every log.
- * Leader completeness: what was committed is in the log of every later leader. State machine safety: one entry at an
- * index, committed and applied, on all members. And what they rest on: commit and term never fall within a run, a term
- * that was led in is never forgotten, applied <= commit <= the log's end.
+ * Checks Raft's five properties (paper, figure 3) on samples taken during a run. Election safety: one leader in a term.
+ * Leader append-only: a leader keeps its log. Log matching: an entry has the same one before it in every log. Leader
+ * completeness: a committed entry is in the log of every later leader. State machine safety: one entry at an index,
+ * committed and applied, on all members. It also checks their preconditions: commit and term never decrease within a
+ * run, a term in which a member led is never forgotten, and applied <= commit <= the log's end.
  */
 export class RaftInvariants {
   readonly #leaders = new Map<number, string>();
@@ -70,7 +70,7 @@ export class RaftInvariants {
     this.#members.set(member, { ...sample, ledTerm, lastTerm: sample.termOf(lastIndex) ?? 0 });
   }
 
-  /** The member's disk was given up: it comes back as another one. */
+  /** Forgets a member whose disk was discarded. It returns as a different member. */
   forget(member: string): void {
     this.#members.delete(member);
   }
@@ -92,7 +92,7 @@ export class RaftInvariants {
       this.#violations.push(`${member}: the leader of term ${term} has changed its log from ${before.lastIndex} down`);
   }
 
-  /** Asked once of every leader: it only appends from there. */
+  /** Checks leader completeness once per leader, because a leader only appends afterwards. */
   #checkComplete({ member, term, firstIndex, termOf }: RaftSample): void {
     for (const [index, entry] of this.#committed) {
       if (index < firstIndex || entry.inTerm >= term || termOf(index) === entry.term) continue;
@@ -109,7 +109,10 @@ export class RaftInvariants {
     if (applied < before.applied) this.#violations.push(`${member}: applied fell from ${before.applied} to ${applied}`);
   }
 
-  /** From the end back to what was looked at before: below that nothing can have changed without changing above it. */
+  /**
+   * Checks the log backwards to the part that was checked before. An earlier entry cannot change without the later ones
+   * changing.
+   */
   #checkLog({ member, firstIndex, lastIndex, termOf }: RaftSample, before: Seen | undefined): void {
     const isSame = before !== undefined && termOf(before.lastIndex) === before.lastTerm;
     const known = isSame ? before.lastIndex : 0;

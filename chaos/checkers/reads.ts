@@ -1,10 +1,10 @@
 import type { Violations } from './operation.ts';
 import { type KeyState, type RevisionLog, sameKeyState, textOfKey } from './revision-log.ts';
 
-/** A read that names, or is answered with, the revision that it shows: of the past, of now, or a stale one. */
+/** A read whose request or response names the revision that it shows: historical, current or stale. */
 export interface ReadRecord {
   readonly client: number;
-  /** It asks for [key, rangeEnd); `rangeEnd` empty: for the one key. */
+  /** The range is [key, rangeEnd), or the single key if `rangeEnd` is empty. */
   readonly key: string;
   readonly rangeEnd: string;
   /** 0: none. */

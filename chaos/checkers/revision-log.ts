@@ -20,7 +20,7 @@ export interface KeyState {
 /** All keys after some revision. Never changed in place. */
 export type StoreState = ReadonlyMap<string, KeyState>;
 
-/** Everything that was ever committed, revision by revision: what all else is compared with. */
+/** All committed changes by revision: the reference that everything else is compared with. */
 export class RevisionLog {
   readonly #revisions = new Map<number, readonly Change[]>();
   readonly #states: StoreState[] = [new Map()];
@@ -53,7 +53,7 @@ export class RevisionLog {
     return this.#revisions.get(revision);
   }
 
-  /** Every key after `revision`; to be asked only once everything is recorded. */
+  /** Returns all keys as of `revision`. Call it only after everything has been recorded. */
   stateAt(revision: number): StoreState {
     for (let at = this.#states.length; at <= revision; at++) {
       const before = this.#states[at - 1] as StoreState;
@@ -86,7 +86,7 @@ export function after(before: StoreState, changes: readonly Change[], revision: 
   return next;
 }
 
-/** Whether two members, or a member and a watcher, were told the same. */
+/** Reports whether two members, or a member and a watcher, saw the same changes. */
 export function sameChanges(a: readonly Change[], b: readonly Change[]): boolean {
   return (
     a.length === b.length &&
@@ -102,7 +102,7 @@ export function sameChanges(a: readonly Change[], b: readonly Change[]): boolean
   );
 }
 
-/** Whether two answers describe a key in the same way; undefined: it is not there. */
+/** Reports whether two responses describe a key identically. Undefined means that the key is absent. */
 export function sameKeyState(a: KeyState | undefined, b: KeyState | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   return (
@@ -114,7 +114,7 @@ export function sameKeyState(a: KeyState | undefined, b: KeyState | undefined): 
   );
 }
 
-/** A key's state as text, for a violation. */
+/** Formats a key's state for a violation message. */
 export function textOfKey(state: KeyState | undefined): string {
   if (state === undefined) return '(none)';
   const { value, createRevision, modRevision, version, lease } = state;

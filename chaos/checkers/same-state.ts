@@ -11,7 +11,7 @@ export interface StateReport {
   readonly digest: string;
 }
 
-/** Members that have come to the same revision hold the same bytes. */
+/** Checks that members at the same revision hold the same bytes. */
 export function checkSameState(reports: readonly StateReport[]): Violations {
   const violations: string[] = [];
   const known = new Map<string, StateReport>();

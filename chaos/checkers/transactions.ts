@@ -14,16 +14,16 @@ export interface TxnRecord {
 }
 
 /**
- * Transactions on many keys, exactly. A search for an order is not needed: the store itself names the order, by
- * revisions. So every transaction is run again, on a plain model, at the place that its answer names: either it made
- * its revision (what it changed is that revision, and nothing else is), or it changed nothing and saw the state at it.
- * With `checkRevisions`, which holds these revisions against real time, that is strict serializability.
+ * Checks multi-key transactions exactly. No search for an order is needed, because the store's revisions define it.
+ * Each transaction is replayed on a simple model at the revision of its response: either it created that revision,
+ * which contains exactly its changes, or it changed nothing and saw the state at it. Together with `checkRevisions`,
+ * which checks those revisions against real time, this proves strict serializability.
  */
 export function checkTransactions(log: RevisionLog, records: readonly TxnRecord[]): Violations {
   return records.flatMap((record) => (record.answer === undefined ? [] : checkOne(log, record, record.answer)));
 }
 
-/** Whether the transaction made the revision of its answer; otherwise it only read. */
+/** Reports whether the transaction created the revision of its response, as opposed to only reading. */
 export function madeRevision(log: RevisionLog, { request, answer, revision }: TxnRecord): boolean {
   return answer !== undefined && asWriter(log, request, revision, answer) === undefined;
 }
@@ -36,7 +36,7 @@ function checkOne(log: RevisionLog, { client, request, revision }: TxnRecord, an
   return [`transaction of client ${client} at revision ${revision}: as a write ${asWrite}; as a read ${asRead}`];
 }
 
-/** Why the transaction cannot have made the revision; undefined when it can. */
+/** Returns why the transaction cannot have created the revision, or undefined if it can have. */
 function asWriter(
   log: RevisionLog,
   request: TxnRequest,
@@ -69,7 +69,7 @@ function differenceOfStates(there: StoreState, wanted: StoreState, revision: num
   return undefined;
 }
 
-/** The first place at which two answers differ, undefined when they are the same. */
+/** Returns the first difference between two responses, or undefined if they are equal. */
 function differenceOf(said: TxnAnswer, wanted: TxnAnswer): string | undefined {
   if (said.type === 'txn' && wanted.type === 'txn') {
     if (said.succeeded !== wanted.succeeded || said.answers.length !== wanted.answers.length)
@@ -98,7 +98,7 @@ function textOf(answer: TxnAnswer): string {
   }
 }
 
-/** Every value that a refused transaction would have put: none of them may be in the log. */
+/** Checks that the log contains no value that a rejected transaction would have put. */
 export function checkRefused(
   log: RevisionLog,
   refused: readonly { readonly client: number; readonly values: readonly string[] }[],

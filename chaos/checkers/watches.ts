@@ -1,11 +1,11 @@
 import type { Violations } from './operation.ts';
 import { type Change, type KeyState, type RevisionLog, sameKeyState, textOfKey } from './revision-log.ts';
 
-/** One event as it was told. */
+/** One event as it was received. */
 export interface WatchEvent {
   readonly revision: number;
   readonly change: Change;
-  /** The key as the event describes it, of a put; and as it was before, when that was asked for and there. */
+  /** The key's state after a put, and its previous state if that was requested and existed. */
   readonly kv?: KeyState | undefined;
   readonly previousKv?: KeyState | undefined;
 }
@@ -15,7 +15,7 @@ export interface WatchTold {
   readonly events: readonly WatchEvent[];
   /** The revision in the response header. */
   readonly revision: number;
-  /** Without events: everything up to `revision` has been told. */
+  /** A progress notification: all events up to `revision` have been delivered. */
   readonly isProgress: boolean;
 }
 
@@ -23,7 +23,7 @@ export interface WatchTold {
 export interface WatchRecord {
   readonly client: number;
   readonly prefix: string;
-  /** The first revision that it asked for. */
+  /** The requested start revision. */
   readonly from: number;
   readonly told: readonly WatchTold[];
   readonly prevKv: boolean;
@@ -34,10 +34,10 @@ export interface WatchRecord {
 }
 
 /**
- * The guarantees of a watch (etcd API guarantees): ordered, unique, reliable, atomic, resumable, bookmarkable; each
- * event with exactly the numbers that the key had (so that a create can be told from an update), and with previous
- * values exactly what they were (of a revision in `compactions`, what was before may be gone). A watch that resumes is
- * one watch: nothing may be missing or told twice in between.
+ * Checks the guarantees of a watch (etcd API guarantees): ordered, unique, reliable, atomic, resumable and
+ * bookmarkable. Each event must carry the key's exact revisions and version, which distinguish a create from an update,
+ * and its exact previous value (which may be gone at a revision in `compactions`). A resumed watch counts as one watch,
+ * with no gaps or duplicates.
  */
 export function checkWatches(
   log: RevisionLog,
@@ -54,12 +54,12 @@ export function checkWatches(
   ]);
 }
 
-/** How far the watch was told everything. */
+/** Returns the revision up to which the watch has received all events. */
 export function throughOf({ from, told }: WatchRecord): number {
   return told.reduce((through, { revision }) => Math.max(through, revision), from - 1);
 }
 
-/** Whether the watch asked to hear of this change. */
+/** Reports whether the watch's prefix and filters select this change. */
 function isWanted({ prefix, noPut, noDelete }: WatchRecord, { key, value }: Change): boolean {
   return key.startsWith(prefix) && (value === undefined ? noDelete !== true : noPut !== true);
 }
@@ -80,7 +80,7 @@ function checkOrder({ client, from, told }: WatchRecord): Violations {
   return violations;
 }
 
-/** All events of a revision that match come in one response. */
+/** Checks that all matching events of a revision arrive in one response. */
 function checkAtomic(log: RevisionLog, watch: WatchRecord): Violations {
   const violations: string[] = [];
   for (const { events } of watch.told) {
@@ -98,8 +98,8 @@ function checkAtomic(log: RevisionLog, watch: WatchRecord): Violations {
 }
 
 /**
- * After a bookmark for a revision no event at or below it may come. A bookmark is never for a revision before the
- * start, nor before events that were sent; headers never lie behind their events.
+ * Checks that no event at or below a bookmark's revision follows it, that a bookmark never precedes the start revision
+ * or events already sent, and that headers never lag behind their events.
  */
 function checkBookmarks({ client, from, told }: WatchRecord): Violations {
   const violations: string[] = [];
@@ -120,7 +120,10 @@ function checkBookmarks({ client, from, told }: WatchRecord): Violations {
   return violations;
 }
 
-/** Reliable and resumable: exactly what the log says from the start on, previous values included. */
+/**
+ * Checks that the watch is reliable and resumable: it delivers exactly the log from its start, including previous
+ * values.
+ */
 function checkReliable(log: RevisionLog, watch: WatchRecord, compactions: ReadonlySet<number>): Violations {
   const { client, from, told, prevKv } = watch;
   const through = throughOf(watch);
@@ -165,7 +168,7 @@ function checkExact(log: RevisionLog, watch: WatchRecord, compactions: ReadonlyS
   return violations;
 }
 
-/** Only a watch that needs what is gone is ended for it. */
+/** Checks that a watch is cancelled for compaction only if it needs compacted revisions. */
 function checkEnd(watch: WatchRecord): Violations {
   const next = throughOf(watch) + 1;
   return watch.compactedTo === undefined || next < watch.compactedTo

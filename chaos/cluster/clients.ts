@@ -8,7 +8,7 @@ import { CLUSTER_LIMITS } from './limits.ts';
 /** Errors that no client may ever get, whatever happens to the cluster. */
 const NEVER: ReadonlySet<StoreErrorCode> = new Set(['CORRUPT', 'UNIMPLEMENTED', 'KEY_EMPTY', 'DUPLICATE_KEY']);
 
-/** Refusals that say for certain that nothing was done. */
+/** Errors that guarantee that the call had no effect. */
 const REFUSED: ReadonlySet<StoreErrorCode> = new Set(['NO_SPACE', 'TOO_MANY_REQUESTS']);
 
 /** How a call ended. `refused`: it certainly had no effect; `unknown`: it may have had one. */
@@ -27,12 +27,12 @@ export function stampMs(): number {
   return lastStampMs;
 }
 
-/** Counts what the clients of one workload came to. */
+/** Counts the outcomes of one workload's calls. */
 export class Tally {
   operations = 0;
   acknowledged = 0;
   unknown = 0;
-  /** How often each error was told. */
+  /** How often each error was returned. */
   readonly errors = new Map<string, number>();
   readonly violations: string[] = [];
 
@@ -42,8 +42,8 @@ export class Tally {
 }
 
 /**
- * One client: connections of its own to every member, chance of its own. It uses members in turn, as they can be
- * reached.
+ * One client, with its own connections to every member and its own random source. It rotates through the reachable
+ * members.
  */
 export class ChaosClient {
   readonly id: number;

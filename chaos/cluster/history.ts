@@ -7,12 +7,12 @@ import { changeOf, revisionOf } from '../sim/records.ts';
 import { CLUSTER_LIMITS } from './limits.ts';
 
 /**
- * The whole history of the store, as every member tells it once the cluster is whole. Nothing is compacted while chaos
- * runs.
+ * The whole history of the store, as every member reports it once the cluster has healed. Nothing is compacted while
+ * chaos runs.
  */
 export interface History {
   readonly log: RevisionLog;
-  /** Where members tell different histories. */
+  /** The differences between the members' histories. */
   readonly violations: Violations;
 }
 
@@ -42,7 +42,7 @@ async function readAll({ members }: ClusterUnderTest): Promise<History> {
   return { log, violations };
 }
 
-/** Watches one member from the first revision on until it has told everything up to its present one. */
+/** Watches one member from the first revision until it has delivered all events up to its current one. */
 async function readFrom(
   url: string,
   onRevision: (revision: number, changes: readonly Change[]) => void,
@@ -76,7 +76,7 @@ async function readFrom(
   }
 }
 
-/** A member that cannot say what it holds. */
+/** Thrown when a member's history cannot be read. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
 }

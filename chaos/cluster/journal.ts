@@ -7,7 +7,7 @@ export interface JournalLine {
   readonly text: string;
 }
 
-/** How the members were at one moment, and what clients had come to by then. */
+/** The state of the members at one moment, and the clients' totals up to then. */
 export interface Sample {
   readonly atMs: number;
   readonly members: readonly {

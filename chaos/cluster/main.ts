@@ -8,7 +8,7 @@ import { figuresOf, type Gap } from './probe.ts';
 import { type RunReport, runChaos } from './run.ts';
 import { timelineHtml } from './timeline.ts';
 
-/** Runs chaos as the arguments say. Exit code 1 when a checker found a violation, 2 when the arguments are wrong. */
+/** Runs a chaos test. Exit code 1 when a checker found a violation, 2 when the arguments are wrong. */
 async function main(args: readonly string[]): Promise<number> {
   const options = optionsOf(args);
   if (typeof options === 'string') {

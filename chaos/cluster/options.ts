@@ -53,7 +53,7 @@ ${listed(WORKLOADS)}
   --keep            keeps the directory of the cluster when something was found
 `;
 
-/** Reads the command line: undefined when help is asked for, a text that says what is wrong with it. */
+/** Parses the command line. Returns undefined if help was requested, and a message for a usage error. */
 export function optionsOf(args: readonly string[]): ChaosOptions | string | undefined {
   try {
     const { values } = parseArgs({ args: [...args], options: FLAGS });

@@ -71,7 +71,7 @@ export class Probe {
     await knock.close();
   }
 
-  /** The longest gap of each fault that was not already there when the next one came. */
+  /** Returns each fault's longest gap, ignoring gaps that began with the next fault. */
   gaps(faults: readonly DoneFault[], endMs: number): readonly Gap[] {
     return faults.map(({ name, text, atMs }, i) => {
       const { fromMs, gapMs } = longestGap(this.#acknowledgedMs, { fromMs: atMs, untilMs: faults[i + 1]?.atMs, endMs });
@@ -81,8 +81,9 @@ export class Probe {
 }
 
 /**
- * The longest time between two of `momentsMs` (in order, up to `endMs`) that ends after `fromMs` and begins clearly
- * before `untilMs`: what begins with the next fault is that one's. It counts as a whole, also what lies outside.
+ * Returns the longest interval between consecutive `momentsMs` (sorted, up to `endMs`) that ends after `fromMs` and
+ * begins clearly before `untilMs`. An interval that begins with the next fault belongs to that one. Its full length
+ * counts, including any part outside the range.
  */
 export function longestGap(
   momentsMs: readonly number[],

@@ -95,7 +95,7 @@ interface Stage {
   readonly findings: Finding[];
 }
 
-/** Lays out what the faults and the workloads need; nothing runs yet. Errors: SmallDiskError. */
+/** Prepares the resources of the faults and workloads, without starting anything. Errors: SmallDiskError. */
 async function plan(
   options: RunOptions,
   journal: Journal,
@@ -170,7 +170,7 @@ async function runOn(stage: Stage, options: RunOptions): Promise<RunReport> {
   };
 }
 
-/** Until the time is over, the caller has had enough, or what clients do has failed. */
+/** Injects faults until the time is up, the caller aborts, or a workload fails. */
 async function breakThings(schedule: Schedule, work: Promise<unknown>, options: RunOptions): Promise<void> {
   const over = new AbortController();
   const faults = schedule.run(over.signal);

@@ -37,10 +37,7 @@ async function progressThrough({ name, kv }: ChaosMember): Promise<Violations> {
   }
 }
 
-/**
- * Leases may still run out, so revisions may still grow: members are asked for their hash at one revision that all
- * have.
- */
+/** Compares the members' hashes at one revision that all have, because expiring leases may still add revisions. */
 async function sameBytes({ members }: ChaosCluster, withinMs: number): Promise<Violations> {
   const untilMs = performance.now() + withinMs;
   let [before, movedMs] = ['', performance.now()];
@@ -49,7 +46,7 @@ async function sameBytes({ members }: ChaosCluster, withinMs: number): Promise<V
     const said = members.map(({ name }, i) => `${name} is at ${revisions[i]}`).join(', ');
     if (new Set(revisions).size === 1 && revisions[0] !== 0) return sameHashes(members, revisions[0] ?? 0);
     if (said !== before) [before, movedMs] = [said, performance.now()];
-    // Leases end and alarms are cleared within seconds; what stands still for longer will not come.
+    // Leases expire and alarms clear within seconds, so a longer stall is permanent.
     const isOver = performance.now() > untilMs || performance.now() - movedMs > CLUSTER_LIMITS.standstillMs;
     if (isOver) return [`members did not come to one revision: ${said}`];
     await pause(CLUSTER_LIMITS.pollMs);

@@ -2,7 +2,7 @@ import type { Sample } from './journal.ts';
 import { figuresOf, type Gap } from './probe.ts';
 import type { RunReport } from './run.ts';
 
-/** Pixels: as wide as a screen, and wider for long runs, up to what browsers draw. */
+/** The width in pixels: a screen's at least, growing with the run's length up to the limit of browsers. */
 const WIDTH = { least: 1400, aSecond: 4, most: 24_000 } as const;
 const LEFT = 70;
 const RIGHT = 20;
@@ -23,7 +23,7 @@ const COLOURS: Record<MemberState, string> = {
 /** Gaps shorter than this are not worth a mark. */
 const MARKED_GAP_MS = 500;
 
-/** Where moments lie on the picture, and how high its parts are. */
+/** The mapping of times to positions, and the heights of the picture's parts. */
 interface Frame {
   readonly width: number;
   readonly startMs: number;
@@ -86,7 +86,7 @@ ${axis(frame, height)}
 </svg>`;
 }
 
-/** The row of each fault, so that those that overlap lie below each other. */
+/** Assigns a row to each fault, so that overlapping faults are stacked. */
 function stacked(faults: RunReport['faults']): readonly number[] {
   const freeFromMs: number[] = [];
   return faults.map(({ atMs, healedMs }) => {
@@ -120,7 +120,7 @@ function memberLane(name: string, samples: readonly Sample[], frame: Frame, y: n
   return `<text x="4" y="${y + 16}">${escaped(name)}</text>${bars.join('')}`;
 }
 
-/** Answered calls a second, and on top of them those of unknown outcome. */
+/** Draws the answered calls per second, with those of unknown outcome stacked on top. */
 function chart(samples: readonly Sample[], frame: Frame, top: number): string {
   const rates = samples.slice(1).map((sample, i) => {
     const before = samples[i] as Sample;

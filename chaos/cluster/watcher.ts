@@ -11,18 +11,18 @@ export interface WatcherOptions {
   /** '': every key. */
   readonly prefix: string;
   readonly prevKv: boolean;
-  /** Every response of the watch but those that only say that it began or ended. */
+  /** Receives every watch response except those that only announce its creation or cancellation. */
   readonly take: (response: WatchResponse) => void;
 }
 
 /**
- * Follows the keys under a prefix from the first revision on, over as many streams as it takes: a stream that breaks,
- * falls silent or has lasted long enough is replaced by one on the next member, which goes on after the last revision
- * that was told.
+ * Follows the keys under a prefix from the first revision on, across multiple streams. A stream that breaks, falls
+ * silent or has lasted long enough is replaced by one on the next member, which resumes after the last revision
+ * received.
  */
 export class Watcher {
   readonly #options: WatcherOptions;
-  /** Everything up to this revision was told. */
+  /** All events up to this revision have been received. */
   #through = 0;
 
   constructor(options: WatcherOptions) {
@@ -30,8 +30,8 @@ export class Watcher {
   }
 
   /**
-   * Follows until `until` aborts. Then answers how far it came when that is not as far as the store was then: undefined
-   * when it is.
+   * Follows until `until` aborts. Returns a description of its progress if it did not catch up with the store, and
+   * undefined if it did.
    */
   async run(until: AbortSignal): Promise<string | undefined> {
     const stopped = new Promise<void>((resolve) => until.addEventListener('abort', () => resolve(), { once: true }));
@@ -75,7 +75,7 @@ export class Watcher {
     }
   }
 
-  /** The next responses; undefined when the stream broke or said nothing for long, though it was asked to. */
+  /** Returns the next responses, or undefined if the stream broke or ignored progress requests for too long. */
   async #next(stream: WatchStream, stopped: Promise<void>): Promise<readonly WatchResponse[] | undefined> {
     const timers: NodeJS.Timeout[] = [];
     const after = (ms: number): Promise<void> =>

@@ -3,7 +3,7 @@ import type { SimMember } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 import type { FaultKind } from './fault.ts';
 
-/** Disks that fail, fill up, slow down, and forget or garble what was safely on them. */
+/** Disks that fail, fill up, slow down, and lose or corrupt durable data. */
 export const disk: FaultKind = {
   faults: [
     (world, prng) => fail(prng.pick(world.present), prng.pick(['write', 'sync'] as const)),
@@ -88,9 +88,9 @@ function rot(world: World, prng: Prng): string | undefined {
 }
 
 /**
- * Damages what a machine that is off, or is cut off now, has on its disk: a bit, a write that went astray, one that
- * never came. Only one machine at a time, and only in complete segments of the log: what was written last cannot be
- * told from a torn write, and a member that has lost what it acknowledged is beyond Raft.
+ * Damages the disk of a machine that is off, or is powered off now: a flipped bit, a misdirected write or a lost write.
+ * It affects one machine at a time, and only complete log segments, because damage to the last write is
+ * indistinguishable from a torn write, and Raft cannot tolerate a member that loses acknowledged data.
  */
 function damage(world: World, prng: Prng): string | undefined {
   if (!world.canSpareOne) return undefined;

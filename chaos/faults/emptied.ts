@@ -5,7 +5,7 @@ import type { World } from '../sim/world.ts';
 /**
  * Some machines, or as many as allowed, lose their disks' contents and are started as they were the first time. Returns
  * undefined when that is not possible at the moment. One founder keeps its data: if no member had any, the members
- * would rightly found the cluster anew, and no checker could tell that from a loss.
+ * would rightly bootstrap a new cluster, and no checker could distinguish that from data loss.
  */
 export function emptySome(world: World, prng: Prng): string | undefined {
   const count = prng.pick([1, 1, 2, 2, 3, world.present.length]);

@@ -3,9 +3,9 @@ import type { World } from '../sim/world.ts';
 import type { FaultKind } from './fault.ts';
 
 /**
- * Partitions, also one-way; loss (which resets a connection, as TCP makes it), delay that lets connections overtake
- * each other, slow links; and messages of consensus that are lost, doubled or overtaken on a connection that goes on:
- * what reconnecting does now and then, often.
+ * Network faults: partitions (also one-way), loss (which resets a connection, as in TCP), delays that let connections
+ * overtake each other, and slow links. Raft messages are also lost, duplicated or reordered within a connection, which
+ * reproduces frequently what reconnects cause occasionally.
  */
 export const network: FaultKind = {
   faults: [

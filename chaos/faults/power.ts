@@ -5,10 +5,7 @@ const restartAll: Fault = (world) => {
   return 'restart all';
 };
 
-/**
- * Power cuts: what was not synced is lost, torn or reordered, of one machine or of all, also in the middle of an
- * operation of the disk.
- */
+/** Power cuts of one machine or all, possibly during a disk operation. Unsynced writes are lost, torn or reordered. */
 export const power: FaultKind = {
   faults: [
     (world, prng) => {

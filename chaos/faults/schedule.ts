@@ -19,7 +19,7 @@ const KINDS: Record<Exclude<FaultGroup, 'members'>, FaultKind> = {
   upgrade,
 };
 
-/** Breaks and mends things of the kinds that the plan names, each a while after the other, until clients stop. */
+/** Injects and repairs faults of the plan's kinds, at intervals, until the clients stop. */
 export async function runFaults(world: World, prng: Prng): Promise<void> {
   const kinds = world.plan.faults.flatMap((group) => (group === 'members' ? [] : [KINDS[group]]));
   if (kinds.length === 0) return;

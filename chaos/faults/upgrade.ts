@@ -5,7 +5,7 @@ import type { World } from '../sim/world.ts';
 import type { FaultKind } from './fault.ts';
 
 /**
- * Two versions side by side: members are upgraded one at a time, or all at once, in any order, and replaced by members
+ * Two versions side by side: members are upgraded one at a time, or all together, in any order, and replaced by members
  * of the older version while the cluster still writes its format.
  */
 export const upgrade: FaultKind = {
@@ -38,9 +38,9 @@ function upgradeOne(world: World, prng: Prng): string | undefined {
 }
 
 /**
- * The older version cannot read what the newer one has written: it must refuse to start, and the way back is to remove
- * the member and to add another one that runs the older version. No such downgrade begins once a member knows that the
- * cluster writes the newer format.
+ * The older version cannot read the newer one's data and must refuse to start, so a downgrade has to remove the member
+ * and to add another one that runs the older version. No such downgrade begins once a member knows that the cluster
+ * writes the newer format.
  */
 function putBack(world: World, member: SimMember): string | undefined {
   const formats = world.present.map(({ running }) => running?.member.machine.clusterFormat ?? FIRST_COMMAND_FORMAT);

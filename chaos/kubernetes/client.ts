@@ -31,13 +31,13 @@ export type Outcome<T> =
   | { readonly type: 'done'; readonly value: T }
   /** It surely changed nothing. Code 0: no API server could be reached. */
   | { readonly type: 'refused'; readonly status: KubeStatus }
-  /** No response says whether the request took effect. */
+  /** No response shows whether the request took effect. */
   | { readonly type: 'unknown'; readonly why: string };
 
 /** One object's place; `name` empty: the collection. */
 export interface Place {
   readonly resource: KubeResource;
-  /** Empty for what lies in none. */
+  /** Empty for cluster-scoped objects. */
   readonly namespace: string;
   readonly name: string;
 }
@@ -51,9 +51,9 @@ export interface CallOptions {
 type Query = Readonly<Record<string, string>>;
 
 /**
- * A client of the Kubernetes API over several API servers. It stays with one and goes on to the next when that one
- * fails. Reads are tried again until their time is up, writes only when they were surely not processed: like
- * client-go's, and as few assumptions as possible.
+ * A client of the Kubernetes API over several API servers. It uses one until that fails, then moves to the next. Reads
+ * are retried until their deadline, and writes only if they were certainly not processed. This follows client-go, with
+ * as few assumptions as possible.
  */
 export class KubeClient {
   readonly time: ClientTime;
@@ -106,7 +106,7 @@ export class KubeClient {
     return this.#outcomeOf(result, 'GET', objectIn);
   }
 
-  /** Reads one page of a list; linearizable unless `query` says otherwise. */
+  /** Reads one page of a list; linearizable unless `query` specifies otherwise. */
   async page({ resource, namespace }: Place, query: Query, options?: CallOptions): Promise<Outcome<KubePage>> {
     const path = pathOf({ resource, namespace, name: '' }, query);
     const result = await this.#read(path, options);
@@ -166,7 +166,7 @@ export class KubeClient {
     return this.#outcomeOf(await this.#send(method, path, content, options), method, objectIn);
   }
 
-  /** Goes on to the next API server only as long as nothing was sent, or a server said that it is too busy to begin. */
+  /** Fails over to the next API server only if nothing was sent, or the server rejected the request as too busy. */
   async #send(
     method: string,
     path: string,
@@ -211,7 +211,7 @@ export class KubeClient {
       return { type: 'refused', status: { code: 0, reason: 'Unreachable', message: result.why } };
     }
     const fields = parseFields(result.body);
-    // An API server that lost its store on the way says 500, 503 or 504: the write may still come about.
+    // An API server that loses its store mid-request returns 500, 503 or 504. The write may still take effect.
     if (result.status >= 500) return { type: 'unknown', why: `${result.status} ${statusOf(fields, 0).message}` };
     if (result.status >= 300) return { type: 'refused', status: statusOf(fields, result.status) };
     const parsed = fields === undefined ? undefined : parse(fields);
@@ -238,7 +238,7 @@ function pathOf({ resource, namespace, name }: Place, query: Query = {}): string
   return `${resource.root}${inNamespace}/${resource.plural}${name === '' ? '' : `/${name}`}${parameters === '' ? '' : `?${parameters}`}`;
 }
 
-/** Makes the namespace of a workload; it may be there from before. Resolves to whether it is there in time. */
+/** Creates a workload's namespace unless it exists. Resolves to whether it exists in time. */
 export async function ensureNamespace(client: KubeClient, namespace: string, until: AbortSignal): Promise<boolean> {
   const place = { resource: NAMESPACES, namespace: '', name: namespace };
   while (!until.aborted) {

@@ -3,7 +3,7 @@ import type { AcknowledgedUpdate, LeaseVersion, Term } from '../checkers/electio
 import type { KubeClient, Outcome, Place } from './client.ts';
 import type { Fields, KubeObject } from './object.ts';
 
-/** How client-go names them; the values are a fifth of what kube-controller-manager uses. */
+/** The names are client-go's; the values are a fifth of what kube-controller-manager uses. */
 export const ELECTION = {
   leaseDurationMs: 3_000,
   renewDeadlineMs: 2_000,
@@ -23,9 +23,9 @@ interface LeaseRecord {
 }
 
 /**
- * One candidate, as client-go's LeaderElector over a LeaseLock: it takes a lease that it has not seen change for as
- * long as the lease says, renews it while it leads, and gives up when that does not get through in time. Source:
- * client-go tools/leaderelection/leaderelection.go.
+ * One candidate, as client-go's LeaderElector over a LeaseLock: it acquires a lease that it has not seen change for the
+ * lease's duration, renews it while it leads, and steps down if a renewal does not succeed in time. Source: client-go
+ * tools/leaderelection/leaderelection.go.
  */
 export class Elector {
   readonly identity: string;
@@ -49,7 +49,7 @@ export class Elector {
     return this.#term !== undefined && this.#api.time.nowMs() < this.#term.untilMs ? this.#term.token : undefined;
   }
 
-  /** Stands for election until `until` aborts; gives the lease back then when it holds it. */
+  /** Campaigns until `until` aborts, then releases the lease if it holds it. */
   async run(until: AbortSignal): Promise<void> {
     while (!until.aborted) {
       await this.#tryAcquireOrRenew();
@@ -104,7 +104,7 @@ export class Elector {
   async #release(): Promise<void> {
     const observed = this.#observed;
     const isLeader = this.token !== undefined;
-    // It stops to lead before it says so.
+    // Stop leading before announcing it.
     this.#endTerm(this.#api.time.nowMs());
     if (!isLeader || observed === undefined) return;
     const record: LeaseRecord = {

@@ -14,9 +14,9 @@ export type InformerMode = 'list' | 'paged' | 'stream';
 const PAGE_OBJECTS = 3;
 
 /**
- * A cache of a collection, kept as client-go's reflector keeps one: filled at a resourceVersion, then one watch after
- * the other, each from the last resourceVersion on and on whichever API server answers; filled anew only when that one
- * is gone (410). Source: client-go tools/cache/reflector.go.
+ * A cache of a collection that works like client-go's reflector. It is filled at a resourceVersion, then follows
+ * consecutive watches, each resuming from the last resourceVersion on any available API server. It is refilled only if
+ * that version has expired (410). Source: client-go tools/cache/reflector.go.
  */
 export class Informer {
   readonly steps: InformerStep[] = [];
@@ -25,9 +25,9 @@ export class Informer {
   readonly #mode: InformerMode;
   readonly #prng: Prng;
   #revision = 0;
-  /** Filled, and no API server has said since that the revision is gone. */
+  /** Whether the cache is filled and its revision has not been reported as expired. */
   #isFilled = false;
-  /** The last revision cannot be asked for any more: the next list must be of now. */
+  /** Whether the last revision has expired, so that the next list must be current. */
   #isExpired = false;
   #expirations = 0;
   #watches = 0;
@@ -39,17 +39,17 @@ export class Informer {
     this.#prng = options.prng;
   }
 
-  /** Up to here the cache has been told everything. */
+  /** The revision up to which the cache has received all changes. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** How often it was told that its revision is gone, and how many watches it began. */
+  /** The number of expirations, and of watches started. */
   get counts(): { readonly expirations: number; readonly watches: number } {
     return { expirations: this.#expirations, watches: this.#watches };
   }
 
-  /** Keeps the cache until `until` aborts; goes on where it was when called again. */
+  /** Maintains the cache until `until` aborts. A later call resumes where it stopped. */
   async run(until: AbortSignal): Promise<void> {
     while (!until.aborted) {
       const isWell = this.#isFilled
@@ -79,7 +79,7 @@ export class Informer {
     return this.#open(query, (told) => this.#take(told), signal);
   }
 
-  /** Gathers the initial state until the bookmark that ends it; then the same watch goes on as any other. */
+  /** Collects the initial state up to the bookmark that ends it, then continues as a normal watch. */
   #streamList(signal: AbortSignal): Promise<WatchClose> {
     const gathered = new Map<string, HeldObject>();
     const query = {
@@ -108,7 +108,7 @@ export class Informer {
     return this.#api.watch(this.#place, { query, seconds, onTold: (told) => !signal.aborted && onTold(told) }, signal);
   }
 
-  /** Whether all is well, so that the next watch may begin at once. */
+  /** Reports whether the watch ended normally, so that the next may start immediately. */
   #hasEnded(close: WatchClose): boolean {
     if (close.type === 'refused' && close.status.code === 410) {
       this.#expirations++;
@@ -136,7 +136,7 @@ export class Informer {
   }
 }
 
-/** The label under which writers say what they replace. */
+/** The label in which writers record the version that they replace. */
 export const REPLACES = 'replaces';
 
 /** An object as an informer holds it. */

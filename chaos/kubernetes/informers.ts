@@ -51,7 +51,7 @@ export class InformersWorkload implements ClusterWorkload {
     await Promise.all([...writers, ...this.#caches.map(({ informer }) => informer.run(until))]);
   }
 
-  /** Lets every cache come to a last write, and compares it with a list. */
+  /** Waits for every cache to see a final write, and compares it with a list. */
   async check(cluster: ClusterUnderTest): Promise<Violations> {
     if (this.#caches.length === 0) return ['the workload never began'];
     const api = new KubeClient(cluster);
@@ -76,10 +76,7 @@ export class InformersWorkload implements ClusterWorkload {
     return { operations: this.#attempted, acknowledged: this.#acknowledged, unknown: this.#unknown };
   }
 
-  /**
-   * How many changes and bookmarks all caches together were told, how many watches they began, and how many of those
-   * had expired.
-   */
+  /** Returns the totals of all caches: changes and bookmarks received, watches started, and watches expired. */
   told(): { readonly steps: number; readonly watches: number; readonly expirations: number } {
     const sum = (of: (informer: Informer) => number): number =>
       this.#caches.reduce((total, { informer }) => total + of(informer), 0);
@@ -90,7 +87,7 @@ export class InformersWorkload implements ClusterWorkload {
     };
   }
 
-  /** Which caches had not come to a write that began now when the time was up. */
+  /** Makes a write, and reports the caches that have not seen it by the deadline. */
   async #untilAllSeen(api: KubeClient): Promise<Violations> {
     const deadlineMs = api.time.nowMs() + KUBE_LIMITS.healMs;
     const last = await this.#writeLast(api, deadlineMs);

@@ -45,7 +45,7 @@ export class LeaderElectionWorkload implements ClusterWorkload {
     await this.#stand(until);
   }
 
-  /** A candidate must become leader and write in time; then the checkers look at the writes of all candidates. */
+  /** A candidate must become leader and write in time; then the checkers examine the writes of all candidates. */
   async check({ time = MACHINE_TIME }: ClusterUnderTest): Promise<Violations> {
     if (this.#candidates.length === 0) return ['the workload never began'];
     const stop = new AbortController();
@@ -95,7 +95,7 @@ export class LeaderElectionWorkload implements ClusterWorkload {
     }
   }
 
-  /** Reads, refuses itself when a later leader was there, and writes on the strength of what it read. */
+  /** Reads, gives up if a later leader has written, and otherwise writes conditionally on the version that it read. */
   async #guardedWrite(api: KubeClient, by: string, token: number): Promise<void> {
     const found = await api.get(this.#place(GUARDED));
     const isNew = found.type === 'refused' && found.status.reason === 'NotFound';

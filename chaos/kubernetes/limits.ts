@@ -8,22 +8,22 @@ export const KUBE_LIMITS = {
   attemptTimeoutMs: 2_500,
   /** Between two attempts. */
   retryPauseMs: 50,
-  /** Longer answers and longer lines of a watch are taken for broken. */
+  /** Longer responses and watch lines are treated as broken. */
   maxAnswerBytes: 32 * 1024 * 1024,
   maxLineBytes: 4 * 1024 * 1024,
-  /** How long a watch asks to last: short, so that many begin and resume. It is drawn between the two. */
+  /** The range from which a watch's timeout is drawn. It is short, so that many watches start and resume. */
   minWatchSeconds: 4,
   maxWatchSeconds: 12,
   /** A watch that is not ended in time by its API server is ended by its client. */
   watchGraceMs: 3_000,
-  /** Before an informer tries again; half of it is chance. */
+  /** The delay before an informer retries. Half of it is jitter. */
   informerPauseMs: 200,
   /** The time that a healed cluster gets until a call succeeds, caches are equal to a list, and there is a leader. */
   healMs: 20_000,
   /** A probe's write counts when it is acknowledged by then; and its pause after each. */
   probeTimeoutMs: 500,
   probePauseMs: 40,
-  /** Sentences that one check says at most: the first ones tell what is wrong. */
+  /** Maximum number of violations that one check reports. The first ones show the cause. */
   maxViolations: 20,
 } as const;
 

@@ -19,8 +19,8 @@ const KEPT = 4;
 const FILL_MS = 400;
 
 /**
- * Clients that make namespaces, fill them through several API servers at once, and delete them while others still fill
- * them.
+ * Clients that create namespaces, fill them through several API servers concurrently, and delete them while others
+ * still fill them.
  */
 export class NamespacesWorkload implements ClusterWorkload {
   readonly name = 'namespaces';
@@ -98,7 +98,7 @@ export class NamespacesWorkload implements ClusterWorkload {
     this.#fates.set(name, deleted.type === 'done' ? 'deleted' : 'unknown');
   }
 
-  /** One object after the other, until the namespace refuses, or it is told to stop. */
+  /** Creates objects one by one, until the namespace rejects them or the client is stopped. */
   async #fill(
     api: KubeClient,
     prefix: string,
@@ -110,7 +110,7 @@ export class NamespacesWorkload implements ClusterWorkload {
       const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } };
       const outcome = this.#counted(await api.create({ resource: CONFIG_MAPS, namespace, name }, object));
       if (outcome.type === 'refused' && outcome.status.code >= 400 && outcome.status.code !== 429) {
-        // Also a server that has not heard of the namespace yet must take what is made in it.
+        // Even a server that has not seen the namespace yet must accept objects in it.
         if (!isDeleting())
           this.#refusals.push(
             `${name} in ${namespace}, which no client had deleted, was refused: ${outcome.status.message}`,

@@ -22,7 +22,7 @@ export interface Call<Input> {
   readonly input: Input;
 }
 
-/** Everything that clients did to some objects and were told, and whether it can have been so. */
+/** Records the clients' calls on some objects and their responses, and checks that they are possible. */
 export class ObjectHistory {
   readonly #operations: ObjectOperation[] = [];
   readonly #versions: SeenVersion[] = [];
@@ -35,7 +35,7 @@ export class ObjectHistory {
   #answered = 0;
   #unknown = 0;
 
-  /** A call on one object and what became of it. */
+  /** Records a call on one object and its outcome. */
   add(call: Call<ObjectInput>, outcome: Outcome<KubeObject | undefined>): void {
     const { client, start, end, input } = call;
     this.#attempted++;
@@ -62,7 +62,7 @@ export class ObjectHistory {
     }
   }
 
-  /** A list that is linearizable: a read of each object of `names` at once. */
+  /** Records a linearizable list as simultaneous reads of all objects in `names`. */
   addList(
     { client, start, end }: Omit<Call<unknown>, 'input'>,
     names: readonly string[],
@@ -70,7 +70,7 @@ export class ObjectHistory {
   ): void {
     this.#attempted++;
     if (outcome.type === 'unknown') this.#unknown++;
-    // 410: a compaction came between two pages.
+    // 410: a compaction happened between two pages.
     if (outcome.type === 'refused' && ![0, 410, 429].includes(outcome.status.code))
       this.#refusals.push(`a list was refused with ${outcome.status.code}: ${outcome.status.message}`);
     if (outcome.type !== 'done') return;

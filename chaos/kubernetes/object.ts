@@ -1,4 +1,4 @@
-/** An object of the API as far as the workloads look into it. */
+/** The fields of an API object that the workloads use. */
 export interface KubeObject {
   readonly kind: string;
   readonly name: string;
@@ -27,7 +27,7 @@ export interface KubeStatus {
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** The text as a JSON object; undefined when it is none. */
+/** Parses a JSON object. Returns undefined for any other text. */
 export function parseFields(text: string): Fields | undefined {
   try {
     const value: unknown = JSON.parse(text);
@@ -37,7 +37,7 @@ export function parseFields(text: string): Fields | undefined {
   }
 }
 
-/** Undefined: this is no object of the API, since it has no metadata. */
+/** Returns undefined if the value has no metadata and so is not an API object. */
 export function objectOf(value: unknown): KubeObject | undefined {
   if (!isFields(value) || !isFields(value['metadata'])) return undefined;
   const metadata = value['metadata'];
@@ -52,7 +52,7 @@ export function objectOf(value: unknown): KubeObject | undefined {
   };
 }
 
-/** Undefined: this is no list. */
+/** Returns undefined if the value is not a list. */
 export function pageOf(value: unknown): KubePage | undefined {
   if (!isFields(value) || !isFields(value['metadata']) || !Array.isArray(value['items'])) return undefined;
   const items = value['items'].map(objectOf);
@@ -65,7 +65,7 @@ export function pageOf(value: unknown): KubePage | undefined {
   };
 }
 
-/** Reads the Status of a refusal; `code` is the HTTP status, for a body without a Status. */
+/** Reads the Status of an error response; `code` is the HTTP status, for a body without a Status. */
 export function statusOf(value: unknown, code: number): KubeStatus {
   const fields = isFields(value) ? value : {};
   return {

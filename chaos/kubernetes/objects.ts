@@ -17,7 +17,7 @@ export interface ObjectsOptions {
 }
 
 const OBJECTS_AT_A_TIME = 5;
-/** Other objects are worked on after this long, so that no history grows beyond what can be searched. */
+/** Clients switch to other objects after this time, so that no history grows too large to search. */
 const SLOT_MS = 45_000;
 
 const KINDS = [
@@ -35,8 +35,8 @@ const KINDS = [
 ] as const;
 
 /**
- * Clients that create, update with optimistic concurrency, delete, read and list ConfigMaps through whichever API
- * server answers.
+ * Clients that create, update with optimistic concurrency, delete, read and list ConfigMaps through any available API
+ * server.
  */
 export class ObjectsWorkload implements ClusterWorkload {
   readonly name = 'objects';

@@ -17,16 +17,16 @@ export type HttpResult =
   /** `wasSent`: the server may have got it. */
   | { readonly type: 'failed'; readonly wasSent: boolean; readonly why: string };
 
-/** How a streamed answer ended. */
+/** How a streamed response ended. */
 export type StreamEnd =
   | { readonly type: 'ended' }
-  /** It did not begin: the answer is a refusal. */
+  /** The stream did not start: the response is an error. */
   | { readonly type: 'refused'; readonly status: number; readonly body: string }
   | { readonly type: 'failed'; readonly why: string };
 
 /** Carries calls to API servers. */
 export interface Transport {
-  /** One request and its whole answer, within its time. */
+  /** Sends one request and reads its whole response, within its timeout. */
   exchange(call: HttpCall): Promise<HttpResult>;
   /** Sends one request and passes on its response line by line as it arrives; `timeoutMs` bounds the whole call. */
   lines(call: HttpCall, onLine: (line: string) => void): Promise<StreamEnd>;
@@ -111,14 +111,14 @@ export class TlsTransport implements Transport {
       on.onAnswer(answer);
     });
     outgoing.on('socket', (socket) => {
-      // Nothing leaves before the handshake is done: what fails until then has surely not been processed.
+      // Nothing is sent before the handshake completes, so a request that fails until then was certainly not processed.
       if (socket.connecting) socket.once('secureConnect', () => on.onSent());
       else on.onSent();
     });
     outgoing.on('error', (error) => on.onFailed(error.message));
     outgoing.end(body);
     return {
-      // A finished exchange has given its connection back to the agent; one under way is broken off.
+      // A finished exchange has returned its connection to the agent; one in progress is aborted.
       destroy: () => {
         if (incoming?.complete !== true) outgoing.destroy();
       },
@@ -155,7 +155,7 @@ function readLines(
   onceOver(answer, onEnd, onFailed);
 }
 
-/** A connection that closes before the last chunk is a broken answer, not a short one. */
+/** Calls `onEnd` once. A connection that closes before the last chunk is a broken response, not a short one. */
 function onceOver(answer: IncomingMessage, onEnd: () => void, onFailed: (why: string) => void): void {
   answer.on('end', onEnd);
   answer.on('error', (error) => onFailed(error.message));

@@ -4,7 +4,7 @@ import type { StreamEnd } from './transport.ts';
 /** An event of a watch stream. */
 export type WatchTold =
   | { readonly type: 'event'; readonly kind: EventKind; readonly object: KubeObject }
-  /** Everything up to `resourceVersion` was told; `endsInitial`: the initial state is complete. */
+  /** All events up to `resourceVersion` were delivered. `endsInitial` marks the end of the initial state. */
   | { readonly type: 'bookmark'; readonly resourceVersion: number; readonly endsInitial: boolean };
 
 export type EventKind = 'ADDED' | 'MODIFIED' | 'DELETED';
@@ -13,10 +13,10 @@ export type EventKind = 'ADDED' | 'MODIFIED' | 'DELETED';
 export type WatchClose =
   /** Its time was up, or the API server stopped. */
   | { readonly type: 'ended' }
-  /** The API server said why: an ERROR event, or no stream at all. */
+  /** The API server returned an error, as an ERROR event or instead of the stream. */
   | { readonly type: 'refused'; readonly status: KubeStatus }
   | { readonly type: 'broken'; readonly why: string }
-  /** The stream had a line that is no event. */
+  /** The stream had a line that is not an event. */
   | { readonly type: 'garbled'; readonly line: string };
 
 export interface KubeWatch {
@@ -33,7 +33,7 @@ export async function watchLines(
 ): Promise<WatchClose> {
   let error: WatchClose | undefined;
   const end = await open((line) => {
-    // Nothing may come after an ERROR; what does is not looked at.
+    // Nothing may follow an ERROR. Anything that does is ignored.
     if (error !== undefined) return;
     const told = toldIn(line);
     if (told === undefined) error = { type: 'garbled', line: line.slice(0, 200) };

@@ -29,11 +29,9 @@ export interface WorkloadCount {
 /** One kind of clients that works on a cluster while things go wrong. A new workload is one new file. */
 export interface ClusterWorkload {
   readonly name: string;
-  /**
-   * Works until `until` aborts. Rejects only when the workload itself is broken: a dead member is what it is here for.
-   */
+  /** Runs until `until` aborts. Rejects only if the workload itself is broken; dead members are expected. */
   run(cluster: ClusterUnderTest, until: AbortSignal): Promise<void>;
-  /** Asked once the cluster is whole again and `run` has settled: what must not be. */
+  /** Returns the violations. Called after the cluster has healed and `run` has settled. */
   check(cluster: ClusterUnderTest): Promise<Violations>;
   count(): WorkloadCount;
 }

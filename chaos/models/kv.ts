@@ -79,7 +79,7 @@ export function kvModel(keys: readonly string[]): Model<KvState, KvInput, KvOutp
   };
 }
 
-/** Stands for a key that does not exist; no value looks like it. */
+/** Represents a missing key. No value equals it. */
 const NONE = '\0';
 
 function madeBy(input: KvInput): string {

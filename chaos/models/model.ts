@@ -1,19 +1,19 @@
 import type { Operation } from '../checkers/operation.ts';
 
-/** How an object behaves when one operation comes after the other. States are never changed in place. */
+/** The sequential specification of an object. States are immutable. */
 export interface Model<State, Input, Output> {
   readonly initial: State;
   /**
-   * The state after `input` was answered with `output`; undefined when no object in `state` answers so. An `output`
-   * that is undefined is an unknown one: every answer fits.
+   * Returns the state after `input` produced `output`, or undefined if that is impossible in `state`. An undefined
+   * `output` is unknown and matches every response.
    */
   step(state: State, input: Input, output: Output | undefined): State | undefined;
-  /** The same text for equal states, another one for others. */
+  /** Returns a string that is equal exactly for equal states. */
   keyOf(state: State): string;
   /**
-   * Narrows down which operations of unknown outcome are worth trying: those that make what another one wants. Only for
-   * models in which every operation reads or replaces the whole state, and for histories in which no value is written
-   * twice.
+   * Narrows down which operations of unknown outcome are worth trying: those that produce a value that another one
+   * needs. Only for models in which every operation reads or replaces the whole state, and for histories in which no
+   * value is written twice.
    */
   readonly hints?: Hints<Input, Output>;
 }

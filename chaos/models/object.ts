@@ -1,7 +1,7 @@
 import type { Operation } from '../checkers/operation.ts';
 import type { Model, Part } from './model.ts';
 
-/** A call on one object of the Kubernetes API. Values stand for versions: each is written once. */
+/** A call on one object of the Kubernetes API. Values identify versions, because each is written once. */
 export type ObjectInput =
   | { readonly type: 'get'; readonly name: string }
   | { readonly type: 'create'; readonly name: string; readonly value: string }
@@ -10,7 +10,7 @@ export type ObjectInput =
   /** `expected` undefined: any version. */
   | { readonly type: 'delete'; readonly name: string; readonly expected: string | undefined };
 
-/** The response: 2xx, or the reason of the refusal. */
+/** The response: 2xx, or the reason of the rejection. */
 export type ObjectOutput =
   | { readonly type: 'found'; readonly value: string }
   | { readonly type: 'done' | 'NotFound' | 'AlreadyExists' | 'Conflict' };
@@ -33,7 +33,7 @@ export function partitionByObject(
   return [...parts].map(([name, part]) => ({ name, model: objectModel, operations: part }));
 }
 
-/** Stands for an object that does not exist; no value is empty. */
+/** Represents a missing object. No value is empty. */
 const NONE = '';
 
 /**

@@ -14,7 +14,7 @@ import {
 } from '../../proto/gen/etcd.ts';
 import type { KeyState, StoreState } from '../checkers/revision-log.ts';
 
-/** A key with all that it is described by, as an answer shows it. */
+/** A key with all its attributes, as a response shows it. */
 export type Row = readonly [string, KeyState];
 
 /** The response to one operation of a transaction, without its header. */
@@ -40,9 +40,9 @@ export interface TxnPlace {
 }
 
 /**
- * A transaction on a store that does one thing after the other: every compare, nested ones too, sees the state before
- * it; operations see what those before them did, ranges at a revision do not. Ranges are not sorted or filtered here.
- * Source: etcd v3 API, Txn.
+ * Runs a transaction on a sequential store. Every compare, including nested ones, sees the state before the
+ * transaction. Operations see the effects of earlier ones, except for ranges at a revision. Ranges are not sorted or
+ * filtered here. Source: etcd v3 API, Txn.
  */
 export function runTxn(request: TxnRequest, place: TxnPlace): TxnResult {
   const work = new Work(place);
@@ -152,7 +152,7 @@ function rowsIn(state: StoreState, key: string, rangeEnd: string): readonly Row[
     .sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** A key that is not there compares as zeros, and has no value to compare. */
+/** Evaluates a compare. A missing key compares as zeros, and has no value to compare. */
 function holds(state: StoreState, compare: Compare): boolean {
   const rows = rowsIn(state, compare.key, compare.rangeEnd);
   if (rows.length === 0)

@@ -4,7 +4,7 @@ import { MUTATIONS } from './catalogue.ts';
 import type { Mutation } from './mutation.ts';
 import type { MutationResult } from './run.ts';
 
-/** How a hunt went, as it is kept from one run to the next. `of`: what exactly was planted. */
+/** The result of a hunt, as stored between runs. `of` identifies the exact mutation. */
 export interface Hunted extends Omit<MutationResult, 'mutation'> {
   readonly name: string;
   readonly of: number;
@@ -21,7 +21,7 @@ export function readHunts(path: string): readonly Hunted[] {
   return hunts.filter(({ name, of }) => known.get(name) === of);
 }
 
-/** Keeps hunts in the order of the catalogue, a line each; what is new takes the place of what was. */
+/** Stores hunts in catalogue order, one per line. New results replace old ones. */
 export function keepHunts(path: string, results: readonly MutationResult[]): readonly MutationResult[] {
   const hunts = new Map(readHunts(path).map((hunted) => [hunted.name, hunted]));
   for (const { mutation, ...rest } of results)

@@ -9,7 +9,7 @@ export interface Edit {
   readonly replace: string;
 }
 
-/** A known bug, as changes of compiled files: never part of what is shipped. */
+/** A known bug, as edits to compiled files. It is never shipped. */
 export interface Mutation {
   readonly name: string;
   /** Where the field has met it, or which rule it breaks. */

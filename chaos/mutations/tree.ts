@@ -56,7 +56,7 @@ export class MutableTree {
   }
 }
 
-/** The source with the bug in it, however it is indented. Throws when the place is not there exactly once. */
+/** Returns the source with the bug inserted, ignoring indentation. Throws unless the target occurs exactly once. */
 export function edited(source: string, { file, find, replace }: Edit): string {
   const words = find.split(/\s+/).map((word) => word.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'));
   const place = new RegExp(words.join('\\s+'), 'g');

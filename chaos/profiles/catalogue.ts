@@ -19,7 +19,7 @@ import { slowWatchers } from './slow-watchers.ts';
 import { snapshots } from './snapshots.ts';
 import { unattended } from './unattended.ts';
 
-/** All profiles by name; `mixed` leaves everything to chance. */
+/** All profiles by name; `mixed` is entirely random. */
 export const PROFILES = {
   mixed: { story: 'whatever chance brings', plan: {} },
   alone,

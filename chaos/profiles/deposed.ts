@@ -3,7 +3,7 @@ import type { World } from '../sim/world.ts';
 import type { Profile } from './profile.ts';
 import { isolate, leaderSoon, mend } from './steps.ts';
 
-/** Leaders that do not know that their time is over, and clients that ask them. */
+/** Leaders that do not know that they were deposed, and clients that query them. */
 export const deposed: Profile = {
   story: 'leaders are paused or cut off for about an election, and asked all the while',
   plan: { members: 3, tickMs: 20, durationMs: 3500, clients: 6, thinkMs: 30, faults: [], drift: 0.1 },

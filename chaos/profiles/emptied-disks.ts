@@ -3,7 +3,7 @@ import { emptySome, putBackSome } from '../faults/emptied.ts';
 import type { Profile } from './profile.ts';
 
 /**
- * Disks of any number of members come back empty, from the first moment on, in addition to the faults that the seed
+ * Disks of any number of members restart empty, from the first moment on, in addition to the faults that the seed
  * draws. Versions that do not record the founding cannot detect this, so no disk is emptied where two versions run.
  */
 export const emptiedDisks: Profile = {

@@ -10,7 +10,7 @@ const FAILOVER_MS = 5 * TICK_MS;
 /** Long enough for restarted members to reconnect and catch up. */
 const SETTLE_MS = 20 * TICK_MS;
 
-/** Checks both promises of fast failover: a killed leader is replaced at once, and a healthy one never. */
+/** Checks both guarantees of fast failover: a killed leader is replaced immediately, and a healthy one never. */
 export const failover: Profile = {
   story: 'leaders are killed, and links to healthy leaders break or flap',
   plan: { members: 3, tickMs: TICK_MS, durationMs: 20_000, clients: 4, thinkMs: 100, faults: [], drift: 0.1 },

@@ -1,6 +1,6 @@
 import type { Profile } from './profile.ts';
 
-/** Members between which a message takes longer than an answer does elsewhere: everything overlaps with everything. */
+/** Members with a message latency above the usual response time, so that all operations overlap. */
 export const farApart: Profile = {
   story: 'messages take up to half an election, connections break, leaders change',
   plan: {

@@ -4,8 +4,8 @@ import type { Profile } from './profile.ts';
 import { isolate, leaderSoon, mend, othersThan } from './steps.ts';
 
 /**
- * The history of figure 8 in the Raft paper, over and over: entries that a leader could not commit are copied on by a
- * later leader while a third log, of a term in between, waits for its chance.
+ * Repeats the scenario of figure 8 in the Raft paper: a later leader replicates entries that an earlier one could not
+ * commit, while a third log, from a term in between, could still win an election.
  */
 export const figureEight: Profile = {
   story: 'five members, leaders that die with entries on two of them and come back (Raft paper, figure 8)',

@@ -1,6 +1,6 @@
 import type { Profile } from './profile.ts';
 
-/** Members come and go, and restart while they do. */
+/** Members are added and removed, and restart during the changes. */
 export const members: Profile = {
   story: 'members are added, promoted and removed, while others are killed and lose power',
   plan: {

@@ -3,7 +3,7 @@ import type { World } from '../sim/world.ts';
 import type { Profile } from './profile.ts';
 import { isolate, leaderSoon, mend, othersThan } from './steps.ts';
 
-/** A leader and a follower that go on believing in each other, and clients that ask both. */
+/** A leader and a follower in a minority partition, and clients that query both. */
 export const minority: Profile = {
   story: 'of five members the leader and one follower are cut off from the others, and asked all the while',
   plan: { members: 5, tickMs: 20, durationMs: 3500, clients: 8, thinkMs: 30, faults: [], drift: 0.1 },

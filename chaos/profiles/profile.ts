@@ -3,13 +3,13 @@ import type { Guest } from '../sim/guest.ts';
 import type { Plan } from '../sim/plan.ts';
 import type { World } from '../sim/world.ts';
 
-/** A kind of run that a seed may give its cluster: aimed at what chance alone seldom brings about. */
+/** A kind of run that a seed may select. It targets situations that random faults rarely produce. */
 export interface Profile {
   /** The situation that the profile causes. */
   readonly story: string;
   /** The parts of the plan that the profile fixes; the rest is drawn. */
   readonly plan: Partial<Omit<Plan, 'seed' | 'profile'>>;
-  /** Goes wrong in this order, beside the faults that the plan names; ends when `world.isOver`. */
+  /** A scripted sequence of faults, in addition to the plan's. It ends when `world.isOver`. */
   readonly aim?: (world: World, prng: Prng) => Promise<void>;
   /** Works on the cluster, too, and is judged by its own promises. */
   readonly guest?: (world: World, prng: Prng) => Guest;

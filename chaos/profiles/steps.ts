@@ -2,10 +2,10 @@ import type { Prng } from '../../base/prng.ts';
 import type { SimMember } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 
-/** How often a step looks whether what it waits for has come, in milliseconds. */
+/** The interval at which a step polls its condition, in milliseconds. */
 const LOOK_MS = 2;
 
-/** Waits for what `find` finds; undefined when it has not come within `limitMs`, or clients have stopped. */
+/** Waits for `find` to return a value. Returns undefined after `limitMs`, or when the clients have stopped. */
 export async function soon<T>(world: World, find: () => T | undefined, limitMs: number): Promise<T | undefined> {
   const untilMs = world.clock.nowMs() + limitMs;
   for (let found = find(); ; found = find()) {

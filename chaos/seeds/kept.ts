@@ -1,6 +1,6 @@
 import type { PlanOptions } from '../sim/plan.ts';
 
-/** A seed that found a bug, and what the bug was. */
+/** A seed that found a bug, with a description of the bug. */
 export interface KeptSeed {
   readonly seed: number;
   readonly options: PlanOptions;

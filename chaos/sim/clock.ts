@@ -10,8 +10,8 @@ interface Timer {
 const SETTLED = Promise.resolve();
 
 /**
- * Timers fired in one turn of the event loop: in between Node hears of signals, writes what is to be printed and looks
- * for rejections.
+ * Number of timers fired per event loop turn. Between turns, Node handles signals, flushes output and detects
+ * rejections.
  */
 const TIMERS_PER_TURN = 1000;
 
@@ -22,8 +22,8 @@ const TIMERS_PER_TURN = 1000;
 const TIMERS_PER_MOMENT = 1_000_000;
 
 /**
- * Time that moves only when it is told to: straight to the next timer. Between timers all promises that can settle do
- * settle, so a run depends on nothing but its seed (as long as nothing in it waits for the real world).
+ * Virtual time that moves only on command, directly to the next timer. All promises that can settle do so between
+ * timers, so a run depends only on its seed, provided that nothing in it waits for real I/O.
  */
 export class SimClock implements Clock {
   /** A binary heap: the next timer is first. */
@@ -35,7 +35,7 @@ export class SimClock implements Clock {
   /** How many fired when the clock last moved. */
   #firedBefore = 0;
 
-  /** `wallStartMs`: what the calendar says at time 0. */
+  /** `wallStartMs` is the wall-clock time at time 0. */
   constructor(wallStartMs = Date.UTC(2024, 0, 1)) {
     this.#wallStartMs = wallStartMs;
   }
@@ -70,7 +70,7 @@ export class SimClock implements Clock {
     return this.sleep(0);
   }
 
-  /** Lets `durationMs` pass: fires what is due, in order, settling promises in between. */
+  /** Advances by `durationMs`, firing the due timers in order and settling promises between them. */
   async run(durationMs: number): Promise<void> {
     const untilMs = this.#nowMs + durationMs;
     await this.#advance(untilMs, () => false);
@@ -152,9 +152,8 @@ export class SimClock implements Clock {
 }
 
 /**
- * Calls back when every promise that can settle has. Node runs what nextTick() was given once no microtask is left, and
- * of a tick that was asked for by a microtask it first runs all the others: much cheaper than a turn of the event loop
- * for each timer.
+ * Calls back once every promise that can settle has. Node runs nextTick() callbacks only when no microtask is left, so
+ * a tick requested from a microtask runs after all the others. This is much cheaper than an event loop turn per timer.
  */
 function afterSettling(run: () => void): void {
   void SETTLED.then(() => process.nextTick(run));

@@ -8,7 +8,7 @@ export interface Request {
   readonly limitMs: number;
   readonly jobs: number;
   readonly plan: { readonly hours?: number; readonly profile?: ProfileName };
-  /** Tells the story line by line. */
+  /** Whether to print the trace line by line. */
   readonly isTraced: boolean;
   readonly isJson: boolean;
   readonly untilFailure: boolean;

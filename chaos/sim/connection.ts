@@ -4,7 +4,7 @@ import { SIM_NETWORK_LIMITS } from './limits.ts';
 
 /** The calls of one end of a connection to its network. */
 export interface Wire {
-  /** Carries bytes to the other end; `arrived` is called once they are there. */
+  /** Carries bytes to the other end; `arrived` is called on delivery. */
   carry(chunk: Uint8Array, arrived: () => void): void;
   /** This end was closed here: the other one learns it later. */
   closed(): void;
@@ -63,7 +63,7 @@ export class SimConnection implements Connection {
     else queueMicrotask(() => listener(reason));
   }
 
-  /** Bytes have come in. */
+  /** Called when bytes arrive. */
   receive(chunk: Uint8Array): void {
     if (this.#reason !== undefined) return;
     if (this.#dataListeners.length === 0) this.#unread.push(chunk);

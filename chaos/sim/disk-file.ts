@@ -66,7 +66,7 @@ export class SimInode {
     this.#size = this.#durable.length;
   }
 
-  /** Cuts the power: durable bytes stay, and as many of the others as `surviving` and `chance` say. */
+  /** Simulates a power cut. Durable bytes survive; `surviving` and `chance` decide about the others. */
   crash(surviving: SurvivingWrites, chance: Prng): void {
     const changes = this.#pending.flatMap((change): readonly Change[] =>
       'size' in change ? [change] : sectorsOf(change),

@@ -4,14 +4,15 @@ import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import { SECTOR_BYTES, SimInode, type SurvivingWrites } from './disk-file.ts';
 
 /**
- * A change of names: durable after syncDirectory of every directory that it touches. `inode` undefined: the name goes.
+ * A directory change, which is durable once every affected directory has been synced. An undefined `inode` removes the
+ * name.
  */
 interface NameChange {
   readonly names: readonly { readonly path: string; readonly inode: SimInode | undefined }[];
 }
 
 export interface SimDiskOptions {
-  /** Decides what survives a crash. */
+  /** Decides which writes survive a crash. */
   readonly prng: Prng;
   /** Awaited inside every operation, before it has its effect; the simulator's latency. */
   readonly pause?: (operation: 'read' | 'write' | 'sync' | 'name') => Promise<void> | undefined;
@@ -20,9 +21,9 @@ export interface SimDiskOptions {
 }
 
 /**
- * A disk in memory that forgets as a real one does. Written bytes are durable after sync(), names after
- * syncDirectory(). crash() cuts the power: of what was not synced some sectors reach the disk and others do not, in any
- * order; of the names a prefix of the changes. Handles, mounts and locks die with it, the disk itself goes on.
+ * An in-memory disk that loses data as a real one does. Written bytes are durable after sync(), and names after
+ * syncDirectory(). crash() cuts the power: an arbitrary subset of the unsynced sectors survives, and a prefix of the
+ * name changes. Handles, mounts and locks become invalid, but the disk stays usable.
  */
 export class SimDisk implements Disk {
   readonly #options: SimDiskOptions;
@@ -49,8 +50,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * The disk as one process sees it: dead once that process is killed or the power is cut, however late its last calls
-   * come.
+   * Returns one process's view of the disk. It fails once that process is killed or the power is cut, even for late
+   * calls.
    */
   mount(): Disk {
     const epoch = this.#epoch;
@@ -176,10 +177,7 @@ export class SimDisk implements Disk {
     });
   }
 
-  /**
-   * Cuts the power. `surviving` says what becomes of the sectors that were not synced; chance decides unless it is
-   * given.
-   */
+  /** Cuts the power. `surviving` selects the unsynced sectors that survive; the default is random. */
   crash(surviving?: SurvivingWrites): void {
     const { prng } = this.#options;
     this.kill();
@@ -214,7 +212,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * From this call on, reads of files whose path matches have a bit flipped with this chance; the disk itself is fine.
+   * From this call on, reads of files whose path matches have a bit flipped with this probability; the stored data is
+   * unchanged.
    */
   flipReads(chance: number, matches: (path: string) => boolean): void {
     this.#readFlips = { chance, matches };
@@ -247,8 +246,7 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * One sector of a file takes the place of another: a write that went astray. `from` undefined: a write that never
-   * came.
+   * Overwrites one sector of a file with another, like a misdirected write. An undefined `from` simulates a lost write.
    */
   misplace(path: string, sector: number, from: number | undefined): void {
     const inode = this.#inodeAt(path);

@@ -3,7 +3,7 @@ import { PROFILES } from '../profiles/catalogue.ts';
 import { PROFILE_NAMES, type ProfileName } from '../profiles/names.ts';
 import { FAULT_GROUPS, type Plan, type PlanOptions } from './plan.ts';
 
-/** Draws the plan of a seed, most of it by chance alone, some with an aim. */
+/** Draws a seed's plan. Most plans are purely random; some follow a profile. */
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const { hours, members, durationMs, faults } = options;
   const profile = options.profile ?? (hours === undefined ? profileOf(seed) : 'mixed');
@@ -17,10 +17,10 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   };
 }
 
-/** Profiles with a guest cost a hundred times as much: they are asked for by name. */
+/** Profiles with a guest cost a hundred times as much, so they run only if requested by name. */
 const DRAWN_PROFILES = PROFILE_NAMES.filter((name) => !('guest' in PROFILES[name]));
 
-/** Its own random source: what a profile leaves open does not depend on whether there is one. */
+/** Uses a separate random source, so that the rest of the plan does not depend on whether there is a profile. */
 function profileOf(seed: number): ProfileName {
   const prng = new Prng(seed ^ 0x70f1);
   return prng.chance(0.6) ? 'mixed' : prng.pick(DRAWN_PROFILES);
@@ -66,7 +66,7 @@ function drawnPlan(seed: number, hours: number | undefined): Omit<Plan, 'profile
       walAllocateStepBytes: 8 * 1024,
       checkpointKeys: 1,
     },
-    // No member has lost its data, unless a profile says so.
+    // No member has lost its data, unless a profile arranges it.
     foundingListenMs: 20,
     // And small outboxes, so that watchers fall behind and catch up from memory and from the backend.
     watchLimits: prng.pick([{}, { recentRevisions: 8, outboxResponses: 3, catchUpRevisions: 5, catchUpBytes: 300 }]),

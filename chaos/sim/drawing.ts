@@ -15,7 +15,10 @@ export interface Window {
   readonly toMs: number;
 }
 
-/** Draws a part of a run as SVG: what goes wrong above, a row a member, a row a client, time below. */
+/**
+ * Draws part of a run as SVG: faults at the top, then one row per member and per client, and the time axis at the
+ * bottom.
+ */
 export function drawing(picture: Picture, window: Window): string {
   const xOf = (atMs: number): number =>
     LEFT + ((atMs - window.fromMs) / (window.toMs - window.fromMs)) * (WIDTH - LEFT - RIGHT);
@@ -48,8 +51,8 @@ interface Label {
 }
 
 /**
- * Gives each moment a row in which its words do not lie on those of the one before; the newest are left out where there
- * is none.
+ * Assigns each moment a row in which its label does not overlap the previous one. The newest are omitted if no row is
+ * free.
  */
 function placed(moments: readonly Moment[], xOf: (atMs: number) => number): readonly Label[] {
   const ends: number[] = [];
@@ -81,7 +84,7 @@ function laneOf(
   const height = HEIGHTS[lane.kind];
   const middle = y + height / 2;
   const shown = lane.spans.filter(({ fromMs, toMs }) => toMs >= window.fromMs && fromMs <= window.toMs);
-  // Leaders lie on top of what is only up.
+  // Draw leadership on top of uptime.
   const inOrder = [...shown].sort((a, b) => LAYERS[a.kind] - LAYERS[b.kind]);
   const spans = inOrder.map((span) => {
     const x = xOf(Math.max(span.fromMs, window.fromMs));
@@ -129,7 +132,7 @@ function px(value: number): string {
   return value.toFixed(1);
 }
 
-/** Text that is to stand in HTML. */
+/** Escapes text for HTML. */
 export function escaped(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 }

@@ -20,13 +20,13 @@ export interface Finding {
   readonly atMs: number | undefined;
 }
 
-/** Findings of one checker that are told. */
+/** Maximum number of reported findings per checker. */
 const MAX_PER_CHECKER = 50;
 
-/** An election, a round to a majority and the next look at the leases, on a cluster that was mended. */
+/** Time for an election, a round trip to a majority and the next lease check, on a healed cluster. */
 const LEASE_GRACE_TICKS = 120;
 
-/** Everything that the checkers say about a run that is over. */
+/** Returns the findings of all checkers for a finished run. */
 export function findings(world: World): readonly Finding[] {
   const { records, log } = world;
   const verdicts: readonly (readonly [string, Violations])[] = [
@@ -57,7 +57,7 @@ function momentOf({ records, revisionMs }: World, text: string): number | undefi
   return call?.startMs ?? revisionMs.get(Number(/revision (\d+)/.exec(text)?.[1]));
 }
 
-/** One broken promise can show at every later step: the first ones tell the story. */
+/** Keeps the first violations, because one broken guarantee can show up at every later step. */
 function some(violations: Violations): Violations {
   const more = violations.length - MAX_PER_CHECKER;
   return more <= 0 ? violations : [...violations.slice(0, MAX_PER_CHECKER), `and ${more} more`];

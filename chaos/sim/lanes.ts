@@ -6,7 +6,7 @@ export interface Span {
   readonly toMs: number;
   readonly kind: 'up' | 'paused' | 'leader' | 'answered' | 'unknown';
   readonly text: string;
-  /** Index of the line that tells of it. */
+  /** Index of the line that describes it. */
   readonly line: number;
 }
 

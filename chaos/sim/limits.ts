@@ -1,8 +1,8 @@
 /** Bounds and defaults of the simulated network. */
 export const SIM_NETWORK_LIMITS = {
-  /** A connection answers `false` to write() while more than this is under way. */
+  /** write() returns false while more than this is in flight. */
   highWaterBytes: 4 * 1024 * 1024,
-  /** One way of a chunk, drawn anew for each. */
+  /** The one-way delay, drawn separately for each chunk. */
   minDelayMs: 0.2,
   maxDelayMs: 3,
   /** A connection on which bytes are held back by a partition for this long is reset at both ends. */

@@ -7,8 +7,8 @@ import { timelineHtml } from './timeline.ts';
 import type { TraceLine } from './trace.ts';
 
 /**
- * Runs seeds, says how it goes, and of one that fails how to replay it and where its story is drawn. Exit code 1 when
- * one failed.
+ * Runs seeds and prints progress. For a failing seed, prints how to replay it and the path of its timeline. Exits with
+ * 1 if a seed failed.
  */
 async function main(args: readonly string[]): Promise<number> {
   const request = requestOf(args);

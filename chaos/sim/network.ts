@@ -9,22 +9,22 @@ export interface SimNetworkOptions {
   readonly prng: Prng;
   readonly minDelayMs?: number;
   readonly maxDelayMs?: number;
-  /** Chance that a chunk is lost for good, which resets its connection. */
+  /** Probability that a chunk is permanently lost, which resets its connection. */
   readonly lossProbability?: number;
   readonly resetAfterMs?: number;
   /**
-   * Whether a chunk is a message that its receiver must expect to be lost, doubled or late, though the connection goes
-   * on.
+   * Reports whether a chunk is a message that its receiver must expect to be lost, duplicated or delayed on a live
+   * connection.
    */
   readonly isMessage?: (chunk: Uint8Array) => boolean;
 }
 
-/** Faults of whole messages, in addition to those of their connections: a chance for each. */
+/** The probabilities of message-level faults, in addition to those of connections. */
 export interface MessageFaults {
   readonly lost: number;
-  /** It comes in its place, and once more later. */
+  /** The message arrives in order, and again later. */
   readonly doubled: number;
-  /** It comes later, behind messages that were sent after it, by up to `laterMs`. */
+  /** The message is delayed by up to `laterMs`, so that later messages overtake it. */
   readonly overtaken: number;
   readonly laterMs: number;
 }
@@ -55,9 +55,9 @@ interface Link {
 }
 
 /**
- * A network of hosts that can be cut, slowed and made to lose. Chunks of one connection keep their order; those of
- * different connections overtake each other. Where a way is cut bytes wait, as TCP would retransmit them, until it is
- * mended or the connection is reset; connecting over a cut way times out. Every choice comes from the seed.
+ * A simulated network with partitions, delays and loss. Chunks of one connection keep their order; those of different
+ * connections may overtake each other. On a cut link, bytes wait as if TCP were retransmitting them, until the link
+ * heals or the connection is reset, and new connections time out. All randomness comes from the seed.
  */
 export class SimNetwork {
   readonly #clock: SimClock;
@@ -92,8 +92,8 @@ export class SimNetwork {
   }
 
   /**
-   * The network as one run of the host of this name sees it. Addresses are `host:port`; port 0 is any free one. Once
-   * the host has crashed, nothing that this run still asks for ever comes about.
+   * Returns the network as one run of the named host sees it. Addresses are `host:port`; port 0 picks a free one. After
+   * the host crashes, this run's calls never complete.
    */
   hostNamed(host: string): Network {
     const crashes = this.#crashes.get(host);
@@ -133,7 +133,7 @@ export class SimNetwork {
     this.#messageFaults = faults;
   }
 
-  /** Mends every way; what waited moves on. */
+  /** Heals all links, and delivers the waiting data. */
   heal(): void {
     this.#messageFaults = NO_MESSAGE_FAULTS;
     this.#cuts.clear();
@@ -142,13 +142,13 @@ export class SimNetwork {
     this.#moveAll();
   }
 
-  /** A paused host takes nothing in: what is sent to it waits in the kernel. */
+  /** A paused host reads nothing; data sent to it waits in the kernel. */
   setPaused(host: string, isPaused: boolean): void {
     if (isPaused) this.#paused.add(host);
     else if (this.#paused.delete(host)) this.#moveAll();
   }
 
-  /** A slow link: everything between the two takes this much longer, both ways. 0 mends it. */
+  /** Adds this delay to all traffic between two hosts, in both directions. 0 removes it. */
   setSlow(a: string, b: string, moreMs: number): void {
     this.#slow.set(`${a}>${b}`, moreMs).set(`${b}>${a}`, moreMs);
   }
@@ -164,7 +164,10 @@ export class SimNetwork {
     this.#lossProbability = probability;
   }
 
-  /** The host's process is gone: its listeners and its ends vanish at once, the other ends are reset a little later. */
+  /**
+   * Crashes the host's process. Its listeners and connection ends vanish immediately; the remote ends are reset a
+   * little later.
+   */
   crash(host: string): void {
     this.#crashes.set(host, (this.#crashes.get(host) ?? 0) + 1);
     for (const [address, listener] of this.#listeners) if (listener.host === host) this.#listeners.delete(address);
@@ -245,7 +248,7 @@ export class SimNetwork {
     const delayMs = this.#delayMs() + (this.#slow.get(direction.way) ?? 0);
     if (fate !== 'whole') this.#carryLater(link, direction, { chunk, fate, delayMs });
     if (fate === 'lost' || fate === 'overtaken') {
-      this.#clock.after(delayMs, arrived); // the sender's window goes on
+      this.#clock.after(delayMs, arrived); // the sender's window advances
       return;
     }
     const dueMs = Math.max(direction.lastDueMs, this.#clock.nowMs() + delayMs);
@@ -264,8 +267,7 @@ export class SimNetwork {
   }
 
   /**
-   * A message that comes out of its order; it is lost with its connection, and where the way is cut or the receiver
-   * stands still.
+   * Delivers a message out of order. It is lost if its connection closes, the link is cut or the receiver is paused.
    */
   #carryLater(
     link: Link,
@@ -280,7 +282,7 @@ export class SimNetwork {
     });
   }
 
-  /** Delivers the first chunk in its time, then the next; stands still while the way is cut. */
+  /** Delivers the chunks in order, each at its time. Pauses while the link is cut. */
   #move(link: Link, direction: Direction): void {
     const next = direction.queue[0];
     if (next === undefined || direction.isMoving || link.isOver) return;
@@ -313,7 +315,7 @@ export class SimNetwork {
     this.#endLater(link, 1, reason);
   }
 
-  /** Closing is abrupt: what is still under way is lost. */
+  /** Closing is abrupt: data in flight is lost. */
   #endLater(link: Link, side: 0 | 1, reason: string): void {
     link.isOver = true;
     this.#links.delete(link);

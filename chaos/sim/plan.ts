@@ -11,7 +11,7 @@ export interface Plan {
   readonly profile: ProfileName;
   readonly members: number;
   readonly tickMs: number;
-  /** How long faults happen; healing and the checks come on top. */
+  /** How long faults happen; healing and the checks take additional time. */
   readonly durationMs: number;
   /** A long run in which little happens, instead of a short one with many faults. */
   readonly isQuiet: boolean;

@@ -4,7 +4,7 @@ import type { Swept } from './sweep.ts';
 /** Real milliseconds between two lines of progress. */
 const TELL_EVERY_MS = 5000;
 
-/** Counts what a sweep has done, and says so now and then. */
+/** Counts a sweep's progress, and prints it periodically. */
 export class Progress {
   readonly #request: Request;
   readonly #write: (line: string) => void;

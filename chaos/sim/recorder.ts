@@ -35,7 +35,7 @@ export async function recordRun(world: Recording, at: SimMember, run: ActiveRun)
     if (++batches % BATCHES_PER_CHECK === 0) world.checkMember(at);
     for (const { canceled, compactRevision, events } of batch) {
       if (canceled) {
-        // It was behind when history was compacted: what it missed others have told.
+        // It was behind when the history was compacted. Other members have reported the events that it missed.
         if (compactRevision <= compacted) return;
         compacted = compactRevision;
         stream.create({

@@ -10,7 +10,7 @@ import type { WatchEvent, WatchRecord, WatchTold } from '../checkers/watches.ts'
 import type { KvInput, KvOutput } from '../models/kv.ts';
 import { rowOf } from '../models/txn.ts';
 
-/** A call of a client, as it goes on. Times are turns of the run: of two, the smaller one was first. */
+/** A client's call. Times are logical turns of the run; a smaller one is earlier. */
 export interface Call {
   readonly client: number;
   readonly member: string;
@@ -52,18 +52,18 @@ export class Records {
   readonly calls: Call[] = [];
   readonly reads: ReadRecord[] = [];
   readonly transactions: TxnCall[] = [];
-  /** Values of transactions that were certainly refused. */
+  /** Values of transactions that were certainly rejected. */
   readonly refused: { readonly client: number; readonly values: readonly string[] }[] = [];
   readonly watches: OpenWatch[] = [];
   readonly leases: OpenLease[] = [];
   readonly leaseLooks: LeaseLook[] = [];
   readonly guarded: GuardedWrite[] = [];
   readonly states: StateReport[] = [];
-  /** Revisions to which a client asked to compact. */
+  /** Revisions to which a client requested a compaction. */
   readonly compactions = new Set<number>();
 }
 
-/** The change that an event tells. */
+/** Converts an event to a change. */
 export function changeOf(event: Event): Change {
   const kv = event.kv === undefined ? undefined : decodeKeyValue(event.kv);
   const previous = event.prevKv === undefined ? undefined : utf8Text(decodeKeyValue(event.prevKv).value);
@@ -75,7 +75,7 @@ export function changeOf(event: Event): Change {
   };
 }
 
-/** An event with all that it says of the key. */
+/** Converts an event, with all attributes of its key. */
 export function watchEventOf(event: Event): WatchEvent {
   const kv = event.kv === undefined || event.type === 1 ? undefined : rowOf(event.kv)[1];
   const previousKv = event.prevKv === undefined ? undefined : rowOf(event.prevKv)[1];

@@ -26,7 +26,7 @@ import { contentOf, World } from './world.ts';
 export interface RunOptions extends PlanOptions {
   /** Gets every line of the trace. */
   readonly tell?: (line: TraceLine) => void;
-  /** Told now and then how much virtual time has passed since the last call. */
+  /** Called periodically with the virtual time that has passed since the last call. */
   readonly onPassed?: (simulatedMs: number) => void;
   /** Computes `trace` of the report; costs time. */
   readonly hashed?: boolean;
@@ -35,7 +35,7 @@ export interface RunOptions extends PlanOptions {
 /** The result of a run. */
 export interface RunReport {
   readonly plan: Plan;
-  /** The same for every run of the same seed and options, when it was asked for. */
+  /** The trace, if requested. It is identical for all runs with the same seed and options. */
   readonly trace: string;
   readonly operations: number;
   readonly acknowledged: number;
@@ -130,7 +130,7 @@ function begin(world: World): Guest | undefined {
   return guest?.(world, random());
 }
 
-/** Says when what a profile aims at is over. */
+/** Records when a profile's scripted sequence has finished. */
 async function aimed(world: World, aim: Promise<void>): Promise<void> {
   world.isAiming = true;
   await aim.finally(() => {
@@ -138,11 +138,11 @@ async function aimed(world: World, aim: Promise<void>): Promise<void> {
   });
 }
 
-/** Heals, waits until all members are at rest, and checks what can be checked on living members. */
+/** Heals the faults, waits until all members are idle, and runs the checks that need running members. */
 async function finish(world: World, guest: Guest | undefined): Promise<void> {
   const ticksMs = (ticks: number): number => ticks * Math.max(100, world.plan.tickMs);
   world.isOver = true;
-  // A step that had begun would break again what is mended now.
+  // A step in progress would undo the healing.
   await world.until(() => !world.isAiming, ticksMs(SETTLE_TICKS));
   world.heal();
   world.healedMs = world.clock.nowMs();
@@ -162,7 +162,7 @@ async function finish(world: World, guest: Guest | undefined): Promise<void> {
   const isCaughtUp = (): boolean =>
     world.startAll() &&
     world.isSettled() &&
-    // All run the newer version now: the cluster goes on to its format by itself.
+    // All run the newer version now, so the cluster moves to its format by itself.
     world.present.every(({ running }) => running?.member.machine.clusterFormat === COMMAND_FORMAT) &&
     isToldAll(world);
   if (!(await world.until(isCaughtUp, ticksMs(SETTLE_TICKS))))
@@ -170,7 +170,7 @@ async function finish(world: World, guest: Guest | undefined): Promise<void> {
   await collectStates(world);
 }
 
-/** Virtual time that a guest may take to come to rest and to look at everything. */
+/** Virtual time that a guest may take to become idle and run its checks. */
 const GUEST_MS = 300_000;
 
 async function leave(world: World, guest: Guest): Promise<void> {
@@ -226,12 +226,11 @@ async function checkProgress(world: World, name: string, limitMs: number): Promi
   let isDone = false;
   const present = () => world.present.find((member) => member.name === name);
   const put = { ...EMPTY_PUT_REQUEST, key: `progress/${name}`, value: utf8Bytes(`progress.${name}`) };
-  // One try may be lost with a connection that still dies of what was before the healing; what counts is that one gets
-  // through.
+  // An attempt may be lost on a connection that is still failing from before the healing. One success is enough.
   const attempt = (): void => {
-    // Asked anew each time: it may still have been stopping when all was mended.
+    // Look it up each time, because it may still have been stopping when the faults were healed.
     const run = present()?.running;
-    // A process that dies does not answer any more.
+    // A dying process never responds.
     const done = run === undefined ? Promise.resolve(undefined) : Promise.race([run.client.put(put), run.died]);
     done.then(
       (answer) => {
@@ -252,12 +251,12 @@ async function checkProgress(world: World, name: string, limitMs: number): Promi
 }
 
 /**
- * The whole state of all members, at one moment at which all have applied the same, and the hash of what they hold at
- * revisions of the past.
+ * Collects every member's full state at a moment when all have applied the same entries, and their hashes at past
+ * revisions.
  */
 async function collectStates(world: World): Promise<void> {
-  // A lease without keys goes without a revision of its own: states are only comparable at one index, so nothing may
-  // happen in between.
+  // A lease without keys expires without creating a revision, so states are comparable only at the same index, and
+  // nothing may happen in between.
   const { last } = world.log;
   for (const member of world.present) world.checkMember(member);
   if (world.isSettled()) {
@@ -279,7 +278,7 @@ async function collectHashes(world: World, member: string, running: ActiveRun): 
     const answered = (): void => {
       isAnswered = true;
     };
-    // Compacted meanwhile, or behind: others notice that.
+    // The revision was compacted, or the member is behind. Other checks detect that.
     running.client.hashKv({ revision }).then(({ hash, compactRevision: since }) => {
       world.records.states.push({ member, revision, kind: `hash since ${since}`, digest: `${hash}` });
       answered();

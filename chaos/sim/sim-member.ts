@@ -45,7 +45,7 @@ export interface SimMemberOptions {
   readonly network: SimNetwork;
   readonly prng: Prng;
   readonly onFact: (member: SimMember, run: MemberRun, fact: MemberFact) => void;
-  /** Its process was started, has ended, was stopped or goes on. */
+  /** Called when its process starts, exits, pauses or resumes. */
   readonly onChange: (member: SimMember, type: 'up' | 'down' | 'pause' | 'resume') => void;
   /** It takes part now. */
   readonly onStarted: (member: SimMember, run: ActiveRun) => void;
@@ -84,7 +84,7 @@ export class SimMember {
    * start while no other member has one for it.
    */
   isRotten = false;
-  /** An operator has ordered its removal; whether that has come about is another question. */
+  /** Whether an operator has requested its removal, which may not have taken effect yet. */
   isLeaving = false;
   /** It has been removed: it never starts again. */
   isRetired = false;
@@ -133,7 +133,7 @@ export class SimMember {
     return this.#takenOut !== undefined;
   }
 
-  /** Whether its disk goes back to a founding: the member has taken part in a cluster, or may have. */
+  /** Whether its disk dates from a bootstrap, so that the member has, or may have, participated in a cluster. */
   get hasFounded(): boolean {
     const record = this.disk.contentOf(`${this.#config.dataDir}/FOUNDING`);
     return record !== undefined && !/^incarnation 0$/m.test(utf8Text(record));
@@ -154,7 +154,7 @@ export class SimMember {
     this.hasChangedDisks = true;
   }
 
-  /** The machine is off. False when what is on the empty disk counts by now. */
+  /** Restores the original disk while the machine is off. Returns false if the empty disk's contents count by now. */
   putDiskBack(): boolean {
     const before = this.#takenOut;
     this.#takenOut = undefined;
@@ -187,7 +187,7 @@ export class SimMember {
     return true;
   }
 
-  /** A good disk: nothing that goes on with it, its file system or its database is injected any more. */
+  /** Stops injecting faults into the disk, its file system and its database. */
   healDisk(): void {
     this.disk.heal();
     this.failBackend(undefined);
@@ -223,7 +223,7 @@ export class SimMember {
 
   start(): void {
     if (!this.isDown || this.isRetired) return;
-    this.#backends.crash(this.#prng); // what the last process opened while it was dying
+    this.#backends.crash(this.#prng); // the backends that the last process opened while it was dying
     this.#held = undefined;
     this.#options.network.setPaused(this.name, false);
     const died = new Promise<undefined>((resolve) => {
@@ -243,7 +243,9 @@ export class SimMember {
     void this.#begin(run);
   }
 
-  /** The process is gone at once, and what its backend did not sync. With `power` that is so for all of its files. */
+  /**
+   * Kills the process, losing its backend's unsynced data. With `power`, the unsynced data of all its files is lost.
+   */
   crash(how: 'process' | 'power'): void {
     const run = this.#run;
     if (run === undefined || run.isOver) return;
@@ -257,7 +259,7 @@ export class SimMember {
     this.#backends.crash(this.#prng);
   }
 
-  /** Stops the process where it stands (SIGSTOP): nothing reaches it, its clock goes on. */
+  /** Pauses the process (SIGSTOP). It receives nothing, but its clock keeps running. */
   pause(): void {
     if (this.isDown || this.isPaused) return;
     this.#held = [];
@@ -265,7 +267,7 @@ export class SimMember {
     this.#options.network.setPaused(this.name, true);
   }
 
-  /** It goes on, and finds everything that came meanwhile. */
+  /** Resumes the process, which then receives everything that arrived during the pause. */
   resume(): void {
     const held = this.#held;
     if (held === undefined) return;

@@ -27,8 +27,8 @@ export interface SweepOptions extends Pick<Request, 'first' | 'last' | 'limitMs'
 const MAX_AHEAD_PER_JOB = 64;
 
 /**
- * Runs the seeds, some at a time, and gives what came of them in their order. Ends early when the time is over, or the
- * caller stops.
+ * Runs the seeds, several at a time, and yields their results in order. Ends early when the time is up or the caller
+ * stops.
  */
 export async function* sweep(options: SweepOptions): AsyncGenerator<Swept> {
   const { first, last, limitMs, jobs, plan, onPassed } = options;

@@ -1,4 +1,4 @@
-/** Different violations that are kept of one run; of what comes after them only the number. */
+/** Maximum number of distinct violations kept per run. Further ones are only counted. */
 const MAX_DIFFERENT = 100;
 
 /** A violation, and when it was noticed first, in milliseconds of virtual time. */

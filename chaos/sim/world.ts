@@ -22,25 +22,22 @@ import { type ActiveRun, type MemberRun, SimMember } from './sim-member.ts';
 import { Trace, type TraceMark } from './trace.ts';
 import { Violations } from './violations.ts';
 
-/** So small that nearly every transaction arrives in fragments at watchers that ask for them. */
+/** So small that nearly every transaction arrives in fragments at watchers that request fragmentation. */
 const FRAGMENT_BYTES = 150;
 
-/** Watchers that are told nothing else are told how far they are. */
+/** The interval of progress notifications to idle watchers. */
 const PROGRESS_INTERVAL_MS = 700;
 
-/** Timers between two looks at what consensus says of itself. */
+/** Number of timers between two samples of the Raft state. */
 const TIMERS_PER_SAMPLE = { busy: 25, quiet: 400 };
 
-/** Virtual milliseconds until an operator does what a member that has fenced itself asks for. */
+/** Virtual milliseconds until an operator follows the instructions of a member that has fenced itself. */
 const OPERATOR_LOOKS_MS = 1000;
 
-/** Virtual milliseconds between two looks at whether what is waited for has come about. */
+/** Virtual milliseconds between two polls of a condition. */
 const LOOK_MS = 5;
 
-/**
- * A cluster of whole members in one process and one virtual time; everything that is left to chance comes from the
- * seed.
- */
+/** A cluster of complete members in one process and one virtual time. All randomness comes from the seed. */
 export class World {
   readonly plan: Plan;
   readonly clock = new SimClock();
@@ -56,18 +53,18 @@ export class World {
   readonly log = new RevisionLog();
   readonly raft = new RaftInvariants();
   readonly records = new Records();
-  /** What the guest of a profile found broken of its own promises. */
+  /** The violations that the profile's guest found. */
   readonly guestFindings: string[] = [];
   /** When a revision was first seen. */
   readonly revisionMs = new Map<number, number>();
   /** Settles when all clients should stop. */
   readonly stopped: Promise<undefined>;
-  /** When everything was mended; Infinity before. */
+  /** When all faults were healed; Infinity until then. */
   healedMs = Number.POSITIVE_INFINITY;
   /** Clients begin nothing new. */
   isOver = false;
   isStopped = false;
-  /** What a profile aims at is not over. */
+  /** Whether the profile's scripted sequence is still running. */
   isAiming = false;
   /** Members that clients keep away from, by name, as long as another one runs. */
   readonly unvisited = new Set<string>();
@@ -90,7 +87,7 @@ export class World {
     for (const { name } of founders) this.#add(this.#config(name, founders, 'new'));
   }
 
-  /** Where a moment stands in the order of the run. */
+  /** Returns the next logical timestamp of the run. */
   nextTurn(): number {
     return ++this.#turn;
   }
@@ -113,7 +110,7 @@ export class World {
     return this.present.find((member) => member.running?.member.isLeader);
   }
 
-  /** A random running member; one whose process is paused does not answer until it continues. */
+  /** A random running member; one whose process is paused does not respond until it resumes. */
   someMember(prng: Prng): { readonly name: string; readonly run: ActiveRun; readonly at: SimMember } | undefined {
     const running = this.present.filter(({ running }) => running !== undefined && !running.member.isLearner);
     if (running.length === 0) return undefined;
@@ -124,8 +121,8 @@ export class World {
   }
 
   /**
-   * All members hold the same keys, byte for byte, at one revision: compared each time that one has published, at the
-   * revision it has come to by then. (Events are compared at every revision; see recorder.ts.)
+   * Checks that all members hold byte-identical keys at one revision. It runs whenever a member has published, at that
+   * member's current revision. (Events are compared at every revision; see recorder.ts.)
    */
   compareKeys(name: string, machine: Machine): void {
     const { revision } = machine;
@@ -138,7 +135,7 @@ export class World {
       this.violations.push(`revision ${revision}: the keys of ${name} are not those of ${known.name}`);
   }
 
-  /** The member asserts the invariants of what it has in memory. */
+  /** Has the member assert the invariants of its in-memory state. */
   checkMember({ name, running }: SimMember): void {
     try {
       running?.member.check();
@@ -165,17 +162,17 @@ export class World {
     return member;
   }
 
-  /** Writes a line of the run's story; `text` is only called when the trace needs it. */
+  /** Writes a line of the run's trace; `text` is only called when the trace needs it. */
   note(text: () => string, mark?: TraceMark): void {
     this.trace.add(this.clock.nowMs(), text, mark);
   }
 
-  /** Records that a part of the world is broken or mended. */
+  /** Records that a part of the world is broken or repaired. */
   noteFault(what: string): void {
     this.note(() => `! ${what}`, { type: 'fault' });
   }
 
-  /** Lets time pass, and looks at consensus now and then. */
+  /** Advances time, sampling the Raft state periodically. */
   async run(durationMs: number): Promise<void> {
     const untilMs = this.clock.nowMs() + durationMs;
     await this.until(() => false, durationMs);
@@ -183,7 +180,7 @@ export class World {
     await this.clock.run(Math.max(0, untilMs - this.clock.nowMs()));
   }
 
-  /** Resolves with whether `condition` held in time; at once when a violation has been found. */
+  /** Resolves with whether `condition` held in time; immediately if a violation has been found. */
   until(condition: () => boolean, limitMs: number): Promise<boolean> {
     let nextLookMs = this.clock.nowMs();
     return this.clock.runUntil(() => {
@@ -195,7 +192,7 @@ export class World {
     }, limitMs);
   }
 
-  /** A member or consensus did what must not be: there is nothing to learn from going on. */
+  /** Whether a member or Raft violated an invariant, which makes continuing pointless. */
   get isBroken(): boolean {
     return !this.violations.isEmpty || this.raft.violations.length > 0;
   }
@@ -206,7 +203,7 @@ export class World {
     this.network.setLoss(0);
     this.network.setDelay(0.2, 3);
     for (const member of this.present) {
-      // An upgrade that has begun is finished: the members may refuse the older version by this time.
+      // Finish an upgrade that has begun, because the members may reject the older version by now.
       if (member.format < COMMAND_FORMAT) this.#upgrade(member);
       this.putDiskBack(member);
       member.healDisk();
@@ -216,10 +213,7 @@ export class World {
     this.noteFault('everything is mended');
   }
 
-  /**
-   * The disk of a member is replaced by an empty one while it is off; what is started on it next has the flags that it
-   * always had.
-   */
+  /** Replaces a stopped member's disk with an empty one. Its next start uses its usual flags. */
   emptyDisk(member: SimMember): void {
     member.crash('process');
     member.emptyDisk();
@@ -227,8 +221,8 @@ export class World {
   }
 
   /**
-   * The disk that was taken out goes in again, unless what is there has become a member of its own. False when there is
-   * nothing to do.
+   * Restores the removed disk, unless the replacement has become a member of its own. Returns false if there is nothing
+   * to do.
    */
   putDiskBack(member: SimMember): boolean {
     if (!member.isEmptied) return false;
@@ -262,7 +256,7 @@ export class World {
     );
   }
 
-  /** Looks at consensus on all members, between the looks that happen anyway. */
+  /** Samples the Raft state of all members, in addition to the periodic samples. */
   look(): void {
     this.#sampledAt = this.clock.fired;
     for (const { name, running } of this.members) if (running !== undefined) this.#sampleOne(name, running);
@@ -341,7 +335,7 @@ export class World {
     this.note(() => `${member.name} could not start: ${error instanceof Error ? error.message : reason}`);
     if (member.isLeaving && error instanceof MemberRemovedError) member.isRetired = true;
     // The membership may have changed since the operator wrote the configuration, so the operator reads it again (and
-    // must succeed in the end). The cluster also refuses an older version once it has moved on to a newer one.
+    // must succeed in the end). The cluster also rejects an older version once it has moved on to a newer one.
     const isOutdated =
       !member.hasTakenPart && (reason.includes('cannot join the cluster') || member.format < COMMAND_FORMAT);
     const isExcused = this.#isExcused(member, run, reason) || member.isRetired || isOutdated;
@@ -362,8 +356,8 @@ export class World {
     } else if (!this.#isExcused(member, run, fact.reason))
       this.violations.push(`${member.name} ${fact.type}: ${fact.reason}`);
     if (fact.type === 'fenced') {
-      // The member continues, but serves no clients. It cannot repair its disk while it runs, so an operator does what
-      // the message asks for.
+      // The member continues, but serves no clients. It cannot repair its disk while it runs, so an operator follows
+      // the instructions in its message.
       if (member.isRotten) this.clock.after(OPERATOR_LOOKS_MS, () => this.#restart(member, run));
       return;
     }
@@ -387,7 +381,9 @@ export class World {
   }
 }
 
-/** Everything a client can see of a member, as text: equal on all members that have applied the same. */
+/**
+ * Returns a member's client-visible state as a string, which is equal on members that have applied the same entries.
+ */
 export function contentOf(member: SimMember): string {
   const machine = member.running?.member.machine;
   if (machine === undefined) return 'down';

@@ -18,7 +18,7 @@ export async function runAuthClient(world: World, client: number, prng: Prng): P
     if (target === undefined || world.isOver) continue;
     const change = prng.pick(CHANGES);
     const [name, other] = [prng.pick(NAMES), prng.pick(NAMES)];
-    // A change that does not fit is refused, which is as good.
+    // An invalid change is rejected, which is an equally useful test.
     await attempt(world, client, target, () => change(localAuth(target.run.member), name, other));
   }
 }

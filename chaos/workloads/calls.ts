@@ -4,17 +4,17 @@ import type { Call } from '../sim/records.ts';
 import type { ActiveRun, MemberClient, SimMember } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 
-/** What no client should ever be told. */
+/** Errors that no client should ever receive. */
 const NEVER: ReadonlySet<StoreErrorCode> = new Set(['INTERNAL', 'UNKNOWN', 'CORRUPT', 'UNIMPLEMENTED']);
 
-/** What a call came to. */
+/** The result of a call. */
 export interface Answer {
   readonly output: KvOutput;
   readonly revision: number;
   readonly wrote: boolean;
 }
 
-/** Where a client goes. */
+/** The member that a client calls. */
 export interface Target {
   readonly name: string;
   readonly run: ActiveRun;

@@ -5,7 +5,7 @@ import { attempt } from './calls.ts';
 /** How far back the store is hashed. */
 const PAST_REVISIONS = 30;
 
-/** One client that asks every member for the hash of its store at the same revisions, while everything goes on. */
+/** Runs a client that requests every member's store hash at the same revisions, during the other workloads. */
 export async function runHashClient(world: World, client: number, prng: Prng): Promise<void> {
   while (!world.isOver) {
     await world.clock.sleep(prng.unit() * 30 * world.plan.thinkMs);

@@ -5,7 +5,7 @@ import type { OpenLease } from '../sim/records.ts';
 import type { World } from '../sim/world.ts';
 import { attempt } from './calls.ts';
 
-/** More than a member applies before it tells its watchers. */
+/** More than a member applies before it notifies its watchers. */
 const UNTOLD_REVISIONS = 20;
 
 /**
@@ -84,7 +84,7 @@ async function look(world: World, client: number, id: bigint, prng: Prng): Promi
   const seen = target && (await attempt(world, client, target, (kv) => kv.leaseTimeToLive({ ID: id, keys: true })));
   if (seen === undefined || seen.TTL < 0) return;
   const { TTL: leftSeconds, grantedTTL: grantedSeconds, keys } = seen;
-  // What the leader has just applied may not have been told yet.
+  // The leader's latest changes may not have been published yet.
   const toRevision = world.log.last + UNTOLD_REVISIONS;
   world.records.leaseLooks.push({ client, id, fromRevision, toRevision, keys, leftSeconds, grantedSeconds });
 }

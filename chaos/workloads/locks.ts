@@ -63,7 +63,9 @@ async function takeKey(
   return token === undefined || token === 0 ? undefined : { lock, isQueue: false, key: lock, owner, token };
 }
 
-/** As in etcd's lock service, each waiting client has a key of its own, and the client that came first has the lock. */
+/**
+ * As in etcd's lock service, each waiting client has a key of its own, and the longest-waiting client holds the lock.
+ */
 async function queueUp(
   world: World,
   client: number,
@@ -122,7 +124,7 @@ async function unlock(world: World, client: number, { key }: Held, prng: Prng): 
     await attempt(world, client, target, (kv) => kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key }));
 }
 
-/** A refused client is shown the reason: the lock is free, or another client has it. */
+/** Checks that a rejected client sees the reason: the lock is free, or another client holds it. */
 function checkRefusal(world: World, client: number, token: number, { responses }: TxnResponse): void {
   const answer = responses[0]?.response;
   const row = answer?.case === 'responseRange' ? answer.responseRange.kvs[0] : undefined;

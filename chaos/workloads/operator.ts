@@ -4,7 +4,7 @@ import type { SimMember } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 import { attempt } from './calls.ts';
 
-/** Milliseconds for which an order of unknown outcome may still come true. */
+/** Milliseconds for which a request of unknown outcome may still take effect. */
 const DOUBT_MS = 60_000;
 const OPERATOR = -1;
 const NAME = 'operator';
@@ -20,7 +20,7 @@ class Operator {
   readonly #joining = new Set<SimMember>();
   #count = 0;
   #nextChangeMs: number;
-  /** Until then the member list may differ from what was ordered. */
+  /** Until then the member list may differ from the requested one. */
   #doubtMs = 0;
 
   constructor(world: World, prng: Prng) {
@@ -108,7 +108,7 @@ class Operator {
     const added = await this.#order((kv) => kv.memberAdd({ peerURLs: [urlOf(name)], isLearner: true }));
     this.#world.noteFault(`the operator adds ${name}: ${added !== undefined ? 'done' : 'unknown'}`);
     if (added === undefined) return undefined;
-    // Its --initial-cluster is what the answer says, as etcdctl prints it.
+    // Its --initial-cluster comes from the response, as etcdctl prints it.
     const member = this.#world.addJoining(
       name,
       added.members.flatMap(({ peerURLs }) => peerURLs),
@@ -120,8 +120,8 @@ class Operator {
   /** True once the learner votes. */
   async #promote(member: SimMember): Promise<boolean> {
     if (member.isDown && !member.hasTakenPart) {
-      // The list may have changed since it was added, and the cluster's format: an operator looks again before the next
-      // start.
+      // The member list and the cluster's format may have changed since it was added, so the operator checks again
+      // before the next start.
       const listed = await this.#list();
       if (listed !== undefined) member.expect(listed);
       // The member may have been started in the meantime, as the version that it was.

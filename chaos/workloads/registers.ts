@@ -18,13 +18,13 @@ import { type Answer, attempt, recordedCall, type Target } from './calls.ts';
 
 const KEYS = ['r/a', 'r/b', 'r/c', 'r/d'] as const;
 const PAIR = ['p/a', 'p/b'] as const;
-/** How far back clients look, and what a compaction leaves. */
+/** The number of past revisions that clients read, and that a compaction keeps. */
 const PAST_REVISIONS = 40;
 
 type Kind = KvInput['type'] | 'past' | 'stale' | 'compact';
 const KINDS: readonly Kind[] = ['put', 'put', 'put', 'get', 'get', 'get', 'cas', 'cas', 'delete', 'past', 'stale'];
 
-/** What a client saw of a key last: what it compares with next. */
+/** The last state of a key that a client saw, which it uses in its next compare. */
 interface Seen {
   readonly value: string | undefined;
   readonly modRevision: number;
@@ -105,7 +105,7 @@ async function get(kv: MemberClient, key: string, seen: Map<string, Seen>): Prom
   return { output: { values: [value] }, revision: header?.revision ?? 0, wrote: false };
 }
 
-/** Every value is written once, so comparing revisions and comparing values comes to the same. */
+/** Every value is written once, so comparing revisions and comparing values is equivalent. */
 async function compareAndSwap(
   kv: MemberClient,
   key: string,

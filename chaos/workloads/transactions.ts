@@ -18,10 +18,10 @@ import { attempt } from './calls.ts';
 
 const KEYS = ['t/a', 't/b', 't/c', 't/d', 't/e'] as const;
 const ALL = { key: 't/', rangeEnd: 't0' } as const;
-/** How far back ranges within a transaction look. */
+/** The number of past revisions that ranges in a transaction read. */
 const PAST_REVISIONS = 20;
 
-/** What a client of transactions knows while it makes one. */
+/** A client's state while it builds a transaction. */
 interface Maker {
   readonly world: World;
   readonly prng: Prng;
@@ -33,8 +33,8 @@ interface Maker {
 }
 
 /**
- * One client that makes transactions of all kinds on five keys: compares of ranges, nested ones, ranges of the past,
- * leases that come and go.
+ * Runs a client that sends transactions of all kinds on five keys: range compares, nested transactions, historical
+ * ranges, and short-lived leases.
  */
 export async function runTransactionClient(world: World, client: number, prng: Prng): Promise<void> {
   let lease = 0n;
@@ -89,7 +89,7 @@ async function make(
   });
 }
 
-/** What a store says of a transaction that it certainly did not and will not do. */
+/** Errors that guarantee that a transaction had, and will have, no effect. */
 const REFUSED: ReadonlySet<string> = new Set(['COMPACTED', 'FUTURE_REVISION', 'KEY_NOT_FOUND', 'LEASE_NOT_FOUND']);
 
 function transaction(maker: Maker, depth: number): TxnRequest {
@@ -124,7 +124,8 @@ function operation(maker: Maker, depth: number): RequestOp {
   const { world, prng, lease, taken } = maker;
   const kind = prng.pick(['put', 'put', 'put', 'range', 'range', 'past', 'delete', 'txn'] as const);
   if (kind === 'txn' && depth > 0) {
-    // What a nested one may put it shares with what follows: it may take either branch.
+    // The keys that a nested transaction may put also count for the following operations, because it may take either
+    // branch.
     const requestTxn = transaction(maker, depth - 1);
     for (const key of keysOf(requestTxn)) taken.add(key);
     return { request: { case: 'requestTxn', requestTxn } };
@@ -140,7 +141,7 @@ function operation(maker: Maker, depth: number): RequestOp {
     return { request: { case: 'requestPut', requestPut } };
   }
   const range = prng.chance(0.5) ? ALL : { key, rangeEnd: '' };
-  // A delete and a put of one key in one transaction are refused: deletes are of keys that nothing here puts.
+  // Deleting and putting one key in a transaction is rejected, so delete only keys that this transaction does not put.
   if (kind === 'delete' && taken.size === 0) {
     for (const name of range.rangeEnd === '' ? [key] : KEYS) taken.add(name);
     const requestDeleteRange = { ...EMPTY_DELETE_RANGE_REQUEST, ...range, prevKv: prng.chance(0.5) };

@@ -12,18 +12,18 @@ import { type OpenWatch, watchEventOf } from '../sim/records.ts';
 import type { ActiveRun } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 
-/** What a client watches, and how. */
+/** The range and options of a client's watch. */
 export interface WatchKind {
   readonly prefix: string;
   readonly prevKv?: boolean;
   readonly noPut?: boolean;
   readonly noDelete?: boolean;
   readonly fragment?: boolean;
-  /** Wants to be told by itself how far it is. */
+  /** Requests periodic progress notifications. */
   readonly notified?: boolean;
-  /** Begins anew each time, at a revision that is not there yet. */
+  /** Restarts each time at a future revision. */
   readonly fromTheFuture?: boolean;
-  /** Begins anew each time, where history begins. */
+  /** Restarts each time at the start of the history. */
   readonly fromTheCompacted?: boolean;
 }
 
@@ -42,7 +42,7 @@ export const WATCH_KINDS: readonly WatchKind[] = [
   { prefix: '', fromTheFuture: true, prevKv: true, notified: true },
 ];
 
-/** One client's watch, that goes on elsewhere when its member dies or the client has had enough of it. */
+/** Runs one client's watch, which resumes on another member when its member dies or the client decides to move. */
 export async function runWatcher(
   world: World,
   client: number,
@@ -68,7 +68,10 @@ export async function runWatcher(
   }
 }
 
-/** A new record: as a client that lists again, it goes on where history begins, with the compact revision itself. */
+/**
+ * Starts a new record. Like a client that relists, it continues at the start of the history, with the compact revision
+ * itself.
+ */
 function begin(
   world: World,
   client: number,
@@ -81,7 +84,7 @@ function begin(
   return watch;
 }
 
-/** Where a watch that needs no more than what is there may begin. */
+/** Returns the earliest revision at which a watch can start without needing compacted history. */
 function compactedAt({ fromTheCompacted }: WatchKind, { member }: ActiveRun): number {
   return fromTheCompacted === true ? member.machine.compactRevision : 0;
 }
@@ -120,7 +123,10 @@ async function follow(
   }
 }
 
-/** False when the watch has ended. `fragments`: what came of a response that is not whole yet. */
+/**
+ * Processes a response, and returns false if the watch has ended. `fragments` holds the received parts of an incomplete
+ * response.
+ */
 function take(watch: OpenWatch, response: WatchResponse, fragments: Event[]): boolean {
   if (response.canceled) {
     if (response.compactRevision > 0) watch.compactedTo = response.compactRevision;

@@ -1,12 +1,13 @@
 import { type ClusterFault, described, victim } from './fault.ts';
 
 /**
- * At 32 MiB a member raises an alarm and the cluster refuses what adds data; below it comes what the log still needs.
+ * At 32 MiB a member raises an alarm and the cluster rejects requests that add data. The space below that is for the
+ * log.
  */
 const LEFT_BYTES = [0, 0, 1_000_000, 24_000_000] as const;
 
 /**
- * The file system of a member's data directory fills up: it may stop, or have the cluster refuse writes, but must lose
+ * The file system of a member's data directory fills up: it may stop, or make the cluster reject writes, but must lose
  * nothing.
  */
 export const diskFull: ClusterFault = {

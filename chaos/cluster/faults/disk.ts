@@ -2,10 +2,7 @@ import type { ChaosMember } from '../harness/cluster.ts';
 import { type DiskFaults, GOOD_DISK, type IoOrders } from '../test-build/orders.ts';
 import { type ClusterFault, described, type FaultScene, type Injury, victim } from './fault.ts';
 
-/**
- * Syncs of a member's disk fail, and what was written since is gone. It has to stop; it is started again on a good
- * disk.
- */
+/** A member's syncs fail, and its unsynced writes are lost. It must stop, and is restarted on a healthy disk. */
 export const failedSync: ClusterFault = {
   name: 'fsync',
   summary: 'every fsync of a member fails and loses what it should have kept; started again after 2 to 5 seconds',

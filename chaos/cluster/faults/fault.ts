@@ -14,7 +14,7 @@ export interface FaultScene {
 
 /** A fault that was done. */
 export interface Injury {
-  /** The fault in one line of text. */
+  /** A one-line description of the fault. */
   readonly text: string;
   /** The member that the fault hit; undefined: several members. */
   readonly member: string | undefined;
@@ -51,7 +51,7 @@ export function victim({ cluster, prng, leader }: FaultScene, leaderShare: numbe
   return isLeaderWanted && leader !== undefined && running.includes(leader) ? leader : other;
 }
 
-/** A name and whether it leads, for texts. */
+/** Returns a member's name and whether it is the leader, for messages. */
 export function described(member: ChaosMember, leader: ChaosMember | undefined): string {
   return member === leader ? `the leader ${member.name}` : member.name;
 }

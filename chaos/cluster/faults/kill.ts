@@ -21,7 +21,7 @@ export const kill: ClusterFault = {
   },
 };
 
-/** SIGKILL of all members at once: what was acknowledged must come back from the disks alone. */
+/** Sends SIGKILL to all members simultaneously. Acknowledged writes must be recovered from the disks alone. */
 export const killAll: ClusterFault = {
   name: 'kill-all',
   summary: 'SIGKILL of all members at once; started again after a second',

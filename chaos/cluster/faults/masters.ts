@@ -20,7 +20,7 @@ export const killApi: ClusterFault = {
   },
 };
 
-/** SIGSTOP of one API server: connections to it look well, and nothing comes. */
+/** Sends SIGSTOP to one API server. Its connections appear healthy but stay silent. */
 export const pauseApi: ClusterFault = {
   name: 'pause-api',
   summary: 'SIGSTOP of an API server for 1 to 8 seconds, then SIGCONT',

@@ -21,7 +21,7 @@ export const partition: ClusterFault = {
   },
 };
 
-/** Cuts one direction only: the others do not hear the leader, or the leader does not hear them. */
+/** Cuts one direction only: from the leader to the others, or from them to the leader. */
 export const oneWay: ClusterFault = {
   name: 'one-way',
   summary: 'what one member sends, or is sent, does not arrive, for 2 to 10 seconds',

@@ -63,7 +63,7 @@ async function rejoin(kv: KvClient, member: ChaosMember, oldId: bigint): Promise
       isWiped = true;
     }
     if (id !== 'none') return;
-    // The cluster refuses this while other members are down; the call is repeated when its outcome is unknown.
+    // The cluster rejects this while other members are down; the call is repeated when its outcome is unknown.
     await kv.memberAdd({ peerURLs: [member.peerUrl], isLearner: false }, CALL).catch(() => undefined);
   }
 }

@@ -35,7 +35,7 @@ export class Schedule {
     this.#options = options;
   }
 
-  /** Goes on until `until` aborts; then everything that is still broken is healed. */
+  /** Runs until `until` aborts, then heals all remaining faults. */
   async run(until: AbortSignal): Promise<void> {
     const { everyMs, faults, prng } = this.#options;
     let nextMs = performance.now() + everyMs;

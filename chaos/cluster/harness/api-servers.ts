@@ -7,7 +7,7 @@ import { CLUSTER_LIMITS } from '../limits.ts';
 import { ChaosProcess } from './process.ts';
 
 export interface ApiServersOptions {
-  /** Of the whole cluster; certificates and logs lie in it. */
+  /** The cluster's directory, which holds the certificates and logs. */
   readonly directory: string;
   /** Client URLs of the store: there is one API server for each, which knows it first and the others besides. */
   readonly memberUrls: readonly string[];
@@ -67,7 +67,7 @@ export class ApiServers {
     await Promise.all(this.processes.map((process) => process.stop()));
   }
 
-  /** Resolves when all of them are worth asking. Errors: which one is not, and what it says, when the time is over. */
+  /** Resolves when all API servers are ready. Errors: on a timeout, the server that is not ready and its response. */
   async untilReady(): Promise<void> {
     const signal = AbortSignal.timeout(CLUSTER_LIMITS.readyMs);
     await Promise.all(this.urls.map((url) => untilReady(`${url}/readyz`, signal, { ca: this.credentials.ca })));

@@ -23,14 +23,14 @@ export interface ChaosMember {
   readonly kv: KvClient;
   /** The file system that is its own, where disks are to be filled. */
   readonly disk: SmallDisk | undefined;
-  /** Why it may end by itself just now: what was done to its disk, say. */
+  /** The reason why the member may exit by itself at the moment, such as an injected disk fault. */
   excuse: string | undefined;
   /** It was there when the cluster was founded; a later one joins. */
   isFounder: boolean;
 }
 
 export interface ChaosClusterOptions {
-  /** Everything of the cluster lies in it. */
+  /** The directory that holds all of the cluster's files. */
   readonly directory: string;
   readonly members: number;
   /** Undefined: members talk to each other directly, and nothing can be done to their network. */
@@ -43,7 +43,7 @@ export interface ChaosClusterOptions {
   readonly onDied: (member: ChaosMember, how: string) => void;
 }
 
-/** A member's status; undefined when it does not answer in time. */
+/** A member's status; undefined when it does not respond in time. */
 export interface MemberLook {
   readonly member: ChaosMember;
   readonly status: StatusResponse | undefined;
@@ -119,7 +119,7 @@ export class ChaosCluster {
     for (const { disk } of this.members) await disk?.unmount();
   }
 
-  /** Asks all members for their status at the same time. */
+  /** Queries the status of all members concurrently. */
   async look(): Promise<readonly MemberLook[]> {
     const looks = await Promise.all(this.members.map(async (member) => ({ member, status: await statusOf(member) })));
     this.#learn(looks);
@@ -135,8 +135,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Resolves when every member answers and all agree on the leader. Errors: NotReady, which names what is missing, at
-   * the deadline.
+   * Resolves when every member responds and all agree on the leader. Errors: NotReady, which names the unmet condition,
+   * at the deadline.
    */
   async untilReady(): Promise<void> {
     const untilMs = performance.now() + CLUSTER_LIMITS.readyMs;

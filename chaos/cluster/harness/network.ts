@@ -9,18 +9,18 @@ import { Pipe, type Way } from './pipe.ts';
 export interface Impairment {
   readonly from: readonly string[];
   readonly to: readonly string[];
-  /** Nothing comes through. */
+  /** Whether all traffic is blocked. */
   readonly isCut?: boolean;
   /** Each chunk is delayed by a number of milliseconds in [low, high]. */
   readonly delayMs?: readonly [number, number];
-  /** So many pieces are lost: TCP sends them again, and what follows waits. */
+  /** The fraction of chunks that are lost. TCP retransmits them, which delays the following ones. */
   readonly loss?: number;
 }
 
 /** One direction of a connection of one member to another. */
 interface Line {
   readonly socket: Socket;
-  /** Undefined until the hello was heard. */
+  /** Undefined until the hello has been received. */
   dialer: string | undefined;
   readonly pipes: Pipe[];
 }
@@ -41,7 +41,7 @@ export class PeerNetwork {
     this.#prng = prng;
   }
 
-  /** From now on the port stands for the member, which itself listens on `targetPort`. */
+  /** Proxies `port` to the member, which listens on `targetPort`. */
   async stand(name: string, port: number, targetPort: number): Promise<void> {
     const server = createServer((socket) => this.#accept(socket, name, targetPort));
     this.#servers.push(server);
@@ -104,7 +104,7 @@ export class PeerNetwork {
       ),
     );
     socket.once('close', () => {
-      // Of a line that is cut the far end does not hear; it is done with when that end goes, too.
+      // The far end of a cut connection does not see the close, so keep the connection until that end closes too.
       if (target.destroyed) this.#lines.delete(line);
       else target.once('close', () => this.#lines.delete(line));
     });
@@ -120,7 +120,7 @@ export class PeerNetwork {
         const { frame } = decodePeerFrame(first);
         line.dialer = frame?.case === 'hello' ? this.#names.get(frame.hello.from) : undefined;
       } catch {
-        // Not a member's: it is let through to be refused.
+        // Not a member's connection. Let it through, to be rejected.
       }
       line.socket.off('data', onData);
     };

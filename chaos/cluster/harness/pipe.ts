@@ -2,8 +2,8 @@ import type { Socket } from 'node:net';
 import { CLUSTER_LIMITS } from '../limits.ts';
 
 /**
- * The treatment of bytes on a connection. `isCut`: no bytes arrive for now; `delayMs`: the delay of a chunk, drawn anew
- * for each.
+ * The treatment of bytes on a connection. `isCut`: no bytes arrive for now; `delayMs`: the delay of a chunk, drawn
+ * separately for each.
  */
 export interface Way {
   isCut(): boolean;
@@ -11,8 +11,8 @@ export interface Way {
 }
 
 /**
- * Carries bytes from one socket to another in order, as TCP does over a bad network: what cannot come through waits,
- * here and then in the kernel's buffers, and so does the news that the sender is gone.
+ * Carries bytes from one socket to another in order, as TCP does over a bad network: blocked data waits, first here and
+ * then in the kernel's buffers, and so does the sender's close.
  */
 export class Pipe {
   readonly #from: Socket;
@@ -36,7 +36,7 @@ export class Pipe {
     to.on('drain', () => this.pump());
   }
 
-  /** Passes on what may pass now; to be called when the network changed. */
+  /** Forwards the data that may pass now. Call it whenever the network changes. */
   pump(): void {
     clearTimeout(this.#timer);
     if (this.#way.isCut()) return;

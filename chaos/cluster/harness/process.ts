@@ -9,9 +9,9 @@ export interface ProcessOptions {
   /** The script that Node runs, and its arguments. */
   readonly script: string;
   readonly args: () => readonly string[];
-  /** Where its standard error goes. */
+  /** The file that receives its standard error. */
   readonly logPath: string;
-  /** Called when the process ended and the harness had not asked for it. */
+  /** Called when the process exits unexpectedly. */
   readonly onDied: (how: string) => void;
 }
 
@@ -87,7 +87,7 @@ export class ChaosProcess {
     await this.#gone;
   }
 
-  /** SIGSTOP: it stands still, with its memory, its connections and its lock. */
+  /** Sends SIGSTOP. The process keeps its memory, connections and lock. */
   pause(): void {
     this.#isPaused = this.#child?.kill('SIGSTOP') === true;
   }
@@ -111,7 +111,7 @@ export class ChaosProcess {
 
   /** Sends a message to the process; only test builds listen. */
   send(message: Readonly<Record<string, unknown>>): void {
-    if (this.#child?.connected === true) this.#child.send(message, () => undefined); // one that just dies hears nothing
+    if (this.#child?.connected === true) this.#child.send(message, () => undefined); // a dying process does not receive it
   }
 
   /** The last lines of its log. */

@@ -16,7 +16,7 @@ const BLOCK_BYTES = 4096;
 export class SmallDisk {
   /** Where it is mounted. */
   readonly path: string;
-  /** Ballast that lies there. */
+  /** The number of ballast files. */
   #files = 0;
 
   private constructor(path: string) {
@@ -54,8 +54,7 @@ export class SmallDisk {
 
   /** Leaves about `freeBytes` free: files without a use fill the rest. */
   async fill(freeBytes: number): Promise<void> {
-    // What a file system needs for itself is only known once it has given space away: what is still missing is halved
-    // until it fits.
+    // A file system's overhead is known only after allocating, so halve the remaining amount until it fits.
     for (let wanted = (await this.freeBytes()) - freeBytes; wanted >= BLOCK_BYTES; ) {
       const isTaken = await execute('fallocate', ['-l', String(wanted), `${this.#ballast}-${this.#files++}`]).then(
         () => true,

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Disk, DiskError, type DiskFile } from '../../../io/interfaces.ts';
 import { type DiskFaults, GOOD_DISK } from './orders.ts';
 
-/** A disk that fails and slows down as it is told. The backend's own files do not go through it. */
+/** A disk that fails and slows down on command. The backend's own files do not go through it. */
 export class FaultyDisk implements Disk {
   readonly #disk: Disk;
   faults: DiskFaults = GOOD_DISK;

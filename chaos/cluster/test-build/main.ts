@@ -7,8 +7,8 @@ import type { IoOrders } from './orders.ts';
 import { SkewedClock } from './skewed-clock.ts';
 
 /**
- * `keelson member` with a disk and a clock that do what the harness tells them. A composition root of its own: nothing
- * that ships knows of it.
+ * `keelson member` with a disk and a clock that the harness controls. It is a separate composition root, which no
+ * shipped code refers to.
  */
 const disk = new FaultyDisk(nodeDisk);
 const clock = new SkewedClock(nodeClock);

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../io/interfaces.ts';
 import { type ClockFaults, GOOD_CLOCK } from './orders.ts';
 
-/** A clock that jumps and drifts on command. Its monotonic time never goes back, whatever its rate is. */
+/** A clock that jumps and drifts on command. Its monotonic time never goes back, regardless of its rate. */
 export class SkewedClock implements Clock {
   readonly #clock: Clock;
   #faults: ClockFaults = GOOD_CLOCK;

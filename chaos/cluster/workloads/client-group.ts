@@ -10,7 +10,7 @@ export interface ClientWork {
   check(cluster: ClusterUnderTest): Promise<Violations>;
 }
 
-/** Several clients that all do the same, each with its own connections and its own chance. */
+/** Several identical clients, each with its own connections and random source. */
 export class ClientGroup implements ClusterWorkload {
   readonly name: string;
   readonly #options: StoreWorkloadOptions;

@@ -20,7 +20,7 @@ export interface KvAnswer {
   readonly wrote: boolean;
 }
 
-/** Does what `input` says, in one call of the etcd API. */
+/** Executes `input` as one etcd API call. */
 export function callStore(kv: KvClient, input: KvInput, options: CallOptions): Promise<KvAnswer> {
   switch (input.type) {
     case 'get':

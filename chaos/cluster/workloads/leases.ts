@@ -12,7 +12,8 @@ import { ClientGroup, type ClientWork } from './client-group.ts';
 import type { StoreWorkloadOptions } from './options.ts';
 
 /**
- * Leases that are granted, kept alive for a while and then forgotten or revoked; a key of each tells when it is gone.
+ * Leases that are granted, kept alive for a while and then forgotten or revoked; a key attached to each shows when it
+ * ends.
  */
 export function leases(options: StoreWorkloadOptions): ClusterWorkload {
   return new ClientGroup('leases', options, () => new Leases(options));

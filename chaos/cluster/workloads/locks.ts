@@ -66,7 +66,7 @@ class Locks implements ClientWork {
       this.#writes.push({ client: client.id, lock: LOCK, owner, token, revision: header?.revision ?? 0 });
       return true;
     }
-    // A refused client is shown the reason: the lock is free, or another client has it.
+    // A rejected client sees the reason: the lock is free, or another client holds it.
     const response = responses[0]?.response;
     const row = response?.case === 'responseRange' ? response.responseRange.kvs[0] : undefined;
     if (row !== undefined && decodeKeyValue(row).createRevision === token)

@@ -6,7 +6,7 @@ export interface StoreWorkloadOptions {
   readonly seed: number;
   /** The longest pause of a client between two calls, in milliseconds. */
   readonly thinkMs: number;
-  /** How much faster than true time a member's clock may run: 0.1 stands for 10 %. */
+  /** How much faster than true time a member's clock may run: 0.1 means 10 %. */
   readonly drift: number;
   readonly history: HistoryReader;
 }

@@ -4,7 +4,8 @@ import { callsWorkload } from './calls.ts';
 import type { StoreWorkloadOptions } from './options.ts';
 
 /**
- * A pair is used for this many calls of each client: the search for an order grows with what is unknown of one pair.
+ * A pair is used for this many calls of each client: the cost of the linearizability search grows with a pair's unknown
+ * outcomes.
  */
 const CALLS_PER_PAIR = 100;
 

@@ -13,13 +13,13 @@ import type { World } from '../world.ts';
 import { type SimApiServer, startApiServer } from './server.ts';
 import { SimTransport, type Station } from './transport.ts';
 
-/** Between two looks at which processes run. */
+/** The interval between checks of which processes are running. */
 const LOOK_MS = 20;
 
 /**
  * An API server with its controllers on each of the first members, and the clients of the real clusters' runs on them.
- * Each server shares the process of its member, as `keelson server` has it: it crashes, stands still and is cut off
- * with that.
+ * Each server shares the process of its member, as in `keelson server`, and so crashes, pauses and is partitioned
+ * together with it.
  */
 export class ApiServers implements Guest {
   readonly #world: World;
@@ -100,7 +100,7 @@ async function stop({ core }: SimApiServer): Promise<void> {
   await core.close();
 }
 
-/** No two moments of a client are the same: checkers read from them what came before what. */
+/** Returns a client's time source. Its timestamps are unique, because checkers derive the order of events from them. */
 function timeOf(clock: SimClock): ClientTime {
   let lastMs = 0;
   return {

@@ -13,7 +13,7 @@ export interface SimApiServer {
   readonly core: ServerCore;
 }
 
-/** Told what an API server writes to its log. */
+/** Receives an API server's log messages. */
 type Tell = (member: string, message: string, fields: object) => void;
 
 /**
@@ -34,7 +34,7 @@ export function startApiServer(member: SimMember, run: ActiveRun, prng: Prng, te
     serviceAccounts: serviceAccounts(),
     logger: { info: () => undefined, warn: log, error: log },
   });
-  // The server retries until the store is there; requests before that get an error that says so.
+  // The server retries until the store is available. Requests before that get a corresponding error.
   core.start(6443).catch((error: unknown) => tell(member.name, 'cannot become ready', { err: error }));
   return { run, core };
 }
@@ -55,7 +55,7 @@ const SETTINGS = {
 let known: ServerSettings['serviceAccounts'] | undefined;
 
 /**
- * No client asks for a token in a simulation, which cannot wait for an asynchronous signature: one key serves all runs.
+ * No client requests a token in a simulation, which cannot wait for an asynchronous signature: one key serves all runs.
  */
 function serviceAccounts(): ServerSettings['serviceAccounts'] {
   if (known !== undefined) return known;

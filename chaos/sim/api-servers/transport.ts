@@ -7,7 +7,7 @@ import type { SimClock } from '../clock.ts';
 import type { SimMember } from '../sim-member.ts';
 import type { SimApiServer } from './server.ts';
 
-/** How the API server at an address stands; `server` is undefined while it does not run. */
+/** The state of the API server at an address. `server` is undefined while it is not running. */
 export interface Station {
   readonly member: SimMember;
   readonly server: SimApiServer | undefined;
@@ -21,8 +21,8 @@ const SLOW_MS = 40;
 const LOST = 'the connection broke';
 
 /**
- * Hands requests to the handler chain of an API server, without a socket; a server that dies or stands still answers no
- * more.
+ * Hands requests to the handler chain of an API server, without a socket; a server that is dead or paused does not
+ * respond.
  */
 export class SimTransport implements Transport {
   readonly #clock: SimClock;
@@ -98,13 +98,13 @@ export class SimTransport implements Transport {
     return { reply, station, server };
   }
 
-  /** Time on the network; a process that stands still takes nothing and gives nothing. */
+  /** Simulates network latency. A paused process neither receives nor sends. */
   async #travel({ member }: Station): Promise<void> {
     await this.#clock.sleep(LATENCY_MS * this.#prng.unit());
     await member.awake();
   }
 
-  /** Tells whole lines. The client falls behind now and then, and the server must wait for it. */
+  /** Delivers complete lines. The client occasionally falls behind, and the server must wait for it. */
   #sink(closed: CancelSignal, onLine: (line: string) => void): Sink {
     let rest = '';
     const write = (chunk: Buffer): boolean => {
