@@ -32,10 +32,12 @@ export const CONSOLE_LIMITS = {
   historyPage: 50,
   maxChanges: 12,
   maxValueLength: 120,
+  /** Fields, and conditions, in the summary of a status. */
+  maxStatusItems: 20,
 
   /** How long a confirmed right to see the members counts while no API server can confirm it. */
   membersRightMs: 5 * 60_000,
-  /** How long a member may take to tell its state, and for how long that is shown to others who ask. */
+  /** How long a member may take to report its state, and how long that report is reused. */
   memberMs: 1_000,
   memberStateMs: 500,
 } as const;

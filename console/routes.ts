@@ -8,12 +8,23 @@ import { type Kind, listPath, readKinds } from './cluster/kinds.ts';
 import { objectPath } from './cluster/object-path.ts';
 import { pulse } from './cluster/pulse.ts';
 import { restore } from './cluster/restore.ts';
+import { isSecret, masked } from './cluster/secrets.ts';
+import { statusSummary } from './cluster/status.ts';
 import type { StoredObject } from './cluster/stored-object.ts';
 import { objectTree } from './cluster/tree.ts';
 import { ConsoleError } from './errors.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 import { lineDiff } from './line-diff.ts';
-import type { DiffLine, History, ObjectTree, ObjectView, Pulse, SessionInfo, StoreState } from './page/contract.ts';
+import type {
+  ApiServerState,
+  DiffLine,
+  History,
+  ObjectTree,
+  ObjectView,
+  Pulse,
+  SessionInfo,
+  StoreState,
+} from './page/contract.ts';
 import type { Session } from './sessions.ts';
 import type { StoreMembers } from './store/members.ts';
 
@@ -45,12 +56,19 @@ export function routes(
 
   app.get('/api/members', async (request): Promise<StoreState> => {
     await demandMembers(sessionOf(request));
-    if (members === undefined) throw new ConsoleError(404, 'this console was not told where the store is');
+    if (members === undefined)
+      throw new ConsoleError(404, 'the store is unknown: start the console with --etcd-servers');
     return members.state();
   });
 
+  app.get('/api/api-servers', async (request): Promise<readonly ApiServerState[]> => {
+    const session = sessionOf(request);
+    await demandMembers(session);
+    return session.api.readiness();
+  });
+
   app.post<{ Params: { name: string } }>('/api/members/:name/kill', async (request) => {
-    await demand(sessionOf(request).api, 'everything', 'kill a master: that takes every right in the cluster');
+    await demand(sessionOf(request).api, 'everything', 'kill a master: that requires all permissions in the cluster');
     if (kill?.(request.params.name) !== true) throw new ConsoleError(404, 'no process of this master runs here');
     return {};
   });
@@ -79,6 +97,9 @@ export function routes(
 
 type ObjectQuery = { Querystring: Readonly<Record<string, string | undefined>> };
 
+/** The values of a Secret reach the browser only when the page asks for them. */
+const reveals = ({ query }: FastifyRequest<ObjectQuery>): boolean => query['reveal'] === 'true';
+
 function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest) => Session): void {
   app.get<ObjectQuery>('/api/object', async (request): Promise<ObjectView> => {
     const session = sessionOf(request);
@@ -94,14 +115,18 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
       name: metadata.name,
       namespace: path.namespace,
       resourceVersion: metadata.resourceVersion ?? '',
-      yaml: yamlOf(object),
+      yaml: yamlOf(reveals(request) ? object : masked(object)),
+      isSecret: isSecret(object),
+      status: statusSummary(object),
       owners: ownersOf(object, path.namespace, await kindsOf(session)),
       events: byObject.get(metadata.uid ?? '') ?? [],
     };
   });
 
   app.get<ObjectQuery>('/api/history', async (request): Promise<History> => {
-    return historyOf(sessionOf(request).api, objectPath(request.query['path']), request.query['from']);
+    return historyOf(sessionOf(request).api, objectPath(request.query['path']), request.query['from'], {
+      reveals: reveals(request),
+    });
   });
 
   app.get<ObjectQuery>('/api/diff', async (request): Promise<readonly DiffLine[]> => {
@@ -110,7 +135,8 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
     const path = objectPath(request.query['path']);
     await currentObject(api, path); // only users that may get the object can read its history
     const [before, after] = await Promise.all([versionAt(api, path, older), versionAt(api, path, newer)]);
-    return lineDiff(comparable(before, status !== undefined), comparable(after, status !== undefined));
+    const [old, now] = reveals(request) ? [before, after] : [masked(before), masked(after, before)];
+    return lineDiff(comparable(old, status !== undefined), comparable(now, status !== undefined));
   });
 
   app.post('/api/restore', async (request) => {
@@ -130,7 +156,7 @@ async function demand(api: ApiClient, right: Right, what: string): Promise<void>
  */
 async function demandMembers(session: Session): Promise<void> {
   try {
-    await demand(session.api, SEE_MEMBERS, 'see the members of the store: that takes the right to get /metrics');
+    await demand(session.api, SEE_MEMBERS, 'see the members of the store: that requires permission to get /metrics');
     session.maySeeMembersMs = Date.now();
   } catch (error) {
     const isAway = error instanceof ConsoleError && error.status >= 500;
@@ -140,7 +166,7 @@ async function demandMembers(session: Session): Promise<void> {
   }
 }
 
-/** The kinds that the cluster serves, read anew now and then. Errors: ConsoleError. */
+/** The kinds that the cluster serves, cached for a short time. Errors: ConsoleError. */
 function kindsOf(session: Session): Promise<readonly Kind[]> {
   const nowMs = Date.now();
   if (session.kinds === undefined || nowMs - session.kinds.readMs > CONSOLE_LIMITS.kindsMs) {
@@ -151,7 +177,7 @@ function kindsOf(session: Session): Promise<readonly Kind[]> {
   return session.kinds.all;
 }
 
-/** As kubectl shows an object: without the bookkeeping of its fields, which the history tells. */
+/** As kubectl shows an object: without the bookkeeping of its fields, which the history shows. */
 function yamlOf({ metadata: { managedFields: _, ...metadata }, apiVersion, kind, ...rest }: StoredObject): string {
   // YAML 1.1 quotes words such as `on` and `no`, which Kubernetes reads as truth values.
   return stringify(

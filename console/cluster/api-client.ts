@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { trustOptions } from '../../client/trust.ts';
 import { ConsoleError } from '../errors.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
+import type { ApiServerState } from '../page/contract.ts';
 
 /** Where the API servers of a cluster are, and how to know them. */
 export interface ApiServers {
@@ -95,6 +96,22 @@ export class ApiClient {
     return successOf(await this.send({ path, ...(accept !== undefined && { accept }) }));
   }
 
+  /** Returns each server's readiness. */
+  readiness(): Promise<readonly ApiServerState[]> {
+    const ask = async (url: string): Promise<ApiServerState> => {
+      const outcome = await this.#attempt(url, { path: '/readyz' }, CONSOLE_LIMITS.apiAttemptMs);
+      if (!('status' in outcome)) return { url, state: 'down', problem: outcome.why };
+      if (outcome.status === 200) return { url, state: 'ready', problem: '' };
+      const failed = JSON.stringify(outcome.body).match(/(?<=\[-\])\S+/g);
+      return {
+        url,
+        state: 'not ready',
+        problem: failed === null ? `/readyz returned ${outcome.status}` : `failed checks: ${failed.join(', ')}`,
+      };
+    };
+    return Promise.all(this.#servers.urls.map(ask));
+  }
+
   close(): void {
     this.#agents.http.destroy();
     this.#agents.https.destroy();
@@ -108,7 +125,9 @@ export class ApiClient {
     const signal = AbortSignal.timeout(timeoutMs);
     return new Promise((resolve) => {
       const failed = (error: NodeJS.ErrnoException): void => {
-        const why = signal.aborted ? `${server} was silent for ${Math.ceil(timeoutMs / 1000)} s` : error.message;
+        const why = signal.aborted
+          ? `${server} did not respond within ${Math.ceil(timeoutMs / 1000)} s`
+          : error.message;
         resolve({ why: why || String(error.code), isUnseen: error.code === 'ECONNREFUSED' });
       };
       const options = {

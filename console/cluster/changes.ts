@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CONSOLE_LIMITS } from '../limits.ts';
-import type { Change, Version, Writer } from '../page/contract.ts';
-import type { ManagedFields, StoredObject } from './stored-object.ts';
+import type { Change, Version } from '../page/contract.ts';
+import type { StoredObject } from './stored-object.ts';
+import { isRecord, writersOf } from './writers.ts';
 
-/** Fields of every object that the server keeps itself: that they change says nothing. */
+/** Fields of every object that the server maintains. Their changes are not shown. */
 const KEPT_BY_SERVER = ['metadata.managedFields', 'metadata.resourceVersion', 'metadata.generation'];
 
 /**
@@ -21,28 +22,6 @@ export function versionOf(object: StoredObject, before: StoredObject | undefined
     moreChanges: Math.max(0, changes.length - CONSOLE_LIMITS.maxChanges),
     statusOnly: before !== undefined && wanted.length === 0,
   };
-}
-
-/**
- * The managers that wrote a version: those whose entry of managedFields is new or has a new time. An entry that only
- * lost fields keeps its time. So does an entry whose manager writes twice in a second; it is the newest then.
- */
-function writersOf(object: StoredObject, before: StoredObject | undefined): readonly Writer[] {
-  const all = object.metadata.managedFields ?? [];
-  const idOf = (entry: ManagedFields): string =>
-    JSON.stringify([entry.manager, entry.operation, entry.subresource, entry.time]);
-  const old = new Set((before?.metadata.managedFields ?? []).map(idOf));
-  const renewed = all.filter((entry) => !old.has(idOf(entry)));
-  const candidates = renewed.length > 0 ? renewed : all;
-  const newest = candidates.reduce((latest, { time = '' }) => (time > latest ? time : latest), '');
-  return candidates
-    .filter(({ time = '' }) => time === newest)
-    .map(({ manager = '', operation = '', subresource = '', time = '' }) => ({
-      manager,
-      operation,
-      subresource,
-      time,
-    }));
 }
 
 /** Every field that differs, in the order of the newer object. */
@@ -71,9 +50,6 @@ function compare(before: unknown, after: unknown, path: string, changes: Change[
     ...(after !== undefined && { after: shortened(after) }),
   });
 }
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const joined = (path: string, name: string): string => {
   const word = /[.[\]]/.test(name) ? `["${name}"]` : name;

@@ -4,6 +4,7 @@ import type { History, Version } from '../page/contract.ts';
 import { type ApiClient, successOf } from './api-client.ts';
 import { versionOf } from './changes.ts';
 import type { ObjectPath } from './object-path.ts';
+import { masked } from './secrets.ts';
 import type { StoredObject } from './stored-object.ts';
 
 /** The object as it is. Errors: ConsoleError, 404 when there is none. */
@@ -42,20 +43,27 @@ async function objectAt(api: ApiClient, { collection, name }: ObjectPath, revisi
 
 /**
  * Versions of an object, the newest first, found by stepping back from each to the revision before it. `from`
- * undefined: from now on; otherwise that version is the first one told. Only for users who may get the object. Errors:
+ * undefined: from now on; otherwise that version is the first one returned. Only for users who may get the object. Errors:
  * ConsoleError.
  */
-export async function historyOf(api: ApiClient, path: ObjectPath, from: string | undefined): Promise<History> {
+export async function historyOf(
+  api: ApiClient,
+  path: ObjectPath,
+  from: string | undefined,
+  { reveals = false } = {},
+): Promise<History> {
   const current = await currentObject(api, path);
   let object = from === undefined ? current : await versionAt(api, path, from);
   const versions: Version[] = [];
   for (;;) {
     const before = await objectAt(api, path, revisionOf(object) - 1);
-    if (before === 'compacted') return { versions: [...versions, versionOf(object, undefined)], end: 'compacted' };
+    // Without the version before it, the writer of a version is unknown.
+    if (before === 'compacted')
+      return { versions: [...versions, { ...versionOf(object, undefined), writers: [] }], end: 'compacted' };
     // An earlier object of the same name has a history of its own.
     if (before === 'absent' || before.metadata.uid !== object.metadata.uid)
       return { versions: [...versions, versionOf(object, undefined)], end: 'created' };
-    versions.push(versionOf(object, before));
+    versions.push(reveals ? versionOf(object, before) : versionOf(masked(object, before), masked(before)));
     object = before;
     if (versions.length === CONSOLE_LIMITS.historyPage) return { versions, end: 'more' };
   }
@@ -64,10 +72,10 @@ export async function historyOf(api: ApiClient, path: ObjectPath, from: string |
 /** One version by its resourceVersion. Errors: ConsoleError 400, 404, 410. */
 export async function versionAt(api: ApiClient, path: ObjectPath, resourceVersion: unknown): Promise<StoredObject> {
   if (typeof resourceVersion !== 'string' || !/^\d{1,16}$/.test(resourceVersion))
-    throw new ConsoleError(400, 'a version is named by its resourceVersion');
+    throw new ConsoleError(400, 'the version must be a resourceVersion');
   const found = await objectAt(api, path, Number(resourceVersion));
-  if (found === 'compacted') throw new ConsoleError(410, 'the store has compacted this version away');
-  if (found === 'absent') throw new ConsoleError(404, 'there was no such object then');
+  if (found === 'compacted') throw new ConsoleError(410, 'this version has been compacted');
+  if (found === 'absent') throw new ConsoleError(404, 'the object did not exist at that version');
   return found;
 }
 

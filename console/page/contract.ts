@@ -1,6 +1,6 @@
-/** What the page and the console's server say to each other, as JSON. */
+/** The JSON messages between the page and the console's server. */
 
-/** Whom the browser speaks for, and what this console offers. */
+/** The signed-in user and the available features. */
 export interface SessionInfo {
   readonly user: string;
   /** The store's members can be shown. */
@@ -23,6 +23,8 @@ export interface MemberState {
   /** Hexadecimal. */
   readonly id: string;
   readonly role: 'leader' | 'follower' | 'learner' | 'down';
+  /** Also known while it is down. */
+  readonly isLearner?: boolean;
   /** Why it is down. */
   readonly error?: string;
   readonly version?: string;
@@ -32,6 +34,12 @@ export interface MemberState {
   readonly lag?: number;
   readonly sizeBytes?: number;
   readonly inUseBytes?: number;
+}
+
+export interface ApiServerState {
+  readonly url: string;
+  readonly state: 'ready' | 'not ready' | 'down';
+  readonly problem: string;
 }
 
 /** One write through the API, from the console's view. */
@@ -48,7 +56,7 @@ export interface EventLine {
   readonly count: number;
   /** ISO 8601. */
   readonly lastSeen: string;
-  /** Which component told it. */
+  /** The component that reported it. */
   readonly source: string;
 }
 
@@ -74,7 +82,7 @@ export interface ObjectTree {
   readonly roots: readonly TreeNode[];
   /** Resources that the user may not list. */
   readonly forbidden: readonly string[];
-  /** Resources of which only the first objects are here, and how many there are, where the server tells. */
+  /** Resources of which only the first objects are here, and how many there are, if the server reports it. */
   readonly truncated: readonly { readonly resource: string; readonly shown: number; readonly total?: number }[];
   /** Resources that could not be read, and why. */
   readonly failed: readonly { readonly resource: string; readonly why: string }[];
@@ -87,8 +95,16 @@ export interface ObjectView {
   readonly namespace: string;
   readonly resourceVersion: string;
   readonly yaml: string;
+  /** Its values are masked unless the request has `reveal=true`. */
+  readonly isSecret: boolean;
+  readonly status: StatusSummary;
   readonly owners: readonly { readonly kind: string; readonly name: string; readonly path?: string }[];
   readonly events: readonly EventLine[];
+}
+
+export interface StatusSummary {
+  readonly fields: readonly { readonly name: string; readonly value: string }[];
+  readonly conditions: readonly { readonly type: string; readonly status: string; readonly detail: string }[];
 }
 
 export interface Version {

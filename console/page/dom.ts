@@ -9,7 +9,7 @@ interface Properties {
   readonly [attribute: string]: unknown;
 }
 
-/** Makes an element. Texts become text nodes, never markup. */
+/** Creates an element. Texts become text nodes, never markup. */
 export function h<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   properties: Properties = {},
@@ -24,6 +24,10 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   element.append(...children.filter((child) => child !== false && child !== undefined));
   return element;
 }
+
+/** Returns a colored dot. The text beside it must carry the same meaning. */
+export const dot = (mark: 'good' | 'warn' | 'bad'): HTMLElement =>
+  h('span', { class: `dot ${mark}`, 'aria-hidden': 'true' });
 
 /**
  * Makes the children of `parent` like `fresh` with as few changes as it takes, so that what has the focus, is scrolled

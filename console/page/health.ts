@@ -1,6 +1,6 @@
 import type { TreeNode } from './contract.ts';
 
-/** Of one column: `waiting` is not ready yet, `failed` does not mend itself. */
+/** Of one column: `waiting` is not ready yet, `failed` does not recover by itself. */
 export type Health = 'well' | 'waiting' | 'failed';
 
 type Column = TreeNode['columns'][number];
@@ -11,7 +11,7 @@ export function healthOf({ columns }: Pick<TreeNode, 'columns'>, { name, value }
     if (/BackOff|Err|Failed|Evicted|OOMKilled|Unschedulable|NotReady|Lost/.test(value)) return 'failed';
     return /^(?:Pending|Unknown)/.test(value) ? 'waiting' : 'well';
   }
-  // Custom resources tell a condition by its name.
+  // Custom resources name the column after a condition.
   if (name === 'Ready' && /^(?:False|Unknown)$/.test(value)) return 'waiting';
   // `1/3`; ReplicaSets and DaemonSets have the two numbers in two columns.
   const [, has, wants] = /^(\d+)\/(\d+)$/.exec(value) ?? ['', value, name === 'Ready' ? desiredOf(columns) : undefined];
@@ -24,8 +24,12 @@ const desiredOf = (columns: readonly Column[]): string | undefined =>
 /** The containers of a Pod that has done its work are not ready, and need not be. */
 const isOver = ({ name, value }: Column): boolean => name === 'Status' && /^(?:Completed|Succeeded)$/.test(value);
 
-/** Whether an object or one that it owns needs a look. A Job that runs does not. */
+/** Returns the columns that show a problem. A running Job has none. */
+export function problemColumns(node: Pick<TreeNode, 'columns'>): readonly Column[] {
+  return node.columns.filter((column) => column.name !== 'Completions' && healthOf(node, column) !== 'well');
+}
+
+/** Reports whether an object or one of its dependents has a problem. */
 export function needsLook(node: TreeNode): boolean {
-  const isUnwell = node.columns.some((column) => column.name !== 'Completions' && healthOf(node, column) !== 'well');
-  return isUnwell || node.owned.some(needsLook);
+  return problemColumns(node).length > 0 || node.owned.some(needsLook);
 }

@@ -10,6 +10,8 @@ type Against = 'before' | 'now' | 'yaml';
 /** The versions of an object, and beside them one of them. */
 export function historyPanel(path: string): {
   readonly element: HTMLElement;
+  /** The query of requests for this object. It is replaced when a Secret's values are shown or hidden. */
+  readonly query: Readonly<Record<string, string>>;
   update(object: ObjectView): Promise<void>;
   gone(): void;
 } {
@@ -18,6 +20,7 @@ export function historyPanel(path: string): {
 
 class HistoryPanel {
   readonly element: HTMLElement;
+  query: Readonly<Record<string, string>>;
   readonly #path: string;
   readonly #list = h('div', { class: 'versions' });
   readonly #shown = h('div', { class: 'shown' });
@@ -32,6 +35,7 @@ class HistoryPanel {
 
   constructor(path: string) {
     this.#path = path;
+    this.query = { path };
     this.element = h('div', { class: 'history' }, this.#list, this.#shown);
   }
 
@@ -44,7 +48,9 @@ class HistoryPanel {
     this.#current = object;
     this.#isGone = false;
     if (this.#chosen === undefined) this.#show(object.yaml);
-    const { versions, end } = await get<History>('/api/history', { path: this.#path });
+    const { query } = this;
+    const { versions, end } = await get<History>('/api/history', query);
+    if (query !== this.query) return;
     const known = this.#versions.findIndex(
       ({ resourceVersion }) => resourceVersion === versions.at(-1)?.resourceVersion,
     );
@@ -64,13 +70,13 @@ class HistoryPanel {
   }
 
   get #newest(): string {
-    return this.#isGone ? 'As it was last' : 'As it is now';
+    return this.#isGone ? 'Last state' : 'Current state';
   }
 
   async #readOlder(): Promise<void> {
     const last = this.#versions.at(-1);
     if (last === undefined) return;
-    const { versions, end } = await get<History>('/api/history', { path: this.#path, from: last.resourceVersion });
+    const { versions, end } = await get<History>('/api/history', { ...this.query, from: last.resourceVersion });
     this.#versions = [...this.#versions.slice(0, -1), ...versions];
     this.#end = end;
     this.#draw();
@@ -93,7 +99,7 @@ class HistoryPanel {
         h(
           'button',
           { key: 'status', type: 'button', class: 'quiet', onclick: toggle },
-          this.#withStatus ? 'Hide updates of the status' : `Show ${plural(hidden, 'update')} of the status`,
+          this.#withStatus ? 'Hide status updates' : `Show ${plural(hidden, 'status update')}`,
         ),
       this.#end === 'more' &&
         h(
@@ -105,7 +111,7 @@ class HistoryPanel {
         h(
           'p',
           { key: 'end', class: 'hint' },
-          'What was before has been compacted away: the store keeps old versions for some minutes.',
+          'Older versions have been compacted. By default the store keeps them for a few minutes.',
         ),
     );
   }
@@ -131,12 +137,12 @@ class HistoryPanel {
     const isLast = version === this.#versions.at(-1);
     const { writers, changes, moreChanges, resourceVersion } = version;
     const time = writers.reduce((latest, each) => (each.time > latest ? each.time : latest), '');
-    const who = [...new Set(writers.map(({ manager }) => manager))].join(', ') || 'unknown';
+    const who = [...new Set(writers.map(({ manager }) => manager))].join(', ') || 'unknown writer';
     const fallback =
       isLast && this.#end === 'created'
         ? 'created it'
         : isLast && this.#end === 'compacted'
-          ? 'the oldest version that is kept'
+          ? 'oldest available version'
           : 'no field changed';
     return [
       h('span', { class: 'who' }, who),
@@ -166,15 +172,16 @@ class HistoryPanel {
   }
 
   async #readChosen(): Promise<string | readonly DiffLine[] | undefined> {
-    const [chosen, current, path] = [this.#chosen, this.#current, this.#path];
+    const [chosen, current] = [this.#chosen, this.#current];
     if (chosen === undefined || current === undefined) return current?.yaml;
-    if (this.#against === 'yaml') return (await get<ObjectView>('/api/object', { path, version: chosen })).yaml;
+    if (this.#against === 'yaml')
+      return (await get<ObjectView>('/api/object', { ...this.query, version: chosen })).yaml;
     const pair =
       this.#against === 'now'
         ? { before: chosen, after: current.resourceVersion }
         : { before: this.#beforeChosen()?.resourceVersion ?? '', after: chosen };
     const isOfStatus = this.#versions.some((each) => each.resourceVersion === chosen && each.statusOnly);
-    return get<readonly DiffLine[]>('/api/diff', { path, ...pair, ...(isOfStatus && { status: 'too' }) });
+    return get<readonly DiffLine[]>('/api/diff', { ...this.query, ...pair, ...(isOfStatus && { status: 'too' }) });
   }
 
   #show(content: string | readonly DiffLine[]): void {
@@ -184,12 +191,23 @@ class HistoryPanel {
     update(
       this.#shown,
       h('h2', {}, title),
+      this.#current?.isSecret === true &&
+        !this.#isGone &&
+        h(
+          'div',
+          { key: 'reveal', class: 'tools' },
+          h(
+            'button',
+            { type: 'button', onclick: () => void this.#toggleValues().catch(failure) },
+            'reveal' in this.query ? 'Hide values' : 'Show values',
+          ),
+        ),
       chosen !== undefined &&
         h(
           'div',
           { key: 'tools', class: 'tools' },
-          this.#choice('before', 'What it changed'),
-          !isNewest && this.#choice('now', 'What has changed since'),
+          this.#choice('before', 'Changes in this version'),
+          !isNewest && this.#choice('now', 'Changes since'),
           this.#choice('yaml', 'YAML'),
           !isNewest &&
             h(
@@ -200,6 +218,13 @@ class HistoryPanel {
         ),
       typeof content === 'string' ? h('pre', { key: 'yaml', tabindex: '0' }, content) : diffElement(content),
     );
+  }
+
+  async #toggleValues(): Promise<void> {
+    const query = { path: this.#path, ...(!('reveal' in this.query) && { reveal: 'true' }) };
+    const object = await get<ObjectView>('/api/object', query);
+    [this.query, this.#current, this.#chosen, this.#versions] = [query, undefined, undefined, []];
+    await this.update(object);
   }
 
   #choice(against: Against, text: string): HTMLElement {
@@ -218,7 +243,7 @@ class HistoryPanel {
     const current = this.#current;
     if (current === undefined) return;
     const lines = await get<readonly DiffLine[]>('/api/diff', {
-      path: this.#path,
+      ...this.query,
       before: current.resourceVersion,
       after: version,
     });
@@ -227,12 +252,12 @@ class HistoryPanel {
       dialog.close();
       await post('/api/restore', { path: this.#path, version, seen: current.resourceVersion });
       this.#chosen = undefined;
-      await this.update(await get<ObjectView>('/api/object', { path: this.#path }));
+      await this.update(await get<ObjectView>('/api/object', this.query));
       notice(`Restored version ${version} of ${current.kind} ${current.name}.`);
     };
     dialog.append(
       h('h2', { id: 'restore-title' }, `Restore version ${version} of ${current.kind} ${current.name}?`),
-      h('p', {}, 'This updates the object in your name, with these changes:'),
+      h('p', {}, 'This updates the object as your user, with these changes:'),
       diffElement(lines),
       h(
         'div',

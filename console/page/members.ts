@@ -1,44 +1,64 @@
 import { get, post } from './api.ts';
-import type { MemberState, SessionInfo, StoreState } from './contract.ts';
-import { h, update } from './dom.ts';
+import type { ApiServerState, MemberState, SessionInfo, StoreState } from './contract.ts';
+import { dot, h, update } from './dom.ts';
 import { failure, notice, recovered, refreshFailure } from './notice.ts';
-import { plural, size } from './text.ts';
+import { size } from './text.ts';
+import { storeVerdict } from './verdicts.ts';
 import { repeat, type View } from './view.ts';
 import { writesPanel } from './writes.ts';
 
 const EVERY_MS = 1_000;
 
-/** The members of the store, live. */
+/** Shows the members of the store and the API servers, live. */
 export function membersView({ kill }: SessionInfo): View {
-  const summary = h('p', { class: 'summary' }, 'Asking the members …');
+  const summary = h('p', { class: 'summary' }, 'Loading …');
   const table = h('div', { class: 'scroll' });
+  const servers = h('ul', { class: 'plain' });
   const writes = kill ? writesPanel() : undefined;
-  const element = h('section', {}, h('h1', {}, 'Members'), summary, table, writes?.element);
+  const element = h(
+    'section',
+    {},
+    h('h1', {}, 'Members'),
+    summary,
+    table,
+    h('h2', {}, 'API servers'),
+    servers,
+    writes?.element,
+  );
   const refresh = async (): Promise<void> => {
     const state = await get<StoreState>('/api/members');
     recovered();
     update(summary, ...sentence(state));
     update(table, tableOf(state, kill));
   };
+  const refreshServers = async (): Promise<void> =>
+    update(servers, ...(await get<readonly ApiServerState[]>('/api/api-servers')).map(serverLine));
   const run = (signal: AbortSignal): void => {
-    repeat(EVERY_MS, signal, refresh, refreshFailure);
+    // A state that cannot be refreshed must not stay on the page as if it were current.
+    repeat(EVERY_MS, signal, refresh, (error) => {
+      update(summary, dot('bad'), h('strong', {}, 'The state of the members is unknown.'));
+      update(table);
+      refreshFailure(error);
+    });
+    repeat(EVERY_MS, signal, refreshServers, () => update(servers, h('li', {}, dot('bad'), 'Their state is unknown.')));
     writes?.run(signal);
   };
   return { title: 'Members', element, run };
 }
 
-function sentence({ members, leader, term, revision, alarms }: StoreState): readonly (Node | string)[] {
-  const answering = members.filter(({ role }) => role !== 'down').length;
-  const isWell = answering === members.length && leader !== null && alarms.length === 0;
-  const isUsable = leader !== null && answering > members.length / 2;
-  const mark = isWell ? 'good' : isUsable ? 'warn' : 'bad';
-  const counted = `${answering} of ${plural(members.length, 'member')} ${answering === 1 ? 'answers' : 'answer'}, ${leader === null ? 'no leader does' : `${leader} leads`}.`;
+function sentence(state: StoreState): readonly (Node | string)[] {
+  const { mark, text } = storeVerdict(state);
   return [
-    h('span', { class: `dot ${mark}`, 'aria-hidden': 'true' }),
-    h('strong', {}, counted),
-    ` Term ${term}, revision ${revision.toLocaleString('en')}.`,
-    ...alarms.map((alarm) => h('span', { class: 'alarm' }, ` Alarm: ${alarm}.`)),
+    dot(mark),
+    h('strong', {}, text),
+    ` Term ${state.term}, revision ${state.revision.toLocaleString('en')}.`,
+    ...state.alarms.map((alarm) => h('span', { class: 'alarm' }, ` Alarm: ${alarm}.`)),
   ];
+}
+
+function serverLine({ url, state, problem }: ApiServerState): HTMLElement {
+  const detail = problem === '' ? state : `${state} (${problem})`;
+  return h('li', { key: url }, dot(state === 'ready' ? 'good' : 'bad'), h('code', {}, url), ` is ${detail}`);
 }
 
 function tableOf({ members }: StoreState, kill: boolean): HTMLElement {
@@ -66,7 +86,7 @@ function rowOf(member: MemberState, kill: boolean): HTMLElement {
     h('td', { 'data-label': label, class: className }, text);
   const values =
     role === 'down'
-      ? [h('td', { colspan: 5, class: 'why', 'data-label': 'Why' }, error ?? '')]
+      ? [h('td', { colspan: 5, class: 'why', 'data-label': 'Error' }, error ?? '')]
       : [
           cell('Log index', logIndex.toLocaleString('en')),
           cell('Lag', lag?.toLocaleString('en') ?? ''),
@@ -87,7 +107,7 @@ function rowOf(member: MemberState, kill: boolean): HTMLElement {
 function killButton(name: string, isDown: boolean): HTMLElement {
   const onclick = (): void =>
     void post(`/api/members/${encodeURIComponent(name)}/kill`).then(
-      () => notice(`Killed ${name} and its API server. They are started again.`),
+      () => notice(`Killed ${name} and its API server. They will be restarted.`),
       failure,
     );
   return h(

@@ -11,19 +11,23 @@ const EVERY_MS = 3_000;
 /** One object: its events, its versions, and the YAML or the changes of the version that is chosen. */
 export function objectView(path: string): View {
   const head = h('div', {}, h('h1', {}, decodeURIComponent(path.split('/').at(-1) ?? '')));
+  const status = h('div');
   const events = h('div');
   const history = historyPanel(path);
-  const element = h('section', {}, head, events, history.element);
+  const element = h('section', {}, head, status, events, history.element);
   let seen: ObjectView | undefined;
   const refresh = async (): Promise<void> => {
-    const object = await get<ObjectView>('/api/object', { path }).catch((error: unknown) => {
+    const { query } = history;
+    const object = await get<ObjectView>('/api/object', query).catch((error: unknown) => {
       if (seen === undefined || !isNotFound(error)) throw error;
       history.gone();
-      throw new Error(`${seen.kind} ${seen.name} has been deleted. This is how it was last.`);
+      throw new Error(`${seen.kind} ${seen.name} has been deleted. This is its last state.`);
     });
+    if (query !== history.query) return; // Values were shown or hidden meanwhile.
     seen = object;
     recovered();
     update(head, ...headOf(object));
+    update(status, ...statusOf(object));
     update(events, ...eventsOf(object));
     await history.update(object);
   };
@@ -31,7 +35,7 @@ export function objectView(path: string): View {
 }
 
 function headOf({ kind, name, namespace, apiVersion, owners }: ObjectView): readonly (Node | string)[] {
-  const place = namespace === '' ? 'the cluster itself' : namespace;
+  const place = namespace === '' ? 'the cluster scope' : namespace;
   const owner = ({ kind: of, name: called, path }: ObjectView['owners'][number]): Node =>
     h(
       'span',
@@ -48,8 +52,21 @@ function headOf({ kind, name, namespace, apiVersion, owners }: ObjectView): read
       h('a', { href: `#objects/${encodeURIComponent(namespace)}` }, place),
       ...owners.map(owner),
       '. ',
-      h('a', { href: `#objects/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}` }, 'Show what it owns'),
+      h('a', { href: `#objects/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}` }, 'Show its dependents'),
     ),
+  ];
+}
+
+function statusOf({ status: { fields, conditions } }: ObjectView): readonly Node[] {
+  if (fields.length + conditions.length === 0) return [];
+  const field = ({ name, value }: (typeof fields)[number]): Node =>
+    h('span', {}, h('span', { class: 'label' }, `${name} `), value);
+  const condition = ({ type, status, detail }: (typeof conditions)[number]): Node =>
+    h('li', {}, h('strong', {}, `${type}: ${status}`), h('span', { class: 'label' }, ` ${detail}`));
+  return [
+    h('h2', {}, 'Status'),
+    h('p', { class: 'state' }, ...fields.map(field)),
+    h('ul', { class: 'plain' }, ...conditions.map(condition)),
   ];
 }
 

@@ -1,7 +1,7 @@
 import { get } from './api.ts';
 import type { EventLine, ObjectTree, TreeNode } from './contract.ts';
 import { h, update } from './dom.ts';
-import { healthOf, needsLook } from './health.ts';
+import { healthOf, needsLook, problemColumns } from './health.ts';
 import { EVERYWHERE, nameOf, namespaceField } from './namespaces.ts';
 import { recovered, refreshFailure } from './notice.ts';
 import { keepFolds, keepPlace, type Place, place } from './place.ts';
@@ -9,6 +9,7 @@ import { age, plural } from './text.ts';
 import { repeat, type View } from './view.ts';
 
 const EVERY_MS = 3_000;
+const MAX_PROBLEMS = 20;
 /** The newest event of an object stands below it while it is younger than this; a warning for longer. */
 const [FRESH_MS, WARNED_MS] = [2 * 60_000, 3_600_000];
 /** Kinds that are there in every namespace and seldom looked for begin folded; these do not. */
@@ -33,7 +34,7 @@ export function objectsView(namespace: string, wanted = ''): View {
   const filter = h('input', {
     ...{ id: 'filter', type: 'search', placeholder: 'name or kind', autocomplete: 'off', value: text },
   });
-  const trees = h('div', { class: 'trees' }, h('p', {}, 'Reading …'));
+  const trees = h('div', { class: 'trees' }, h('p', {}, 'Loading …'));
   keepFolds(trees);
   const element = h(
     'section',
@@ -101,6 +102,10 @@ function contents(
     );
   });
   return [
+    problemsOf(
+      roots.flatMap((root) => filtered(root, filter) ?? []),
+      isMixed,
+    ),
     ...failed.map(({ resource, why }) =>
       h('p', { key: `failed ${resource}`, class: 'why' }, `Could not read ${resource}: ${why}`),
     ),
@@ -113,14 +118,48 @@ function contents(
   ];
 }
 
+/** Lists the objects that are not ready or have failed, each with its latest warning. */
+function problemsOf(roots: readonly TreeNode[], withNamespace: boolean): HTMLElement | false {
+  const all = (node: TreeNode): readonly TreeNode[] => [node, ...node.owned.flatMap(all)];
+  const nodes = roots.flatMap(all).filter((node) => problemColumns(node).length > 0);
+  const item = (node: TreeNode): HTMLElement =>
+    h(
+      'li',
+      { key: node.uid },
+      h(
+        'a',
+        { href: `#${node.path}` },
+        `${node.kind} ${withNamespace && node.namespace !== '' ? `${node.namespace}/` : ''}${node.name}`,
+      ),
+      `: ${problemColumns(node)
+        .map(({ name, value }) => `${name} ${value}`)
+        .join(', ')}`,
+      node.events.filter((event) => event.warning && isFresh(event)).map(eventLine)[0],
+    );
+  return (
+    nodes.length > 0 &&
+    h(
+      'div',
+      { key: 'problems', class: 'group' },
+      h('h2', {}, plural(nodes.length, 'current problem')),
+      h(
+        'ul',
+        { class: 'plain' },
+        ...nodes.slice(0, MAX_PROBLEMS).map(item),
+        nodes.length > MAX_PROBLEMS && h('li', {}, `and ${nodes.length - MAX_PROBLEMS} more`),
+      ),
+    )
+  );
+}
+
 function firstOnly(resource: string, shown: number, total: number | undefined): string {
-  const all = total === undefined ? 'more' : total.toLocaleString('en');
-  return `Of ${all} ${resource} the first ${shown.toLocaleString('en')} by name are here; the filter does not find the others.`;
+  const all = total === undefined ? 'the' : total.toLocaleString('en');
+  return `Showing the first ${shown.toLocaleString('en')} of ${all} ${resource}, by name. The filter searches only these.`;
 }
 
 function emptyText(filter: string, forbidden: readonly string[]): string {
   if (filter !== '') return 'Nothing matches the filter.';
-  return forbidden.length === 0 ? 'There is nothing here.' : 'There is nothing here that you may see.';
+  return forbidden.length === 0 ? 'No objects.' : 'No objects that you may list.';
 }
 
 /** The node with those below it that match; undefined when none does. */
@@ -174,7 +213,7 @@ export function eventLine({ warning, reason, message, count, lastSeen, source }:
   return h(
     'p',
     { class: warning ? 'event warning' : 'event' },
-    h('span', { class: 'age', title: `${lastSeen}, told by ${source}` }, age(lastSeen)),
+    h('span', { class: 'age', title: `${lastSeen}, reported by ${source}` }, age(lastSeen)),
     h('span', { class: 'reason' }, reason),
     ` ${message}${count > 1 ? ` (${count} times)` : ''}`,
   );

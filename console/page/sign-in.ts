@@ -25,12 +25,12 @@ export function signInView(signedIn: () => void): View {
     h(
       'p',
       {},
-      'Open the link that keelson has printed in its terminal. It signs one browser in; when it was used, the terminal shows the next one.',
+      'Open the link that keelson printed in its terminal. Each link signs in one browser, and the terminal then shows a new one.',
     ),
     h(
       'p',
       {},
-      'Or use a token, for example of ',
+      'Or use a token, for example from ',
       h('code', {}, 'kubectl create token NAME'),
       '. You see and do what its user may.',
     ),

@@ -1,51 +1,76 @@
 import { post } from './api.ts';
 import type { Pulse } from './contract.ts';
-import { h, update } from './dom.ts';
+import { dot, h, update } from './dom.ts';
 import { refreshFailure } from './notice.ts';
 import { duration, plural } from './text.ts';
+import { STALLED_MS, writesVerdict } from './verdicts.ts';
 import { repeat } from './view.ts';
 
 const EVERY_MS = 250;
 const SHOWN = 120;
 const [WIDTH, HEIGHT] = [SHOWN * 5, 48];
+const TICKS = ['10 s', '1 s', '100 ms', '10 ms', '1 ms'];
 const SVG = 'http://www.w3.org/2000/svg';
 
 /** Writes through the API, one after the other, and a bar for each: its height is the time that it took. */
 export function writesPanel(): { readonly element: HTMLElement; run(signal: AbortSignal): void } {
   const latest: Pulse[] = [];
-  const text = h('p', {}, 'The first write is on its way …');
+  const text = h('p', {});
+  const heading = h('h2');
+  let sentMs: number | undefined;
   const [took, failed] = [line('took'), line('failed')];
   const chart = document.createElementNS(SVG, 'svg');
   chart.setAttribute('viewBox', `0 0 ${WIDTH} ${HEIGHT}`);
   chart.setAttribute('preserveAspectRatio', 'none');
   chart.setAttribute('aria-hidden', 'true');
-  chart.append(took, failed);
+  const grid = line('grid');
+  grid.setAttribute('d', [1, 2, 3].map((i) => `M0 ${(HEIGHT * i) / 4}h${WIDTH}`).join(''));
+  chart.append(grid, took, failed);
   const element = h(
     'section',
     { class: 'writes' },
-    h('h2', {}, 'Writes go on'),
+    heading,
     h(
       'p',
       { class: 'hint' },
-      'This page writes through the API, one write after the other. The longer a write takes, the higher is its bar. Kill a master and watch.',
+      'This page keeps writing through the API. Each bar is the latency of one write, the newest on the right; red ones failed or are stalled.',
     ),
-    chart as unknown as HTMLElement,
+    h(
+      'div',
+      { class: 'chart' },
+      h('div', { class: 'axis', 'aria-hidden': 'true' }, ...TICKS.map((tick) => h('span', {}, tick))),
+      chart,
+    ),
     text,
   );
-  const write = async (): Promise<void> => {
-    latest.push(await post<Pulse>('/api/pulse'));
-    if (latest.length > SHOWN) latest.shift();
+  const draw = async (): Promise<void> => {
+    const waitingMs = sentMs === undefined ? 0 : performance.now() - sentMs;
+    const verdict = writesVerdict(latest.at(-1), waitingMs);
+    update(heading, dot(verdict.mark), verdict.text);
+    const shown = waitingMs > STALLED_MS ? [...latest.slice(1 - SHOWN), { ms: waitingMs, error: 'stalled' }] : latest;
     took.setAttribute(
       'd',
-      bars(latest, (pulse) => pulse.error === undefined),
+      bars(shown, (pulse) => pulse.error === undefined),
     );
     failed.setAttribute(
       'd',
-      bars(latest, (pulse) => pulse.error !== undefined),
+      bars(shown, (pulse) => pulse.error !== undefined),
     );
-    update(text, sentence(latest));
+    if (latest.length > 0) update(text, sentence(latest));
   };
-  return { element, run: (signal) => repeat(EVERY_MS, signal, write, refreshFailure) };
+  const write = async (): Promise<void> => {
+    const startMs = performance.now();
+    sentMs = startMs;
+    const failure = (error: Error): Pulse => ({ ms: performance.now() - startMs, error: error.message });
+    latest.push(await post<Pulse>('/api/pulse').catch(failure));
+    sentMs = undefined;
+    if (latest.length > SHOWN) latest.shift();
+  };
+  const run = (signal: AbortSignal): void => {
+    repeat(EVERY_MS, signal, write, refreshFailure);
+    repeat(EVERY_MS, signal, draw, refreshFailure);
+  };
+  return { element, run };
 }
 
 function line(name: string): SVGPathElement {
@@ -55,7 +80,7 @@ function line(name: string): SVGPathElement {
 }
 
 /**
- * The scale is logarithmic, from 1 ms to 10 s: usual writes can be told apart beside one that waited for a new leader.
+ * The scale is logarithmic, from 1 ms to 10 s: usual writes stay distinguishable beside one that waited for a new leader.
  */
 function bars(pulses: readonly Pulse[], isShown: (pulse: Pulse) => boolean): string {
   return pulses

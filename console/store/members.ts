@@ -91,14 +91,14 @@ export function storeState(
 }
 
 function stateOf(
-  { name, ID }: Member,
+  { name, ID, isLearner }: Member,
   answer: StatusResponse | string | undefined,
   leader: StatusResponse | undefined,
 ): MemberState {
-  const who = { name, id: ID.toString(16) };
-  if (typeof answer !== 'object') return { ...who, role: 'down', error: answer ?? 'no answer' };
+  const identity = { name, id: ID.toString(16), ...(isLearner && { isLearner }) };
+  if (typeof answer !== 'object') return { ...identity, role: 'down', error: answer ?? 'no answer' };
   return {
-    ...who,
+    ...identity,
     role: answer === leader ? 'leader' : answer.isLearner ? 'learner' : 'follower',
     version: answer.version,
     logIndex: answer.raftAppliedIndex,

@@ -60,7 +60,7 @@ describe('the console in a browser', {
   });
 
   it('shows that writes go on when the leader is killed, and the member coming back', async () => {
-    await browser.waitFor(/3 of 3 members answer, m\d leads/);
+    await browser.waitFor(/3 of 3 members are reachable; the leader is m\d/);
     const leader = await browser.evaluate<string>(`document.querySelector('tr.leader th').textContent`);
     await browser.waitFor(/Of the last \d+ writes/);
     const term = await browser.evaluate<string>(`/Term (\\d+)/.exec(document.body.innerText)[1]`);
@@ -68,8 +68,26 @@ describe('the console in a browser', {
     await browser.waitFor(new RegExp(`Killed ${leader}`));
     await picture('members');
     // The member may be back before the page has seen that it was gone; that another term began shows that it was.
-    await browser.waitFor(new RegExp(`3 of 3 members answer, m\\d leads\\. Term (?!${term}\\b)\\d`), 60_000);
+    await browser.waitFor(
+      new RegExp(`3 of 3 members are reachable; the leader is m\\d\\. Term (?!${term}\\b)\\d`),
+      60_000,
+    );
     await browser.waitFor(/none failed/);
+  });
+
+  it('shows an outage while there is no quorum', async () => {
+    const frozen = (await cluster.refresh()).members.slice(1);
+    for (const { pid } of frozen) process.kill(pid, 'SIGSTOP');
+    try {
+      await browser.waitFor(
+        /No quorum: 1 of 3[\s\S]*is (?:not ready|down)[\s\S]*Writes are (?:stalled|failing)/,
+        60_000,
+      );
+      await picture('outage');
+    } finally {
+      for (const { pid } of frozen) process.kill(pid, 'SIGCONT');
+    }
+    await browser.waitFor(/3 of 3 members[\s\S]*(?:is ready[\s\S]*){3}Writes succeed/, 60_000);
   });
 
   it('shows why an action failed until the next one, while the page goes on to be live', async () => {
@@ -88,7 +106,7 @@ describe('the console in a browser', {
     await eventually('the page is refreshed', goesOn, { timeoutMs: 20_000 });
     await browser.waitFor(/The console does not answer/, 1);
     await browser.evaluate('location.reload()');
-    await browser.waitFor(/members answer/);
+    await browser.waitFor(/members are reachable/);
   });
 
   it('leads by keyboard from a Deployment to its history, and restores a version', async () => {
@@ -98,7 +116,7 @@ describe('the console in a browser', {
     await browser.evaluate(`document.querySelector('a[href$="/deployments/web"]').focus()`);
     await browser.press('Enter');
     await browser.waitFor(/spec\.replicas 2 → 3/);
-    await browser.click('Show what it owns');
+    await browser.click('Show its dependents');
     await browser.waitFor(/Deployment web[\s\S]*Pod web-\w+/);
     assert.doesNotMatch(await browser.evaluate('document.body.innerText'), /Service kubernetes/);
     await browser.evaluate('history.back()');
@@ -122,7 +140,7 @@ describe('the console in a browser', {
     await browser.waitFor(/Deployment web/);
     assert.equal(await browser.evaluate(notice), 'block', 'a notice is read aloud if its place was there before');
     await browser.evaluate(`document.querySelector('a[href$="/deployments/web"]').click()`);
-    await browser.waitFor(/ScalingReplicaSet/);
+    await browser.waitFor(/Available: True[\s\S]*ScalingReplicaSet/);
     assert.equal(await browser.evaluate(`document.querySelector('.events').tabIndex`), 0, 'the events can be scrolled');
   });
 
@@ -157,6 +175,21 @@ describe('the console in a browser', {
     await browser.waitFor(/ClusterRole system:controller/);
   });
 
+  it('masks a Secret until its values are asked for, and lists problems', async () => {
+    await kubectl.ok(['create', 'secret', 'generic', 'hidden', '--from-literal=word=abc']);
+    await browser.evaluate(`location.hash = '#/api/v1/namespaces/default/secrets/hidden'`);
+    await browser.waitFor(/word: •+/);
+    await browser.click('Show values');
+    await browser.waitFor(/word: YWJj/);
+    await browser.click('Hide values');
+    await browser.waitFor(/word: •+/);
+    await kubectl.ok(['run', 'stuck', '--image=nginx', '--overrides={"spec":{"nodeSelector":{"no":"such"}}}']);
+    await browser.evaluate(`location.hash = '#objects/default'`);
+    await browser.waitFor(/current problems?[\s\S]*Pod stuck: .*Status Pending/);
+    await picture('problems');
+    await kubectl.ok(['delete', 'pod', 'stuck']);
+  });
+
   it('keeps an object that is deleted in sight, and shows the choice that was made last', async () => {
     await kubectl.ok(['create', 'configmap', 'short-lived', '--from-literal=colour=red']);
     await kubectl.ok(['patch', 'configmap', 'short-lived', '-p', '{"data":{"colour":"blue"}}']);
@@ -183,9 +216,9 @@ describe('the console in a browser', {
     }`);
     const isLate = async () => ((await browser.evaluate<number>('late')) > 0 ? true : undefined);
     await eventually('the late answer has come', isLate, { timeoutMs: 10_000 });
-    await browser.waitFor(/As it is now\s+apiVersion: v1/, 1);
+    await browser.waitFor(/Current state\s+apiVersion: v1/, 1);
     await kubectl.ok(['delete', 'configmap', 'short-lived']);
-    await browser.waitFor(/ConfigMap short-lived has been deleted[\s\S]*As it was last\s+apiVersion: v1/);
+    await browser.waitFor(/ConfigMap short-lived has been deleted[\s\S]*Last state\s+apiVersion: v1/);
   });
 
   it('waits for a cluster that does not answer, and then shows what the address names', async () => {
@@ -222,7 +255,7 @@ describe('the console in a browser', {
     const isThere = async () => ((await browser.evaluate(`${field}?.value`)) === 'team' ? true : undefined);
     await eventually('there is a field', isThere, { timeoutMs: 10_000 });
     await browser.evaluate(`${field}.value = 'default'; ${field}.dispatchEvent(new Event('change'))`);
-    await browser.waitFor(/There is nothing here that you may see/);
+    await browser.waitFor(/No objects that you may list/);
     assert.deepEqual(browser.problems, []);
   });
 

@@ -219,7 +219,10 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
     const api = new ApiClient({ urls: [url] }, {});
     try {
-      await assert.rejects(api.get('/api'), new ConsoleError(502, `no API server answers: ${url} was silent for 3 s`));
+      await assert.rejects(
+        api.get('/api'),
+        new ConsoleError(502, `no API server answers: ${url} did not respond within 3 s`),
+      );
     } finally {
       api.close();
       silent.closeAllConnections();

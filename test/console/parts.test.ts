@@ -3,10 +3,12 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { changesBetween, versionOf } from '../../console/cluster/changes.ts';
 import { restored } from '../../console/cluster/restore.ts';
+import { masked } from '../../console/cluster/secrets.ts';
 import { type Found, treesOf } from '../../console/cluster/tree.ts';
 import { lineDiff } from '../../console/line-diff.ts';
 import type { TreeNode } from '../../console/page/contract.ts';
 import { needsLook } from '../../console/page/health.ts';
+import { writesVerdict } from '../../console/page/verdicts.ts';
 import { storeState } from '../../console/store/members.ts';
 import { EMPTY_STATUS_RESPONSE, type StatusResponse } from '../../proto/gen/etcd.ts';
 
@@ -134,4 +136,39 @@ it('objects stand below their owners, and a circle of owners loses none', () => 
     found('z', 'Ring', 'y'),
   ]);
   assert.deepEqual(trees.map(text), ['d(r(p1 p2))', 'x', 'y(z)']);
+});
+
+it('a removal has no known writer, and a second write within a second has one', () => {
+  const alice = { manager: 'alice', time: '2026-01-01T00:00:00Z', fieldsV1: { 'f:data': { 'f:a': {} } } };
+  const bob = { manager: 'bob', time: '2026-01-01T00:00:01Z', fieldsV1: { 'f:data': { '.': {}, 'f:c': {} } } };
+  const writers = (data: object): readonly string[] =>
+    versionOf(object({ data }, '2', [alice, bob]), object({ data: { a: '1', c: '1' } }, '1', [alice, bob])).writers.map(
+      ({ manager }) => manager,
+    );
+  assert.deepEqual(writers({ c: '1' }), []);
+  assert.deepEqual(writers({ a: '1', c: '2' }), ['bob']);
+});
+
+it('a masked Secret shows which values changed, and none of them', () => {
+  const secret = (a: string) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 's', annotations: { 'kubectl.kubernetes.io/last-applied-configuration': a } },
+    data: { a, b: 'VALUE' },
+  });
+  const shown = masked(secret('VALUE2'), secret('VALUE1'));
+  assert.doesNotMatch(JSON.stringify(shown), /VALUE/);
+  assert.deepEqual(shown['data'], { a: '•••••••• (changed)', b: '••••••••' });
+});
+
+it('writes are shown as succeeding only while they do', () => {
+  const marks = [
+    writesVerdict({ ms: 5 }, 0),
+    writesVerdict({ ms: 5 }, 2_000),
+    writesVerdict({ ms: 5, error: 'no' }, 0),
+  ];
+  assert.deepEqual(
+    marks.map(({ mark }) => mark),
+    ['good', 'bad', 'bad'],
+  );
 });
