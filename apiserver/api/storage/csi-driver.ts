@@ -81,7 +81,7 @@ export const csiDriverSpec = shape(
     preventPodSchedulingIfMissing: bool(
       11,
       "Whether to keep Pods that use the driver's volumes off nodes where the driver is not installed. " +
-        'Behind a feature gate; dropped unless already in use.',
+        'Behind a feature gate; dropped on write.',
       { optional: true },
     ),
   },
