@@ -22,6 +22,7 @@ export interface WorkloadSettings {
 export function workloads(settings: WorkloadSettings): Extension {
   const simulates = settings.simulatedNodes > 0;
   return {
+    simulatesNodes: simulates,
     controllers: (client) => [
       ...workloadControllers(client, settings.controllers),
       ...(simulates ? simulation(settings) : []),

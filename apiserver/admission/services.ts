@@ -58,6 +58,8 @@ export interface AdmissionServices {
   /** For writes of the server itself. */
   readonly registry: Registry;
   readonly settings: AdmissionSettings;
+  /** Whether this server runs simulated nodes. */
+  readonly simulatesNodes?: boolean;
   readonly clock: Clock;
   readonly random: Random;
 }

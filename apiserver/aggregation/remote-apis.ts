@@ -11,6 +11,13 @@ import type { RemoteVersion } from './remote-version.ts';
 
 export const isRemote = ({ spec }: APIService): boolean => spec.service !== undefined;
 
+/** The reason of the condition Available when the APIService's Pods are simulated. */
+export const SIMULATED_REASON = 'Simulated';
+
+/** Such an APIService is ignored: this server serves its version if it can, and nothing does otherwise. */
+const isSimulated = ({ status }: APIService): boolean =>
+  status.conditions?.some(({ type, reason }) => type === 'Available' && reason === SIMULATED_REASON) === true;
+
 export const isAvailable = ({ status }: APIService): boolean =>
   status.conditions?.some((condition) => condition.type === 'Available' && condition.status === 'True') === true;
 
@@ -98,7 +105,7 @@ export class RemoteApis {
   #follow(cache: ResourceCache): void {
     const before = this.#apis;
     const all = cache.listReadable().map((one) => [one.name, one.object() as APIService] as const);
-    this.#apis = new Map(all.filter(([, api]) => isRemote(api)));
+    this.#apis = new Map(all.filter(([, api]) => isRemote(api) && !isSimulated(api)));
     if (before.size === 0 && this.#apis.size === 0) return;
     this.#generation++;
     for (const name of this.#documents.keys()) if (!this.#apis.has(name)) this.#documents.delete(name);

@@ -8,6 +8,8 @@ import type { ControllerRecord } from './record.ts';
 
 /** Controllers and kinds that the caller of an API server adds to it. */
 export interface Extension {
+  /** Whether it runs simulated nodes, whose Pods cannot serve webhooks or aggregated APIs. */
+  readonly simulatesNodes?: boolean;
   /** Called each time the server becomes the leader. */
   controllers(client: ApiClient): readonly ExtensionController[];
   /** Called once, before the server serves any kind. */

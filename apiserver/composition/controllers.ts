@@ -35,7 +35,7 @@ export function controllersOf(
   const always = [
     controllerOf(crdLifecycle(services), services),
     controllerOf(apiServiceRegistration(services.catalog), services),
-    controllerOf(apiAvailability(aggregation), services),
+    controllerOf(apiAvailability({ ...aggregation, simulatesNodes: extension?.simulatesNodes === true }), services),
     controllerOf(flowControl, services),
     controllerOf(serviceRepair(new ServiceRepair(services, pools), services), services),
   ];

@@ -191,7 +191,7 @@ function withEventTtl(
 }
 
 function admissionPlugins(
-  { admission: flags, clock, random }: ServerSettings,
+  { admission: flags, clock, random, extension }: ServerSettings,
   { catalog, registry }: Storage,
   authorizer: Authorizer,
 ): readonly AdmissionPlugin[] {
@@ -204,6 +204,7 @@ function admissionPlugins(
     catalog,
     registry,
     settings: flags.settings ?? DEFAULT_ADMISSION_SETTINGS,
+    simulatesNodes: extension?.simulatesNodes === true,
     clock,
     random,
   });

@@ -1,6 +1,7 @@
+import { isSimulatedService, simulatedServiceText } from '../admission/extensions/simulated-service.ts';
 import type { ClusterObjects } from '../admission/services.ts';
 import { AGGREGATION_LIMITS } from '../aggregation/limits.ts';
-import { isRemote } from '../aggregation/remote-apis.ts';
+import { isRemote, SIMULATED_REASON } from '../aggregation/remote-apis.ts';
 import type { RemoteClient } from '../aggregation/remote-client.ts';
 import { type APIService, type APIServiceCondition, apiService } from '../api/apiregistration/api-service.ts';
 import { type Service, service as serviceShape } from '../api/core/service.ts';
@@ -20,7 +21,9 @@ const SERVICE_LABEL = 'kubernetes.io/service-name';
 export const apiAvailability = ({
   client,
   objects,
+  simulatesNodes,
 }: {
+  readonly simulatesNodes: boolean;
   readonly client: RemoteClient;
   readonly objects: ClusterObjects;
 }): ControllerRecord =>
@@ -38,7 +41,11 @@ export const apiAvailability = ({
     async reconcile({ name }, tools) {
       const api = tools.get(apiService, '', name);
       if (api === undefined || !isRemote(api)) return;
-      const found = await availabilityOf(api, client, objects);
+      const { service = {} } = api.spec;
+      const found: Found =
+        simulatesNodes && (await isSimulatedService(service, objects))
+          ? { status: 'True', reason: SIMULATED_REASON, message: simulatedServiceText(service) }
+          : await availabilityOf(api, client, objects);
       const change = ({ status }: APIService): void => {
         status.conditions = withCondition(status.conditions ?? [], found, tools.clock.wallMs());
       };

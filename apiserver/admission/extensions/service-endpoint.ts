@@ -1,6 +1,7 @@
 import type { Service } from '../../api/core/service.ts';
 import type { EndpointSlice } from '../../api/discovery/endpoint-slice.ts';
 import type { ClusterObjects } from '../services.ts';
+import { isSimulatedHost, simulatedServiceText, slicesOf } from './simulated-service.ts';
 
 /** Thrown when a Service cannot be resolved to a server. */
 export class UnknownEndpoint extends Error {
@@ -15,7 +16,7 @@ export interface Endpoint {
 /**
  * Where to reach a port of a Service over TLS: a ready endpoint of it, else its cluster IP, for Services whose
  * endpoints are not kept. An endpoint is preferred because a control plane often runs where no proxy routes cluster
- * IPs. Errors: UnknownEndpoint.
+ * IPs. A simulated address is never returned. Errors: UnknownEndpoint.
  * Source: apiserver pkg/util/proxy ResolveEndpoint, ResolveCluster.
  */
 export async function endpointOf(
@@ -29,10 +30,11 @@ export async function endpointOf(
   const found = (ports ?? []).find((one) => one.port === port);
   if (found === undefined)
     throw new UnknownEndpoint(`no service port ${port} found for service ${JSON.stringify(name)}`);
-  const slices = (await objects.list<EndpointSlice>('endpointslices.discovery.k8s.io', namespace)).filter(
-    ({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name,
-  );
-  const ready = slices.flatMap((slice) => readyIn(slice, found.name ?? ''));
+  const slices = await slicesOf({ namespace, name }, objects);
+  const listed = slices.flatMap((slice) => readyIn(slice, found.name ?? ''));
+  const isSimulated = await Promise.all(listed.map(({ host }) => isSimulatedHost(host, objects)));
+  const ready = listed.filter((_, i) => !isSimulated[i]);
+  if (listed.length > 0 && ready.length === 0) throw new UnknownEndpoint(simulatedServiceText({ namespace, name }));
   const chosen = ready[Math.floor(Math.random() * ready.length)];
   if (chosen !== undefined) return chosen;
   if (slices.length > 0 || clusterIP === '')

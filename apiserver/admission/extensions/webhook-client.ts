@@ -7,6 +7,7 @@ import type { WebhookCredentials } from '../configuration/settings.ts';
 import type { ClusterObjects } from '../services.ts';
 import { EXTENSION_LIMITS } from './limits.ts';
 import { endpointOf, UnknownEndpoint } from './service-endpoint.ts';
+import { isSimulatedHost } from './simulated-service.ts';
 import { credentialsFor } from './webhook-credentials.ts';
 
 /** Thrown when a webhook returns no usable response. */
@@ -42,6 +43,8 @@ export async function callWebhook(
   if (service?.path) url.pathname = service.path;
   url.searchParams.set('timeout', `${Math.ceil(timeoutMs / 1000)}s`);
   const shown = `${origin ?? url.origin}${url.pathname}${url.search}`;
+  if (service === undefined && (await isSimulatedHost(url.hostname, objects)))
+    throw unreachable(shown, new Error(`address ${url.hostname} is simulated, so no server runs there`));
   const address =
     service &&
     (await endpointOf({ ...service, port }, objects).catch((error: unknown) => {

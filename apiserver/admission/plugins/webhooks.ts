@@ -14,6 +14,7 @@ import { isExemptFromWebhooks, isSelected, matchedVersion, seenAs } from '../ext
 import { takeMutation } from '../extensions/mutated-object.ts';
 import { requestFields } from '../extensions/review.ts';
 import { denialOf, patchOf, readResponse } from '../extensions/review-answer.ts';
+import { isSimulatedService, simulatedServiceText } from '../extensions/simulated-service.ts';
 import { callWebhook, WebhookFailure } from '../extensions/webhook-client.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { Reinvocation } from '../reinvocation.ts';
@@ -67,12 +68,18 @@ interface Invocation {
   readonly services: AdmissionServices;
 }
 
-/** Calls a webhook and returns its patch, which is empty when it failed open. Errors: ApiError. */
+/** Calls a webhook and returns its patch, which is empty when it failed open or is simulated. Errors: ApiError. */
 async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: Invocation): Promise<Json[]> {
   const { name, sideEffects = '', admissionReviewVersions, clientConfig, timeoutSeconds } = webhook;
   const { seen, mutating, services } = invocation;
   if (request.dryRun && !['None', 'NoneOnDryRun'].includes(sideEffects ?? ''))
     throw badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`);
+  const { service } = clientConfig;
+  if (services.simulatesNodes && service !== undefined && (await isSimulatedService(service, services.objects))) {
+    request.context.warn(`admission webhook ${JSON.stringify(name)} was skipped: ${simulatedServiceText(service)}`);
+    noteFailedOpen(request, webhook, invocation);
+    return [];
+  }
   const version = (admissionReviewVersions ?? []).find((one) => one === 'v1' || one === 'v1beta1') ?? 'v1';
   const fields = await requestFields(request, seen, services.random);
   const review = { kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request: fields };
