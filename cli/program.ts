@@ -9,6 +9,7 @@ import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
 import { consoleCommand } from './commands/console.ts';
 import { downCommand } from './commands/down.ts';
+import { envtestCommand } from './commands/envtest.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { memberHelp } from './commands/member-help.ts';
 import { serverCommand } from './commands/server.ts';
@@ -51,6 +52,7 @@ Examples:
     kubeconfigCommand(),
     certsCommand(),
     checkStoreCommand(exit),
+    envtestCommand(),
     completionCommand(() => program),
     versionCommand(),
   ])
@@ -71,6 +73,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   member: 'Run:',
   apiserver: 'Run:',
   server: 'Run:',
+  envtest: 'Other:',
   completion: 'Other:',
   version: 'Other:',
 };

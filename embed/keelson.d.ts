@@ -20,8 +20,8 @@ export interface Cluster extends AsyncDisposable, Disposable {
   /** Writes a kubeconfig for another user, who authenticates with a client certificate, and returns its path. */
   kubeconfigOf(user: ClusterUser): Promise<string>;
   /**
-   * Applies manifests on the server: YAML or JSON text, or an object; definitions of resources are served when it
-   * resolves.
+   * Applies manifests on the server: YAML or JSON text, or objects. When it resolves, every running API server serves
+   * the kinds that they define. Rejects with an `ApplyError` if the server rejects an object.
    */
   apply(manifests: string | object | readonly object[]): Promise<void>;
   /**
@@ -42,6 +42,19 @@ export interface Cluster extends AsyncDisposable, Disposable {
   stop(): Promise<void>;
 }
 
+/** The error of `apply` and `startCluster` for an object that the API server rejected. */
+export interface ApplyError extends Error {
+  /** The Status that the server returned. */
+  readonly status: {
+    readonly code: number;
+    readonly reason?: string;
+    readonly message: string;
+    readonly details?: {
+      readonly causes?: readonly { readonly reason?: string; readonly message?: string; readonly field?: string }[];
+    };
+  };
+}
+
 export interface ClusterUser {
   readonly name: string;
   readonly groups?: readonly string[];
@@ -53,8 +66,8 @@ export interface ClusterOptions {
   /** Simulated nodes, on which Pods go through their states and nothing runs. Default: 1; 0: none; at most 10,000. */
   readonly nodes?: number;
   /**
-   * Files, or folders of `.yaml`, `.yml` and `.json` files, that are applied before the cluster is handed over;
-   * CustomResourceDefinitions and Namespaces first.
+   * Files, or folders of `.yaml`, `.yml` and `.json` files with their sub-folders, that are applied before the call
+   * resolves; Namespaces and CustomResourceDefinitions first. A `kustomization.yaml` stands for its `resources`.
    */
   readonly manifests?: string | readonly string[];
   /** Flags of `keelson apiserver`, without the dashes: `{ 'runtime-config': 'api/all=true' }`. */

@@ -1,12 +1,9 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { writeJson } from '../apiserver/scheme/exact-json.ts';
 import type { Json } from '../apiserver/scheme/json.ts';
 import { TextError } from '../apiserver/scheme/json-text.ts';
 import { parseYamlDocuments } from '../apiserver/scheme/yaml-text.ts';
-import { userText } from '../base/user-text.ts';
-import type { ApiClient } from './api-client.ts';
+import type { ApiAnswer, ApiClient } from './api-client.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
 interface Manifest {
@@ -15,31 +12,16 @@ interface Manifest {
   readonly metadata: { readonly name: string; readonly namespace?: string };
   /** The items of a List. */
   readonly items?: readonly unknown[];
+  /** Of a CustomResourceDefinition that the server has accepted. */
+  readonly spec?: {
+    readonly group: string;
+    readonly names: { readonly kind: string };
+    readonly versions: readonly { readonly name: string; readonly served?: boolean }[];
+  };
 }
 
 /** Kinds that other objects need come first; all others keep their order. */
 const FIRST = ['Namespace', 'CustomResourceDefinition'];
-
-/**
- * Reads manifests from files, and from the files of folders, in the order of their names. Errors: one line that names
- * the file.
- */
-export async function readManifests(paths: readonly string[]): Promise<readonly object[]> {
-  const files = (await Promise.all(paths.map(filesAt))).flat();
-  return (await Promise.all(files.map(readManifestFile))).flat();
-}
-
-async function readManifestFile(file: string): Promise<readonly object[]> {
-  const content = userText(await readFile(file));
-  if ('fault' in content) throw new TypeError(`${file}: ${content.fault}`);
-  return parseManifests(content.text, file);
-}
-
-async function filesAt(path: string): Promise<readonly string[]> {
-  if (!(await stat(path)).isDirectory()) return [path];
-  const names = (await readdir(path)).filter((name) => /\.(?:ya?ml|json)$/i.test(name)).sort();
-  return names.map((name) => join(path, name));
-}
 
 /** Parses the documents of a YAML or JSON text, skipping empty ones. */
 export function parseManifests(text: string, from = 'the manifest'): readonly object[] {
@@ -59,28 +41,45 @@ function documentsOf(text: string, from: string): readonly Json[] {
 }
 
 /**
- * Applies the manifests with server-side apply, taking ownership of their fields, and awaits `next` after each. Errors:
- * Error that names the object and includes the server's message.
+ * Applies the manifests on the first server with server-side apply, taking ownership of their fields, and awaits `next`
+ * after each. Resolves when all servers serve the kinds that the manifests define. Errors: Error that names the object;
+ * if the server rejected it, with the server's message and its Status as `status`.
  */
 export async function applyManifests(
-  api: ApiClient,
+  servers: readonly ApiClient[],
   manifests: readonly object[],
   next?: () => Promise<void>,
 ): Promise<void> {
-  const all = manifests.flatMap(itemsOf);
+  const [api] = servers;
+  if (api === undefined) throw new Error('no API server is running');
+  const all = manifests.flatMap((manifest) => itemsOf(manifest));
   const rankOf = ({ kind }: Manifest): number => (FIRST.includes(kind) ? FIRST.indexOf(kind) : FIRST.length);
   for (const manifest of all.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     await applyOne(api, manifest);
     await next?.();
   }
+  for (const defined of all.flatMap(kindsDefinedBy))
+    await Promise.all(servers.map((one) => collectionOf(one, defined)));
 }
 
-function itemsOf(value: object): readonly Manifest[] {
-  const { apiVersion, kind, metadata, items } = value as Partial<Manifest>;
-  if (kind?.endsWith('List') && Array.isArray(items)) return items.flatMap((item) => itemsOf(item as object));
-  if (typeof apiVersion !== 'string' || typeof kind !== 'string' || typeof metadata?.name !== 'string')
-    throw new TypeError(`a manifest needs apiVersion, kind and metadata.name: ${writeJson(value).slice(0, 200)}`);
-  return [{ ...value, apiVersion, kind, metadata }];
+/** Returns an empty manifest for each served version of a CustomResourceDefinition. */
+function kindsDefinedBy({ apiVersion, kind, metadata, spec }: Manifest): readonly Manifest[] {
+  if (apiVersion !== 'apiextensions.k8s.io/v1' || kind !== 'CustomResourceDefinition' || spec === undefined) return [];
+  return spec.versions
+    .filter(({ served }) => served)
+    .map(({ name }) => ({ apiVersion: `${spec.group}/${name}`, kind: spec.names.kind, metadata }));
+}
+
+/** Returns the manifest, or the items of a List. Errors: TypeError that names `file`. */
+export function itemsOf(value: unknown, file?: string): readonly Manifest[] {
+  const manifest: Partial<Manifest> = value ?? {};
+  const { apiVersion, kind, metadata, items } = manifest;
+  if (typeof kind === 'string' && kind.endsWith('List') && Array.isArray(items))
+    return items.flatMap((item) => itemsOf(item, file));
+  if (typeof apiVersion === 'string' && typeof kind === 'string' && typeof metadata?.name === 'string')
+    return [{ ...manifest, apiVersion, kind, metadata }];
+  const problem = 'a manifest needs apiVersion, kind and metadata.name';
+  throw new TypeError(file === undefined ? `${problem}: ${writeJson(manifest).slice(0, 200)}` : `${file}: ${problem}`);
 }
 
 async function applyOne(api: ApiClient, manifest: Manifest): Promise<void> {
@@ -90,8 +89,11 @@ async function applyOne(api: ApiClient, manifest: Manifest): Promise<void> {
     type: 'application/apply-patch+yaml',
     text,
   });
-  if (status >= 300) throw new Error(`${describe(manifest)}: ${String(body['message'])}`);
+  if (status >= 300) throw rejection(manifest, body);
 }
+
+const rejection = (manifest: Manifest, status: ApiAnswer['body']): Error =>
+  Object.assign(new Error(`${describe(manifest)}: ${String(status['message'])}`), { status });
 
 const describe = ({ kind, metadata }: Manifest): string => `${kind} ${metadata.name}`;
 

@@ -11,13 +11,14 @@ import type { Logger } from '../cli/log.ts';
 import { type ClusterKeys, keysIn } from '../cli/run/apiserver.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
-import { MAX_NODES } from '../workloads/nodes/limits.ts';
 import { apiClient } from './api-client.ts';
 import type { Cluster, ClusterOptions, ClusterUser } from './keelson.d.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { EmbeddedMachine } from './machine.ts';
-import { applyManifests, parseManifests, readManifests } from './manifests.ts';
+import { readManifests } from './manifest-files.ts';
+import { applyManifests, parseManifests } from './manifests.ts';
 import { memoryOfMember } from './member.ts';
+import { checkOptions } from './options.ts';
 import { type World, worldOf } from './world.ts';
 
 const HOST = '127.0.0.1';
@@ -27,33 +28,18 @@ const HOST = '127.0.0.1';
  * those of the system.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
-  const count = options.members ?? 1;
-  if (!Number.isInteger(count) || count < 1 || count > EMBED_LIMITS.maxMembers)
-    throw new TypeError(`members must be a whole number from 1 to ${EMBED_LIMITS.maxMembers}, not ${String(count)}`);
-  const { nodes = 1 } = options;
-  if (!Number.isInteger(nodes) || nodes < 0 || nodes > MAX_NODES)
-    throw new TypeError(`nodes must be a whole number from 0 to ${MAX_NODES}, not ${String(nodes)}`);
-  checkSeed(options);
+  checkOptions(options);
   const manifests = await readManifests([options.manifests ?? []].flat());
   const directory = await workDirectory(options.dataDir);
   const cluster = new EmbeddedCluster(options, directory);
   try {
-    await cluster.start(count);
+    await cluster.start(options.members ?? 1);
     if (manifests.length > 0) await cluster.apply(manifests);
     return cluster;
   } catch (error) {
     await cluster.stop();
     throw error;
   }
-}
-
-/** What a seed repeats depends on one loop alone, and on nothing that was there before. */
-function checkSeed({ seed, members = 1, dataDir }: ClusterOptions): void {
-  if (seed === undefined) return;
-  if (!Number.isInteger(seed) || seed < 0 || seed > EMBED_LIMITS.maxSeed)
-    throw new TypeError(`seed must be a whole number from 0 to ${EMBED_LIMITS.maxSeed}, not ${String(seed)}`);
-  if (members !== 1 || dataDir !== undefined)
-    throw new TypeError('a seed is for a cluster of one member without a dataDir');
 }
 
 interface WorkDirectory {
@@ -178,14 +164,14 @@ class EmbeddedCluster implements Cluster {
   async apply(manifests: string | object | readonly object[]): Promise<void> {
     const { ca, admin } = this.#running();
     const given = typeof manifests === 'string' ? parseManifests(manifests) : [manifests].flat();
-    const url = this.#machines.find((machine) => machine.isRunning)?.url ?? this.url;
-    const api = apiClient(url, { ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem });
+    const credentials = { ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem };
+    const servers = this.#machines.filter(({ isRunning }) => isRunning).map(({ url }) => apiClient(url, credentials));
     try {
       // With a seed each object's consequences come before the next object: requests take as long as they take.
       const next = this.#options.seed === undefined ? undefined : () => this.#world.clock.advance(0);
-      await applyManifests(api, given, next);
+      await applyManifests(servers, given, next);
     } finally {
-      api.close();
+      for (const server of servers) server.close();
     }
   }
 

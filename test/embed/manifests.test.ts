@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseManifests, readManifests } from '../../embed/manifests.ts';
+import type { ApplyError } from '../../embed/keelson.d.ts';
+import { readManifests } from '../../embed/manifest-files.ts';
+import { parseManifests } from '../../embed/manifests.ts';
+import { startCluster } from '../../embed/start-cluster.ts';
+import { ask } from './ask.ts';
+
+const secret = (name: string): object => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name } });
 
 test('manifests are read in the YAML dialect of kubectl', () => {
   for (const [text, expected] of [
@@ -24,6 +30,54 @@ test('an error names the file and the line', () => {
 test('a file in UTF-16 is read', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'keelson-manifests-'));
   t.after(() => rm(folder, { recursive: true }));
-  await writeFile(join(folder, 'a.yaml'), Buffer.from('\uFEFFa: ü\r\n', 'utf16le'));
-  assert.deepEqual(await readManifests([folder]), [{ a: 'ü' }]);
+  await writeFile(join(folder, 'a.yaml'), Buffer.from(`\uFEFF${JSON.stringify(secret('ü'))}\r\n`, 'utf16le'));
+  assert.deepEqual(await readManifests([folder]), [secret('ü')]);
+});
+
+test('folders are read with their sub-folders, and a kustomization stands for its resources', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'keelson-manifests-'));
+  t.after(() => rm(folder, { recursive: true }));
+  await mkdir(join(folder, 'b/bases'), { recursive: true });
+  for (const name of ['a', 'b/bases/listed', 'b/patch'])
+    await writeFile(join(folder, `${name}.yaml`), JSON.stringify(secret(name)));
+  const kustomization = join(folder, 'b/kustomization.yaml');
+  await writeFile(kustomization, 'resources: [bases]\npatches:\n');
+  assert.deepEqual(await readManifests([folder]), [secret('a'), secret('b/bases/listed')]);
+  for (const [text, why] of [
+    ['namePrefix: x-', /kustomization\.yaml: the field "namePrefix" is not supported/],
+    ['resources: [https://example.com/x]', /kustomization\.yaml: the resource "https:.*" is not supported/],
+    ['resources: [.]', /includes itself/],
+  ] as const) {
+    await writeFile(kustomization, text);
+    await assert.rejects(readManifests([folder]), why);
+  }
+  await writeFile(join(folder, 'a.yaml'), 'replicas: 3');
+  await assert.rejects(readManifests([folder]), /a\.yaml: a manifest needs apiVersion/);
+});
+
+test('unknown options and values of another type are rejected', async () => {
+  for (const [options, why] of [
+    [{ member: 3 }, /unknown option "member"; valid options are members, /],
+    [{ manifests: [{}] }, /manifests must be a path or a list of paths/],
+    [{ flags: ['--v=2'] }, /flags must be an object/],
+  ] as const)
+    await assert.rejects(startCluster(options as object), why);
+});
+
+test('apply waits for all servers, and its errors carry the Status', { timeout: 120_000 }, async (t) => {
+  const cluster = await startCluster({ members: 3, nodes: 0 });
+  t.after(() => cluster.stop());
+  await cluster.apply(`
+    apiVersion: apiextensions.k8s.io/v1
+    kind: CustomResourceDefinition
+    metadata: { name: sites.demo.example }
+    spec:
+      group: demo.example
+      scope: Cluster
+      names: { plural: sites, kind: Site }
+      versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]
+  `);
+  for (const url of cluster.urls)
+    assert.equal((await ask(cluster.kubeconfig, 'GET', '/apis/demo.example/v1/sites', url)).status, 200);
+  await assert.rejects(cluster.apply(secret('Bad')), ({ status }: ApplyError) => status.reason === 'Invalid');
 });

@@ -1,0 +1,58 @@
+import { readdir, readFile, realpath, stat } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { userText } from '../base/user-text.ts';
+import { itemsOf, parseManifests } from './manifests.ts';
+
+const KUSTOMIZATION = /^(?:kustomization\.ya?ml|Kustomization)$/;
+/** Fields of a kustomization that change no object. */
+const UNDERSTOOD = ['apiVersion', 'kind', 'metadata', 'resources', 'configurations'];
+
+/**
+ * Reads manifests from files and from folders with their sub-folders, in the order of their names. A folder with a
+ * kustomization stands for the `resources` that it lists. Errors: one line that names the file.
+ */
+export async function readManifests(paths: readonly string[], parents: readonly string[] = []): Promise<object[]> {
+  const found: (readonly object[])[] = [];
+  for (const path of paths) found.push(await manifestsAt(path, parents));
+  return found.flat();
+}
+
+async function manifestsAt(path: string, parents: readonly string[]): Promise<readonly object[]> {
+  const real = await realpath(path);
+  if (parents.includes(real)) throw new TypeError(`${path}: includes itself`);
+  if ((await stat(path)).isDirectory()) return readManifests(await entriesOf(path), [...parents, real]);
+  const content = userText(await readFile(path));
+  if ('fault' in content) throw new TypeError(`${path}: ${content.fault}`);
+  const documents = parseManifests(content.text, path);
+  if (!KUSTOMIZATION.test(basename(path))) return documents.flatMap((document) => itemsOf(document, path));
+  const resources = documents.flatMap((document) => resourcesOf(document, path));
+  return readManifests(resources, [...parents, real]);
+}
+
+/** Returns the paths to read in a folder. Hidden folders, such as `.git`, are left out. */
+async function entriesOf(folder: string): Promise<readonly string[]> {
+  const entries = await readdir(folder, { withFileTypes: true });
+  const kustomization = entries.find(({ name }) => KUSTOMIZATION.test(name));
+  if (kustomization !== undefined) return [join(folder, kustomization.name)];
+  return entries
+    .filter((entry) => (entry.isDirectory() ? !entry.name.startsWith('.') : /\.(?:ya?ml|json)$/i.test(entry.name)))
+    .map(({ name }) => join(folder, name))
+    .sort();
+}
+
+function resourcesOf(kustomization: object, file: string): readonly string[] {
+  const reject = (what: string): never => {
+    throw new TypeError(`${file}: ${what} is not supported; apply the output of "kubectl kustomize" instead`);
+  };
+  for (const [field, value] of Object.entries(kustomization)) {
+    const isEmpty = value === null || (Array.isArray(value) && value.length === 0);
+    if (!isEmpty && !UNDERSTOOD.includes(field)) reject(`the field "${field}"`);
+  }
+  const resources = ('resources' in kustomization ? kustomization.resources : undefined) ?? [];
+  if (!Array.isArray(resources)) throw new TypeError(`${file}: resources must be a list of paths`);
+  return resources.map((path: unknown) =>
+    typeof path === 'string' && !/^(?:\w+:\/\/|git@|github\.com\/)/.test(path)
+      ? resolve(dirname(file), path)
+      : reject(`the resource "${String(path)}"`),
+  );
+}
