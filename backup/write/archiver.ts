@@ -80,6 +80,7 @@ export class Archiver {
   }
 
   status(): ArchiverStatus {
+    this.#measure(); // the loop may be waiting for a store that does not respond
     const position = this.#position;
     const jobs = Object.values(this.#jobs);
     const errors = jobs.flatMap(({ error }) => error ?? []);
@@ -128,7 +129,8 @@ export class Archiver {
       // A fenced member does not trust its own state, so its hashes and rows must not reach the archive.
       if (member.isFounded && member.isServing) {
         await this.#jobs.log.run(() => (member.isLeader ? this.#lead() : this.#follow()));
-        this.#account();
+        this.#tail.release(this.#position?.index ?? 0);
+        this.#measure();
       }
       await sleep(this.#clock, this.#limits.tickMs, signal);
     }
@@ -188,10 +190,9 @@ export class Archiver {
     while (this.#canExtend(position) && isLeft() && this.#member.isServing) await this.#uploadSegment(position);
   }
 
-  /** Updates the status and frees the archived entries. */
-  #account(): void {
+  /** Updates the restorable revision and the lag. */
+  #measure(): void {
     const position = this.#position;
-    if (position !== undefined) this.#tail.release(position.index);
     if (position?.isWhole !== true || position.index < this.#tail.start.index) {
       this.#behindSinceMs ??= this.#clock.nowMs();
       return;

@@ -67,6 +67,17 @@ test('an outage leaves no gap while the tail suffices; then memory stays bounded
   assert.deepEqual((await verifyArchive(archiveOn(store))).problems, []);
 });
 
+test('a store that never responds shows as lag, and delays neither writes nor the stop', async (t) => {
+  const store = new MemoryStore();
+  const { archiver, put, archived } = follow(t, await runningCluster(1), store, { closeMs: 10 });
+  await archived();
+  store.put = () => new Promise(() => undefined);
+  await put('a', '1');
+  await until(() => archiver.status().lagMs > 50);
+  await put('a', '2');
+  await archiver.close();
+});
+
 test('a second cluster at the same URL writes nothing, and an emptied archive is filled again', async (t) => {
   const store = new MemoryStore();
   const first = follow(t, await runningCluster(1), store);
@@ -110,12 +121,14 @@ test('a cluster whose disk was rolled back starts a new timeline, and the old on
 test('a restore avoids a damaged base, and pruning keeps an intact base for every retained point', async (t) => {
   const store = new MemoryStore();
   const archive = archiveOn(store);
-  const { archiver, put, archived } = follow(t, await runningCluster(1), store, { leastLogBytes: 0 });
+  const cluster = await runningCluster(1);
+  const { archiver, put, archived } = follow(t, cluster, store, { leastLogBytes: 0 });
   await archived();
   for (const value of ['1', '2', '3', '4']) {
     await put('a', value);
     await until(async () => (await listArchive(archive))[0]?.bases.at(-1)?.revision === Number(value) + 1);
   }
+  await cluster.member('m1').stop();
   await archiver.close();
   for (const name of store.objects.keys()) if (/\/base\/.*-5$/.test(name)) store.objects.set(name, Buffer.alloc(0));
   assert.equal(await latest(store), 'a=4');
