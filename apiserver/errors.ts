@@ -54,7 +54,7 @@ export class ApiError extends Error {
   readonly code: number;
   readonly reason: StatusReason;
   readonly details: StatusDetails | undefined;
-  /** With an expired continue token: one to go on with, as the Status' metadata carries it. */
+  /** For an expired continue token, a replacement token, which the Status carries in its metadata. */
   readonly listContinue: string | undefined;
   constructor(code: number, reason: StatusReason, message: string, details?: StatusDetails, listContinue?: string) {
     super(message);
@@ -64,7 +64,7 @@ export class ApiError extends Error {
     this.details = details;
   }
 
-  /** The Status object of this error. */
+  /** Returns the Status object of this error. */
   toStatus(): JsonObject {
     const status: JsonObject = {
       kind: 'Status',
@@ -136,9 +136,7 @@ export type FieldErrorType =
   | 'FieldValueNotFound'
   | 'InternalError';
 
-/**
- * One thing wrong with one field. `message` is whole, as `causes[].message` shows it: `Invalid value: "x": must be …`.
- */
+/** One error in one field. `message` is complete, as in `causes[].message`: `Invalid value: "x": must be …`. */
 export interface FieldError {
   readonly type: FieldErrorType;
   /** `spec.template.metadata.labels`, `spec.ports[0].name`, `data[key]`. */

@@ -55,7 +55,7 @@ export function systemSecrets(catalog: Catalog, registry: Registry): (name: stri
   };
 }
 
-/** Built-in objects as admission sees them. */
+/** Returns the lookup of built-in objects for admission. */
 export function clusterObjects(catalog: Catalog, registry: Registry): ClusterObjects {
   const definitionOf = (kind: string): ResourceDefinition | undefined => {
     const [plural = '', ...group] = kind.split('.');

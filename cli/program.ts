@@ -19,7 +19,10 @@ import { tokenCommand } from './commands/token.ts';
 import { upCommand } from './commands/up.ts';
 import { versionCommand } from './commands/version.ts';
 
-/** Runs a command and answers the exit code. `member` and `apiserver` have programs of their own, and are listed here. */
+/**
+ * Runs a command and returns the exit code. `member` and `apiserver` have programs of their ownand are only listed
+ * here.
+ */
 export function main(args: readonly string[]): Promise<number> {
   return runCommandLine(args, addCommands);
 }
@@ -56,12 +59,9 @@ Examples:
     completionCommand(() => program),
     versionCommand(),
   ])
-    program.addCommand(command.helpGroup(GROUPS[command.name()] ?? 'Look after a cluster:'));
+    program.addCommand(command.helpGroup(GROUPS[command.name()] ?? 'Maintain a cluster:'));
   program.addHelpCommand(
-    new Command('help')
-      .argument('[command]')
-      .description('tell what a command does, and its flags')
-      .helpGroup('Other:'),
+    new Command('help').argument('[command]').description('show help for a command').helpGroup('Other:'),
   );
 }
 
@@ -79,11 +79,13 @@ const GROUPS: Readonly<Record<string, string>> = {
 };
 
 /**
- * `keelson member` in the list of commands; what it does is in member-program.ts, which reads its arguments as etcd
- * does.
+ * Returns the entry for `keelson member` in the command list. member-program.ts implements the command, because it
+ * parses its arguments as etcd does.
  */
 function memberCommand(): Command {
-  const command = new Command('member').summary('one store member; flags, ETCD_* variables and YAML of etcd');
+  const command = new Command('member').summary(
+    "run a store member (takes etcd's flags, ETCD_* variables and YAML file)",
+  );
   command.helpInformation = () => memberHelp('keelson member');
   return command;
 }

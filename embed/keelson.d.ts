@@ -7,13 +7,13 @@ export interface Cluster extends AsyncDisposable, Disposable {
    * client library.
    */
   readonly kubeconfig: string;
-  /** The first API server: `https://127.0.0.1:…`. */
+  /** The URL of the first API server: `https://127.0.0.1:…`. */
   readonly url: string;
   /** The address in the kubeconfigs, which leads to any running API server. With one member it equals `url`. */
   readonly balancerUrl: string;
-  /** Every API server. */
+  /** The URLs of all API servers. */
   readonly urls: readonly string[];
-  /** Where each member serves the etcd v3 API: `http://127.0.0.1:…`. */
+  /** The etcd v3 API URL of each member: `http://127.0.0.1:…`. */
   readonly etcdEndpoints: readonly string[];
   /** The certificate of the CA that signed the servers' certificates, as PEM. */
   readonly ca: string;
@@ -25,20 +25,20 @@ export interface Cluster extends AsyncDisposable, Disposable {
    */
   apply(manifests: string | object | readonly object[]): Promise<void>;
   /**
-   * Puts the clock of the API servers and controllers forward, and resolves when what was to happen meanwhile has
-   * happened, in its order: a CronJob's hour passes in about a second. Requests that wait longer than that, watches
-   * among them, end as they would.
+   * Advances the clock of the API servers and controllers, and resolves when everything due in that period has run, in
+   * order. An hour of a CronJob's schedule takes about a second. Requests and watches whose timeouts fall in the period
+   * end as they would in real time.
    */
   advance(milliseconds: number): Promise<void>;
   /** The current time of the API servers. */
   now(): Date;
   /**
-   * Stops the store member with this number, from 0, and everything on it, as a machine that goes down: `start` brings
-   * it back with what it had.
+   * Stops the member with this zero-based index and its API server, as if their machine went down. Starting it again
+   * restores it with its data.
    */
   stopMember(index: number): Promise<void>;
   startMember(index: number): Promise<void>;
-  /** Stops everything and removes what lies on the disk. More calls do nothing. `await using` calls it, too. */
+  /** Stops the cluster and removes its temporary files. Further calls do nothing. `await using` calls it too. */
   stop(): Promise<void>;
 }
 
@@ -61,9 +61,9 @@ export interface ClusterUser {
 }
 
 export interface ClusterOptions {
-  /** Members of the store, each with an API server: 1, 3, 5 … Default: 1. */
+  /** Number of store members, each with an API server: 1, 3, 5 … Default: 1. */
   readonly members?: number;
-  /** Simulated nodes, on which Pods go through their states and nothing runs. Default: 1; 0: none; at most 10,000. */
+  /** Number of simulated nodes, from 0 to 10,000. Their Pods change status, but no containers run. Default: 1. */
   readonly nodes?: number;
   /**
    * Files, or folders of `.yaml`, `.yml` and `.json` files with their sub-folders, that are applied before the call
@@ -73,8 +73,8 @@ export interface ClusterOptions {
   /** Flags of `keelson apiserver`, without the dashes: `{ 'runtime-config': 'api/all=true' }`. */
   readonly flags?: Readonly<Record<string, string | number | boolean>>;
   /**
-   * Repeats a run: time begins at the same moment and passes only with `advance`, and names, UIDs and whatever else
-   * chance decides are the same for the same number from 0 to 4294967295. For one member in memory.
+   * Makes a run reproducible: the clock starts at a fixed time and moves only with `advance`, and names, UIDs and other
+   * random values are the same for the same seed. From 0 to 4294967295. Requires a single member without `dataDir`.
    */
   readonly seed?: number;
   /** Keeps the data in this directory, which a later call opens again. Default: everything is in memory. */

@@ -24,8 +24,8 @@ import { type World, worldOf } from './world.ts';
 const HOST = '127.0.0.1';
 
 /**
- * Starts a cluster in this process (keelson.d.ts tells what callers get). Errors: TypeError and UsageError for options,
- * those of the system.
+ * Starts a cluster in this process; see keelson.d.ts. Errors: TypeError and UsageError for invalid options, and system
+ * errors.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   checkOptions(options);
@@ -53,7 +53,7 @@ async function workDirectory(given: string | undefined): Promise<WorkDirectory> 
   return { path: resolve(given), isKept: true };
 }
 
-/** The library that writes logs takes time to load: it is loaded for a file only. */
+/** Returns the logger. The logging library is slow to load, so it is loaded only if there is a log file. */
 async function loggerTo(file: string | undefined): Promise<Logger> {
   if (file === undefined) return NO_LOG;
   const { createLogger } = await import('../cli/log.ts');
@@ -148,7 +148,7 @@ class EmbeddedCluster implements Cluster {
     if (count > 1) this.#balancer = await startBalancer(this.#servers, { host: HOST, port: 0 });
     const writing = writeKubeconfig(this.kubeconfig, this.balancerUrl, pki.ca.certificatePem, pki.admin);
     const starting = this.#world.clock.during(Promise.all(this.#machines.map((machine) => this.#start(machine))));
-    // A start that fails removes the directory: nothing may be written there any more.
+    // A failed start removes the directory, so wait until nothing writes to it.
     await Promise.allSettled([writing, starting]);
     await Promise.all([writing, starting]);
   }
@@ -167,7 +167,7 @@ class EmbeddedCluster implements Cluster {
     const credentials = { ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem };
     const servers = this.#machines.filter(({ isRunning }) => isRunning).map(({ url }) => apiClient(url, credentials));
     try {
-      // With a seed each object's consequences come before the next object: requests take as long as they take.
+      // With a seed, let each object's effects settle before the next is applied, because request latency varies.
       const next = this.#options.seed === undefined ? undefined : () => this.#world.clock.advance(0);
       await applyManifests(servers, given, next);
     } finally {
@@ -181,7 +181,7 @@ class EmbeddedCluster implements Cluster {
 
   async advance(ms: number): Promise<void> {
     if (!(ms >= 0 && ms <= EMBED_LIMITS.maxAdvanceMs))
-      throw new RangeError(`the clock goes forward by 0 to ${EMBED_LIMITS.maxAdvanceMs} ms, not by ${ms}`);
+      throw new RangeError(`the clock can advance by 0 to ${EMBED_LIMITS.maxAdvanceMs} ms, not by ${ms}`);
     this.#running();
     await this.#world.clock.advance(ms);
   }
@@ -210,7 +210,7 @@ class EmbeddedCluster implements Cluster {
     return this.stop();
   }
 
-  /** `using` cannot wait: what is under way ends by itself. */
+  /** `using` cannot wait, so the shutdown completes in the background. */
   [Symbol.dispose](): void {
     void this.stop();
   }

@@ -4,13 +4,13 @@ export const WORKLOAD_LIMITS = {
   podBurst: 500,
   /** Pods that are given to nodes at the same time. */
   bindingsAtOnce: 128,
-  /** Nodes that are compared for one Pod, when more have room. */
+  /** Maximum number of feasible nodes that are scored for one Pod. */
   comparedNodes: 100,
   /** Devices that are tried for one Pod on one node before the node is rejected. */
   deviceSearchSteps: 10_000,
-  /** Pods without a node are tried again this long after room was made. */
+  /** Delay before unscheduled Pods are retried after capacity is freed. */
   waitingPodsMs: 100,
-  /** A node that was not heard of for this long is unreachable. Source: --node-monitor-grace-period. */
+  /** A node without a heartbeat for this long is unreachable. Source: --node-monitor-grace-period. */
   silentNodeMs: 50_000,
   /** Silent nodes are looked for no more often than this. */
   silenceLookMs: 1_000,
@@ -24,10 +24,12 @@ export const WORKLOAD_LIMITS = {
   unhealthyZoneShare: 0.55,
   /** Eviction stops in an unhealthy zone of at most this size. Source: --large-cluster-size-threshold. */
   largeZoneNodes: 50,
-  /** A simulated node is welcomed with an event while no more nodes than these are known: thousands come at once. */
+  /**
+   * A new simulated node gets an event only while at most this many nodes exist, because thousands may start together.
+   */
   welcomedNodes: 100,
   /** Pods whose node does not exist stay this long. Source: pkg/controller/podgc quarantineTime. */
   lostNodeMs: 40_000,
-  /** Pods that one controller writes at once. */
+  /** Pods that one controller writes concurrently. */
   podConcurrency: 32,
 } as const;

@@ -32,5 +32,5 @@ export const WORKLOAD_CONTROLLERS = [
 ] as const;
 export type WorkloadController = (typeof WORKLOAD_CONTROLLERS)[number];
 
-/** Stands for all of WORKLOAD_CONTROLLERS. */
+/** An alias for all of WORKLOAD_CONTROLLERS. */
 export const WORKLOADS = 'workloads';

@@ -12,18 +12,19 @@ export interface PluginFlags {
 }
 
 /**
- * The built-in rules and the plugins that the flags enable, in chain order. The flags were checked by pluginFlagsError.
+ * Returns the built-in rules and the plugins that the flags enable, in chain order. The flags were checked by
+ * pluginFlagsError.
  */
 export function buildPlugins(flags: PluginFlags, services: AdmissionServices): readonly AdmissionPlugin[] {
   const chosen = entriesInForce(flags).flatMap(({ make }) => (typeof make === 'string' ? [] : [make(services)]));
   return [deviceAuthorization(services), parameterAuthorization(services), ...chosen];
 }
 
-/** The plug-ins of the table that the flags switch on, in chain order. */
+/** Returns the table's plug-ins that the flags enable, in chain order. */
 export const entriesInForce = ({ enable, disable }: PluginFlags): readonly AdmissionEntry[] =>
   ADMISSION.filter(({ name, byDefault }) => (byDefault || enable.includes(name)) && !disable.includes(name));
 
-/** The error in the flags, one line; undefined when there is none. */
+/** Returns a one-line error in the flags, or undefined if they are valid. */
 export function pluginFlagsError(
   { enable, disable }: PluginFlags,
   { eventLimits, imagePolicy }: PluginConfigurations = {},

@@ -10,7 +10,7 @@ interface Use {
   readonly resource: string;
   readonly rules: QuotaRules<unknown>;
   readonly object: unknown;
-  /** As it is stored; undefined: the object is new. */
+  /** The stored object; undefined if the object is new. */
   readonly old: unknown;
   readonly nowMs: number;
   readonly refuse: (why: string) => ApiError;
@@ -54,7 +54,7 @@ export function checkLimited(limited: readonly LimitedResource[], quotas: readon
 const nameOf = ({ apiGroup = '', resource = '' }: LimitedResource): string =>
   apiGroup === '' ? resource : `${resource}.${apiGroup}`;
 
-/** The resources of which the write uses more than before. */
+/** Returns the resources of which the write uses more than before. */
 function usedMore({ rules, object, old, nowMs }: Use): readonly string[] {
   const before = old === undefined ? undefined : rules.usage(old, nowMs);
   const usage = [...rules.usage(object, nowMs)];
@@ -62,6 +62,6 @@ function usedMore({ rules, object, old, nowMs }: Use): readonly string[] {
   return hasGrown ? usage.filter(([, { nanos }]) => nanos > 0n).map(([name]) => name) : [];
 }
 
-/** As Go prints it. */
+/** Formats the value as Go does. */
 const goText = ({ scopeName, operator, values = [] }: ScopedResourceSelectorRequirement): string =>
   `{${scopeName} ${operator} [${values.join(' ')}]}`;

@@ -4,7 +4,8 @@ import type { PodSpec } from '../api/core/pod-spec/pod-spec.ts';
 import type { AdmissionRequest } from './plugin.ts';
 
 /**
- * Whether the request is about this resource itself, not about a subresource: `pods`, `ingresses.networking.k8s.io`.
+ * Reports whether the request is about this resource itself, not about a subresource: `pods`,
+ * `ingresses.networking.k8s.io`.
  */
 export function concerns(
   { definition, subresource }: AdmissionRequest,
@@ -16,8 +17,7 @@ export function concerns(
 }
 
 /**
- * The new and the old object of a request about `resource`, with its type; undefined when it is about another resource,
- * or a deletion.
+ * Returns the typed new and old object of a request for `resource`, or undefined for another resource or a deletion.
  */
 export function changeOf<T>(
   request: AdmissionRequest,
@@ -28,11 +28,11 @@ export function changeOf<T>(
   return { object: request.object as T, old: request.oldObject as T | undefined };
 }
 
-/** The new Pod of a request that creates one. */
+/** Returns the new Pod of a request that creates one. */
 export const createdPod = (request: AdmissionRequest): Pod | undefined =>
   request.operation === 'CREATE' ? changeOf<Pod>(request, 'pods')?.object : undefined;
 
-/** The containers of a Pod with their places, in the order in which kube-apiserver visits them. */
+/** Returns the containers of a Pod with their places, in the order in which kube-apiserver visits them. */
 export const containersOf = (spec: PodSpec): readonly (readonly [container: Container, place: string])[] =>
   (['initContainers', 'containers', 'ephemeralContainers'] as const).flatMap((kind) =>
     (spec[kind] ?? []).map((container, i) => [container, `spec.${kind}[${i}]`] as const),

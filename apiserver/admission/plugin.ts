@@ -19,18 +19,15 @@ export interface AdmissionRequest {
   readonly object: KubeObject | undefined;
   readonly oldObject: KubeObject | undefined;
   readonly dryRun: boolean;
-  /** How a client wants the object deleted; with DELETE. */
+  /** The client's delete options; set only for DELETE. */
   readonly deletion?: DeleteOptions | undefined;
   readonly context: RequestContext;
-  /**
-   * Set by the plugin that judges the namespace of a new object: the object is only created while the namespace is in
-   * that state.
-   */
+  /** Set by the namespace lifecycle plugin. The object is created only while its namespace is unchanged. */
   namespacePrecondition?: NamespacePrecondition;
   /** Set by the chain. Tracks whether webhooks and policies are called again. */
   reinvocation?: Reinvocation;
   /**
-   * With validate: steps that are run when the write does not happen after all (its name is taken, the object has
+   * Steps that validating plugins register, to run if the write fails after all (its name is taken, or the object
    * changed).
    */
   readonly undo?: (() => Promise<void>)[];
@@ -43,7 +40,7 @@ export interface AdmissionPlugin {
   validate?(request: AdmissionRequest): Promise<void>;
 }
 
-/** The chain in force, in order: every mutate, then every validate. */
+/** The active admission chain: every mutate in order, then every validate. */
 export interface Admission {
   mutate(request: AdmissionRequest): Promise<void>;
   validate(request: AdmissionRequest): Promise<void>;

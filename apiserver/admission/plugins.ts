@@ -36,7 +36,7 @@ import type { AdmissionServices } from './services.ts';
 export interface AdmissionEntry {
   readonly name: string;
   readonly byDefault: boolean;
-  /** `idle`: it is only about kinds and features that are not served, so on or off is the same. */
+  /** `idle` marks a plugin that concerns only unimplemented kinds and features, so enabling it has no effect. */
   readonly make: ((services: AdmissionServices) => AdmissionPlugin) | 'idle';
 }
 

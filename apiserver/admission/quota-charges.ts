@@ -10,7 +10,7 @@ import type { AdmissionServices } from './services.ts';
 export interface Charge {
   readonly rules: QuotaRules<unknown>;
   readonly object: unknown;
-  /** As it is stored; undefined: the object is new. */
+  /** The stored object; undefined if the object is new. */
   readonly old: unknown;
   /** The quotas are checked, but the write is not counted. */
   readonly dryRun: boolean;
@@ -192,7 +192,10 @@ function judge(quota: ResourceQuota, charge: Charge, nowMs: number): Verdict {
   };
 }
 
-/** The additional resources that a changed object uses. A decrease is found when the controller recounts the quota. */
+/**
+ * Returns the additional resources that a changed object uses. A decrease is found when the controller recounts the
+ * quota.
+ */
 function growth(quota: ResourceQuota, { rules, object, old }: Charge, nowMs: number): Amounts {
   const usage = rules.usage(object, nowMs);
   const before = old !== undefined && countsIn(quota, rules, old) ? rules.usage(old, nowMs) : undefined;

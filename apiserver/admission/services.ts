@@ -9,9 +9,9 @@ import type { Namespaces } from './plugins/namespace-lifecycle.ts';
 
 /** Built-in objects as plugins see them: frozen, of the type that the caller names. */
 export interface ClusterObjects {
-  /** From the watch cache, and from the store when that does not know it. */
+  /** Finds an object in the watch cache, falling back to the store. */
   find<T>(kind: BuiltInKind, namespace: string, name: string): Promise<T | undefined>;
-  /** Of one namespace, or of all; from the watch cache as soon as it is filled. */
+  /** Lists the objects of one namespace or of all, from the watch cache once it is filled. */
   list<T>(kind: BuiltInKind, namespace?: string): Promise<readonly T[]>;
 }
 

@@ -6,7 +6,7 @@ export const AGGREGATION_LIMITS = {
   /** For each request that empties a namespace. */
   deletionTimeoutMs: 60_000,
   connectTimeoutMs: 30_000,
-  /** How often documents are read again and availability is checked without a reason. */
+  /** The interval at which documents and availability are rechecked without a change. */
   refreshMs: 60_000,
   recheckMs: 30_000,
 } as const;

@@ -47,12 +47,12 @@ export class RemoteApis {
     return this.#generation;
   }
 
-  /** Until then it knows no APIService, whatever the store has. */
+  /** Whether the APIServices have been loaded. Until then, none is known. */
   get isStarted(): boolean {
     return this.#isStarted;
   }
 
-  /** `cache`: of the APIServices. Resolves when all that are known now are served. */
+  /** Follows the APIServices in `cache`. Resolves when all currently known ones are served. */
   async start(cache: ResourceCache): Promise<void> {
     await cache.ready();
     const follow = (): void => this.#follow(cache);
@@ -75,7 +75,7 @@ export class RemoteApis {
     return this.#apis.get(`${version}.${group}`);
   }
 
-  /** For discovery. */
+  /** Returns the remote versions, for discovery. */
   versions(): readonly RemoteVersion[] {
     return [...this.#apis].map(([name, { spec, ...api }]) => ({
       group: spec.group ?? '',

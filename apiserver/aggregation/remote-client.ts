@@ -27,7 +27,7 @@ export interface RemoteRequest {
 
 /** The response, and the connection if the server agreed to an upgrade. */
 export interface RemoteAnswer {
-  /** Where the request went. */
+  /** The URL that the request was sent to. */
   readonly url: string;
   readonly response: IncomingMessage;
   readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer };
@@ -46,7 +46,7 @@ export interface RemoteDocument {
 /** Thrown when an aggregated API server does not respond. */
 export class RemoteFailure extends Error {
   override readonly name = 'RemoteFailure';
-  /** Where it should have been. */
+  /** The URL that the request was meant for. */
   readonly url: string;
   constructor(url: string, why: string) {
     super(why);
@@ -54,7 +54,7 @@ export class RemoteFailure extends Error {
   }
 }
 
-/** Sends requests to the servers behind APIServices, in the name of users. */
+/** Sends requests to the servers behind APIServices, on behalf of users. */
 export class RemoteClient {
   readonly #objects: ClusterObjects;
   readonly #identity: (() => ProxyIdentity) | undefined;
@@ -155,7 +155,7 @@ function identityHeaders({ name, uid, groups, extra }: UserInfo): OutgoingHttpHe
   return headers;
 }
 
-/** UTF-8 as the bytes of a header. */
+/** Encodes a string's UTF-8 bytes as a header value. */
 const headerText = (text: string): string =>
   Buffer.from(text)
     .toString('latin1')

@@ -5,9 +5,9 @@ import type { RemoteClient } from './remote-client.ts';
 
 /** The documents of an aggregated API server about one group and version. */
 export interface RemoteDocuments {
-  /** As APIGroupDiscoveryList has them. */
+  /** In the format of APIGroupDiscoveryList. */
   readonly resources: readonly JsonObject[];
-  /** Undefined: it publishes none. */
+  /** Undefined if the server publishes none. */
   readonly openApiV3: JsonObject | undefined;
   /** Its paths and definitions; undefined: it publishes none. */
   readonly openApiV2: JsonObject | undefined;
@@ -33,7 +33,7 @@ export async function readDocuments(client: RemoteClient, api: APIService): Prom
   };
 }
 
-/** A server without OpenAPI is served all the same. */
+/** Tolerates a failure, because a server without OpenAPI is still served. */
 async function optional(client: RemoteClient, api: APIService, path: string): Promise<JsonObject | undefined> {
   try {
     const { status, text } = await client.document(api, path);
@@ -51,7 +51,7 @@ function onlyBelow(document: JsonObject, place: string): JsonObject {
 }
 
 /**
- * An APIResourceList in the form of aggregated discovery. Source: apiserver endpoints
+ * Converts an APIResourceList to the form of aggregated discovery. Source: apiserver endpoints
  * ConvertGroupVersionIntoToDiscovery.
  */
 function discovered(

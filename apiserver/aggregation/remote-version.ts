@@ -4,13 +4,13 @@ import type { JsonObject } from '../scheme/json.ts';
 export interface RemoteVersion {
   readonly group: string;
   readonly version: string;
-  /** As APIGroupDiscoveryList has them. */
+  /** In the format of APIGroupDiscoveryList. */
   readonly resources: readonly JsonObject[];
   /** Whether the server is unreachable and this is its last known state. */
   readonly isStale: boolean;
 }
 
-/** Where discovery and OpenAPI learn of other servers' APIs. `generation` grows with every change. */
+/** The source of other servers' APIs for discovery and OpenAPI. `generation` increases with every change. */
 export interface RemoteDocumentSource {
   readonly generation: number;
   versions(): readonly RemoteVersion[];

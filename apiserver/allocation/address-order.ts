@@ -15,13 +15,13 @@ export function* addressesToTry(range: IpRange, random: Random): Generator<bigin
   if (start > first) yield* from(first, start - 1n, random);
 }
 
-/** Without the address of the network, and the one for broadcasts in IPv4. */
+/** Excludes the network address and, in IPv4, the broadcast address. */
 export const usable = ({ family, first, last }: IpRange): { readonly first: bigint; readonly last: bigint } => ({
   first: first + 1n,
   last: family === 'IPv4' ? last - 1n : last,
 });
 
-/** Sixteenth of the range, between 16 and 256. */
+/** Returns a sixteenth of the range, clamped to between 16 and 256. */
 function keptForRequests(size: bigint): bigint {
   if (size <= 16n) return 0n;
   const part = size / 16n;

@@ -14,7 +14,7 @@ export interface Owner {
   readonly name: string;
 }
 
-/** Why an address was not given. `isFull`: the ranges have none left. */
+/** Thrown when an address cannot be allocated. `isFull` means that the ranges are exhausted. */
 export class NoAddress extends Error {
   override readonly name = 'NoAddress';
   readonly isFull: boolean;
@@ -28,8 +28,8 @@ export class NoAddress extends Error {
 export const MANAGED_BY = { key: 'ipaddress.kubernetes.io/managed-by', value: 'ipallocator.k8s.io' } as const;
 
 /**
- * Gives addresses of the ServiceCIDRs to Services. An address is taken by creating its IPAddress, whose name is the
- * address: the store lets one writer win, be it another API server or a kube-apiserver.
+ * Allocates addresses from the ServiceCIDRs to Services. An address is allocated by creating an IPAddress of that name,
+ * so the store lets only one writer win, whether it is another Keelson server or a kube-apiserver.
  */
 export class ClusterIps {
   readonly #registry: Registry;
@@ -91,7 +91,7 @@ export class ClusterIps {
     return wanted;
   }
 
-  /** False: another one has the address. */
+  /** Returns false if the address is already allocated. */
   async #create(name: string, family: IpFamily, owner: Owner): Promise<boolean> {
     try {
       await this.#registry.create(ipAddresses, '', addressOf(name, family, owner));

@@ -52,7 +52,7 @@ function refuse({ metadata }: Service, errors: readonly FieldError[]): void {
 const POLICY = 'spec.ipFamilyPolicy';
 const listed = (list: readonly unknown[] | undefined): number => (list ?? []).length;
 
-/** The policy decides how many addresses and families there may be. */
+/** Applies the policy, which determines the allowed number of addresses and families. */
 function followPolicy({ spec }: Service, old: Service | undefined): readonly FieldError[] {
   const errors: FieldError[] = [];
   const isSingle = spec.ipFamilyPolicy === 'SingleStack';

@@ -32,7 +32,7 @@ const rangeAllocations = defineKind(rangeAllocation, { plural: 'rangeallocations
 const CALL: StoreCall = { resource: { group: '', resource: 'serviceipallocations' } };
 const ATTEMPTS = 100;
 
-/** Why a port was not given. `isFull`: the range has none left. */
+/** Thrown when a port cannot be allocated. `isFull` means that the range is exhausted. */
 export class NoPort extends Error {
   override readonly name = 'NoPort';
   readonly isFull: boolean;
@@ -43,15 +43,15 @@ export class NoPort extends Error {
 }
 
 /**
- * Gives ports of the nodes to Services. All of them are one object in the store, the one that kube-apiserver keeps too;
- * a change is written only when the object is as it was read.
+ * Allocates node ports to Services. All allocations are one stored object, which kube-apiserver uses too, and it is
+ * updated by compare-and-swap.
  */
 export class NodePorts {
   readonly range: PortRange;
   readonly #store: ObjectStore;
   readonly #random: Random;
   readonly #key: string;
-  /** Changes of this server wait for one another, so that they do not fail each other. */
+  /** Serializes this server's changes, so that they do not conflict with each other. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(store: ObjectStore, range: PortRange, random: Random) {
@@ -101,7 +101,7 @@ export class NodePorts {
     });
   }
 
-  /** The ports that are allocated at the moment. */
+  /** Returns the ports that are allocated at the moment. */
   async used(): Promise<ReadonlySet<number>> {
     return this.#portsOf((await this.#store.get(this.#key, CALL)).value);
   }

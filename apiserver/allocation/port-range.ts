@@ -6,7 +6,8 @@ export interface PortRange {
 }
 
 /**
- * `30000-32767`, `30000+100` or one port; undefined for anything else. Source: apimachinery pkg/util/net port_range.go.
+ * Parses `30000-32767`, `30000+100` or a single port. Returns undefined for anything else. Source: apimachinery
+ * pkg/util/net port_range.go.
  */
 export function parsePortRange(text: string): PortRange | undefined {
   const [, from = '', sign = '', to = ''] = /^\s*(\d+)(?:([-+])(\d+))?\s*$/.exec(text) ?? [];
@@ -42,7 +43,7 @@ function freeIn(first: number, last: number, used: ReadonlySet<number>, random: 
   return undefined;
 }
 
-/** The set of ports as kube-apiserver keeps it: a number in big-endian bytes, whose lowest bit is the first port. */
+/** Encodes a port set as kube-apiserver stores it: a big-endian number whose lowest bit is the first port. */
 export function portsToBits({ first, last }: PortRange, ports: ReadonlySet<number>): Buffer {
   const bytes = Buffer.alloc(Math.ceil((last - first + 1) / 8));
   for (const port of ports) {

@@ -9,11 +9,13 @@ export interface PortWish {
   readonly port: number;
   /** Writes the port into the Service. */
   readonly fill: (port: number) => void;
-  /** The error when it cannot be had. */
+  /** Creates the error for a failed allocation. */
   readonly refuse: (why: NoPort) => ApiError;
 }
 
-/** The ports that a new Service needs. Source: Kubernetes registry/core/service/storage/alloc.go initNodePorts. */
+/**
+ * Returns the ports that a new Service needs. Source: Kubernetes registry/core/service/storage/alloc.go initNodePorts.
+ */
 export function wishesOfNew(service: Service): readonly PortWish[] {
   const { ports = [] } = service.spec;
   const wishes: PortWish[] = [];
@@ -40,7 +42,7 @@ export function wishesOfNew(service: Service): readonly PortWish[] {
   return [...wishes, ...(needsHealthCheck(service) ? [healthCheckWish(service)] : [])];
 }
 
-/** The ports that a changed Service needs in addition to its own. */
+/** Returns the ports that a changed Service needs in addition to its own. */
 export function wishesOfChanged(next: Service, old: Service): readonly PortWish[] {
   const known = new Set(nodePortsOf(old));
   const wishes: PortWish[] = [];
@@ -53,7 +55,7 @@ export function wishesOfChanged(next: Service, old: Service): readonly PortWish[
   return [...wishes, ...(needsHealthCheck(next) && !needsHealthCheck(old) ? [healthCheckWish(next)] : [])];
 }
 
-/** The ports that a changed Service no longer needs. */
+/** Returns the ports that a changed Service no longer needs. */
 export function portsToRelease(next: Service, old: Service): readonly number[] {
   const kept = usesNodePorts(next) ? nodePortsOf(next) : [];
   const before = usesNodePorts(old) ? nodePortsOf(old) : [];
@@ -61,7 +63,7 @@ export function portsToRelease(next: Service, old: Service): readonly number[] {
   return [...before.filter((port) => !isAmong(kept, port)), ...check.filter((port) => port !== 0)];
 }
 
-/** Every node port of a Service. */
+/** Returns every node port of a Service. */
 export const allPortsOf = (service: Service): readonly number[] => [
   ...nodePortsOf(service),
   ...(needsHealthCheck(service) && service.spec.healthCheckNodePort ? [service.spec.healthCheckNodePort] : []),

@@ -21,10 +21,7 @@ export interface ServiceClaimsOptions {
   readonly onError: (what: string, error: unknown) => void;
 }
 
-/**
- * The addresses and ports that Services get when they are created and changed, and release. Source: Kubernetes
- * registry/core/service/storage.
- */
+/** Allocates and releases the addresses and ports of Services. Source: Kubernetes registry/core/service/storage. */
 export function serviceClaims(options: ServiceClaimsOptions): Pick<Strategy, 'reserve' | 'released'> {
   const { ips, ports, registry, onError } = options;
   const giveBack = async (owner: Owner, addresses: readonly string[], nodePorts: readonly number[]): Promise<void> => {
@@ -75,7 +72,7 @@ const ownerOf = ({ metadata }: Service): Owner => ({
 });
 const ownerText = ({ namespace, name }: Owner): string => `Service ${namespace}/${name}`;
 
-/** The cluster IPs that a Service holds. */
+/** Returns the cluster IPs that a Service holds. */
 export const addressesOf = (service: Service): readonly string[] =>
   needsClusterIp(service) && !isHeadless(service) ? (service.spec.clusterIPs ?? []).filter((ip) => ip !== '') : [];
 

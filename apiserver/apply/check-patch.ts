@@ -16,8 +16,8 @@ import {
 import { elementText, fieldElement } from './path-element.ts';
 
 /**
- * The parts of a patch that do not fit the schema, with the messages of kube-apiserver. Source: structured-merge-diff
- * typed/validate.go.
+ * Returns the parts of a patch that do not fit the schema, with the messages of kube-apiserver. Source:
+ * structured-merge-diff typed/validate.go.
  */
 export function patchFaults(schema: Schema, patch: JsonObject): readonly string[] {
   const faults: string[] = [];

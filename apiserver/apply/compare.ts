@@ -36,7 +36,7 @@ export function compare(schema: Schema, before: JsonObject, after: JsonObject): 
 export const isSame = ({ removed, modified, added }: Comparison): boolean =>
   isEmpty(removed) && isEmpty(modified) && isEmpty(added);
 
-/** The set below a field that is in one state only: everything in it, and the field itself. */
+/** Returns the set below a field that is in one state only: everything in it, and the field itself. */
 function wholeSet(schema: Schema, value: Json): FieldSet {
   const form = formOf(value) ?? formBySchema(schema);
   if (isAtomic(schema, form) || isBare(value)) return NO_FIELDS;
@@ -75,7 +75,7 @@ class Walk {
   }
 
   #inForm(schema: Schema, form: Form, before: Json, after: Json): void {
-    // Two that are empty are compared as they are, so that null and {} differ.
+    // Two empty values are compared directly, so that null and {} differ.
     if (isAtomic(schema, form) || (isBare(before) && isBare(after))) {
       if (!sameJson(before, after)) insert(this.found.modified, this.#path);
     } else if (form === 'map') this.#maps(schema, before, after);

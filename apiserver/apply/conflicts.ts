@@ -9,7 +9,7 @@ export const withoutAllowed = (conflicts: readonly Conflict[], allowed: FieldSet
     .map(({ manager, fields }) => ({ manager, fields: difference(fields, allowed) }))
     .filter(({ fields }) => !isEmpty(fields));
 
-/** 409 with a cause a field. Source: managedfields NewConflictError. */
+/** Returns a 409 with one cause per field. Source: managedfields NewConflictError. */
 export function conflictError(conflicts: readonly Conflict[]): ApiError {
   const found = firstThatFit(conflictingFields(conflicts), ({ name, field }) => name.length + field.length);
   const causes: StatusCause[] = found.map(({ name, field }) => ({

@@ -34,7 +34,7 @@ const hasChildren = (node: FieldSet): boolean => {
   return false;
 };
 
-/** A set of these paths; the empty path is in no set. */
+/** Returns a set of these paths; the empty path is in no set. */
 export function fieldSet(...paths: readonly (readonly PathElement[])[]): FieldSet {
   const set: Building = {};
   for (const path of paths) insert(set, path);
@@ -71,7 +71,7 @@ export function has(set: FieldSet, path: readonly PathElement[]): boolean {
   return path.length > 0 && isMember(node);
 }
 
-/** The part of the set below a step. */
+/** Returns the part of the set below a step. */
 export function below(set: FieldSet, element: PathElement): FieldSet {
   const node = set[element];
   if (node === undefined || node[SELF] === undefined) return node ?? NO_FIELDS;
@@ -112,7 +112,7 @@ function unionNodes(a: FieldSet, b: FieldSet): FieldSet {
   return mergeChildren(a, b, isMember(a) || isMember(b) ? { [SELF]: LEAF } : {});
 }
 
-/** True when everything in `b` is in `a` too. */
+/** Reports whether everything in `b` is in `a` too. */
 export function contains(a: FieldSet, b: FieldSet): boolean {
   if (a === b) return true;
   for (const element in b) {
@@ -123,7 +123,7 @@ export function contains(a: FieldSet, b: FieldSet): boolean {
   return true;
 }
 
-/** True for sets of the same form, in any order: they have the same content. */
+/** Reports whether two sets have the same contents, in any order. */
 export function isSameSet(a: FieldSet, b: FieldSet): boolean {
   if (a === b) return true;
   let more = 0;
@@ -161,7 +161,7 @@ function common(a: FieldSet, b: FieldSet, out: Building): FieldSet {
   return out;
 }
 
-/** The paths that are in `a` and not in `b`; with `whole`, a field in `b` also removes all fields below it. */
+/** Returns the paths that are in `a` and not in `b`; with `whole`, a field in `b` also removes all fields below it. */
 export function difference(a: FieldSet, b: FieldSet, { whole = false }: { readonly whole?: boolean } = {}): FieldSet {
   return (whole ? isEmpty(a) || isEmpty(b) : !overlaps(a, b)) ? a : without(a, b, whole, {});
 }
@@ -184,7 +184,7 @@ function without(a: FieldSet, b: FieldSet, whole: boolean, out: Building): Field
   return out;
 }
 
-/** Every path in the set: those of a level first, then those below them, each in the order of their steps. */
+/** Yields every path in the set: a level's own paths first, then those below them, each in element order. */
 export function* pathsOf(set: FieldSet, prefix: readonly PathElement[] = []): Generator<readonly PathElement[]> {
   const elements = elementsOf(set);
   for (const element of elements) if (isMember(set[element] as FieldSet)) yield [...prefix, element];
@@ -201,10 +201,10 @@ export function countPaths(set: FieldSet): number {
 const elementsOf = (set: FieldSet): readonly PathElement[] =>
   sortElements(Object.keys(set).filter((element) => element !== SELF));
 
-/** A path as messages name it: `.spec.template.spec.containers[name="web"].image`. */
+/** Formats a path for messages: `.spec.template.spec.containers[name="web"].image`. */
 export const pathText = (path: readonly PathElement[]): string => path.map(elementText).join('');
 
-/** The set with its steps in the order in which they are stored and shown. */
+/** Returns the set with its elements in the order in which they are stored and shown. */
 export function sorted(set: FieldSet): FieldSet {
   if (isEmpty(set)) return LEAF;
   // Shared sets are already sorted, including their subsets.
@@ -215,7 +215,7 @@ export function sorted(set: FieldSet): FieldSet {
   return out;
 }
 
-/** A set from elsewhere. Steps of unknown types are passed over. Errors: SyntaxError. */
+/** Parses an external set, skipping elements of unknown types. Errors: SyntaxError. */
 export function readFieldSet(value: Json | undefined): FieldSet {
   if (value === undefined || value === null) return NO_FIELDS;
   if (!isObject(value)) throw new SyntaxError('a set of fields must be an object');

@@ -14,7 +14,7 @@ import {
 } from './parts.ts';
 import { fieldElement, type PathElement } from './path-element.ts';
 
-/** All fields that an object states. Source: structured-merge-diff typed/tofieldset.go. Errors: ItemError. */
+/** Returns all fields that an object sets. Source: structured-merge-diff typed/tofieldset.go. Errors: ItemError. */
 export function fieldsOf(schema: Schema, object: JsonObject): FieldSet {
   const set = fieldSet();
   collect(set, [], schema, object);

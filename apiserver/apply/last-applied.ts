@@ -12,8 +12,8 @@ const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const MAX_ANNOTATION_BYTES = 256 * 1024;
 
 /**
- * The fields that client-side apply set and no other manager has changed since: server-side apply by kubectl may take
- * them without a conflict. Source: managedfields lastAppliedManager.
+ * Returns the fields that client-side apply set and no other manager has changed since: server-side apply by kubectl
+ * may take them without a conflict. Source: managedfields lastAppliedManager.
  */
 export function allowedByLastApplied(kind: ManagedKind, live: KubeObject): FieldSet {
   const applied = parsed(live.metadata?.annotations?.[LAST_APPLIED] ?? '');

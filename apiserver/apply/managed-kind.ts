@@ -13,11 +13,14 @@ export interface ManagedKind {
   readonly subresource: string;
   /** The fields that this endpoint does not change, so that its writers do not own them. */
   readonly reset: FieldSet;
-  /** An object of which nothing is set yet. */
+  /** Returns an object with no fields set. */
   readonly empty: () => KubeObject;
   /** The schema may have changed since managers were recorded (custom resources). */
   readonly schemaChanges: boolean;
-  /** The object in another version, and that version's schema; undefined when it is served no more. */
+  /**
+   * Converts the object to another version, and returns that version's schema. Returns undefined if it is no longer
+   * served.
+   */
   readonly inVersion: (object: KubeObject, apiVersion: string) => VersionedObject | undefined;
 }
 
@@ -26,7 +29,7 @@ export interface VersionedObject {
   readonly schema: Schema;
 }
 
-/** A set of top-level fields and parts of them: `spec`, `metadata.labels`. */
+/** Returns a set of top-level fields and parts of them: `spec`, `metadata.labels`. */
 export const namedFields = (...fields: readonly string[]): FieldSet =>
   fieldSet(...fields.map((field) => field.split('.').map(fieldElement)));
 

@@ -19,8 +19,8 @@ export interface Manager {
 export type ManagerId = Pick<Manager, 'manager' | 'operation' | 'apiVersion' | 'subresource'>;
 
 /**
- * True for entries that are one manager. An applier is the same in every version. Source: managedfields
- * BuildManagerIdentifier.
+ * Reports whether two entries belong to the same manager. An applier is the same in every version. Source:
+ * managedfields BuildManagerIdentifier.
  */
 export const isSameManager = (a: ManagerId, b: ManagerId): boolean =>
   a.manager === b.manager &&
@@ -32,11 +32,14 @@ export const isSameManager = (a: ManagerId, b: ManagerId): boolean =>
 export const managerKey = ({ manager, operation, subresource, apiVersion }: ManagerId): string =>
   JSON.stringify([manager, operation, subresource, operation === 'Apply' ? '' : apiVersion]);
 
-/** The managers in the metadata of a stored object. Their sets are in their one form already. */
+/** Returns the managers in the metadata of a stored object. Their sets are in their one form already. */
 export const storedManagers = (object: KubeObject): readonly Manager[] =>
   entriesOf(object).map((entry) => managerOf(entry, (entry['fieldsV1'] ?? NO_FIELDS) as FieldSet));
 
-/** The managers that a client sent; undefined when they cannot be read. Source: managedfields DecodeManagedFields. */
+/**
+ * Parses the managers that a client sent. Returns undefined if they are invalid. Source: managedfields
+ * DecodeManagedFields.
+ */
 export function sentManagers(object: KubeObject): readonly Manager[] | undefined {
   const managers = new Map<string, Manager>();
   for (const entry of entriesOf(object)) {
@@ -103,7 +106,7 @@ function entryOf({ manager, operation, apiVersion, time, subresource, fields, en
   );
 }
 
-/** The manager with other fields. */
+/** Returns the manager with other fields. */
 export const withFields = ({ entry: _, ...manager }: Manager, fields: FieldSet): Manager => ({ ...manager, fields });
 
 /** Returns the managers with `manager` added or replaced. A manager without fields is removed. */

@@ -18,7 +18,7 @@ function mergeValues(schema: Schema, live: Json | undefined, patch: Json | undef
   return form === 'map' ? mergeMaps(schema, live, patch) : mergeLists(schema, live, patch);
 }
 
-/** Null where both sides leave nothing. */
+/** Returns null if the merged map is empty on both sides. */
 function mergeMaps(schema: Schema, live: Json, patch: Json): Json | undefined {
   const [under, over] = [isObject(live) ? live : {}, isObject(patch) ? patch : {}];
   const merged: JsonObject = { ...under };
@@ -47,8 +47,8 @@ function mergeLists(schema: Schema, live: Json, patch: Json): Json | undefined {
 }
 
 /**
- * The order of two lists in one: the patch's items keep its order, and items that only the live object has stay before
- * the item that they stood before.
+ * Merges the order of two lists. The patch's items keep its order, and live-only items stay before the item that they
+ * preceded.
  */
 function mergedOrder(live: readonly PathElement[], patch: readonly PathElement[]): readonly PathElement[] {
   const [inLive, inPatch] = [new Set(live), new Set(patch)];
@@ -65,7 +65,7 @@ function mergedOrder(live: readonly PathElement[], patch: readonly PathElement[]
         s++;
         continue;
       }
-      // The patch has it at another place.
+      // The patch has it at another position.
       if (inPatch.has(left) && shared[s] !== undefined && shared[s] !== left) {
         l++;
         continue;

@@ -9,7 +9,7 @@ import { keyElement, type PathElement, valueElement } from './path-element.ts';
  */
 export type Form = 'map' | 'list' | 'whole';
 
-/** The schema of parts that a schema does not describe: maps by field, all else as a whole. */
+/** The schema of undescribed parts: maps are owned by field, and everything else atomically. */
 const UNKNOWN: Schema = Object.freeze({});
 export const RAW_EXTENSION = 'io.k8s.apimachinery.pkg.runtime.RawExtension';
 
@@ -29,7 +29,7 @@ export function formBySchema(schema: Schema): Form {
   return type === 'object' || properties !== undefined || additionalProperties !== undefined ? 'map' : 'whole';
 }
 
-/** Whether a map or list belongs to one manager as a whole. */
+/** Reports whether a map or list belongs to one manager as a whole. */
 export function isAtomic(schema: Schema, form: Form): boolean {
   const shape = shapeOf(schema);
   if (form === 'map') return (schema.mapType ?? shape.mapType) === 'atomic' || shape.name === RAW_EXTENSION;
@@ -38,7 +38,7 @@ export function isAtomic(schema: Schema, form: Form): boolean {
 
 const SET: readonly string[] = [];
 
-/** The keys of a list's items; none: it is a set. Undefined: the list is a whole. */
+/** Returns the keys of a list's items: none for a set, and undefined for an atomic list. */
 export function listKeys(schema: Schema): readonly string[] | undefined {
   const { listType, listMapKeys, patchStrategy, patchMergeKey } = shapeOf(schema);
   if (listType === 'map') return listMapKeys ?? SET;
@@ -47,13 +47,13 @@ export function listKeys(schema: Schema): readonly string[] | undefined {
   return patchMergeKey === undefined ? SET : [patchMergeKey];
 }
 
-/** True for a field that the schema names, as opposed to a key of a map. */
+/** Returns true for a field that the schema names, as opposed to a key of a map. */
 export function isNamed(schema: Schema, name: string): boolean {
   const { properties } = shapeOf(schema);
   return properties !== undefined && Object.hasOwn(properties, name);
 }
 
-/** The schema of a field or of a map's value; undefined when there may be no such field. */
+/** Returns the schema of a field or of a map's value, or undefined if there may be no such field. */
 export function fieldSchema(schema: Schema, name: string): Schema | undefined {
   const { properties, additionalProperties, preserveUnknownFields } = shapeOf(schema);
   if (properties !== undefined && Object.hasOwn(properties, name)) return properties[name] as Schema;
@@ -69,7 +69,7 @@ export class ItemError extends Error {
   override readonly name = 'ItemError';
 }
 
-/** The path element of an item in a set or in a list with keys. Errors: ItemError. */
+/** Returns the path element of an item in a set or in a list with keys. Errors: ItemError. */
 export function itemElement(schema: Schema, keys: readonly string[], item: Json): PathElement {
   return keys.length === 0 ? setElement(item) : keyedElement(itemSchema(schema), keys, item);
 }
@@ -88,7 +88,7 @@ function keyedElement(schema: Schema, keys: readonly string[], item: Json): Path
   for (const key of keys) {
     const { default: byDefault, unset } = ownOf(shapeOf(schema).properties ?? {}, key) ?? {};
     const value = ownOf(item, key) ?? byDefault ?? unset;
-    // Without this key it is another item than with it.
+    // An item that lacks this key is distinct from one that has it.
     if (value !== undefined && value !== null) found.push([key, value]);
   }
   if (found.length === 0) {

@@ -8,7 +8,7 @@ import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts
  */
 export type PathElement = string;
 
-/** Steps to fields by the fields' names: the same ones are taken for every object. */
+/** Cached path elements by field name, because every object uses the same ones. */
 const known = new Map<string, PathElement>();
 const MAX_KNOWN = 16_384;
 const MAX_KNOWN_LENGTH = 128;
@@ -41,7 +41,7 @@ function goJson(value: Json): string {
 }
 
 /**
- * A step from elsewhere in its one form. Undefined: of a type that is not known; such steps are passed over. Errors:
+ * Canonicalizes an external path element. Returns undefined for an unknown type, which callers skip. Errors:
  * SyntaxError.
  */
 export function readElement(text: string): PathElement | undefined {
@@ -64,7 +64,7 @@ export function readElement(text: string): PathElement | undefined {
   }
 }
 
-/** As messages name it: `.replicas`, `[name="web"]`, `[="x"]`, `[0]`. */
+/** Formats an element for messages: `.replicas`, `[name="web"]`, `[="x"]`, `[0]`. */
 export function elementText(element: PathElement): string {
   const content = element.slice(2);
   switch (element[0]) {

@@ -12,7 +12,7 @@ import { removeFields, withNamedFields } from './remove.ts';
  * the applier with its new fields. Source: structured-merge-diff merge/update.go.
  */
 export function prune(kind: ManagedKind, merged: KubeObject, managers: readonly Manager[], last: Manager): KubeObject {
-  // Mostly an applier states the same fields again.
+  // An applier usually sets the same fields again.
   const now = managers.find((manager) => isSameManager(manager, last));
   if (now?.apiVersion === last.apiVersion && contains(now.fields, last.fields)) return merged;
   const then = kind.inVersion(merged, last.apiVersion);

@@ -49,8 +49,8 @@ const emptied = (before: Json, after: Json): Json =>
   after !== null ? after : isObject(before) ? {} : isArray(before) ? [] : null;
 
 /**
- * The set with every struct's field in it that has fields of the set below it: to remove a struct's fields is to remove
- * the struct. Source: fieldpath Set.EnsureNamedFieldsAreMembers.
+ * Adds every struct field that has members of the set below it, because removing a struct's fields removes the struct.
+ * Source: fieldpath Set.EnsureNamedFieldsAreMembers.
  */
 export function withNamedFields(set: FieldSet, schema: Schema): FieldSet {
   const out: { [element: PathElement]: FieldSet } = {};

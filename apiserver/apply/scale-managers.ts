@@ -15,13 +15,13 @@ const IN_SCALE: FieldSet = namedFields('spec.replicas');
 type Place = string;
 const pathOf = (place: Place): readonly string[] => place.split('.').map(fieldElement);
 
-/** The managers of an object's replicas, as those of its Scale. */
+/** Returns the managers of an object's replicas, as those of its Scale. */
 export const managersOfScale = (parents: readonly Manager[], place: Place): readonly Manager[] =>
   parents
     .filter(({ fields }) => has(fields, pathOf(place)))
     .map((manager) => ({ ...withFields(manager, IN_SCALE), apiVersion: SCALE_VERSION }));
 
-/** The managers of an object after its Scale was written. `apiVersion`: that of the request's resource. */
+/** Returns the managers of an object after its Scale was written. `apiVersion`: that of the request's resource. */
 export function managersAfterScale(
   parents: readonly Manager[],
   scale: readonly Manager[],
@@ -40,7 +40,7 @@ export function managersAfterScale(
     const fields = difference(manager.fields, replicas);
     if (!isEmpty(fields)) result.push(withFields(manager, fields));
   }
-  // The moment of a new manager is not recorded.
+  // A new manager's timestamp is not recorded.
   for (const manager of left.values()) result.push({ ...withFields(manager, replicas), apiVersion, time: undefined });
   return result;
 }

@@ -9,8 +9,8 @@ const LIMITS = { sets: 4, managers: 256, characters: 32 * 1024 } as const;
 const recent = new Map<string, FieldSet[]>();
 
 /**
- * The form in which a set is stored: in order, and shared by all objects that have an equal one. `manager`: the manager
- * that owns the set, and the kind of its object.
+ * Returns the stored form of a set: sorted, and shared by all objects with an equal one. `manager` identifies the set's
+ * owner and its object's kind.
  */
 export function storedSet(fields: FieldSet, manager: string): JsonObject {
   if (Object.isFrozen(fields)) return shareFieldSet(sorted(fields) as JsonObject);

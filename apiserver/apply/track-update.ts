@@ -39,7 +39,7 @@ export function trackUpdate(
   setManagers(next, updated(kind, managers, live ?? kind.empty(), next, { manager, time }));
 }
 
-/** The managers after a change of the object from `before` to `after`. */
+/** Returns the managers after a change of the object from `before` to `after`. */
 export function updated(
   kind: ManagedKind,
   managers: readonly Manager[],
@@ -56,13 +56,15 @@ export function updated(
   if (previous === undefined)
     return capUpdaters(isEmpty(changed) ? kept : withManager(kept, { ...id, time, fields: changed }));
   const left = difference(previous.fields, removed);
-  // A program changes the same fields again and again: its set stays the one that is stored.
+  // A program usually changes the same fields repeatedly, so reuse its stored set.
   const fields = contains(left, changed) ? left : union(left, changed);
   if (!isEmpty(changed)) return capUpdaters(withManager(kept, { ...id, time, fields }));
   return capUpdaters(left === previous.fields ? kept : withManager(kept, withFields(previous, left)));
 }
 
-/** A client may set managers on the main resource; one that does not know of them takes nothing away by that. */
+/**
+ * Returns the managers before a write. A client may set them on the main resource; one that omits them removes nothing.
+ */
 function managersBefore(kind: ManagedKind, live: KubeObject | undefined, next: KubeObject): readonly Manager[] {
   const before = live === undefined ? [] : storedManagers(live);
   const sent = next.metadata?.managedFields;
@@ -79,6 +81,6 @@ function managersBefore(kind: ManagedKind, live: KubeObject | undefined, next: K
 const areDistinct = (managers: readonly Manager[]): boolean =>
   managers.length < 2 || new Set(managers.map(managerKey)).size === managers.length;
 
-/** `managedFields: [{}]`: all managers are to be forgotten. */
+/** Reports whether the value is `managedFields: [{}]`, which clears all managers. */
 const isReset = (sent: Json): boolean =>
   isArray(sent) && (sent.length === 0 || (sent.length === 1 && isObject(sent[0]) && Object.keys(sent[0]).length === 0));

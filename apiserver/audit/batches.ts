@@ -4,7 +4,7 @@ import { AUDIT_LIMITS } from './limits.ts';
 import type { AuditSink, OnLoss } from './sink.ts';
 
 export interface BatchSettings {
-  /** Events that wait; more are lost. */
+  /** Maximum number of queued events. Further ones are dropped. */
   readonly bufferSize: number;
   readonly maxBatchSize: number;
   /** An incomplete batch is sent after this delay. */

@@ -43,7 +43,7 @@ export interface AuditEvent {
 }
 
 /**
- * The event as JSON, with its fields in kube-apiserver's order; the bodies are spliced in as they are. Without
+ * Encodes the event as JSON, with its fields in kube-apiserver's order; the bodies are spliced in as they are. Without
  * `isTyped` it is an item of an EventList.
  */
 export function encodeEvent(event: AuditEvent, { isTyped }: { readonly isTyped: boolean }): Buffer {
@@ -95,7 +95,7 @@ const withoutEmpty = (object: ObjectRef): object =>
 const sorted = (annotations: Readonly<Record<string, string>>): object =>
   Object.fromEntries(Object.entries(annotations).sort(([a], [b]) => (a < b ? -1 : 1)));
 
-/** The event in one line of --audit-log-format=legacy. Source: apiserver audit/format.go. */
+/** Formats the event as one line of --audit-log-format=legacy. Source: apiserver audit/format.go. */
 export function legacyLine(event: AuditEvent): string {
   const { user, impersonatedUser: other } = event;
   const quoted = (texts: readonly string[]): string => texts.map(goQuoted).join(',');

@@ -1,19 +1,18 @@
-/** Bounds of the audit log. */
+/** Limits of the audit log. */
 export const AUDIT_LIMITS = {
   /** Characters of a client's User-Agent. Source: apiserver audit/request.go. */
   userAgentChars: 1_024,
   /** Timeout for one webhook request. */
   webhookTimeoutMs: 30_000,
   /**
-   * How often events are sent to a webhook that fails, and how the pauses grow. Source: apiserver
+   * The number of attempts to send events to a failing webhook, and the backoff. Source: apiserver
    * util/webhook/webhook.go.
    */
   webhookAttempts: 5,
   backoffFactor: 1.5,
   backoffJitter: 0.2,
   /**
-   * Batches on their way to a webhook at a time; while there are more, events wait in the buffer, which has a bound of
-   * its own.
+   * Maximum number of batches in flight to a webhook. Beyond it, events wait in the buffer, which has its own limit.
    */
   batchesUnderWay: 50,
   /** How long a server that stops waits for its last events to be recorded. */

@@ -6,9 +6,9 @@ import { createGzip } from 'node:zlib';
 
 export interface LogFileSettings {
   readonly path: string;
-  /** A file that would grow beyond this is set aside; 0: never. */
+  /** The size at which the file is rotated; 0 disables rotation. */
   readonly maxBytes: number;
-  /** How many files that were set aside are kept; 0: all. */
+  /** The number of rotated files to keep; 0 keeps all. */
   readonly maxBackups: number;
   /** 0 means no limit. */
   readonly maxAgeMs: number;
@@ -35,7 +35,7 @@ export class LogFile {
   readonly #waiting: Waiting[] = [];
   #handle: FileHandle | undefined;
   #sizeBytes = 0;
-  /** Pipes and devices, such as /dev/stdout, cannot be set aside. */
+  /** Pipes and devices, such as /dev/stdout, cannot be rotated. */
   #isRegular = true;
   #writing: Promise<void> | undefined;
   #tidying: Promise<void> = Promise.resolve();
@@ -89,7 +89,7 @@ export class LogFile {
     this.#writing = undefined;
   }
 
-  /** The file, or a new one when the next line does not fit. */
+  /** Returns the open file, rotating it first if the next line does not fit. */
   async #handleFor(lineBytes: number): Promise<FileHandle> {
     const { maxBytes } = this.#settings;
     if (maxBytes > 0 && lineBytes > maxBytes)

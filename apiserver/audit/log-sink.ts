@@ -3,10 +3,10 @@ import { encodeEvent, legacyLine } from './event.ts';
 import type { LogFile } from './log-file.ts';
 import type { AuditSink, OnLoss } from './sink.ts';
 
-/** Where lines are written. */
+/** A destination for lines. */
 export type Lines = Pick<LogFile, 'append' | 'close'>;
 
-/** One line an event. */
+/** Returns a sink that writes one line per event. */
 export const logSink = (
   lines: Lines,
   { format, onLoss }: { readonly format: 'json' | 'legacy'; readonly onLoss: OnLoss },

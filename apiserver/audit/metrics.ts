@@ -1,6 +1,6 @@
 import { Counter, type Registry as MetricsRegistry } from 'prom-client';
 
-/** The metrics of the audit log; names as kube-apiserver has them. Source: apiserver audit/metrics.go. */
+/** The metrics of the audit log, with kube-apiserver's names. Source: apiserver audit/metrics.go. */
 export class AuditMetrics {
   readonly #events: Counter;
   readonly #errors: Counter<'plugin'>;
@@ -16,13 +16,13 @@ export class AuditMetrics {
     });
     this.#errors = new Counter({
       name: 'apiserver_audit_error_total',
-      help: 'Audit events that were lost, by the part that failed.',
+      help: 'Number of lost audit events, by the component that failed.',
       labelNames: ['plugin'],
       registers,
     });
     this.#levels = new Counter({
       name: 'apiserver_audit_level_total',
-      help: 'Requests by the level at which they are recorded.',
+      help: 'Number of requests, by audit level.',
       labelNames: ['level'],
       registers,
     });

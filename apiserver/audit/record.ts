@@ -11,7 +11,7 @@ export type RequestFacts = Pick<
   'auditId' | 'requestUri' | 'verb' | 'user' | 'sourceIps' | 'userAgent' | 'receivedAt'
 > & { readonly info: RequestInfo };
 
-/** One request in the audit log, from the moment on that its rule is known. */
+/** The audit record of one request, from the point at which its rule is known. */
 export class AuditRecord implements AuditTrail {
   readonly rule: AuditRule;
   readonly #facts: RequestFacts;
@@ -100,7 +100,7 @@ export class AuditRecord implements AuditTrail {
 const STATUS = Buffer.from('{"kind":"Status","apiVersion":"v1",');
 const NEWLINE = 0x0a;
 
-/** The moment in RFC 3339, with microseconds. */
+/** Formats a time as RFC 3339 with microseconds. */
 export function microTime(): string {
   const microseconds = Math.floor((performance.timeOrigin + performance.now()) * 1_000);
   const whole = new Date(Math.floor(microseconds / 1_000)).toISOString().slice(0, -1);
@@ -120,7 +120,7 @@ function statusOf(document: Buffer): JsonObject {
   ) as JsonObject;
 }
 
-/** An object, or the objects of a list or of a table, without managedFields. The argument is not changed. */
+/** Returns a copy of an object, list or table without managedFields. */
 function withoutManagers(value: Json): Json {
   if (!isObject(value)) return value;
   const { metadata, items, rows, object } = value;

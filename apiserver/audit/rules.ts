@@ -20,7 +20,7 @@ export type AuditRules = (info: RequestInfo, user: UserInfo | undefined) => Audi
 export const auditRules = (source: string, onFault: (fault: string) => void = () => undefined): AuditRules =>
   rulesOf(parsePolicy(source, onFault));
 
-/** The first rule that fits; without one nothing is recorded. Source: apiserver audit/policy/checker.go. */
+/** Selects the first matching rule. Without one, nothing is recorded. Source: apiserver audit/policy/checker.go. */
 function rulesOf({ rules = [], omitStages = [], omitManagedFields = false }: Policy): AuditRules {
   const prepared = rules.map((rule) => ({
     rule,
@@ -57,7 +57,7 @@ function isAmong(
   if (resourceNames.length > 0 && !resourceNames.includes(info.name)) return false;
   const { resource, subresource } = info;
   const whole = subresource === '' ? resource : `${resource}/${subresource}`;
-  // `pods/*` fits the Pod itself, too: so does kube-apiserver.
+  // As in kube-apiserver, `pods/*` also matches the Pod itself.
   const fitting = ['*', whole, `${resource}/*`, ...(subresource === '' ? [] : [`*/${subresource}`])];
   return resources.some((name) => fitting.includes(name));
 }

@@ -1,6 +1,6 @@
 import type { AuditEvent } from './event.ts';
 
-/** Where events go. */
+/** A destination for audit events. */
 export interface AuditSink {
   /**
    * Resolves when the requests of the events may go on, which the mode of the sink decides. False: an event could not

@@ -11,7 +11,7 @@ export interface Credentials {
         /** Values of the attribute 1.3.6.1.4.1.57683.2. */
         readonly uids?: readonly string[];
         readonly raw: Uint8Array;
-        /** SHA-256 of its DER form, in small hexadecimal digits. */
+        /** The SHA-256 of its DER form, in lowercase hexadecimal. */
         readonly fingerprint?: string;
         readonly expiresMs?: number;
       }
@@ -25,7 +25,7 @@ export type AuthenticationResult =
   | { readonly type: 'user'; readonly user: UserInfo; readonly audiences: readonly string[] }
   /** These credentials are not of this authenticator's kind: try the next one. */
   | { readonly type: 'none' }
-  /** They are, and they are bad: 401 unless another accepts them. */
+  /** The credentials are of this kind and invalid. The result is 401 unless another authenticator accepts them. */
   | { readonly type: 'rejected'; readonly why: string };
 
 /**

@@ -34,7 +34,7 @@ export function bootstrapTokenAuthenticator(options: {
   };
 }
 
-/** The groups of the token's user; undefined when the Secret does not let this token in. */
+/** Returns the groups of the token's user, or undefined if the Secret does not accept this token. */
 function groupsOf(
   { metadata, type, data }: Secret,
   token: { readonly id: string; readonly secret: string; readonly nowMs: number },
@@ -49,7 +49,7 @@ function groupsOf(
   return groups.every((group) => EXTRA_GROUP.test(group)) ? [...new Set([GROUP, ...groups])].sort() : undefined;
 }
 
-/** A time that cannot be read counts as past. */
+/** An invalid time counts as expired. */
 function hasExpired(expiration: string, nowMs: number): boolean {
   if (expiration === '') return false;
   const read = readMoment(expiration, { isMicro: false });

@@ -11,7 +11,7 @@ import { withAuthenticatedGroup } from './users.ts';
 export interface RequestHeaders {
   /** PEM. The certificates of such proxies are of this CA. */
   readonly clientCaPem: string;
-  /** Common names of the certificates; none: all. */
+  /** Allowed common names of the certificates. Empty allows all. */
   readonly allowedNames: readonly string[];
   readonly usernameHeaders: readonly string[];
   readonly uidHeaders: readonly string[];
@@ -22,7 +22,7 @@ export interface RequestHeaders {
 export interface ProxiedRequest {
   /** DER of the client's certificate and its issuers, not verified yet. One array for each connection. */
   readonly chain: readonly Uint8Array[] | undefined;
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   readonly rawHeaders: readonly string[];
 }
 

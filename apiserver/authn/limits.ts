@@ -1,6 +1,6 @@
-/** Bounds of authentication. */
+/** Limits of authentication. */
 
-/** A bearer token longer than this is not looked at. */
+/** A longer bearer token is rejected without being examined. */
 export const MAX_TOKEN_BYTES = 16 * 1024;
 /** Maximum number of cached verified signatures. The oldest is evicted first. */
 export const TOKEN_CACHE_ENTRIES = 4096;

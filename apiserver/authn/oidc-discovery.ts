@@ -10,7 +10,7 @@ export interface OidcDocuments {
   readonly keySet: JsonObject;
 }
 
-/** `jwksUri`: where the key set can be read from outside; default below the server's own URL. */
+/** `jwksUri` is the external URL of the key set. It defaults to a path below the server's own URL. */
 export function oidcDocuments(issuer: string, jwksUri: string, keys: readonly VerifyingKey[]): OidcDocuments {
   return {
     configuration: {

@@ -5,7 +5,7 @@ import { badRequest } from '../errors.ts';
 import type { RequestContext, UserInfo } from '../request.ts';
 import type { Authenticator } from './authenticator.ts';
 
-/** UserInfo as authentication.k8s.io/v1 writes it; empty parts are left out. */
+/** Encodes UserInfo as in authentication.k8s.io/v1, omitting empty fields. */
 export function userInfoJson(user: UserInfo): ApiUserInfo {
   const extra = Object.fromEntries(Object.entries(user.extra).map(([key, values]) => [key, [...values]]));
   return {

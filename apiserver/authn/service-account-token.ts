@@ -37,7 +37,7 @@ export interface TokenClaims {
  */
 export class TokenError extends Error {
   override readonly name = 'TokenError';
-  /** False: not a service-account token of this issuer at all. */
+  /** False if this is not a service-account token of this issuer. */
   readonly ours: boolean;
   constructor(message: string, ours: boolean) {
     super(message);
@@ -46,7 +46,7 @@ export class TokenError extends Error {
 }
 
 export const LEGACY_ISSUER = 'kubernetes/serviceaccount';
-/** Begins the names of the claims in legacy tokens. Source: pkg/serviceaccount/legacy.go. */
+/** The prefix of the claim names in legacy tokens. Source: pkg/serviceaccount/legacy.go. */
 const LEGACY_CLAIMS = 'kubernetes.io/serviceaccount';
 /** How much the clocks of API servers may disagree, either way. Source: go-jose, jwt.DefaultLeeway. */
 const CLOCK_SKEW_MS = 60_000;
@@ -123,7 +123,7 @@ export class TokenVerifier {
     this.#issuers = issuers;
   }
 
-  /** The claims of a good token at `nowMs`. Errors: TokenError. */
+  /** Returns the claims of a token that is valid at `nowMs`. Errors: TokenError. */
   async verify(token: string, nowMs: number): Promise<TokenClaims> {
     if (token.length > MAX_TOKEN_BYTES) throw new TokenError('the token is too long', false);
     const digest = hash('sha256', token, 'base64');
@@ -150,7 +150,7 @@ export class TokenVerifier {
     }
     for (const { key, algorithm, keyId } of this.#keysFor(token)) {
       try {
-        // The algorithm is the key's, never the header's: `none` and HMAC-with-the-public-key do not get in.
+        // Use the key's algorithm, never the header's, which rules out `none` and HMAC with the public key.
         const { payload } = await compactVerify(token, key, { algorithms: [algorithm] });
         return readClaims(JSON.parse(new TextDecoder().decode(payload)) as Json, issuer);
       } catch (error) {
@@ -161,7 +161,7 @@ export class TokenVerifier {
     throw new TokenError('the signature is not of a known key', true);
   }
 
-  /** The key that the header names first, then the others. */
+  /** Returns the key that the header names first, then the others. */
   #keysFor(token: string): readonly VerifyingKey[] {
     const keyId = unverifiedKeyId(token);
     return [...this.#keys].sort((a, b) => Number(b.keyId === keyId) - Number(a.keyId === keyId));
@@ -195,7 +195,7 @@ function readClaims(payload: Json, issuer: string): TokenClaims {
   return claims;
 }
 
-/** The id (jti) of a token that this server has issued, unverified: for the audit log. */
+/** Returns the id (jti) of a token that this server has issued, unverified: for the audit log. */
 export function tokenId(token: string): string {
   const payload = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as JsonObject;
   return String(payload['jti'] ?? '');

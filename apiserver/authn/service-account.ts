@@ -28,8 +28,8 @@ export interface ServiceAccountOptions {
 }
 
 /**
- * Service-account tokens: the signature, the time, the audience, and that every object the token is bound to is still
- * the same one.
+ * Authenticates service-account tokens. It checks the signature, times and audience, and that every bound object is
+ * still the same one.
  */
 export function serviceAccountAuthenticator(options: ServiceAccountOptions): Authenticator {
   return {

@@ -44,7 +44,7 @@ function parseTokenFile(csv: string, path: string): readonly Entry[] {
       throw fault(`must have at least 3 columns (token, user name, user uid), found ${fields.length}`);
     const [token = '', name = '', uid = '', groups = ''] = fields;
     if (token === '' || name === '') throw fault('has an empty token or user name');
-    // The title would be a token that is easy to guess.
+    // A header row would otherwise become an easily guessed token.
     if (TITLES.every((title, column) => title.test(fields[column] ?? '')))
       throw fault('must have no column titles, found some');
     const digest = digestOf(token);

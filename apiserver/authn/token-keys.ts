@@ -9,7 +9,10 @@ export interface VerifyingKey {
 
 export type SigningAlgorithm = 'RS256' | 'ES256' | 'ES384' | 'ES512';
 
-/** The key of a PEM public key, certificate or private key. Undefined: of a kind that no token is signed with. */
+/**
+ * Extracts the key from a PEM public key, certificate or private key. Returns undefined for a type that cannot sign
+ * tokens.
+ */
 export function verifyingKey(pem: string): VerifyingKey | undefined {
   const key = createPublicKey(pem);
   const algorithm = algorithmOf(key);
@@ -39,7 +42,7 @@ function algorithmOf(key: KeyObject): SigningAlgorithm | undefined {
   }
 }
 
-/** base64url(SHA-256(SubjectPublicKeyInfo)): the `kid` kube-apiserver gives the same key. */
+/** Returns base64url(SHA-256(SubjectPublicKeyInfo)): the `kid` kube-apiserver gives the same key. */
 function keyIdOf(publicKey: KeyObject): string {
   return createHash('sha256')
     .update(publicKey.export({ type: 'spki', format: 'der' }))

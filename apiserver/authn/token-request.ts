@@ -125,6 +125,6 @@ async function nodeOfPod(name: string, lookup: ObjectLookup): Promise<BoundObjec
   return { name, uid: node?.metadata?.uid ?? '' };
 }
 
-/** The error of `serviceaccounts/token` on a server that has no signing key. */
+/** Returns the error of `serviceaccounts/token` on a server that has no signing key. */
 export const tokensUnavailable = (): ApiError =>
   new ApiError(404, 'NotFound', 'the server could not find the requested resource', {});

@@ -44,7 +44,7 @@ export function tokenWebhook(server: WebhookServer, options: TokenWebhookOptions
     name: 'webhook',
     async authenticate({ bearerToken: token }: Credentials, audiences): Promise<AuthenticationResult> {
       if (token === undefined || token.length > MAX_TOKEN_BYTES) return { type: 'none' };
-      // A token must not be read out of the memory of the process.
+      // Hash the token, so that it cannot be read from the process's memory.
       const key = hash('sha256', JSON.stringify([token, audiences]), 'base64');
       try {
         return await answers.get(key, () => ask(token, audiences));

@@ -7,11 +7,11 @@ export const ALL_SERVICE_ACCOUNTS = 'system:serviceaccounts';
 
 export const ANONYMOUS: UserInfo = { name: 'system:anonymous', uid: '', groups: [ALL_UNAUTHENTICATED], extra: {} };
 
-/** The user name of a service account. */
+/** Returns the user name of a service account. */
 export const serviceAccountUserName = (namespace: string, name: string): string =>
   `system:serviceaccount:${namespace}:${name}`;
 
-/** The groups that every service account of a namespace is in. */
+/** Returns the groups that every service account of a namespace is in. */
 export const serviceAccountGroups = (namespace: string): readonly string[] => [
   ALL_SERVICE_ACCOUNTS,
   `${ALL_SERVICE_ACCOUNTS}:${namespace}`,

@@ -34,7 +34,7 @@ export interface AccessDecision {
 export interface Authorizer {
   readonly name: string;
   authorize(attributes: AccessAttributes): Promise<AccessDecision>;
-  /** The rules a user has in a namespace, for SelfSubjectRulesReview. */
+  /** Returns the rules a user has in a namespace, for SelfSubjectRulesReview. */
   rulesFor(
     user: UserInfo,
     namespace: string,

@@ -19,7 +19,7 @@ const TYPES = ['AlwaysAllow', 'AlwaysDeny', 'Node', 'RBAC', 'Webhook'];
 const MOST_CONDITIONS = 64;
 const MAX_TIMEOUT_MS = 30_000;
 
-/** The errors of a configuration. Source: apiserver apis/apiserver/validation/validation.go. */
+/** Returns the errors of a configuration. Source: apiserver apis/apiserver/validation/validation.go. */
 export function authorizerErrors({ authorizers = [] }: AuthorizationConfiguration): readonly FieldError[] {
   if (authorizers.length === 0)
     return [fieldRequired('authorizers', 'at least one authorization mode must be defined')];

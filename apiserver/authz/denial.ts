@@ -11,7 +11,7 @@ export function denialText(request: AccessAttributes): string {
   return `User ${user} cannot ${request.verb} resource ${JSON.stringify(resource)} in API group ${JSON.stringify(request.group)} ${where}`;
 }
 
-/** The 403 of a request that no authorizer allowed; `reason`: the reasons that the authorizers gave. */
+/** Returns the 403 of a request that no authorizer allowed; `reason`: the reasons that the authorizers gave. */
 export function denial(request: AccessAttributes, reason: string): ApiError {
   const text = reason === '' ? denialText(request) : `${denialText(request)}: ${reason}`;
   if (!request.resourceRequest) return new ApiError(403, 'Forbidden', `forbidden: ${text}`, {});

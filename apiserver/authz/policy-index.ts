@@ -139,7 +139,7 @@ function keyOf(subject: Subject): string {
 
 const keysOf = (user: UserInfo): readonly string[] => [`u ${user.name}`, ...user.groups.map((group) => `g ${group}`)];
 
-/** A binding as the index holds it. A service account without a namespace is one of the binding's own. */
+/** Converts a binding for the index. A service account without a namespace is in the binding's. */
 function bindingOf(cached: CachedObject): Binding {
   const { kind, metadata, subjects = [], roleRef } = cached.object() as ClusterRoleBinding | RoleBinding;
   const { name = '', namespace = '' } = metadata;
@@ -160,6 +160,6 @@ function subjectIn({ kind, name, namespace }: ApiSubject, bindingNamespace: stri
   return home === '' ? [] : [{ kind, name, namespace: home }];
 }
 
-/** The rules of a Role or ClusterRole. */
+/** Returns the rules of a Role or ClusterRole. */
 export const rulesIn = ({ rules }: Pick<Role, 'rules'>): readonly PolicyRule[] =>
   (rules ?? []).map((rule) => ({ ...rule, verbs: rule.verbs ?? [] }));

@@ -32,7 +32,7 @@ function decide(index: PolicyIndex, request: AccessAttributes): AccessDecision {
   return { decision: 'no-opinion', reason: errors.length === 0 ? '' : `RBAC: ${aggregate(errors)}` };
 }
 
-/** All rules a user holds in a namespace ('' = cluster-wide only), and which roles are missing. */
+/** Returns all rules a user holds in a namespace ('' = cluster-wide only), and which roles are missing. */
 export function heldRules(
   index: PolicyIndex,
   user: UserInfo,

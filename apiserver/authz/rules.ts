@@ -3,7 +3,7 @@ import type { AccessAttributes, PolicyRule } from './authorizer.ts';
 const has = (list: readonly string[] | undefined, value: string): boolean =>
   list !== undefined && (list.includes(value) || list.includes('*'));
 
-/** Whether one rule lets the request through. Source: rbac/v1 evaluation helpers. */
+/** Reports whether a rule allows the request. Source: rbac/v1 evaluation helpers. */
 export function ruleAllows(rule: PolicyRule, request: AccessAttributes): boolean {
   if (!has(rule.verbs, request.verb)) return false;
   if (!request.resourceRequest)

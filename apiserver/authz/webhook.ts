@@ -30,7 +30,7 @@ export interface AuthorizationWebhookOptions {
 const LIMITS = {
   /** Maximum number of cached responses. Source: apiserver plugin/pkg/authorizer/webhook. */
   answers: 8_192,
-  /** The longest part of a cached request that clients can choose. */
+  /** Maximum length of the client-controlled part of a cached request. */
   keptChars: 10_000,
   matchConditionsCost: 2_500_000,
 } as const;
@@ -104,7 +104,7 @@ const chosenChars = (attributes: AccessAttributes): number => {
   return [namespace, verb, group, version, resource, subresource, name, path].join('').length;
 };
 
-/** The spec of a SubjectAccessReview; `kept` chooses among the fields of each of its objects. */
+/** Returns the spec of a SubjectAccessReview; `kept` chooses among the fields of each of its objects. */
 function specOf(attributes: AccessAttributes, kept: (fields: JsonObject) => JsonObject): JsonObject {
   const { user, resourceRequest, verb, path, namespace, group, version, resource, subresource, name } = attributes;
   const about = resourceRequest
@@ -125,7 +125,7 @@ function specOf(attributes: AccessAttributes, kept: (fields: JsonObject) => Json
  */
 const everything = (fields: JsonObject): JsonObject => fields;
 
-/** As the webhook gets it. */
+/** Drops empty fields, as in the request to the webhook. */
 const withoutEmpty = (fields: JsonObject): JsonObject =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => !isEmpty(value)));
 

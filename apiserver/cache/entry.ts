@@ -4,7 +4,7 @@ import { bodyStart, labelsIn, replaceResourceVersion } from '../store/served-byt
 import type { CachedObject } from './types.ts';
 
 /**
- * A cached object: the bytes are all it must hold; labels are read out of them once, the decoded object only as long as
+ * A cached object. Only its bytes are retained: labels are extracted once, and the decoded object is kept only while
  * memory allows.
  */
 export class Entry implements CachedObject {

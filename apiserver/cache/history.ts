@@ -2,13 +2,13 @@ import { CACHE_LIMITS } from './limits.ts';
 import type { CacheEvent } from './types.ts';
 
 /**
- * The recent events of a resource, oldest first.
- * Invariant: every event after `start` that happened up to now is in it; revisions never fall.
+ * The recent events of a resource, oldest first. Invariant: it contains every event after `start`, and revisions never
+ * decrease.
  */
 export class History {
   #events: CacheEvent[] = [];
   #times: number[] = [];
-  /** Events before this index are dropped already; the arrays are cut when half of them is. */
+  /** Events before this index are already dropped. The arrays are compacted when half of their entries are. */
   #head = 0;
   #bytes = 0;
   #start: number;

@@ -1,13 +1,13 @@
 import { assert } from '../../base/assert.ts';
 
-/** Bounds of one watch cache. */
+/** Limits of one watch cache. */
 export const CACHE_LIMITS = {
   /** Events younger than this are kept so that watchers can resume. Source: cacher DefaultEventsHistoryWindow. */
   historyWindowMs: 75_000,
-  /** Kept whatever their age. */
+  /** This many events are kept regardless of age. */
   minHistoryEvents: 500,
   /**
-   * The oldest go when there are more, or when they hold more bytes; watchers from before then read the store's own
+   * Beyond this count or byte size, the oldest events are dropped. Watchers from before then read the store's own
    * history.
    */
   maxHistoryEvents: 100_000,
@@ -20,7 +20,7 @@ export const CACHE_LIMITS = {
   storeHistoryTimeoutMs: 15_000,
   /** How long a read waits for the cache to catch up with the store. */
   freshTimeoutMs: 3_000,
-  /** Between requests for progress while a reader waits. */
+  /** The interval between progress requests while a reader waits. */
   progressIntervalMs: 100,
   /**
    * A store watch that ignores progress requests for this long is moved to another member. The timeout doubles each

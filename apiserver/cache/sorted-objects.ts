@@ -32,7 +32,7 @@ export class SortedObjects<T> {
     return item;
   }
 
-  /** All items whose key starts with `prefix`, in order. */
+  /** Returns all items whose key starts with `prefix`, in order. */
   scan(prefix: string): T[] {
     const found: T[] = [];
     if (this.#chunks.length === 0) return found;
@@ -76,7 +76,7 @@ export class SortedObjects<T> {
     this.#chunks = [];
   }
 
-  /** How many keys are below `key`. */
+  /** Returns the number of keys below `key`. */
   #rank(key: string): number {
     if (this.#chunks.length === 0) return 0;
     const at = this.#chunkOf(key);
@@ -96,7 +96,7 @@ export class SortedObjects<T> {
     if (chunk.length > CACHE_LIMITS.orderChunk) this.#chunks.splice(at + 1, 0, chunk.splice(chunk.length >> 1));
   }
 
-  /** The last chunk that begins at or before `key`; the first one when none does. */
+  /** Returns the last chunk that begins at or before `key`; the first one when none does. */
   #chunkOf(key: string): number {
     let low = 0;
     let high = this.#chunks.length;

@@ -33,8 +33,8 @@ export interface FeedTarget extends KnownState {
   /** Called when the target is known to be a state of the store, before each watch. */
   resume(): void;
   /**
-   * A stored value cannot be decrypted or converted: until one of the other methods is called, the target must not be
-   * treated as the whole state.
+   * Called when a stored value cannot be decrypted or converted. Until one of the other methods is called, the target
+   * must not be treated as the whole state.
    */
   stall(error: TransformError | ApiError): void;
 }
@@ -56,9 +56,9 @@ export class StoreFeed {
   /** Whether the store's progress notifications can be trusted. */
   #isOrdered = true;
   #isComparing = false;
-  /** When the store confirmed the watch that runs. */
+  /** When the store confirmed the current watch. */
   #createdMs = Number.POSITIVE_INFINITY;
-  /** The last failure since all was well. */
+  /** The last reported failure since the feed was healthy. */
   #told = '';
   /** The step that is required before the next watch. */
   #next: 'fill' | 'compare' | 'start-over' = 'fill';

@@ -11,7 +11,7 @@ export interface CachedObject {
   /** Starts with `{"kind":…,"apiVersion":…,"metadata":{` so that list writers can cut kind and apiVersion off. */
   readonly bytes: Buffer;
   readonly labels: Readonly<Record<string, string>>;
-  /** Where the bytes go on after kind and apiVersion. */
+  /** The offset after kind and apiVersion. */
   readonly bodyStart: number;
   /** Frozen; copy before changing. */
   object(): KubeObject;
@@ -37,7 +37,7 @@ export interface ObjectsPage {
 export interface ResourceCache {
   /** Resolves when first filled. Errors: ApiError when it cannot be filled in time. */
   ready(): Promise<void>;
-  /** Everything up to this store revision is in. */
+  /** The cache includes all changes up to this store revision. */
   readonly revision: number;
   /** Number of objects, of all namespaces. */
   readonly size: number;
@@ -61,11 +61,11 @@ export interface ResourceCache {
   waitFor(revision: number, timeoutMs: number): Promise<void>;
   /** Waits until everything the store had committed when called is in (a linearizable point). */
   waitFresh(): Promise<void>;
-  /** The events after `revision` up to now; undefined when the window does not reach back so far. */
+  /** Returns the events after `revision` up to now, or undefined if the window does not reach back so far. */
   since(revision: number): readonly CacheEvent[] | undefined;
   /**
-   * The same when the window does not reach back: reads the store's own history up to where the window begins. Follow
-   * it with `since` of the last revision returned. Errors: ApiError Expired when the store has compacted it.
+   * For a revision before the window, reads the store's own history up to where the window begins. Follow it with
+   * `since` of the last revision returned. Errors: ApiError Expired when the store has compacted it.
    */
   storeHistory(
     revision: number,

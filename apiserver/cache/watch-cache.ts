@@ -58,7 +58,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
   /** Older revisions that clients know may belong to another history of the store. */
   #historyStart = 0;
   #filled = false;
-  /** Set from a question for progress on until it may be repeated. */
+  /** Set from a progress request until it may be repeated. */
   #progressTimer: (() => void) | undefined;
   #answered = true;
   #askAgain = false;
@@ -220,7 +220,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#heard();
   }
 
-  /** FeedTarget: nothing else happened up to `revision`. */
+  /** Records that there were no other changes up to `revision` (see FeedTarget). */
   progress(revision: number): void {
     this.#advance(revision);
     this.#heard();

@@ -11,7 +11,7 @@ export const PATTERN = 0.25;
 export const LIST = 10;
 export const MAP = 30;
 export const OBJECT = 40;
-/** An expression can afford two questions to the authorizer. */
+/** An expression's budget covers two authorization checks. */
 export const AUTHORIZATION_CHECK = 350_000;
 
 function sizeOf(value: Value | undefined): number {
@@ -113,7 +113,7 @@ const FIRST = new Set(
 );
 
 /**
- * Whether the cost of a call must be checked before the call, because its work is not bounded by the cost of its
- * arguments.
+ * Reports whether the cost of a call must be checked before the call, because its work is not bounded by the cost of
+ * its arguments.
  */
 export const needsCostFirst = (name: string): boolean => FIRST.has(name);

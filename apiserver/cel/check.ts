@@ -33,9 +33,9 @@ import { Uint, type Value } from './values.ts';
 export interface Checked {
   readonly type: Type;
   readonly types: ReadonlyMap<Node, Type>;
-  /** The forms of a function that a call may mean; several where types are only known when it runs. */
+  /** The candidate overloads of each call. There are several if types are known only at run time. */
   readonly overloads: ReadonlyMap<Node, readonly Overload[]>;
-  /** Names of variables that the expression speaks of. */
+  /** The names of the variables that the expression uses. */
   readonly uses: ReadonlySet<string>;
   readonly problems: readonly Problem[];
 }
@@ -52,7 +52,7 @@ export function check(root: Node, environment: Environment): Checked {
   return { type, types, overloads, uses, problems: [...problems].sort((a, b) => a.at - b.at) };
 }
 
-/** `a.b.c` of names and fields; undefined for anything else. */
+/** Returns the dotted name (`a.b.c`) of a chain of fields, or undefined for any other node. */
 export function qualifiedName(node: Node | undefined): string | undefined {
   if (node?.kind === 'name') return node.name;
   if (node?.kind !== 'select' || node.mode !== 'value') return undefined;
@@ -67,7 +67,7 @@ class Checker {
   readonly problems: Problem[] = [];
   /** Calls whose last argument or string receiver is a literal. */
   readonly literals: CallNode[] = [];
-  /** Lists and maps that are written out, but for arguments of `format`, which may have many types. */
+  /** List and map literals, except for arguments of `format`, which may mix types. */
   readonly collections: CollectionNode[] = [];
   readonly #environment: Environment;
   readonly #locals: (readonly [name: string, type: Type])[] = [];
@@ -212,7 +212,7 @@ class Checker {
     return bindings.get('A') ?? DYN;
   }
 
-  /** The type that all elements of a literal have, or any type. */
+  /** Returns the type that all elements of a literal have, or any type. */
   #together(items: readonly (readonly [item: Node, optional: boolean])[]): Type {
     let common: Type | undefined;
     for (const [item, optional] of items) {
@@ -288,7 +288,7 @@ class Checker {
     this.#wrong(at, unmatched('_?_:_', [found, kept, kept], false));
   }
 
-  /** Key and value of the entries of a map, index and item of a list. */
+  /** Returns the key and value types of a map, or the index and item types of a list. */
   #rangeTypes(range: Type, { macro, range: { at } }: Node & { kind: 'fold' }): readonly [Type, Type] {
     if (macro === 'optMap' || macro === 'optFlatMap') {
       const element = range.kind === 'optional' ? (range.element ?? DYN) : DYN;

@@ -1,4 +1,4 @@
-/** The least and the greatest cost or size of a part of an expression. Sums and products end at the highest number. */
+/** The minimum and maximum cost or size of a subexpression. Sums and products saturate. */
 export interface Range {
   readonly min: number;
   readonly max: number;

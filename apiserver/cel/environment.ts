@@ -28,8 +28,8 @@ import {
 let functions: ReadonlyMap<string, readonly Overload[]> | undefined;
 
 /**
- * The overloads of a function of Kubernetes' dialect; undefined: there is none. The libraries are read by the first
- * call, since many servers never see an expression.
+ * Returns the overloads of a function in Kubernetes' CEL, or undefined if it does not exist. The libraries load on the
+ * first call, because many servers never evaluate an expression.
  */
 export function overloadsOf(name: string): readonly Overload[] | undefined {
   functions ??= grouped();

@@ -13,8 +13,8 @@ import {
 } from './values.ts';
 
 /**
- * Equality of CEL: numbers of all types by their value, lists that are sets or maps without regard to order, other
- * types never.
+ * Implements CEL equality: numbers compare by value across types, set and map lists ignore order, and other different
+ * types are never equal.
  */
 export function equal(a: Value, b: Value): boolean {
   if (a === b) return true;
@@ -50,7 +50,7 @@ function equalLists(a: List, b: List): boolean {
   return a.values().every((item) => others.some((other) => equal(item, other)));
 }
 
-/** The key that identifies an item in a list of type `map`. */
+/** Returns the key that identifies an item in a list of type `map`. */
 export const keyOf = (item: Value, keys: readonly string[] = []): string =>
   item instanceof Data ? JSON.stringify(keys.map((key) => String(item.json[key]))) : '';
 
@@ -64,14 +64,17 @@ const equalMaps = (a: Dictionary, b: Dictionary): boolean =>
 export const isNumber = (value: Value): value is bigint | number | Uint =>
   typeof value === 'bigint' || typeof value === 'number' || value instanceof Uint;
 
-/** Below, at or above 0; NaN with a NaN. A whole number is compared with a double as the nearest double. */
+/**
+ * Returns a negative number, zero or a positive number, or NaN if an operand is NaN. An integer is compared with a
+ * double as the nearest double.
+ */
 export function compareNumbers(a: bigint | number | Uint, b: bigint | number | Uint): number {
   const [one, other] = [a instanceof Uint ? a.value : a, b instanceof Uint ? b.value : b];
   const [left, right] = typeof one === typeof other ? [one, other] : [Number(one), Number(other)];
   return left < right ? -1 : left > right ? 1 : left <= right ? 0 : Number.NaN;
 }
 
-/** The order of two values of one type; undefined: they have none. */
+/** Returns the order of two values of one type, or undefined if they have none. */
 export function compare(a: Value, b: Value): number | undefined {
   if (isNumber(a) && isNumber(b)) return compareNumbers(a, b);
   // By code points, as Go compares the bytes of UTF-8.

@@ -11,7 +11,7 @@ export class CostExceeded extends Error {
   }
 }
 
-/** An expression that cannot be used, with all that is wrong with it, as cel-go words it. */
+/** Thrown for an invalid expression, with all its errors in cel-go's wording. */
 export class ExpressionError extends Error {
   override readonly name = 'ExpressionError';
   /** The stage that failed: compilation, or the instantiation of a program from a compiled expression. */

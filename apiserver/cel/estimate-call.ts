@@ -16,7 +16,7 @@ export interface Argument {
 }
 
 export interface Given {
-  /** Of functions that are called on a value. */
+  /** The receiver, for member functions. */
   readonly target: Argument | undefined;
   readonly args: readonly Argument[];
 }
@@ -28,7 +28,7 @@ export interface CallEstimate {
 }
 
 /**
- * The cost of a call of one form of a function, and the size of its result. Source: cel-go checker/cost.go and
+ * Returns the cost of a call of one form of a function, and the size of its result. Source: cel-go checker/cost.go and
  * ext/{lists,sets}.go, apiserver pkg/cel/library/cost.go.
  */
 export function estimateCall(form: Pick<Overload, 'name' | 'params'>, given: Given): CallEstimate {
@@ -42,12 +42,12 @@ const search = (subject: Range, pattern: Range): Range => times(text(add(subject
 const kindOf = (params: readonly Type[], i = 0): string => params[i]?.kind ?? '';
 const isText = (kind: string): boolean => kind === 'string' || kind === 'bytes';
 
-/** Reads its argument once; the result is as long at most. */
+/** Reads its argument once. The result is at most as long. */
 const reads: Estimate = ({ target, args }) => {
   const subject = (target ?? args[0])?.size;
   return subject && { cost: text(subject), size: subject };
 };
-/** Reads the first argument of a function that is called on nothing. */
+/** Reads the first argument of a global function. */
 const parses: Estimate = ({ args: [first] }) => first && { cost: text(first.size) };
 
 const traverses: Estimate = ({ target }, params) => {
@@ -72,7 +72,7 @@ const compares =
   ({ args: [a, b] }) =>
     a && b && { cost: add(scaled(times(a.size, b.size), factor), fixed(1)) };
 
-/** The shorter of two values is read. */
+/** Only the shorter of the two values is read. */
 function shorter(a: Argument, b: Argument): CallEstimate {
   const max = Math.min(a.size.max, b.size.max);
   return { cost: text({ min: max > 0 ? 1 : 0, max }) };

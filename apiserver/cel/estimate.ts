@@ -7,8 +7,8 @@ import { DYN, type Type } from './types.ts';
 import { Uint } from './values.ts';
 
 /**
- * The highest possible cost of an expression, from its types and the declared sizes of the data. Decides which rules a
- * CRD may have, so it agrees with kube-apiserver. Source: cel-go checker/cost.go.
+ * Returns the highest possible cost of an expression, from its types and the declared sizes of the data. Decides which
+ * rules a CRD may have, so it agrees with kube-apiserver. Source: cel-go checker/cost.go.
  */
 export function estimate(root: Node, checked: Checked, declared: Type): number {
   return new Estimator(checked, declared).cost(root).max;
@@ -247,7 +247,7 @@ class Estimator {
     return { filter, result };
   }
 
-  /** The list is bound to a name, its keys are collected, and it is sorted by them. */
+  /** Estimates `sortBy`, which binds the list to a name, collects its keys and sorts by them. */
   #sortBy(node: Node & { kind: 'fold' }, range: Range): Range {
     const { result } = this.#inLoop(node);
     const count = this.#size(node.range) ?? UNKNOWN;
@@ -266,7 +266,7 @@ class Estimator {
     return add(range, fixed(LIST + 1), keys, sorted.cost);
   }
 
-  /** The cost of the result with a name bound around it. */
+  /** Returns the cost of the result with a name bound around it. */
   #bound(name: string, local: Local, { result }: Node & { kind: 'fold' }): Range {
     this.#push(name, local);
     const cost = result === undefined ? EMPTY : this.cost(result);
@@ -285,7 +285,7 @@ class Estimator {
   }
 }
 
-/** One turn of the loop that cel-go makes of a macro. */
+/** Returns the cost of one iteration of the loop that cel-go expands a macro to. */
 function stepCost({ macro, filter: condition }: Node & { kind: 'fold' }, filter: Range, result: Range): Range {
   if (macro === 'all') return { min: 3, max: 3 + filter.max };
   if (macro === 'exists') return { min: 4, max: 4 + filter.max };

@@ -43,7 +43,7 @@ class Compiler {
     return () => value;
   }
 
-  /** After its parts were compiled. */
+  /** Must be called after the node's children were compiled. */
   #isConstant(node: Node): boolean {
     const areConstants = (nodes: readonly Node[]): boolean => nodes.every((part) => this.#constants.has(part));
     if (node.kind === 'literal') return true;
@@ -279,12 +279,12 @@ const isKnown = ({ kind, element, key, value }: Type): boolean =>
 
 function answer(form: Overload, values: readonly Value[]): Value {
   const [a, b, c, d] = values;
-  // Calls with few arguments are nearly all; spreading them costs more than most functions do.
+  // Nearly all calls have few arguments, and spreading them costs more than most functions do.
   if (values.length <= 2) return form.run(a as Value, b as Value);
   return form.run(a as Value, b as Value, c as Value, d as Value);
 }
 
-/** One part that decides makes up for errors in the others. */
+/** An operand that decides the result absorbs errors in the others. */
 function logic(parts: readonly Run[], decides: boolean): Run {
   return (frame) => {
     let problem: unknown;
@@ -321,7 +321,7 @@ function fallback(name: string, [target, other]: readonly Run[]): Run {
   };
 }
 
-/** A whole number of any type is a place in a list. */
+/** Accepts a whole number of any numeric type as a list index. */
 function placeOf(key: Value = null): Value {
   if (key instanceof Uint) return key.value;
   return typeof key === 'number' && Number.isInteger(key) ? BigInt(key) : key;

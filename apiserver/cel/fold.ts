@@ -10,7 +10,7 @@ import { isDictionary, keyId, List, Optional, Table, typeNameOf, type Value } fr
 export interface Fold {
   readonly macro: Macro;
   readonly range: Run;
-  /** The place of the first variable among the locals. */
+  /** The slot of the first variable among the locals. */
   readonly slot: number;
   /** There are two variables: index and item, key and value. */
   readonly both: boolean;
@@ -52,7 +52,7 @@ function elementsOf(over: Value): Elements {
   return { size: keys.length, at: (i) => [keys[i] ?? null, over.get(keys[i] ?? null) ?? null] };
 }
 
-/** `String`, `Int`: as cel-go names its own types. */
+/** Returns cel-go's name of a type, such as `String` or `Int`. */
 function goName(value: Value): string {
   const name =
     typeNameOf(value)
@@ -73,7 +73,7 @@ function quantified({ macro, filter }: Fold, size: number, at: At, frame: Frame)
     spend(frame, step);
     try {
       if (truth(filter?.(frame) ?? null) !== decides) continue;
-      // The condition of the loop is only looked at again when there is a further element.
+      // The loop condition is evaluated again only if another element follows.
       spend(frame, i < size - 1 ? step : 1);
       return decides;
     } catch (error) {

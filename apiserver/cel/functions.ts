@@ -85,7 +85,7 @@ export interface WrittenOverload {
   readonly run: (...args: never[]) => Value;
 }
 
-/** The types of `run` are those of the form. */
+/** Declares an overload. The types of `run` follow from its signature. */
 export const overload = (form: string, run: WrittenOverload['run']): WrittenOverload => ({ form, run });
 
 export function readOverload({ form, run }: WrittenOverload): Overload {
@@ -101,7 +101,7 @@ export function readOverload({ form, run }: WrittenOverload): Overload {
   };
 }
 
-/** Whether a value can be given for a parameter: decides where types are only known when an expression runs. */
+/** Reports whether a value fits a parameter, for overloads that are resolved at run time. */
 export function fits(type: Type, value: Value): boolean {
   switch (type.kind) {
     case 'dyn':
@@ -145,8 +145,8 @@ const COMPARABLE = ['bool', 'int', 'uint', 'double', 'string', 'bytes'].concat(
 );
 
 /**
- * The message when an operator or a function gets values that it does not take: cel-go names only those that the first
- * value knows nothing of.
+ * Returns the message for operands that an operator or function does not accept. cel-go names only those that the first
+ * value does not support.
  */
 export function unfit(name: string, args: readonly Value[]): string {
   const [first = null] = args;
@@ -157,6 +157,6 @@ export function unfit(name: string, args: readonly Value[]): string {
 
 const CONVERTERS = new Set('bool bytes double duration int string timestamp uint'.split(' '));
 
-/** The message when no overload of the function takes the arguments of a call. */
+/** Returns the message when no overload of the function takes the arguments of a call. */
 export const noOverload = (name: string, args: readonly Value[]): string =>
   `no such overload: ${name}(${args.map(typeNameOf).join(', ')})`;

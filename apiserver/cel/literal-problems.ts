@@ -70,6 +70,6 @@ function ofFormat({ at, target, args: [list] }: CallNode, types: ReadonlyMap<Nod
   return { at: argument === undefined ? at : (list.items[argument]?.at ?? at), message };
 }
 
-/** Without the types inside. */
+/** Returns a type's name without its parameters. */
 const nameOf = (type: Type): string =>
   type.kind === 'null' ? 'null_type' : type.kind === 'object' ? 'map' : typeText(type).replace(/\(.*$/, '');

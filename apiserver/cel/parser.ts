@@ -10,7 +10,10 @@ const STARTS =
   "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}";
 const MOST_INT = 2n ** 63n;
 
-/** The tree of an expression. Errors: SyntaxProblem. Source: cel-spec, grammar; its macros are nodes of their own. */
+/**
+ * Parses an expression into a tree. Errors: SyntaxProblem. Source: cel-spec, grammar; its macros are nodes of their
+ * own.
+ */
 export function parse(source: string): Node {
   if (source.length > CEL_LIMITS.sourceLength) {
     const why = `expression code point size exceeds limit: size: ${source.length}, limit ${CEL_LIMITS.sourceLength}`;
@@ -126,7 +129,7 @@ class Parser {
       const { kind, text, at } = this.#peek();
       const isWord = kind === 'name' && text === 'in';
       if (!symbols.includes(text) || (kind !== 'symbol' && !isWord)) return left;
-      // Each operator nests the tree that others walk.
+      // Each operator deepens the tree that later passes recurse over.
       if (length >= 4 * CEL_LIMITS.depth)
         throw new SyntaxProblem(at, `expression recursion limit exceeded: ${CEL_LIMITS.depth}`);
       this.#next++;
@@ -175,7 +178,7 @@ class Parser {
   #field(operand: Node, at: number): Node {
     const optional = this.#skip('?');
     const token = this.#take();
-    // Any word may name a field but those that are values or operators.
+    // Any word can name a field, except literals and operators.
     if (token.kind !== 'name' || ['in', 'true', 'false', 'null'].includes(token.text))
       throw new SyntaxProblem(token.at, `no viable alternative at input '.${token.kind === 'end' ? '' : token.text}'`);
     const field = token.text.replaceAll('`', '');

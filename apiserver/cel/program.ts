@@ -18,7 +18,7 @@ export interface Program {
   readonly uses: ReadonlySet<string>;
   /** Errors: EvaluationError, CostExceeded. `spent` is called with the cost, also after a failure. */
   run(variables: Readonly<Record<string, Value | undefined>>, budget?: Budget): Value;
-  /** The highest possible cost for data of this type. */
+  /** Returns the highest possible cost for data of this type. */
   estimate(declared: Type): number;
 }
 

@@ -12,10 +12,13 @@ export function typeOfSchema(schema: Schema, isResource = false): Type | undefin
   return type === undefined ? undefined : asSelf(type);
 }
 
-/** The type of the objects of a kind, whose schema has apiVersion, kind and metadata. Messages name its parts `Pod.spec`. */
+/**
+ * Returns the type of the objects of a kind, whose schema has apiVersion, kind and metadata. Messages name its parts
+ * `Pod.spec`.
+ */
 export const typeOfKind = (schema: Schema, kind: string): Type => named(shapeOf(schema) ?? DYN, kind);
 
-/** The type that a rule of its own sees: objects are named from there on. */
+/** Returns the type of `self` for a rule on this node. Object names are relative to it. */
 export function asSelf(type: Type): Type {
   objects = (objects + 1) % Number.MAX_SAFE_INTEGER;
   return named(type, `selfType${objects}`);
@@ -36,7 +39,7 @@ function named(type: Type, name: string): Type {
 
 function shapeOf(schema: Schema, isResource = false): Type | undefined {
   if (isIntOrString(schema)) return { ...DYN, minBytes: 1, maxSize: textSize(schema) };
-  // A schema of schemas has no end.
+  // A recursive schema is infinite.
   if (schema.lazy !== undefined) return DYN;
   const type = isResource ? 'object' : schema.type;
   switch (type) {
@@ -121,7 +124,7 @@ function textType(schema: Schema): Type {
   }
 }
 
-/** In bytes; a character may take four. */
+/** Returns the size in bytes. A character may take four. */
 function textSize({ maxLength, enum: values, intOrString }: Schema): number {
   if (maxLength !== undefined) return 4 * Math.max(0, maxLength);
   if (intOrString === true || values === undefined || values.length === 0) return CEL_LIMITS.requestBytes - 2;
@@ -140,7 +143,10 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '/': '__slash__',
 };
 
-/** A property's name as expressions write it; undefined when they cannot. Source: apiserver pkg/cel/escaping.go. */
+/**
+ * Escapes a property name for expressions. Returns undefined if that is impossible. Source: apiserver
+ * pkg/cel/escaping.go.
+ */
 export function escapedName(name: string): string | undefined {
   if (WORDS.has(name)) return `__${name}__`;
   if (!/^[A-Za-z_./-][A-Za-z0-9_./-]*$/.test(name)) return undefined;

@@ -39,7 +39,7 @@ const LAST = BigInt(Date.parse('9999-12-31T23:59:59Z')) * 1_000_000n + SECOND - 
 /** Reports whether a time is in the range of timestamps, the years 1 to 9999. */
 export const isMoment = (nanos: bigint): boolean => nanos >= FIRST && nanos <= LAST;
 
-/** JavaScript takes the 30th of February for a day in March. */
+/** Rejects impossible days, because JavaScript rolls February 30 over into March. */
 const isDay = (moment: string): boolean => {
   const day = Date.parse(`${moment.slice(0, 10)}T00:00:00Z`);
   return !Number.isNaN(day) && new Date(day).toISOString().startsWith(moment.slice(0, 10));

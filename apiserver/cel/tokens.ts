@@ -9,7 +9,7 @@ export interface Token {
   readonly value?: string | bigint | number | Uint8Array;
 }
 
-/** Thrown by the reader and the parser; the compiler makes an ExpressionError of it. */
+/** Thrown by the tokenizer and the parser. The compiler converts it to an ExpressionError. */
 export class SyntaxProblem extends Error {
   readonly problem: Problem;
   /** `isMeaning` marks a semantic error in a syntactically valid expression. */
@@ -25,7 +25,7 @@ const NUMBER = /0x[0-9a-fA-F]+u?|(?:\d+\.\d+(?:[eE][+-]?\d+)?|\d+[eE][+-]?\d+|\.
 const STRING = /([rR]?[bB]?|[bB][rR])("""|'''|"|')/y;
 const SYMBOL = /&&|\|\||==|!=|<=|>=|[-+*/%<>!?:.,()[\]{}]/y;
 
-/** The words of an expression. Errors: SyntaxProblem. */
+/** Splits an expression into tokens. Errors: SyntaxProblem. */
 export function tokensOf(source: string): readonly Token[] {
   const tokens: Token[] = [];
   let at = 0;

@@ -60,7 +60,7 @@ export const optionalOf = (element: Type): Type => ({ kind: 'optional', element 
 export const typeOf = (element: Type): Type => ({ kind: 'type', element });
 export const opaque = (name: string): Type => ({ kind: 'opaque', name });
 
-/** As messages show a type. */
+/** Formats a type for messages. */
 export function typeText(type: Type): string {
   switch (type.kind) {
     case 'list':
@@ -98,7 +98,7 @@ export function accepts(wanted: Type, found: Type, bindings: Bindings): boolean 
       return true;
     }
     if (!accepts(bound, found, bindings)) return false;
-    // The more general one stays: nothing is known of the other's type.
+    // Keep the more general type, because the other's is unknown.
     if (found.kind === 'dyn') bindings.set(name, found);
     return true;
   }

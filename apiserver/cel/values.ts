@@ -93,7 +93,7 @@ export const isDictionary = (value: Value): value is Dictionary =>
 export class Table implements Dictionary {
   readonly #entries = new Map<string, readonly [Value, Value]>();
 
-  /** Of entries with the same key, the last one holds. */
+  /** For duplicate keys, the last entry wins. */
   constructor(entries: Iterable<readonly [Value, Value]>) {
     for (const [key, value] of entries) this.#entries.set(keyId(key), [key, value]);
   }
@@ -205,7 +205,7 @@ function textValue(text: string, type: Type): Value {
   }
 }
 
-/** In code points. */
+/** Returns the length in code points. */
 export function lengthOf(text: string): number {
   let pairs = 0;
   for (let i = 0; i < text.length; i++) if ((text.charCodeAt(i) & 0xfc00) === 0xd800) pairs++;

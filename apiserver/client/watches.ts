@@ -3,9 +3,9 @@ import type { LabelSelector } from '../scheme/meta-v1.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import type { Change, EncodedObject, Informers, Stored } from './informer.ts';
 
-/** Which object a controller works on. */
+/** Identifies the object that a controller reconciles. */
 export interface Key {
-  /** '' for objects of the whole cluster. */
+  /** '' for cluster-scoped objects. */
   readonly namespace: string;
   readonly name: string;
 }
@@ -30,7 +30,7 @@ export interface Source {
 /** Undefined: the kind is not served here. */
 export type Watch = (caches: Informers) => Source | undefined;
 
-/** The objects that the controller works on. */
+/** Watches the objects that the controller reconciles. */
 export const each = <T extends Stored>(shape: Shape<T>): Watch => related(shape, (object) => [keyOf(object)]);
 
 /**
@@ -109,13 +109,13 @@ export const atStart: Watch = () => ({
   },
 });
 
-/** A watch that a controller can do without: where the kind is not served, it wakes nothing. */
+/** Makes a watch optional: if the kind is not served, it never fires. */
 export const ifServed =
   (watch: Watch): Watch =>
   (caches) =>
     watch(caches) ?? { ready: async () => {}, start: () => () => {} };
 
-/** All objects of a kind under one key. */
+/** Maps all objects of a kind to one key. */
 export const together = <T extends Stored>(shape: Shape<T>): Watch => relatedByName(shape, () => [ALL], [ALL]);
 
 /**

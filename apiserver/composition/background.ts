@@ -94,7 +94,7 @@ export function startBackground(
     void service();
     return startControllers(controllersOf(settings, services, { ...pools, aggregation, client: parts.client }));
   };
-  // As much as possible at the same time.
+  // Start as much as possible concurrently.
   const start = async (): Promise<void> => {
     await Promise.all([
       persist('reading the roles', async () => authorization.policies?.start()),
@@ -132,7 +132,7 @@ export function startBackground(
   };
 }
 
-/** The work is done by the first call; all get its outcome. */
+/** Runs the work on the first call. All calls get its outcome. */
 function once(work: () => Promise<void>): () => Promise<void> {
   let done: Promise<void> | undefined;
   return () => {

@@ -26,7 +26,7 @@ export interface ServicePools {
   readonly clock: Clock;
 }
 
-/** The controllers of the API server that leads. */
+/** Returns the controllers of the API server that leads. */
 export function controllersOf(
   { controllers, rootCaPem, isRootCaFallback, extension }: ServerSettings,
   services: RecordServices,

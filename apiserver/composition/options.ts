@@ -37,12 +37,12 @@ export interface Tuning {
 /** The settings of one API server, except those of its socket. */
 export interface ServerSettings {
   readonly clock: Clock;
-  /** The time by which the store ends leases, where that is another one. Default: `clock`. */
+  /** The clock by which the store expires leases, if it differs. Default: `clock`. */
   readonly storeClock?: Clock;
   readonly random: Random;
   /** Names this server among those that share a store; the port is added. */
   readonly identity: string;
-  /** Stays the caller's: it is not closed with the server. */
+  /** Owned by the caller; it is not closed with the server. */
   readonly kv: KvClient;
   /** Creates a client for each individual store server, for health checks. Defaults to checking `kv`. */
   readonly storeServers?: readonly (() => KvClient)[];
@@ -72,7 +72,7 @@ export interface ServerSettings {
     /** The first one signs. */
     readonly issuers: readonly string[];
     readonly apiAudiences: readonly string[];
-    /** 0: no bound. */
+    /** 0 means no limit. */
     readonly maxTokenSeconds: number;
     readonly jwksUri?: string;
   };
@@ -91,7 +91,7 @@ export interface ServerSettings {
   readonly proxyClient?: () => ProxyIdentity;
   /** How proxies name their users in headers: published for aggregated API servers. */
   readonly requestHeaders?: RequestHeaders;
-  /** This server, too, believes proxies with a certificate of that CA. Default: it does not. */
+  /** Whether this server also trusts proxies with a certificate from that CA. Default: false. */
   readonly trustsFrontProxies?: boolean;
   /** Maximum number of requests in flight; 0 means no limit. Priority and fairness uses the sum of both limits. */
   readonly maxReads: number;
@@ -102,7 +102,7 @@ export interface ServerSettings {
   readonly identityHeaders?: IdentityHeaders;
   /** Containers may be privileged. Default: true. */
   readonly allowPrivileged?: boolean;
-  /** Versions that are served besides the usual ones, and those that are not. */
+  /** Overrides of the versions that are served by default. */
   readonly runtimeConfig?: RuntimeConfig;
   /** Names of controllers/names.ts. */
   readonly controllers: readonly string[];

@@ -10,7 +10,7 @@ import { WebhookServer } from '../webhooks/webhook-server.ts';
 export interface RemoteIdentitySettings {
   /** Token issuers. If absent, none can be added later either. */
   readonly jwt?: AuthenticationConfiguration['jwt'];
-  /** Default: all that are good. */
+  /** Default: all supported algorithms. */
   readonly signingAlgorithms?: readonly string[];
   readonly tokenWebhook?: {
     readonly target: WebhookTarget;

@@ -32,13 +32,13 @@ interface HandlerParts {
   readonly stopping: AbortSignal;
   /** Aborted earlier by the shutdown delay: /readyz fails. */
   readonly retiring: AbortSignal;
-  /** Why the server should not be given requests; undefined when it should. */
+  /** Returns why the server is not ready for requests, or undefined if it is. */
   readonly problem: () => string | undefined;
   /** Undefined if priority and fairness is disabled. */
   readonly fairness: Fairness | undefined;
 }
 
-/** The handler chain of a server, with everything that it works with. */
+/** Builds a server's handler chain and its dependencies. */
 export function buildRequestHandler(
   settings: ServerSettings,
   {

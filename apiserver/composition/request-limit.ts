@@ -7,7 +7,7 @@ import { InFlight, inFlightLimit, type UnderWay } from '../filters/in-flight.ts'
 import type { ServerSettings } from './options.ts';
 import type { Storage } from './storage.ts';
 
-/** Priority and fairness, unless it is off, or reads or writes have no bound. */
+/** Builds priority and fairness, unless it is disabled or reads or writes are unlimited. */
 export function buildFairness({ clock, maxReads, maxWrites, priorityAndFairness: isOn = true }: ServerSettings) {
   return isOn && maxReads > 0 && maxWrites > 0 ? new Fairness({ seats: maxReads + maxWrites, clock }) : undefined;
 }

@@ -21,7 +21,7 @@ export function buildRequestMetrics(
   return new RequestMetrics(register, { inFlight, objects });
 }
 
-/** Monitoring compares the versions in a cluster by this. */
+/** Exports the build info, by which monitoring compares the versions in a cluster. */
 function exportBuild(register: MetricsRegistry, version: JsonObject): void {
   const labels = {
     major: String(version['major']),
@@ -29,7 +29,7 @@ function exportBuild(register: MetricsRegistry, version: JsonObject): void {
     git_version: String(version['gitVersion']),
     platform: String(version['platform']),
   };
-  const help = 'The Kubernetes version that is spoken.';
+  const help = 'The Kubernetes version that the server implements.';
   const labelNames = Object.keys(labels) as (keyof typeof labels)[];
   new Gauge({ name: 'kubernetes_build_info', help, labelNames, registers: [register] }).set(labels, 1);
 }

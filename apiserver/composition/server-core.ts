@@ -41,20 +41,20 @@ import { buildStorage, type Storage } from './storage.ts';
 export interface ServerCore {
   /** The metrics in /metrics. */
   readonly metrics: MetricsRegistry;
-  /** Answers one request; never throws. */
+  /** Serves one request; never throws. */
   readonly handle: (request: ApiRequest) => Promise<Reply>;
   /**
-   * Begins the work in the background; `port` is the one that clients reach. Resolves when the caches are filled and
-   * the default objects are there; /readyz says the same.
+   * Starts the background work. `port` is the one that clients connect to. Resolves when the caches are filled and the
+   * default objects exist, which /readyz also reports.
    */
   start(port: number, presence?: Presence): Promise<void>;
-  /** Takes the tokens of other issuers from when these have been found. */
+  /** Switches to other issuers once they have been discovered. */
   useIssuers: RemoteIdentity['useIssuers'];
-  /** Asks other authorizers from now on. Errors: Error when one needs a restart; nothing has changed then. */
+  /** Replaces the authorizers. Errors: Error if one needs a restart, in which case nothing changes. */
   useAuthorizers: (modes: ServerSettings['authorizationModes']) => void;
   /** Begins a shutdown: the server is no longer ready, but keeps serving. */
   retire(): void;
-  /** Ends the watches. Requests under way are still answered. */
+  /** Ends the watches. Requests in flight are still served. */
   stop(): void;
   /** Ends the work in the background and frees the caches. */
   close(): Promise<void>;
@@ -134,7 +134,8 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const useAuthorizers: ServerCore['useAuthorizers'] = (modes) =>
     void authorizers.splice(0, authorizers.length, ...authorization.choose(modes));
   useAuthorizers(settings.authorizationModes);
-  // kube-apiserver makes these two checks before validating admission, so no webhook or quota sees what they reject.
+  // kube-apiserver makes these two checks before validating admission, so no webhook or quota sees the requests that
+  // they reject.
   if (authorization.policies !== undefined) plugins.push(escalationCheck(authorization.policies, authorizer));
   if (settings.allowPrivileged === false) plugins.push(noPrivilegedContainers);
   plugins.push(...admissionPlugins(settings, storage, authorizer));

@@ -1,7 +1,7 @@
 import type { Presence } from '../controllers/leadership.ts';
 import { type Background, type BackgroundParts, startBackground } from './background.ts';
 
-/** Where one API server is between its start and its end. */
+/** The lifecycle state of one API server. */
 export class ServerLife {
   readonly #parts: BackgroundParts;
   readonly #stopping: AbortController;
@@ -14,7 +14,7 @@ export class ServerLife {
     this.#stopping = stopping;
   }
 
-  /** Why the server should not be given requests; undefined when it should. */
+  /** Why the server is not ready for requests; undefined if it is. */
   get problem(): string | undefined {
     return this.#problem;
   }

@@ -11,7 +11,7 @@ import type { TransformerOf } from '../store/encryption/encryption.ts';
 import { ObjectStore } from '../store/object-store.ts';
 import { exportUnreadable } from './unreadable-metrics.ts';
 
-/** From the store to the objects. The catalog is still empty. */
+/** The layers from the store up to the registry. The catalog starts empty. */
 export interface Storage {
   readonly catalog: Catalog;
   readonly store: ObjectStore;

@@ -55,7 +55,7 @@ export const apiAvailability = ({
     },
   });
 
-/** The APIServices whose server is behind this Service. */
+/** Returns the APIServices whose server is behind this Service. */
 const behind = (caches: Informers, { namespace, name }: Key): readonly Key[] =>
   (caches.of(apiService)?.list() ?? [])
     .filter((api) => isRemote(api) && api.spec.service?.namespace === namespace && api.spec.service.name === name)

@@ -49,7 +49,7 @@ export class ApiServerLeases {
     if (value !== undefined) await this.#store.delete(key, value.revision, CALL);
   }
 
-  /** In order, each once. */
+  /** Returns the addresses, sorted and deduplicated. */
   async addresses(): Promise<readonly string[]> {
     const { items } = await this.#store.list(this.#prefix, {}, CALL);
     const ips = items.flatMap(({ value, revision }) => {

@@ -56,7 +56,7 @@ const servedVersions =
 
 const isGoneOrChanged = (error: unknown): boolean => isNotFound(error) || isConflict(error);
 
-/** `onstart`: of the server itself; `true`: of a CRD; '': not ours. */
+/** Returns the label's value: `onstart` for the server's own APIs, `true` for a CRD's, '' if it is not managed here. */
 const managed = ({ metadata }: APIService): string => metadata.labels?.[MANAGED] ?? '';
 
 type NewService = New<APIService> & { readonly spec: APIServiceSpec };

@@ -43,7 +43,7 @@ export async function publishAuthentication(
   await unless(registry.update(configMaps, NAMESPACE, NAME, add), isConflict);
 }
 
-/** Another server may trust another CA, or other names: all are published. */
+/** Merges the settings, because another server may trust a different CA or different names. */
 function merged(key: string, before: string | undefined, value: string): string {
   if (before === undefined || before === '') return value;
   if (key.endsWith('-ca-file')) return before.includes(value.trim()) ? before : before + value;

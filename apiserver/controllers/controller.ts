@@ -26,7 +26,7 @@ export interface ControllerServices {
   readonly queues?: QueueMetrics;
 }
 
-/** A built-in resource, undefined when this server does not serve it. */
+/** Returns a built-in resource, or undefined if this server does not serve it. */
 export const builtIn = (
   catalog: Catalog,
   group: string,

@@ -17,7 +17,7 @@ import type { RecordServices } from './runner.ts';
 /** A CRD's name is `<plural>.<group>`. */
 const groupOf = (name: string): string => name.slice(name.indexOf('.') + 1);
 
-/** How soon a CRD whose objects wait for finalizers is looked at again. */
+/** How soon a CRD whose objects wait for finalizers is checked again. */
 const CLEANUP_RETRY_MS = 1_000;
 
 /**
@@ -30,7 +30,7 @@ export function crdLifecycle({
   catalog,
   caches,
 }: Pick<RecordServices, 'registry' | 'catalog' | 'caches'>): ControllerRecord {
-  /** The last one in each group's turn. */
+  /** The last queued task of each group. */
   const turns = new Map<string, Promise<void>>();
   return defineController({
     name: 'crd-lifecycle',
@@ -68,7 +68,7 @@ export function crdLifecycle({
     await changeStatus(crd, tools, give);
   }
 
-  /** The others of the group. Only those are decoded: a cluster may have thousands. */
+  /** Returns the group's other CRDs. Only those are decoded, because a cluster may have thousands. */
   function othersOf({ spec, metadata }: CustomResourceDefinition, tools: Tools): readonly CustomResourceDefinition[] {
     return inGroup(caches, spec.group)
       .filter(({ name }) => name !== metadata.name)
@@ -139,13 +139,13 @@ async function release(crd: CustomResourceDefinition, tools: Tools, reason: stri
   });
 }
 
-/** The CRDs of a group. */
+/** Returns the CRDs of a group. */
 const inGroup = (caches: Informers, group: string): readonly Key[] =>
   (caches.of(customResourceDefinition)?.cache.listReadable() ?? [])
     .filter(({ name }) => groupOf(name) === group)
     .map(({ name }) => ({ namespace: '', name }));
 
-/** A CRD that went, or took other names, frees some: its neighbours may get them now. */
+/** A deleted or renamed CRD frees names that others in its group may now take. */
 const freesNames = ({ now, before }: Change<CustomResourceDefinition>): boolean =>
   before !== undefined &&
   (now === undefined || JSON.stringify(acceptedNames(before)) !== JSON.stringify(acceptedNames(now)));

@@ -91,7 +91,7 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
     }
   }
 
-  /** A version of a group that has built-in kinds is theirs alone: no CRD adds to it or takes a place in it. */
+  /** Reports whether CRDs may use a version. One that has built-in kinds is reserved for them. */
   function isFree({ group, version }: ResourceDefinition): boolean {
     return !services.catalog.all().some((other) => other.builtIn && other.group === group && other.version === version);
   }

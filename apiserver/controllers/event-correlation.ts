@@ -12,8 +12,8 @@ interface Budget {
 }
 
 /**
- * Keeps an object from filling the store with events. From the tenth similar event on they become one that is counted, and an object has a budget that grows
- * slowly. Source: client-go tools/record/events_cache.go.
+ * Keeps an object from filling the store with events. From the tenth similar event on, they are combined into one with
+ * a count, and each object has a slowly refilling budget. Source: client-go tools/record/events_cache.go.
  */
 export class EventCorrelator {
   readonly #similar = new Map<string, Similar>();

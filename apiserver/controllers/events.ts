@@ -9,8 +9,8 @@ import { CONTROLLER_LIMITS } from './limits.ts';
 import { systemContext } from './system-context.ts';
 
 /**
- * Writes events beside the work, which never waits for them. The same event about the same object raises the count of the first one, and many similar ones
- * become one. When more wait than the limit, new ones are left out. Source: client-go tools/record.
+ * Writes events asynchronously. A repeated event increments the count of the first one, and many similar ones are
+ * combined. New events are dropped while the queue is full. Source: client-go tools/record.
  */
 export class EventRecorder {
   readonly #registry: Registry;
@@ -29,7 +29,7 @@ export class EventRecorder {
     this.#clock = clock;
   }
 
-  /** `component`: which controller reports. */
+  /** Records an event. `component` names the reporting controller. */
   record(about: EventSubject, component: string, facts: EventFacts): void {
     if (this.#waiting.length >= CONTROLLER_LIMITS.waitingEvents) return;
     this.#waiting.push(() => this.#write(about, component, facts));

@@ -61,7 +61,7 @@ function maintain<T extends Kept>(name: string, object: T, spec: T['spec']): boo
   const { metadata } = object;
   const annotation = metadata.annotations?.[AUTO_UPDATE];
   const isTold = annotation === 'true' || annotation === 'false';
-  // Without a word on it, an object that was never changed is ours.
+  // Without the annotation, an object that was never modified is managed automatically.
   const isAutomatic = MANDATORY.includes(name) || (isTold ? annotation === 'true' : metadata.generation === 1);
   // The exempt level may be changed by the administrator; validation fixes all else of the mandatory objects.
   const isOutdated = isAutomatic && !(name === 'exempt' && 'exempt' in spec) && !same(object.spec, spec);

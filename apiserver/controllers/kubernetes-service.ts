@@ -25,10 +25,10 @@ export interface KubernetesServiceOptions {
   /** Schedules the renewal of the address's lease. */
   readonly clock: Clock;
   readonly network: ServiceNetwork;
-  /** Where Pods reach this server; undefined: nowhere, so it is not among the endpoints. */
+  /** The address at which Pods reach this server. If undefined, it is not listed among the endpoints. */
   readonly address: string | undefined;
   readonly port: number;
-  /** False: others keep the endpoints (--endpoint-reconciler-type none). */
+  /** False if something else maintains the endpoints (--endpoint-reconciler-type none). */
   readonly keepsEndpoints: boolean;
 }
 
@@ -125,7 +125,7 @@ export class KubernetesService {
   }
 
   async #keepService(): Promise<void> {
-    // The one that is served takes its address as the Services of clients do.
+    // The served Service allocates its address like any other.
     const definition = builtIn(this.#services.catalog, '', 'v1', 'services');
     const [range] = this.#options.network.ranges;
     if (definition === undefined || range === undefined) return;

@@ -148,14 +148,17 @@ export class Leadership {
     }
   }
 
-  /** Neither a lease without the key nor a leader that could not begin keeps others from leading. */
+  /**
+   * Releases leadership after a failure, so that neither a lease without the key nor a leader that could not start
+   * blocks the others.
+   */
   async #failed(lease: bigint, error: unknown): Promise<void> {
     if (!this.#closed) this.#reportOnce(error);
     if (this.#lease === lease) this.#lease = 0n;
     if (lease !== 0n) await this.#kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
   }
 
-  /** While the store is away, every attempt fails for the same reason. */
+  /** Reports a failure once, because during a store outage every attempt fails for the same reason. */
   #reportOnce(error: unknown): void {
     const text = String(error);
     if (text === this.#reported) return;

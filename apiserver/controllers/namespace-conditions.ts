@@ -17,7 +17,7 @@ export interface Obstacles {
   readonly stale: readonly string[];
 }
 
-/** The five conditions of a namespace on its way out, in kube-controller-manager's words. */
+/** Returns the five conditions of a namespace on its way out, in kube-controller-manager's words. */
 export function conditionsOf(
   { left, stale }: Obstacles,
   old: readonly NamespaceCondition[],

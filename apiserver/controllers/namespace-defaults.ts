@@ -100,7 +100,7 @@ class Rivals {
     this.#onError = onError;
   }
 
-  /** True when the data of the other controller is to stay. */
+  /** Reports whether the other controller's data should be kept. */
   mayKeep(namespace: string, data: unknown): boolean {
     const text = JSON.stringify(data);
     const last = this.#found.get(namespace);

@@ -9,7 +9,10 @@ import { CONTROLLER_LIMITS } from './limits.ts';
 import { conditionsOf, type Obstacles, type Remains } from './namespace-conditions.ts';
 
 const FINALIZER = 'kubernetes';
-/** How soon a namespace whose content waits for finalizers is looked at again; its objects going also wakes it. */
+/**
+ * How soon a namespace whose content waits for finalizers is checked again. The removal of its objects also triggers a
+ * check.
+ */
 const CONTENT_RETRY_MS = 1_000;
 
 /**
@@ -31,7 +34,7 @@ export function namespaceDeletion(
       const remains = await deleteInOrder(name, resources);
       const left = remains.filter(isLeft);
       const isHeld = left.length > 0 || stale.length > 0;
-      // A namespace that goes without delay never needs to say why it does not.
+      // A namespace that is removed promptly needs no conditions.
       if (isHeld || (namespace.status.conditions ?? []).length > 0) await report(tools, namespace, { left, stale });
       if (isHeld) tools.again(CONTENT_RETRY_MS);
       else await finalize(tools, namespace);
@@ -52,7 +55,7 @@ export function namespaceDeletion(
     ]);
   }
 
-  /** One version of each stored, namespaced, deletable resource. */
+  /** Returns one version of each stored, namespaced, deletable resource. */
   function contentOf(): readonly ResourceDefinition[] {
     const byPath = new Map<string, ResourceDefinition>();
     for (const definition of catalog.all()) {
@@ -82,7 +85,7 @@ export function namespaceDeletion(
     try {
       const cache = registry.cache(definition);
       await cache.ready();
-      // What was created a moment ago through another server must be seen.
+      // Objects that were just created through another server must be visible.
       await cache.waitFresh();
       await forEachBounded(cache.list(namespace), CONTROLLER_LIMITS.deletionConcurrency, async ({ name }) => {
         const deleted = await unless(

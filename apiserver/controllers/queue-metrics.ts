@@ -19,9 +19,13 @@ export class QueueMetrics {
     this.#clock = clock;
     const shared = { labelNames: LABELS, registers: [registry] };
     this.#adds = new Counter({ ...shared, name: 'workqueue_adds_total', help: 'Keys added.' });
-    this.#retries = new Counter({ ...shared, name: 'workqueue_retries_total', help: 'Keys whose work failed.' });
+    this.#retries = new Counter({
+      ...shared,
+      name: 'workqueue_retries_total',
+      help: 'Number of keys whose reconciliation failed.',
+    });
     const histogram = { ...shared, buckets: BUCKETS };
-    const [waited, worked] = ['How long keys waited.', 'How long keys were worked on.'];
+    const [waited, worked] = ['Time that keys spent in the queue.', 'Time that processing a key took.'];
     this.#waited = new Histogram({ ...histogram, name: 'workqueue_queue_duration_seconds', help: waited });
     this.#worked = new Histogram({ ...histogram, name: 'workqueue_work_duration_seconds', help: worked });
     const queues = this.#queues;
@@ -35,12 +39,16 @@ export class QueueMetrics {
         },
       });
     };
-    gauge('workqueue_depth', 'Keys that wait.', (queue) => queue.depth);
-    gauge('workqueue_unfinished_work_seconds', 'How long keys have been worked on so far, together.', (queue) =>
-      queue.runningSeconds.reduce((sum, seconds) => sum + seconds, 0),
+    gauge('workqueue_depth', 'Number of queued keys.', (queue) => queue.depth);
+    gauge(
+      'workqueue_unfinished_work_seconds',
+      'Total time spent so far on the keys that are being processed.',
+      (queue) => queue.runningSeconds.reduce((sum, seconds) => sum + seconds, 0),
     );
-    gauge('workqueue_longest_running_processor_seconds', 'The longest of them.', (queue) =>
-      Math.max(0, ...queue.runningSeconds),
+    gauge(
+      'workqueue_longest_running_processor_seconds',
+      'Longest time spent so far on a key that is being processed.',
+      (queue) => Math.max(0, ...queue.runningSeconds),
     );
   }
 
@@ -89,7 +97,7 @@ export class QueueCounts {
     return [...this.#running.values()].map((since) => (now - since) / 1_000);
   }
 
-  /** A key waits that did not. */
+  /** Records a newly queued key. */
   added(key: string): void {
     this.#to.adds.inc();
     this.#waiting.set(key, this.#clock.nowMs());
@@ -109,7 +117,7 @@ export class QueueCounts {
     if (hasFailed) this.#to.retries.inc();
   }
 
-  /** Nothing waits any more. */
+  /** Records that the queue is empty. */
   cleared(): void {
     this.#waiting.clear();
   }

@@ -26,7 +26,7 @@ export const roleAggregation = defineController({
   },
 });
 
-/** The rules of every selected role, in the order of their names, each rule once. */
+/** Returns the rules of every selected role, in the order of their names, each rule once. */
 export function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): PolicyRule[] {
   const rules = new Map<string, PolicyRule>();
   const nameOf = ({ metadata }: ClusterRole): string => metadata.name ?? '';

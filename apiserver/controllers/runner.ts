@@ -37,7 +37,7 @@ export function controllerOf(record: ControllerRecord, services: RecordServices)
         clock: services.clock,
         ...(record.concurrency === undefined ? {} : { concurrency: record.concurrency }),
         onFailure: (key, error) => {
-          // A conflict is the way in which two writers find out about each other.
+          // Conflicts are a normal result of concurrent writers.
           if (!isConflict(error)) services.onError(`the controller ${record.name}, ${key}`, error);
         },
       });
@@ -72,7 +72,7 @@ class Workbench implements Tools {
   readonly again: (delayMs: number) => void;
   readonly #record: ControllerRecord;
   readonly #services: RecordServices;
-  /** Caches with the revision that they must reach; Infinity: whatever the store has. */
+  /** The revision that each cache must reach. Infinity means the store's current one. */
   readonly #written = new Map<SharedCache<Stored>, number>();
 
   constructor(record: ControllerRecord, services: RecordServices, again: (delayMs: number) => void) {

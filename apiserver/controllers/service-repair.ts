@@ -43,7 +43,7 @@ export class ServiceRepair {
     const [held, taken] = [registry.cache(serviceKind), registry.cache(ipAddresses)];
     await Promise.all([held.ready(), taken.ready()]);
     const usedPorts = await this.#ports.used();
-    // Addresses are read first: a Service that took one after that is found among the Services.
+    // Read the addresses first, so that a Service that allocates one later is still found among the Services.
     await taken.waitFresh();
     const addresses = taken.list().map((cached) => cached.object() as IPAddress);
     await held.waitFresh();

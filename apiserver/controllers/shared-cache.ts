@@ -38,18 +38,18 @@ export class SharedCache<T extends Stored> implements Informer<T> {
     return found && as<T>(found);
   }
 
-  /** In the order of namespaces and names; of one namespace or of all. */
+  /** Returns the objects of one namespace or of all, sorted by namespace and name. */
   list(namespace?: string): readonly T[] {
     return this.cache.listReadable(namespace).map((object) => as<T>(object));
   }
 
-  /** The objects whose controlling owner has this uid. */
+  /** Returns the objects whose controlling owner has this uid. */
   controlledBy(uid: string): readonly T[] {
     this.#index();
     return [...(this.#byOwner.get(uid)?.values() ?? [])].map((object) => as<T>(object));
   }
 
-  /** The objects of a namespace that no controller owns. */
+  /** Returns the objects of a namespace that no controller owns. */
   orphans(namespace: string): readonly T[] {
     this.#index();
     const all = [...(this.#byOwner.get('')?.values() ?? [])];
@@ -93,7 +93,7 @@ const as = <T>(object: CachedObject): T => object.object() as unknown as T;
 
 const CONTROLLER_MARK = Buffer.from('"controller":true');
 
-/** '' without a controlling owner. Most objects without one are not decoded for it. */
+/** Returns '' if there is no controlling owner. Most such objects need not be decoded. */
 function controllerUid(object: CachedObject): string {
   if (!object.bytes.includes(CONTROLLER_MARK)) return '';
   return as<Stored>(object).metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? '';

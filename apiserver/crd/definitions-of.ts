@@ -93,7 +93,7 @@ function definitionOf(
   });
 }
 
-/** True for an object with nothing but apiVersion and kind: there is nothing to convert. */
+/** Reports whether an object has only apiVersion and kind, and so needs no conversion. */
 const isEmptyObject = (object: KubeObject): boolean =>
   Object.keys(object).every((field) => field === 'apiVersion' || field === 'kind');
 

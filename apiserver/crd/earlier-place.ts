@@ -5,7 +5,7 @@ import { resourcePrefix, type Stored } from '../store/keys.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { type ObjectStore, rangeOf, type StoreCall, valueBuffer } from '../store/object-store.ts';
 
-/** Where earlier versions have CustomResourceDefinitions, and kube-apiserver never has. */
+/** The storage path that earlier Keelson versions used for CustomResourceDefinitions. kube-apiserver never uses it. */
 const EARLIER: Stored = { storagePath: 'customresourcedefinitions', scope: 'Cluster' };
 const PRESENT: Stored = { storagePath: CRD_STORAGE_PATH, scope: 'Cluster' };
 const CALL: StoreCall = { resource: { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions' } };

@@ -1,4 +1,4 @@
-/** Bounds of custom resource definitions. */
+/** Limits of custom resource definitions. */
 
 /** Versions of one CRD. */
 export const MAX_VERSIONS = 100;

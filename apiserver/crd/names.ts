@@ -21,7 +21,7 @@ const complete = (names: CustomResourceDefinitionNames): Names => ({
   categories: names.categories ?? [],
 });
 
-/** The names that a CRD got. */
+/** Returns the names that a CRD got. */
 export const acceptedNames = ({ status }: CustomResourceDefinition): Names => complete(status.acceptedNames);
 
 /**

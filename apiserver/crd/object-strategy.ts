@@ -42,7 +42,7 @@ function ignoringStatus(props: JSONSchemaProps | undefined): Strategy {
   const status = schemaOf(props?.properties?.['status']);
   return {
     prepareForCreate: (object) => {
-      // A client's status does not count; the schema's default does.
+      // A client's status is ignored, but the schema's default applies.
       if (status.default === undefined) delete object['status'];
       else object['status'] = copyJson(status.default);
       if (isObject(object['status'])) applyDefaults(object['status'], status);
@@ -76,7 +76,7 @@ function finalizerWarnings(object: KubeObject, old: KubeObject | undefined): rea
   });
 }
 
-/** PUT and PATCH of /status: everything is the old object's but status and managedFields. */
+/** PUT and PATCH of /status keep everything from the old object except status and managedFields. */
 const STATUS: PartSubresource = {
   type: 'part',
   name: 'status',

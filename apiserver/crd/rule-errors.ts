@@ -92,8 +92,8 @@ interface Total extends RuleChecks {
 }
 
 /**
- * `times`: how often the data can be there at most; undefined: its number has no declared bound. `loose`: the list
- * around the value whose old and new items cannot be matched.
+ * `times` is the maximum number of occurrences of the data, or undefined if it has no declared bound. `loose` is the
+ * enclosing list whose old and new items cannot be matched.
  */
 function visit(node: RuleNode, path: string, times: number | undefined, loose: string | undefined, total: Total): void {
   const { schema, type } = node;
@@ -149,7 +149,7 @@ function tooExpensive(name: string, cost: number, limit: number): string {
   return `${name} exceeds budget by factor of ${text} (${advice})`;
 }
 
-/** A rule as kube-apiserver shows it. */
+/** Formats a rule as kube-apiserver does. */
 const goRule = (rule: ValidationRule): JsonObject => ({
   Rule: rule.rule,
   Message: rule.message ?? '',

@@ -36,7 +36,7 @@ interface Place {
   readonly value: Json;
   readonly old: Json | undefined;
   readonly path: string;
-  /** Whether this value, or the nearest one around it that has an old one, is as it was. */
+  /** Reports whether this value, or the nearest enclosing one with an old value, is unchanged. */
   readonly unchanged: () => boolean;
 }
 

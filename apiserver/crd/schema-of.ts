@@ -3,7 +3,10 @@ import type { Json } from '../scheme/json.ts';
 import { objectMeta } from '../scheme/meta-v1.ts';
 import type { Schema } from '../scheme/schema.ts';
 
-/** The Schema of an openAPIV3Schema at the root of a custom resource: with apiVersion, kind and metadata in place. */
+/**
+ * Returns the Schema of an openAPIV3Schema at the root of a custom resource: with apiVersion, kind and metadata in
+ * place.
+ */
 export function rootSchemaOf(props: JSONSchemaProps | undefined): Schema {
   const schema = schemaOf(props);
   const restricted = metadataRestrictions(props);
@@ -22,7 +25,7 @@ export function rootSchemaOf(props: JSONSchemaProps | undefined): Schema {
   };
 }
 
-/** The restrictions that a schema adds to name and generateName. */
+/** Returns the restrictions that a schema adds to name and generateName. */
 function metadataRestrictions(props: JSONSchemaProps | undefined): Record<string, Schema> | undefined {
   const properties = props?.properties?.['metadata']?.properties;
   if (properties === undefined) return undefined;
@@ -70,7 +73,7 @@ const EXTENSIONS = {
   'x-kubernetes-map-type': 'mapType',
 } as const satisfies Partial<Record<keyof JSONSchemaProps, keyof Schema>>;
 
-/** The Schema of JSONSchemaProps that passed validation. */
+/** Returns the Schema of JSONSchemaProps that passed validation. */
 export function schemaOf(props: JSONSchemaProps | undefined): Schema {
   if (props === undefined) return {};
   const schema: Record<string, unknown> = {};

@@ -54,7 +54,7 @@ const storageVersions = ({ versions }: CustomResourceDefinitionSpec): string[] =
     .slice(0, 1)
     .map(({ name }) => name);
 
-/** The first deletion puts the finalizer on; the CRD then stays until the controller has removed its objects. */
+/** Adds the finalizer on the first deletion, so that the CRD stays until the controller has removed its objects. */
 function markTerminating(crd: CustomResourceDefinition, nowMs: number): boolean {
   const { deletionTimestamp, finalizers = [] } = crd.metadata;
   if (deletionTimestamp !== undefined) return false;

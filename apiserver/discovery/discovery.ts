@@ -120,7 +120,7 @@ export class Discovery {
   }
 }
 
-/** True when an If-None-Match names the ETag. */
+/** Reports whether an If-None-Match names the ETag. */
 export function matches(ifNoneMatch: string | undefined, etag: string): boolean {
   if (ifNoneMatch === undefined) return false;
   return ifNoneMatch.split(',').some((one) => one.trim().replace(/^W\//, '') === etag);

@@ -75,7 +75,7 @@ function subresourceEntry(definition: ResourceDefinition, subresource: Subresour
   };
 }
 
-/** The kind of a subresource is of its resource's own version. */
+/** Reports whether a subresource's kind is in its resource's own version. */
 const isAtHome = (
   { group, version }: ResourceDefinition,
   kind: { readonly group: string; readonly version: string },

@@ -12,7 +12,7 @@ import type { JsonObject } from '../scheme/json.ts';
 /** How others verify the tokens of this server's service accounts. */
 export interface TokenIssuer {
   readonly issuer: string;
-  /** Where the keys are; by default at this server. */
+  /** The URL of the keys. Defaults to this server. */
   readonly jwksUri: string | undefined;
   readonly keys: readonly VerifyingKey[];
 }

@@ -61,7 +61,7 @@ async function recorded(record: AuditRecord, exchange: Exchange, reply: Reply): 
 }
 
 function answered(record: AuditRecord, { status, document }: Reply): void {
-  // Lists are only put together when they are to be recorded.
+  // Lists are assembled only if they are to be recorded.
   const isWanted = record.rule.level === 'RequestResponse';
   record.answered(status, typeof document !== 'function' ? document : isWanted ? document() : undefined);
 }

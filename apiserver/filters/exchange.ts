@@ -18,14 +18,12 @@ export type Endpoint = (exchange: Exchange) => Promise<Reply | undefined>;
 /** One request in the handler chain, with the information that the filters have gathered. */
 export class Exchange {
   readonly request: ApiRequest;
-  /** The client's own, or a new one. */
+  /** The client's audit ID, or a generated one. */
   readonly auditId: string;
   readonly query: URLSearchParams;
   readonly info: RequestInfo;
   readonly route: Route;
-  /**
-   * Watches and connections to containers last as long as both sides want: no limit of time or number holds for them.
-   */
+  /** Watches and connections to containers may last indefinitely, and are exempt from timeouts and in-flight limits. */
   readonly isLongRunning: boolean;
   readonly warnings = new Warnings();
   /** When the request arrived, for the audit log. */
@@ -77,6 +75,6 @@ function isLongRunning(route: Route, info: RequestInfo, request: ApiRequest): bo
   return route.type === 'aggregated' && (request.wantsUpgrade === true || STREAMING_SUBRESOURCES.has(info.subresource));
 }
 
-/** The filters in their order, and behind them `last`. */
+/** Chains the filters in order, ending with `last`. */
 export const chain = (filters: readonly Filter[], last: Handler): Handler =>
   filters.reduceRight<Handler>((next, filter) => (exchange) => filter(exchange, next), last);

@@ -1,10 +1,10 @@
 import { assert } from '../../base/assert.ts';
 
-/** Bounds of the filter chain. Source: apiserver pkg/server/config.go. */
+/** Limits of the filter chain. Source: apiserver pkg/server/config.go. */
 export const FILTER_LIMITS = {
   /** Maximum number of read requests in flight, excluding watches. Further ones get 429. */
   maxReadsInFlight: 400,
-  /** The same for requests that write. */
+  /** Maximum number of write requests in flight. */
   maxWritesInFlight: 200,
   retryAfterSeconds: 1,
   /** The timeout of requests other than watches. */

@@ -21,11 +21,11 @@ export class RowHistogram<Label extends string> {
     this.#bounds = buckets;
     const about = { name, help, type: 'histogram', aggregator: 'sum' };
     const metric = { ...about, get: async () => ({ ...about, values: this.#samples(name) }) };
-    // The registry reads no more of a metric than this.
+    // The registry needs only these parts of a metric.
     registry.registerMetric(metric as unknown as Metric);
   }
 
-  /** A row of its own, which the caller keeps; one for each combination of labels. */
+  /** Returns a new row for one combination of labels. The caller caches it. */
   row(labels: Readonly<Record<Label, string>>): HistogramRow {
     const same = this.#rows.find((row) =>
       Object.entries(labels).every(([key, value]) => row.labels[key as Label] === value),

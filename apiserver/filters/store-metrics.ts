@@ -11,7 +11,7 @@ interface Row {
   readonly duration: HistogramRow;
 }
 
-/** The metrics of requests to the store. Names as kube-apiserver has them (storage/etcd3/metrics). */
+/** The metrics of requests to the store, with kube-apiserver's names (storage/etcd3/metrics). */
 export class StoreMetrics {
   readonly #total: Counter<(typeof LABELS)[number]>;
   readonly #errors: Counter<(typeof LABELS)[number]>;
@@ -24,8 +24,12 @@ export class StoreMetrics {
     size: () => Promise<{ readonly bytes: number; readonly clusterId: string } | undefined>,
   ) {
     const shared = { labelNames: LABELS, registers: [registry] };
-    this.#total = new Counter({ ...shared, name: 'etcd_requests_total', help: 'Requests to the store.' });
-    this.#errors = new Counter({ ...shared, name: 'etcd_request_errors_total', help: 'Those that failed.' });
+    this.#total = new Counter({ ...shared, name: 'etcd_requests_total', help: 'Number of requests to the store.' });
+    this.#errors = new Counter({
+      ...shared,
+      name: 'etcd_request_errors_total',
+      help: 'Number of failed requests to the store.',
+    });
     this.#duration = new RowHistogram(registry, {
       name: 'etcd_request_duration_seconds',
       help: 'Latency of requests to the store.',

@@ -13,7 +13,7 @@ export class Warnings {
     if (clean !== '') this.#texts.add(clean);
   }
 
-  /** Header values; each is cut when all together are too long. */
+  /** Returns the header values, truncating each if their total is too long. */
   headers(): readonly string[] {
     const texts = [...this.#texts];
     const total = texts.reduce((sum, text) => sum + text.length, 0);
@@ -30,7 +30,7 @@ export class Warnings {
   }
 }
 
-/** Quoted, and with bytes above ASCII in latin1 as Node writes headers. */
+/** Quotes a warning, with non-ASCII bytes as latin1, which is how Node writes headers. */
 function asHeader(text: string): string {
   return Buffer.from(text.replaceAll('\\', '\\\\').replaceAll('"', '\\"'), 'utf8').toString('latin1');
 }

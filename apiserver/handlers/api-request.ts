@@ -13,7 +13,7 @@ export interface ApiRequest {
   readonly clientCertificate: Credentials['clientCertificate'];
   /** The client certificate does not verify: the request has no user unless a token names one. */
   readonly badCertificate: boolean;
-  /** Why, for the log. */
+  /** The reason, for the log. */
   readonly certificateFault?: string | undefined;
   /** DER of the client's certificate and its issuers, whichever CA signed them: a front proxy has its own CA. */
   readonly shownChain?: readonly Uint8Array[] | undefined;

@@ -22,7 +22,7 @@ import { outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { viewOf } from './view.ts';
 import { hasResourceVersion, writeOptions } from './write-options.ts';
 
-/** PATCH with a server-side apply. An object that does not exist is created. */
+/** Serves PATCH with a server-side apply. An object that does not exist is created. */
 export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
   const { definition, subresource, deps } = call;
   const output = outputOf(call, { forms: writeForms(definition) });
@@ -99,7 +99,7 @@ function decodeApplied(
   }
 }
 
-/** A new object has no identity yet. Errors: ApiError 409. */
+/** Checks that a new object carries no identity. Errors: ApiError 409. */
 function checkNew({ definition }: ResourceCall, name: string, patch: KubeObject): void {
   const uid = textAt(patch, 'metadata', 'uid');
   if (uid === '') return;

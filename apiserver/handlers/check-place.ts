@@ -4,8 +4,8 @@ import { nameOf, takeNamespace } from '../registry/object-meta.ts';
 import type { KubeObject } from '../scheme/json.ts';
 
 /**
- * An object that is written to a URL has the URL's namespace, which is filled in when it names none, and its name.
- * Errors: ApiError 400. Source: apiserver endpoints/handlers checkName.
+ * Checks that an object has the name and namespace of its URL, and fills in a missing namespace. Errors: ApiError 400.
+ * Source: apiserver endpoints/handlers checkName.
  */
 export function checkPlace(
   definition: ResourceDefinition,

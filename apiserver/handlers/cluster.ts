@@ -7,7 +7,7 @@ import type { HandlerDeps } from './resource-call.ts';
 
 type Resource = Parameters<Cluster['read']>[0];
 
-/** The cluster as subresources see it. */
+/** Returns the view of the cluster that subresources use. */
 export function clusterOf({ catalog, registry, clock }: Pick<HandlerDeps, 'catalog' | 'registry' | 'clock'>): Cluster {
   const definitionOf = (resource: Resource): ResourceDefinition => {
     const found = catalog.lookup(resource.group, resource.version, resource.plural);

@@ -12,7 +12,7 @@ import type { Reply } from './reply.ts';
 import { outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { writeOptions } from './write-options.ts';
 
-/** POST on a collection, or on a subresource that is created (token, binding, eviction). */
+/** Serves POST on a collection, or on a subresource that is created (token, binding, eviction). */
 export async function create(call: ResourceCall): Promise<Reply> {
   const { definition, subresource, deps, context } = call;
   const output = outputOf(call, { forms: subresource === undefined ? writeForms(definition) : [] });
@@ -41,7 +41,7 @@ export function checkNotTerminating(definition: ResourceCall['definition'], name
   if (definition.terminating === true) throw forbidden(groupResource(definition), name, why);
 }
 
-/** The body names the object whose subresource it is for. */
+/** Creates through a subresource. The body must name the parent object. */
 async function createThrough(call: ResourceCall, body: KubeObject, options: WriteOptions): Promise<Reply> {
   const { definition, deps, context } = call;
   const { plural = '', subresource = '' } = definition.createdThrough ?? {};
@@ -57,7 +57,7 @@ async function createThrough(call: ResourceCall, body: KubeObject, options: Writ
   return objectReply(call, 201, answer, outputOf(call, { forms: [] }));
 }
 
-/** The body as an object of a kind, without unknown fields. Errors: ApiError 400, 413, 415. */
+/** Decodes the body as an object of a kind, without unknown fields. Errors: ApiError 400, 413, 415. */
 export async function readObject(
   call: ResourceCall,
   wanted: WantedKind,

@@ -51,8 +51,8 @@ function indentationOf(value: Json | undefined, depth: number): number {
 }
 
 /**
- * A list: head, items with commas between, tail. Long ones are not put together: their parts are written as they are
- * taken.
+ * Returns a list response: head, comma-separated items, tail. Long lists are streamed in parts instead of being
+ * concatenated.
  */
 export async function listReply(
   form: ObjectForm,
@@ -98,7 +98,7 @@ interface List {
 const sizeOf = ({ before, start, end, after }: Item): number => before.length + end - start + after.length;
 const COMMA = Buffer.from(',');
 
-/** The bytes of a list, in pieces of some size: views of the objects, which are not copied before they are framed. */
+/** Yields a list's bytes in chunks, as views of the objects, which are not copied before framing. */
 function* listChunks({ head, tail, count, itemAt }: List): Generator<readonly Buffer[]> {
   let parts: Buffer[] = [head];
   let sizeBytes = head.length;

@@ -5,7 +5,7 @@ import { negotiateOutput, type OutputForm, PLAIN_JSON } from './negotiation.ts';
 import type { Headers, Reply } from './reply.ts';
 
 /**
- * The Status of an error, in the encoding that the client takes; in JSON when it takes none of ours. Source:
+ * Returns an error's Status in an encoding that the client accepts, or else in JSON. Source:
  * responsewriters.ErrorNegotiated.
  */
 export function errorReply(error: ApiError, accept: string | undefined, { pretty = false } = {}): Reply {

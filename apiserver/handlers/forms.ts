@@ -32,17 +32,17 @@ export interface Item {
 export interface ObjectForm {
   /** Equal for forms whose bytes are equal: events are encoded once for each. */
   readonly key: string;
-  /** One object standing alone. */
+  /** Encodes a standalone object. */
   object(object: CachedObject): Buffer;
-  /** The bytes before, between and after the items of a list. */
+  /** Returns the bytes before, between and after the items of a list. */
   listHead(meta: ListMeta): string;
   item(object: CachedObject): Item;
   /** Whether items are built on request, at some cost, rather than taken from the objects. */
   readonly makesItems: boolean;
   readonly listTail: string;
-  /** A list without objects has null in their place. */
+  /** Whether an empty list has null for its items. */
   readonly nullWhenEmpty?: boolean;
-  /** The object of a BOOKMARK. */
+  /** Returns the object of a BOOKMARK. */
   bookmark(resourceVersion: number, annotations: JsonObject | undefined): Buffer;
 }
 
@@ -145,7 +145,7 @@ export function tableForm(
     return Buffer.from(writeJson(tableRow(definition, decoded, { includeObject, metaVersion, nowMs: clock.wallMs() })));
   };
   return {
-    // Ages move on: rows are only shared within one event.
+    // Ages change over time, so rows are shared only within one event.
     key: `table ${definition.kind}.${apiVersionOf(definition)} ${metaVersion} ${includeObject}`,
     object: (object) =>
       Buffer.concat([

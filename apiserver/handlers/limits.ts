@@ -16,11 +16,11 @@ export const HANDLER_LIMITS = {
   bookmarkIntervalMs: 60_000,
   /** The last bookmark is sent this long before the watch ends. */
   lastBookmarkMs: 2_000,
-  /** A watcher whose socket takes nothing for this long is ended. */
+  /** A watcher whose socket accepts no data for this long is terminated. */
   stalledWatchMs: 60_000,
   /** Indenting requires decoding, so longer responses are sent as they are stored. */
   maxPrettyBytes: 32 * 1024 * 1024,
-  /** Items of a list in protobuf that are encoded in one go. */
+  /** Number of list items that are encoded to protobuf per turn. */
   protobufItemsPerTurn: 500,
   /** The same limit for YAML, which takes about a hundred times as long to format. */
   maxYamlBytes: 1024 * 1024,

@@ -118,7 +118,7 @@ export function listSource({ resourceVersion, resourceVersionMatch, limit, conti
   }
   const wanted = revision(resourceVersion);
   if (wanted === undefined) return { from: 'cache', atLeast: 'now', limit };
-  // The real server's cache ignores the limit here, and its clients count on getting all.
+  // kube-apiserver's cache ignores the limit here, and clients rely on getting all objects.
   if (wanted === 0) return { from: 'cache', atLeast: 0, limit: 0 };
   const exact = resourceVersionMatch === 'Exact' || (resourceVersionMatch === '' && limit > 0);
   return exact ? { from: 'store', exactly: wanted } : { from: 'cache', atLeast: wanted, limit };
@@ -126,7 +126,7 @@ export function listSource({ resourceVersion, resourceVersionMatch, limit, conti
 
 /** How a watch begins. */
 export interface WatchStart {
-  /** The state now, as ADDED events. */
+  /** Whether to send the current state as ADDED events. */
   readonly initialState: boolean;
   /** Whether a bookmark marks the end of the initial state, for clients that accept bookmarks. */
   readonly endBookmark: boolean;

@@ -18,7 +18,7 @@ interface Page {
   readonly meta: ListMeta;
 }
 
-/** GET on a collection. */
+/** Serves GET on a collection. */
 export async function list(call: ResourceCall): Promise<Reply> {
   const { definition, context, deps } = call;
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata', 'PartialObjectMetadataList'] });
@@ -39,7 +39,7 @@ function isList({ definition }: ResourceCall): ApiError {
   return new ApiError(406, 'NotAcceptable', message);
 }
 
-/** The objects that a list's options choose. Errors: ApiError. */
+/** Returns the objects that a list's options choose. Errors: ApiError. */
 export async function readPage(call: ResourceCall, options: ListOptions, selection: Selection): Promise<Page> {
   const source = listSource(options);
   switch (source.from) {
@@ -62,7 +62,7 @@ export async function freshen(cache: ResourceCache, atLeast: 'now' | number): Pr
   else if (atLeast > 0) await cache.waitFor(atLeast, HANDLER_LIMITS.blockTimeoutMs);
 }
 
-/** The chosen objects of a cache as it is now, in order. */
+/** Returns the chosen objects of a cache as it is now, in order. */
 export function chosen(cache: ResourceCache, selection: Selection): readonly CachedObject[] {
   const { namespace, name, everything } = selection;
   if (everything) return cache.list(namespace);
@@ -138,7 +138,7 @@ function pageOfHistory(
   return paged(objects, matching.length - objects.length, selection, revision);
 }
 
-/** The objects before `events` happened: of each object the state that its first event replaced. */
+/** Returns the objects before `events` happened: of each object the state that its first event replaced. */
 function undo(
   objects: readonly CachedObject[],
   events: readonly CacheEvent[],
@@ -168,7 +168,7 @@ function tokenAfter(last: CachedObject, { namespace }: Selection, revision: numb
   return encodeContinue({ start: `${Buffer.from(path).toString('latin1')}\0`, revision });
 }
 
-/** A page from the store as of a revision (0 = now); with selectors it reads on until the page is full. */
+/** Returns a page from the store as of a revision (0 = now); with selectors it reads on until the page is full. */
 async function pageOfStore(
   call: ResourceCall,
   selection: Selection,
@@ -199,7 +199,7 @@ async function pageOfStore(
   }
 }
 
-/** The selection can hold one object only, whose key is known. */
+/** Reports whether the selection can match only one object, whose key is known. */
 const isOfOne = ({ scope }: ResourceDefinition, { name, namespace }: Selection): boolean =>
   name !== undefined && (namespace !== '' || scope === 'Cluster');
 

@@ -93,7 +93,7 @@ const BODY_TYPES: Readonly<Record<string, BodyType>> = {
   'application/vnd.kubernetes.protobuf': 'protobuf',
 };
 
-/** How a body is written. Nothing means JSON. Errors: ApiError 415. */
+/** Returns a body's format. The default is JSON. Errors: ApiError 415. */
 export function negotiateBody(contentType: string | undefined, builtIn: boolean): BodyType {
   const found = ownOf(BODY_TYPES, mediaTypeName(contentType));
   if (found === undefined || (found === 'protobuf' && !builtIn)) {

@@ -27,7 +27,7 @@ const unconverted = (definition: ResourceDefinition): ResourceDefinition =>
     ? definition
     : { ...definition, storageVersion: definition.version, storageGroup: definition.group };
 
-/** A decoded object as lists and tables take it. */
+/** Wraps a decoded object for use in lists and tables. */
 export function entryOf(object: KubeObject): CachedObject {
   const whole = isObject(object.metadata) ? object : { ...object, metadata: {} };
   const { namespace = '', name = '', resourceVersion } = metaOf(whole);

@@ -14,8 +14,8 @@ import { viewOf } from './view.ts';
 import { hasResourceVersion, writeOptions } from './write-options.ts';
 
 /**
- * PATCH on an object or one of its subresources. On a conflict the patch is applied to the newer object, unless it
- * names a resourceVersion.
+ * Serves PATCH on an object or one of its subresources. On a conflict the patch is applied to the newer object, unless
+ * it names a resourceVersion.
  */
 export async function patch(call: ResourceCall): Promise<Reply> {
   if (mediaTypeName(call.headers['content-type']) === APPLY) return applyPatchRequest(call);

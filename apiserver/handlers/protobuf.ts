@@ -35,7 +35,7 @@ const anyList: Schema = kind('', { ...META, kind: 'List' }, '', {
   items: list(2, partialObjectMetadata, ''),
 });
 
-/** One JSON document of the given shape, or a Status. */
+/** Encodes one JSON document of the given shape, or a Status. */
 export function documentInProtobuf(json: Buffer, schema: Schema): Buffer {
   const text = json.toString('utf8');
   const object = readJson(text) as KubeObject;
@@ -43,7 +43,7 @@ export function documentInProtobuf(json: Buffer, schema: Schema): Buffer {
   return viewOf(encodeEnvelope(object, object.kind === 'Status' && object.apiVersion === 'v1' ? status : schema));
 }
 
-/** A list of objects of the given shape. Long ones let others have their turn in between. */
+/** Encodes a list of objects of the given shape. Long lists yield to other work periodically. */
 export async function listInProtobuf(
   form: ObjectForm,
   meta: ListMeta,

@@ -4,7 +4,7 @@ import { ApiError, badRequest } from '../errors.ts';
  * Query parameters as meta/v1 reads them. Source: apimachinery pkg/conversion/queryparams, pkg/runtime/conversion.go.
  */
 
-/** Present and neither `false` nor `0` is true; undefined when absent. */
+/** Returns true for any value except `false` and `0`, and undefined if the parameter is absent. */
 export function flag(query: URLSearchParams, name: string): boolean | undefined {
   const text = query.get(name);
   return text === null ? undefined : text.toLowerCase() !== 'false' && text !== '0';
@@ -21,12 +21,12 @@ export function integer(query: URLSearchParams, name: string): number | undefine
 
 export const text = (query: URLSearchParams, name: string): string => query.get(name) ?? '';
 
-/** A resourceVersion as a number; undefined for ''. Errors: ApiError 400. */
+/** Parses a resourceVersion. Returns undefined for ''. Errors: ApiError 400. */
 export function revision(version: string): number | undefined {
   return revisionOr(version, (why) => badRequest(`invalid resource version: ${why}`));
 }
 
-/** The same for a watch, whose errors the real server does not classify. Errors: ApiError 500. */
+/** Like `revision`, for a watch, whose errors kube-apiserver does not classify. Errors: ApiError 500. */
 export function watchRevision(version: string): number | undefined {
   return revisionOr(version, (why) => new ApiError(500, '', why));
 }

@@ -3,9 +3,9 @@ import type { CancelSignal } from '../../base/cancel.ts';
 
 /** The destination of a long response: a socket with flow control. */
 export interface Sink {
-  /** False: the socket is full, wait for `drained` before more. */
+  /** Returns false if the socket is full. The caller must then wait for `drained`. */
   write(chunk: Buffer): boolean;
-  /** As `write`, for bytes in parts that do not change any more. */
+  /** Like `write`, for several immutable buffers. */
   writeParts(parts: readonly Buffer[]): boolean;
   /** Resolves when more may be written, or when the client is gone. */
   drained(): Promise<void>;

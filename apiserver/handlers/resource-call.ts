@@ -55,7 +55,9 @@ export interface ResourceCall {
   readonly headers: IncomingHttpHeaders;
   /** Returns the client's headers that another server may see. */
   forwardedHeaders(): OutgoingHttpHeaders;
-  /** Whether the client may also create the object, for writes that do when it is missing. Errors: ApiError 403. */
+  /**
+   * Reports whether the client may also create the object, for writes that do when it is missing. Errors: ApiError 403.
+   */
   authorizeCreate(): Promise<void>;
   /** The whole body. Errors: ApiError 413, 400. */
   body(): Promise<Buffer>;

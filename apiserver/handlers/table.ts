@@ -21,7 +21,7 @@ export function includeObjectOf(query: URLSearchParams): IncludeObject {
   throw badRequest(`unrecognized includeObject value: ${JSON.stringify(text)}`);
 }
 
-/** The columnDefinitions of a Table. Source: Kubernetes meta/v1 TableColumnDefinition. */
+/** Returns the columnDefinitions of a Table. Source: Kubernetes meta/v1 TableColumnDefinition. */
 export function tableHead(definition: ResourceDefinition): readonly JsonObject[] {
   return definition.columns
     .filter(({ isUnnamed }) => isUnnamed !== true)
@@ -34,7 +34,7 @@ export function tableHead(definition: ResourceDefinition): readonly JsonObject[]
     }));
 }
 
-/** One row of a Table. */
+/** Returns one row of a Table. */
 export function tableRow(definition: ResourceDefinition, object: KubeObject, options: RowOptions): JsonObject {
   const cells = definition.columns.map((column) => cellOf(column, object, options.nowMs));
   const conditions = definition.rowConditions?.(object) ?? [];

@@ -41,7 +41,7 @@ export function joined(
   };
 }
 
-/** The headers that both ends must agree on. */
+/** Returns the headers that both ends must agree on. */
 export function upgradeHeaders(headers: IncomingHttpHeaders): OutgoingHttpHeaders {
   const passed: OutgoingHttpHeaders = { connection: 'Upgrade', upgrade: headers.upgrade };
   for (const [name, value] of Object.entries(headers)) {

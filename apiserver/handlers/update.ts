@@ -6,7 +6,7 @@ import { outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { viewOf } from './view.ts';
 import { hasResourceVersion, writeOptions } from './write-options.ts';
 
-/** PUT on an object or one of its subresources. */
+/** Serves PUT on an object or one of its subresources. */
 export async function update(call: ResourceCall): Promise<Reply> {
   const { definition, subresource, deps } = call;
   const output = outputOf(call, { forms: writeForms(definition) });

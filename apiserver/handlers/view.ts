@@ -14,7 +14,7 @@ export interface ObjectView {
   readonly write: (stored: KubeObject | undefined, body: KubeObject) => KubeObject;
 }
 
-/** How the object of a get, update or patch is seen. */
+/** Returns the view through which a get, update or patch sees the object. */
 export function viewOf({ definition, subresource }: Pick<ResourceCall, 'definition' | 'subresource'>): ObjectView {
   if (subresource?.type !== 'view')
     return { wanted: definition, definition, read: (stored) => stored, write: (_stored, body) => body };

@@ -7,17 +7,17 @@ import type { Selection } from './selection.ts';
 
 /** A form of objects, and how events with them are written to the stream. */
 export interface EventForm extends ObjectForm {
-  /** The last event of a watch that has failed. */
+  /** Returns the last event of a watch that has failed. */
   status(error: JsonObject): Buffer;
-  /** In parts, so that an event which is written once need not be put together first. */
+  /** Returns an event's frame in parts, so that an event that is written once need not be concatenated. */
   frame(type: WatchType, object: Buffer): readonly Buffer[];
 }
 
 type WatchType = 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
 
 /**
- * The type of an event for a watcher with this selection: an object that starts to match is ADDED, one that stops
- * matching is DELETED.
+ * Returns the type of an event for a watcher with this selection: an object that starts to match is ADDED, one that
+ * stops matching is DELETED.
  */
 export function visible(
   event: CacheEvent,
@@ -52,8 +52,8 @@ function lastMatching(event: CacheEvent): CachedObject {
 const lines = new WeakMap<CacheEvent, Map<string, Buffer>>();
 
 /**
- * The frame of one event for a watcher, encoded once for all watchers that see it alike. Undefined: the watcher does
- * not see the event.
+ * Returns the frame of one event for a watcher, encoded once for all watchers that see it alike. Undefined: the watcher
+ * does not see the event.
  */
 export function eventLine(event: CacheEvent, selection: Selection, form: EventForm): Buffer | undefined {
   const seen = visible(event, selection);
@@ -94,7 +94,9 @@ function makeBurst(events: readonly CacheEvent[], selection: Selection, form: Ev
 
 const joined = (parts: readonly Buffer[]): Buffer => (parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts));
 
-/** The event of an object of the initial state, in parts: not kept, it is rarely sent twice. */
+/**
+ * Returns the event for an object of the initial state, in parts. It is not cached, because it is rarely sent twice.
+ */
 export const stateLine = (object: CachedObject, form: EventForm): readonly Buffer[] =>
   form.frame('ADDED', form.object(object));
 

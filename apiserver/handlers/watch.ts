@@ -13,7 +13,7 @@ import { withColumnsOnce } from './table-watch.ts';
 import { jsonEvents } from './watch-events.ts';
 import { Watcher } from './watcher.ts';
 
-/** GET with watch=true, or on a legacy /watch/ path, which may name one object. */
+/** Serves GET with watch=true, or on a legacy /watch/ path, which may name one object. */
 export async function watch(call: ResourceCall): Promise<Reply> {
   const { definition, context, deps } = call;
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'], stream: true });

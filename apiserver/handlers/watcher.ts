@@ -109,7 +109,7 @@ export class Watcher {
     this.#position = upTo;
   }
 
-  /** From the position to the present; then live. */
+  /** Replays the history from the position to the present, then goes live. */
   async #catchUp(stop: AbortSignal): Promise<void> {
     while (!stop.aborted) {
       const events = this.#options.cache.since(this.#position);

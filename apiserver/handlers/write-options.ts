@@ -13,7 +13,7 @@ import type { ResourceCall } from './resource-call.ts';
 
 type Kind = 'CreateOptions' | 'UpdateOptions' | 'PatchOptions';
 
-/** dryRun, fieldManager and fieldValidation of a write. Errors: ApiError 422. */
+/** Reads the dryRun, fieldManager and fieldValidation of a write. Errors: ApiError 422. */
 export function writeOptions(
   call: ResourceCall,
   kind: Kind,
@@ -79,7 +79,7 @@ function fromBody(call: ResourceCall, body: Buffer): Options {
   return options as Options;
 }
 
-/** The group and version that a body names; those of core v1 when it names none, or when it cannot be read. */
+/** Returns the group and version that a body names; those of core v1 when it names none, or when it cannot be read. */
 function groupVersionIn(body: Buffer, type: BodyType): { readonly group: string; readonly version: string } {
   const parts = apiVersionIn(body, type).split('/');
   const [group, version] = parts.length === 1 ? ['', parts[0]] : parts;

@@ -24,8 +24,8 @@ const UID_ATTRIBUTE = '1.3.6.1.4.1.57683.2';
 const known = new WeakMap<object, Shown>();
 
 /**
- * The client's identity by its certificate. Call it for each request: TLS verifies certificates once per connection,
- * and they may expire while it is open.
+ * Returns the client's identity by its certificate. Call it for each request: TLS verifies certificates once per
+ * connection, and they may expire while it is open.
  */
 export function clientIdentity(socket: Socket, nowMs: number = Date.now()): ClientIdentity {
   let shown = known.get(socket);
@@ -37,7 +37,7 @@ export function clientIdentity(socket: Socket, nowMs: number = Date.now()): Clie
   return { ...BAD, fault: faultOf(shown.certificate?.commonName, 'CERT_HAS_EXPIRED') };
 }
 
-/** `code`: OpenSSL's name for it. */
+/** `code` is OpenSSL's name of the error. */
 const faultOf = (commonName = '', code: string): string =>
   `the client certificate of ${JSON.stringify(commonName)} is not good: ${code}`;
 

@@ -222,7 +222,7 @@ const SINGLE: ReadonlySet<string> = new Set([
   ...['proxy-authorization', 'referer', 'retry-after', 'server', 'user-agent'],
 ]);
 
-/** The length a request announces; -1 when it announces none. Errors: StreamError PROTOCOL_ERROR. */
+/** Returns the length a request announces; -1 when it announces none. Errors: StreamError PROTOCOL_ERROR. */
 export function declaredLength(streamId: number, { headers }: Head): number {
   const text = headers['content-length'];
   if (text === undefined) return -1;

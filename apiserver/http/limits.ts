@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 
-/** Bounds of sockets and bodies. */
+/** Limits of sockets and bodies. */
 export const HTTP_LIMITS = {
   /** Longer bodies are rejected with 413. Source: apiserver MaxRequestBodyBytes. */
   maxBodyBytes: 3 * 1024 * 1024,

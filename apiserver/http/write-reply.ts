@@ -5,7 +5,7 @@ import type { Headers, Reply, Sink } from '../handlers/reply.ts';
 /** The destination of a response, independent of the protocol. Header names are lowercase. */
 export interface ResponseWriter extends Sink {
   readonly isGone: boolean;
-  /** The status and headers of a body that follows. */
+  /** Writes the status and headers of a streamed body. */
   head(status: number, headers: Headers): void;
   /** Writes a complete response. The body is undefined if there is none. */
   whole(status: number, headers: Headers, body: Buffer | undefined): void;

@@ -19,7 +19,7 @@ export class DefinitionSet {
     return refTo(schema.name ?? '', this.#dialect);
   }
 
-  /** All of them, by name. */
+  /** Returns all definitions, by name. */
   json(): JsonObject {
     // Writing one down may bring further ones.
     for (const [name, schema] of this.#known) {

@@ -9,7 +9,7 @@ import { watchOperations } from './watch-operations.ts';
 
 const CODES: Readonly<Record<number, string>> = { 200: 'OK', 201: 'Created', 202: 'Accepted' };
 
-/** The one OpenAPI v2 document of everything served. */
+/** Returns the one OpenAPI v2 document of everything served. */
 export function documentV2(definitions: readonly ResourceDefinition[], info: DocumentInfo): JsonObject {
   const schemas = new DefinitionSet('v2');
   const paths: JsonObject = {};

@@ -14,7 +14,7 @@ export interface DocumentInfo {
 
 const CODES: Readonly<Record<number, string>> = { 200: 'OK', 201: 'Created', 202: 'Accepted' };
 
-/** The OpenAPI v3 document of one group version. */
+/** Returns the OpenAPI v3 document of one group version. */
 export function documentV3(definitions: readonly ResourceDefinition[], info: DocumentInfo): JsonObject {
   const schemas = new DefinitionSet('v3');
   const paths: JsonObject = {};

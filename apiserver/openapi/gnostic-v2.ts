@@ -18,7 +18,7 @@ import {
   wrapped,
 } from './gnostic-writer.ts';
 
-/** An OpenAPI v2 document as gnostic's openapi.v2.Document. Source: google/gnostic-models OpenAPIv2.proto. */
+/** Encodes an OpenAPI v2 document as gnostic's openapi.v2.Document. Source: google/gnostic-models OpenAPIv2.proto. */
 export const encodeV2 = (document: JsonObject): Buffer => toBytes(document, documentContents);
 
 /** Schemas are recursive: looked up when they are written. */

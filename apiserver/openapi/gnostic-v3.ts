@@ -18,7 +18,7 @@ import {
   wrapped,
 } from './gnostic-writer.ts';
 
-/** An OpenAPI v3 document as gnostic's openapi.v3.Document. Source: google/gnostic-models OpenAPIv3.proto. */
+/** Encodes an OpenAPI v3 document as gnostic's openapi.v3.Document. Source: google/gnostic-models OpenAPIv3.proto. */
 export const encodeV3 = (document: JsonObject): Buffer => toBytes(document, documentContents);
 
 const isBoolean = (json: Json): boolean => typeof json === 'boolean';

@@ -5,7 +5,7 @@ import { list, listKind, message } from '../scheme/shapes.ts';
 
 const kinds = new WeakMap<ResourceDefinition, { readonly kind: Schema; readonly list: Schema }>();
 
-/** The shapes of a resource's kind and of its list as they are published; the same records every time. */
+/** Returns the shapes of a resource's kind and of its list as they are published; the same records every time. */
 export function publishedKinds(definition: ResourceDefinition): { readonly kind: Schema; readonly list: Schema } {
   const known = kinds.get(definition);
   if (known !== undefined) return known;
@@ -17,7 +17,7 @@ export function publishedKinds(definition: ResourceDefinition): { readonly kind:
 
 const placeOf = (field: { readonly schema: Schema }): Schema => field.schema;
 
-/** The name a custom kind is published under: `io.acme.v1.Widget` for widgets.acme.io. */
+/** Returns the name a custom kind is published under: `io.acme.v1.Widget` for widgets.acme.io. */
 export const customName = ({ group, version, kind }: ResourceDefinition): string =>
   `${group.split('.').reverse().join('.')}.${version}.${kind}`;
 

@@ -58,7 +58,7 @@ export class OpenApi {
     this.#clock = clock;
   }
 
-  /** Undefined for paths that are none of OpenAPI's or name no group version. */
+  /** Returns undefined for paths that are not OpenAPI's or that name no group version. */
   respond(request: OpenApiRequest): DocumentResponse | undefined {
     this.#refresh();
     if (request.path === '/openapi/v2') return this.#respondV2(request);
@@ -136,7 +136,7 @@ export class OpenApi {
   }
 }
 
-/** Where both describe a definition, this server's counts. */
+/** Merges remote documents. This server's definition wins a conflict. */
 function withRemote(document: JsonObject, remotes: readonly JsonObject[]): JsonObject {
   if (remotes.length === 0) return document;
   const merged = (field: 'paths' | 'definitions'): JsonObject =>
@@ -159,7 +159,7 @@ function sameSource(
 const relativeUrl = (name: string, { etag }: Pick<Document, 'etag'>): string =>
   `/openapi/v3/${name}?hash=${etag.slice(1, -1)}`;
 
-/** The list of documents: one for each group version, one for each group, and the roots. */
+/** Returns the list of documents: one for each group version, one for each group, and the roots. */
 function sourcesOf(
   definitions: readonly ResourceDefinition[],
   info: DocumentInfo,
@@ -210,7 +210,7 @@ function reply(document: Document, encoding: Encoding, type: string, request: Op
 const contentType = (encoding: Encoding, version: 'v2' | 'v3'): string =>
   encoding === 'json' ? 'application/json' : `application/com.github.proto-openapi.spec.${version}.v1.0+protobuf`;
 
-/** The first encoding that the client accepts. */
+/** Returns the first encoding that the client accepts. */
 function encodingOf(accept: string | undefined, version: 'v2' | 'v3'): Encoding | undefined {
   if (accept === undefined || accept.trim() === '') return 'json';
   const protobuf = [

@@ -40,7 +40,8 @@ export interface Operation {
 }
 
 /**
- * The operations of a resource and its subresources. Source: apiserver endpoints/installer.go for names and actions.
+ * Returns the operations of a resource and its subresources. Source: apiserver endpoints/installer.go for names and
+ * actions.
  */
 export function operationsOf(definition: ResourceDefinition): readonly Operation[] {
   const prefix = prefixOf(definition);

@@ -12,7 +12,7 @@ const PREFIX: Readonly<Record<Dialect, string>> = { v2: '#/definitions/', v3: '#
 
 export const refTo = (name: string, dialect: Dialect): JsonObject => ({ $ref: `${PREFIX[dialect]}${name}` });
 
-/** A named shape as it is defined, in OpenAPI's words. */
+/** Returns the OpenAPI definition of a named shape. */
 export function definitionJson(definition: Schema, dialect: Dialect, refer: Refer): JsonObject {
   // A union has no OpenAPI form: it is published with its description only, as kube-apiserver does.
   if (definition.lazy !== undefined) return { description: definition.description ?? '' };
@@ -26,7 +26,7 @@ export function definitionJson(definition: Schema, dialect: Dialect, refer: Refe
   return { ...json, ...unionsOf(definition.name ?? '') };
 }
 
-/** A schema at its place: a reference when the shape has a name. */
+/** Returns a schema at its point of use: a reference if the shape has a name. */
 export function placeJson(place: Schema, dialect: Dialect, refer: Refer): JsonObject {
   const definition = place.definition ?? (place.lazy !== undefined ? place.lazy() : undefined);
   if (definition?.name === undefined) return shapeJson(place, dialect, refer);
@@ -37,7 +37,7 @@ export function placeJson(place: Schema, dialect: Dialect, refer: Refer): JsonOb
   return dialect === 'v2' ? { ...own, ...ref } : { ...own, allOf: [ref] };
 }
 
-/** The properties of a field beyond the shape that it refers to. */
+/** Returns the properties of a field beyond the shape that it refers to. */
 function ownFacts(place: Schema, definition: Schema): JsonObject {
   const json: JsonObject = {};
   if (place.description !== undefined && place.description !== definition.description)

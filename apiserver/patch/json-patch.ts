@@ -161,7 +161,7 @@ function checkDepth(value: Json | undefined, depth = 1): void {
   for (const inner of isArray(value) ? value : Object.values(value)) checkDepth(inner, depth + 1);
 }
 
-/** Equality of JSON values; the order of properties does not count. */
+/** Reports whether two JSON values are equal, ignoring property order. */
 export function sameJson(a: Json | undefined, b: Json | undefined): boolean {
   if (a === b) return true;
   if (isArray(a)) return isArray(b) && a.length === b.length && a.every((item, i) => sameJson(item, b[i]));

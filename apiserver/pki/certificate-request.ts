@@ -132,7 +132,7 @@ function signatureProblem({ info, algorithm, signature, publicKey }: Signed): st
   }
 }
 
-/** The values of one attribute of a name. */
+/** Returns the values of one attribute of a name. */
 const valuesOf = (name: DerElement, attribute: string): readonly string[] =>
   derChildren(name)
     .flatMap(derChildren)
@@ -144,7 +144,7 @@ const BMP_STRING = 0x1e;
 const textOf = ({ tag, content }: DerElement): string =>
   tag === BMP_STRING ? Buffer.from(content).swap16().toString('utf16le') : Buffer.from(content).toString('utf8');
 
-/** The error in a chain of certificates. */
+/** Returns the error in a certificate chain, if any. */
 export function certificatesProblem(pem: Uint8Array): string | undefined {
   const blocks = blocksOf(pem);
   for (const { type, headers, bytes } of blocks) {

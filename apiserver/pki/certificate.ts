@@ -57,7 +57,7 @@ const OID = {
   clientAuth: '1.3.6.1.5.5.7.3.2',
 } as const;
 
-/** A certificate authority of our own: ECDSA P-256, good for ten years from `nowMs`. */
+/** Creates a CA with an ECDSA P-256 key, valid for ten years from `nowMs`. */
 export function createCa(commonName: string, nowMs: number): KeyPair {
   const { publicKey, privateKey } = newKey();
   const name = nameOf({ commonName });
@@ -102,7 +102,7 @@ const caExtensions = (publicKey: KeyObject): readonly Buffer[] => [
   extension(OID.subjectKeyIdentifier, octetString(keyIdentifier(publicKey))),
 ];
 
-/** A certificate for a server that is reached under `hosts` (DNS names and IP addresses). */
+/** Issues a serving certificate for `hosts` (DNS names and IP addresses). */
 export function issueServing(ca: KeyPair, subject: Subject, hosts: readonly string[], nowMs: number): KeyPair {
   return issue(ca, subject, OID.serverAuth, [extension(OID.subjectAltName, alternativeNames(hosts))], nowMs);
 }
@@ -112,7 +112,7 @@ export function issueClient(ca: KeyPair, subject: Subject, nowMs: number): KeyPa
   return issue(ca, subject, OID.clientAuth, [], nowMs);
 }
 
-/** A self-signed certificate, for servers and clients alike, as etcd's --auto-tls makes it. */
+/** Creates a self-signed certificate for both server and client use, like etcd's --auto-tls. */
 export function selfSigned(
   hosts: readonly string[],
   { nowMs, validityYears }: { readonly nowMs: number; readonly validityYears: number },
@@ -281,7 +281,7 @@ function alternativeNames(hosts: readonly string[]): Buffer {
 /** Node 20's first IPv6 check takes milliseconds, so rule out most hosts cheaply first. */
 const isAddress = (host: string): boolean => isIPv4(host) || host === '::1' || (host.includes(':') && isIPv6(host));
 
-/** The 4 or 16 bytes of an IP address. */
+/** Returns the 4 or 16 bytes of an IP address. */
 export function addressBytes(address: string): Buffer {
   if (isIPv4(address)) return Buffer.from(address.split('.').map(Number));
   const dotted = /^(.*:)(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(address);
@@ -304,7 +304,7 @@ function keyIdentifier(key: KeyObject): Buffer {
     .digest();
 }
 
-/** The subject of a certificate as it is encoded there: an issuer name must repeat it byte for byte. */
+/** Returns the subject of a certificate as it is encoded there: an issuer name must repeat it byte for byte. */
 function subjectDer(certificate: X509Certificate): Buffer {
   const [body] = derChildren(derElement(certificate.raw));
   const fields = body === undefined ? [] : derChildren(body);
@@ -315,7 +315,7 @@ function subjectDer(certificate: X509Certificate): Buffer {
 
 const keyPem = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString();
 
-/** DER as a PEM block. */
+/** Encodes DER as a PEM block. */
 export function pem(label: string, bytes: Uint8Array): string {
   const lines =
     Buffer.from(bytes)

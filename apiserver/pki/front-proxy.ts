@@ -27,7 +27,7 @@ export async function ensureFrontProxy(directory: string, nowMs: number = Date.n
   return frontProxyOf({ certificatePem, keyPem });
 }
 
-/** One whose CA is nowhere but in memory. */
+/** Creates front proxy credentials with an in-memory CA. */
 export const createFrontProxy = (nowMs: number = Date.now()): FrontProxy => frontProxyOf(newCa(nowMs));
 
 const newCa = (nowMs: number): KeyPair => createCa('keelson-front-proxy-ca', nowMs);

@@ -3,7 +3,7 @@ import type { KeyPair } from './certificate.ts';
 import { keptKubeconfig } from './kept-kubeconfig.ts';
 import { writePrivate } from './store.ts';
 
-/** A kubeconfig with one cluster and one user, everything inside it. `caPem` undefined: plain http. */
+/** Returns a self-contained kubeconfig with one cluster and one user. Without `caPem`, it uses plain http. */
 export function kubeconfig(
   server: string,
   caPem: string | undefined,

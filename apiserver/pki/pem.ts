@@ -36,8 +36,8 @@ export function privateKeyOf(text: string, path: string, flag: string): string {
 }
 
 /**
- * The public keys of a file: public keys, certificates, or private keys whose public half is meant, as kube-apiserver
- * has it. Errors: PemError.
+ * Returns a file's public keys. As in kube-apiserver, it may hold public keys, certificates or private keys. Errors:
+ * PemError.
  */
 export function publicKeysOf(text: string, path: string, flag: string): readonly string[] {
   const keys: string[] = [];

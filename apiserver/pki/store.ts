@@ -34,7 +34,7 @@ export async function ensurePki(directory: string, nowMs: number = Date.now()): 
   return renewAdmin(directory, await readPki(directory), nowMs);
 }
 
-/** A new PKI that is nowhere but in memory. */
+/** Creates an in-memory PKI. */
 export function createPki(nowMs: number = Date.now()): Pki {
   const ca = createCa('keelson-ca', nowMs);
   const serviceAccount = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
@@ -93,7 +93,7 @@ async function readPki(directory: string): Promise<Pki> {
   };
 }
 
-/** An administrator's certificate that is about to end is issued again; the CA and the keys stay. */
+/** Renews an administrator's certificate that is about to expire. The CA and the keys are kept. */
 async function renewAdmin(directory: string, pki: Pki, nowMs: number): Promise<Pki> {
   const left = Date.parse(new X509Certificate(pki.admin.certificatePem).validTo) - nowMs;
   if (left > LEAF_VALIDITY_MS / 10) return pki;
@@ -132,7 +132,7 @@ async function writeSynced(path: string, content: string): Promise<void> {
   }
 }
 
-/** A new name is durable when its directory is synced. Windows cannot open one, and keeps names itself. */
+/** Syncs a directory, which makes new names durable. Windows cannot open directories, and persists names itself. */
 async function syncDirectory(path: string): Promise<void> {
   if (process.platform === 'win32') return;
   const directory = await open(path, 'r');

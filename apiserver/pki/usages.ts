@@ -40,7 +40,7 @@ export interface CertificateUsages {
   readonly extendedUsages: readonly string[];
 }
 
-/** The certificate extensions for these usages. */
+/** Returns the certificate extensions for these usages. */
 export function usagesOf(names: readonly string[]): CertificateUsages {
   const oids = EXTENDED_USAGES.filter(([name]) => names.includes(name)).map(([, oid]) => oid);
   return {

@@ -5,8 +5,8 @@ const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
 /**
- * A time span as kubectl shows ages: two units while they matter, one later (`90s`, `5m30s`, `3h`, `2d4h`, `3y20d`).
- * Source: apimachinery pkg/util/duration HumanDuration.
+ * Formats a duration as kubectl shows ages, with a second unit only while it matters (`90s`, `5m30s`, `3h`, `2d4h`,
+ * `3y20d`). Source: apimachinery pkg/util/duration HumanDuration.
  */
 export function humanDuration(ms: number): string {
   const seconds = Math.trunc(ms / SECOND);
@@ -28,7 +28,7 @@ export function humanDuration(ms: number): string {
   return `${years}y`;
 }
 
-/** How long ago an RFC 3339 moment was; `<unknown>` for none. */
+/** Returns the age of an RFC 3339 time, or `<unknown>` if there is none. */
 export function ageOf(timestamp: unknown, nowMs: number): string {
   if (typeof timestamp !== 'string' || timestamp === '') return '<unknown>';
   const ms = Date.parse(timestamp);

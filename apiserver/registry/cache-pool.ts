@@ -30,7 +30,7 @@ interface Pooled {
  */
 const ANY_FIELDS: Schema = { type: 'object', keepsAllFields: true };
 
-/** Which cache is a definition's: all versions share one, unless another server converts between them. */
+/** Returns a definition's cache key. All versions share a cache, unless another server converts between them. */
 const placeOf = ({ storagePath, converter, version }: ResourceDefinition): string =>
   converter === undefined ? storagePath : `${storagePath} ${version}`;
 
@@ -93,7 +93,7 @@ export class CachePool {
     return cache?.isSynchronized ? cache : undefined;
   }
 
-  /** How many objects each started cache holds: for metrics. */
+  /** Returns how many objects each started cache holds: for metrics. */
   sizes(): readonly { readonly definition: ResourceDefinition; readonly objects: number }[] {
     return [...this.#pooled.values()]
       .filter(({ cached }) => cached.converter === undefined || cached.version === cached.storageVersion)
@@ -140,8 +140,8 @@ export class CachePool {
   }
 
   /**
-   * The version in which the objects of a resource are cached and read: the stored one, unless another server converts
-   * them.
+   * Returns the version in which the objects of a resource are cached and read: the stored one, unless another server
+   * converts them.
    */
   cachedAs(definition: ResourceDefinition): ResourceDefinition {
     return definition.converter === undefined ? this.storageOf(definition) : definition;
@@ -159,7 +159,7 @@ export class CachePool {
     );
   }
 
-  /** A resource as it is served in another version. */
+  /** Returns the resource's definition in another version. */
   inVersion(definition: ResourceDefinition, apiVersion: string): ResourceDefinition | undefined {
     const slash = apiVersion.indexOf('/');
     return this.#catalog.lookup(

@@ -15,7 +15,7 @@ export class Catalog {
     return this.#generation;
   }
 
-  /** The definition served at /apis/<group>/<version>/<plural> ('' is the core group). */
+  /** Returns the definition served at /apis/<group>/<version>/<plural> ('' is the core group). */
   lookup(group: string, version: string, plural: string): ResourceDefinition | undefined {
     return this.#byPlural.get(plural)?.find((d) => d.group === group && d.version === version);
   }
@@ -27,12 +27,12 @@ export class Catalog {
     return undefined;
   }
 
-  /** In the order they were put in. */
+  /** Returns all definitions in insertion order. */
   all(): readonly ResourceDefinition[] {
     return [...this.#byPath.values()];
   }
 
-  /** All served versions of a resource. */
+  /** Returns all served versions of a resource. */
   versionsOf(group: string, plural: string): readonly ResourceDefinition[] {
     return this.#byPlural.get(plural)?.filter((d) => d.group === group) ?? [];
   }

@@ -70,7 +70,7 @@ async function createWithGeneratedName(
   }
 }
 
-/** Undefined: the name is taken. */
+/** Returns undefined if the name is taken. */
 function tryCreate(
   parts: RegistryParts,
   target: WriteTarget,

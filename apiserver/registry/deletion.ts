@@ -170,7 +170,7 @@ function markAsDeleting(object: KubeObject, nowMs: number): void {
   metadata.deletionGracePeriodSeconds = 0;
 }
 
-/** The beginning of a deletion is a change of the desired state, where the kind counts them. */
+/** Increments the generation, if the kind has one, because starting a deletion changes the desired state. */
 function raiseGeneration(metadata: ObjectMeta): void {
   const { generation = 0 } = metadata;
   if (generation > 0) metadata.generation = generation + 1;

@@ -1,4 +1,4 @@
-/** Bounds of the registry. */
+/** Limits of the registry. */
 export const REGISTRY_LIMITS = {
   /** From this many concurrent linearizable reads of single objects, they share one read of the store's revision. */
   sharedReads: 4,

@@ -17,7 +17,7 @@ import type { Subresource } from './subresource.ts';
 /** Finds the definition of a resource in another version; undefined when it is not served. */
 export type VersionLookup = (definition: ResourceDefinition, apiVersion: string) => ResourceDefinition | undefined;
 
-/** How managers are recorded by writes through an endpoint of a resource. */
+/** Returns the field management rules for writes through one endpoint of a resource. */
 export function managedKind(
   definition: ResourceDefinition,
   subresource: Subresource | undefined,
@@ -51,7 +51,7 @@ export function managedKind(
 
 const STATUS = namedFields('status');
 
-/** The fields that an endpoint does not change. Source: the strategies' GetResetFields. */
+/** Returns the fields that an endpoint does not change. Source: the strategies' GetResetFields. */
 function resetFields(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind['reset'] {
   if (subresource?.type === 'part' && subresource.resetFields !== undefined)
     return namedFields(...subresource.resetFields);
@@ -62,7 +62,7 @@ function resetFields(definition: ResourceDefinition, subresource: Subresource | 
 }
 
 /**
- * The manager that a write is recorded for: the one that the client names, else its program. Source: handlers
+ * Returns the manager that a write is recorded for: the one that the client names, else its program. Source: handlers
  * managerOrUserAgent.
  */
 export function writerOf({ fieldManager = '', context }: WriteOptions, nowMs: number): Writer {
@@ -118,7 +118,7 @@ export function managedView(definition: ResourceDefinition, subresource: Subreso
 }
 
 /**
- * An object that differs in nothing but the times of its managers is as it was. Source:
+ * Reports whether an object is unchanged apart from its managers' timestamps. Source:
  * IgnoreManagedFieldsTimestampsTransformer.
  */
 export function isUnchanged(next: KubeObject, old: KubeObject): boolean {

@@ -10,8 +10,8 @@ export interface NamespacePrecondition {
   readonly namespace: string;
   readonly resourceVersion: number;
   /**
-   * The precondition for the present state, after the namespace has changed. Errors: ApiError when nothing may be
-   * created in it any more.
+   * Returns the precondition for the present state, after the namespace has changed. Errors: ApiError when nothing may
+   * be created in it any more.
    */
   refresh(): Promise<NamespacePrecondition>;
 }

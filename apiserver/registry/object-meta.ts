@@ -19,16 +19,16 @@ export const groupResource = (definition: Pick<ResourceDefinition, 'group' | 'pl
   resource: definition.plural,
 });
 
-/** The metadata of a decoded object, which every kind has in one form; added when there is none. */
+/** Returns the metadata of a decoded object, which every kind has in one form; added when there is none. */
 export function metaOf(object: KubeObject): ObjectMeta {
   object.metadata ??= {};
   return object.metadata;
 }
 
-/** The name of a decoded object, '' when it has none. */
+/** Returns the name of a decoded object, '' when it has none. */
 export const nameOf = ({ metadata }: KubeObject): string => metadata?.name ?? '';
 
-/** A deep copy, but for the managers' entries: they are never changed in place. */
+/** Returns a deep copy that shares the managers' entries, which are immutable. */
 export function copyObject(object: KubeObject): KubeObject {
   const managers = object.metadata?.managedFields;
   if (managers === undefined) return copyJson(object);

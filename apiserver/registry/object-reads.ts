@@ -94,8 +94,8 @@ export class ObjectReads {
   }
 
   /**
-   * A page of objects in key order straight from the store, as of `revision` (0 = now). `start`: a path below the
-   * namespace, or the resource.
+   * Returns a page of objects in key order straight from the store, as of `revision` (0 = now). `start`: a path below
+   * the namespace, or the resource.
    */
   async page(
     definition: ResourceDefinition,

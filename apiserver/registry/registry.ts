@@ -59,7 +59,7 @@ export interface Registry {
     name: string,
     options?: DeleteOptions,
   ): Promise<{ readonly object: KubeObject; readonly gone: boolean }>;
-  /** The cache of a stored resource, started on first use. */
+  /** Returns the cache of a stored resource, started on first use. */
   cache(definition: ResourceDefinition): ResourceCache;
 }
 

@@ -91,7 +91,7 @@ export class StoreRegistry implements Registry {
     return admitConnection(this.#parts, target, options);
   }
 
-  /** How the managers of a resource's fields are recorded. */
+  /** Returns the field management rules of a resource. */
   managedKind(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind {
     return managedKindOf(this.#parts, definition, subresource);
   }

@@ -13,11 +13,11 @@ import { isCurrentForm, readStoredObject, type StoredObject } from './stored-obj
 
 /** Conversions between stored values and the versions of a resource. */
 
-/** The apiVersion objects are stored under. */
+/** Returns the apiVersion objects are stored under. */
 export const storedApiVersion = (definition: ResourceDefinition): string =>
   apiVersionOf({ group: definition.storageGroup ?? definition.group, version: definition.storageVersion });
 
-/** The apiVersion of the bytes in the watch cache of a resource. */
+/** Returns the apiVersion of the bytes in the watch cache of a resource. */
 const cachedApiVersion = (definition: ResourceDefinition): string =>
   definition.converter === undefined ? storedApiVersion(definition) : apiVersionOf(definition);
 
@@ -56,7 +56,7 @@ function refresh(definition: ResourceDefinition, object: KubeObject): KubeObject
   return applyAllDefaults(definition, object);
 }
 
-/** The schema's defaults, then the strategy's. Mutates and returns. */
+/** Applies the schema's defaults, then the strategy's. Mutates and returns the object. */
 export function applyAllDefaults(
   definition: ResourceDefinition,
   object: KubeObject,
@@ -90,7 +90,7 @@ export const objectFromStore = (
   revision: number,
 ): KubeObject => decodeStored(definition, storage, { value, revision }).object;
 
-/** The bytes to store of an object in `definition`'s version, which is not changed. */
+/** Returns the bytes to store of an object in `definition`'s version, which is not changed. */
 export function bytesForStore(definition: ResourceDefinition, object: KubeObject): Buffer {
   const stored = storedApiVersion(definition);
   return encodeStored(stored === apiVersionOf(definition) ? object : toVersion(definition, copyJson(object), stored));
@@ -137,13 +137,13 @@ export function rememberWritten(
   if (storedApiVersion(definition) === apiVersionOf(definition)) written.set(object, { stored, revision });
 }
 
-/** The served form of an object of a request, which carries its resourceVersion. */
+/** Returns the served form of an object of a request, which carries its resourceVersion. */
 export function servedForm(object: KubeObject): Buffer {
   const known = written.get(object);
   return known === undefined ? encodeServed(object) : spliceResourceVersion(known.stored, known.revision);
 }
 
-/** The object in another version of its resource. Mutates and returns. */
+/** Converts the object to another version of its resource. Mutates and returns it. */
 export function toVersion(definition: ResourceDefinition, object: KubeObject, apiVersion: string): KubeObject {
   if (object.apiVersion === apiVersion) return object;
   const version = apiVersion.slice(apiVersion.indexOf('/') + 1);
@@ -154,7 +154,7 @@ export function toVersion(definition: ResourceDefinition, object: KubeObject, ap
 
 const converted = new WeakMap<CachedObject, Map<string, Buffer>>();
 
-/** Whether the watch cache holds objects in `definition`'s version. */
+/** Reports whether the watch cache holds objects in `definition`'s version. */
 export const isCachedVersion = (definition: ResourceDefinition): boolean =>
   cachedApiVersion(definition) === apiVersionOf(definition);
 
@@ -169,7 +169,7 @@ export function bytesInVersion(definition: ResourceDefinition, cached: CachedObj
   return bytes;
 }
 
-/** Served bytes of the storage version to served bytes of `definition`'s version. */
+/** Converts served bytes of the storage version to served bytes of `definition`'s version. */
 export function convertBytes(
   definition: ResourceDefinition,
   served: Buffer,

@@ -115,7 +115,7 @@ async function createNamed(
   return createObject(parts, definition, namespace, object, options);
 }
 
-/** Another request has created the object, which is then changed. */
+/** Returns undefined if another request created the object first, so that it is updated instead. */
 function undefinedWhenTaken(error: unknown): undefined {
   if (error instanceof ApiError && error.reason === 'AlreadyExists') return undefined;
   throw error;
@@ -201,7 +201,7 @@ async function writeChanged(
   return { done: true, object: next };
 }
 
-/** Admission, the strategy and validation. Changes `next`. */
+/** Runs admission, the strategy and validation. Modifies `next`. */
 async function prepareUpdate(
   parts: RegistryParts,
   target: WriteTarget,

@@ -57,7 +57,7 @@ export const storeCallOf = ({ definition, options }: WriteTarget): StoreCall => 
   isIdempotent: options.isIdempotent === true,
 });
 
-/** How the managers of a resource's fields are recorded. */
+/** Returns the field management rules of a resource. */
 export const managedKindOf = (
   { caches }: Pick<RegistryParts, 'caches'>,
   definition: ResourceDefinition,

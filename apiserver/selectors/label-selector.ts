@@ -154,7 +154,7 @@ class Parser {
     return token;
   }
 
-  /** One value; nothing there means the empty value. */
+  /** Reads one value. A missing one is the empty string. */
   #value(key: string): string {
     const next = this.#peek();
     if (next === '' || next === ',') return '';

@@ -16,7 +16,7 @@ export interface Span {
   readonly end: number;
 }
 
-/** The value of property `name` of the object that starts at `start`; undefined when it has none. */
+/** Returns the value of property `name` of the object that starts at `start`, or undefined if it has none. */
 export function findProperty(bytes: Buffer, start: number, name: string): Span | undefined {
   let position = start + 1;
   while (bytes[position] === QUOTE) {

@@ -9,8 +9,8 @@ export const objectPath = (namespace: string, name: string): string =>
   namespace === '' ? name : `${namespace}/${name}`;
 
 /**
- * Byte string of the prefix of all objects of a resource, or of one of its namespaces: `/registry/configmaps/`,
- * `/registry/configmaps/default/`.
+ * Returns, as a byte string, the prefix of all objects of a resource, or of one of its namespaces:
+ * `/registry/configmaps/`, `/registry/configmaps/default/`.
  */
 export function resourcePrefix(prefix: string, stored: Stored, namespace = ''): string {
   const root = `${prefix}/${stored.storagePath}/`;
@@ -21,7 +21,7 @@ export function objectKey(prefix: string, stored: Stored, namespace: string, nam
   return resourcePrefix(prefix, stored) + toKey(objectPath(namespace, name));
 }
 
-/** The namespace and name in a key below a resource's prefix. */
+/** Returns the namespace and name in a key below a resource's prefix. */
 export function parseObjectPath(stored: Stored, path: string): { readonly namespace: string; readonly name: string } {
   const text = fromKey(path);
   const slash = stored.scope === 'Namespaced' ? text.indexOf('/') : -1;

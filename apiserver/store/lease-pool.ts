@@ -41,7 +41,7 @@ export class LeasePool {
     }
   }
 
-  /** A lease that lasts at least `ttlSeconds` from now. Errors: StoreError. */
+  /** Returns a lease that lasts at least `ttlSeconds` from now. Errors: StoreError. */
   leaseFor(ttlSeconds: number): Promise<bigint> {
     return this.#idOf(this.#join(ttlSeconds), ttlSeconds);
   }

@@ -1,4 +1,4 @@
-/** Bounds of the way to the store. */
+/** Limits of the way to the store. */
 export const STORE_LIMITS = {
   /** A read or write that takes longer is given up: the outcome of a write is then unknown. */
   callTimeoutMs: 30_000,

@@ -98,7 +98,7 @@ export class ObjectStore {
     }
   }
 
-  /** A linearizable read of one key. */
+  /** Reads one key linearizably. */
   async get(
     key: string,
     call: StoreCall,
@@ -172,7 +172,7 @@ export class ObjectStore {
     };
   }
 
-  /** The revision of everything committed so far: a cheap linearizable read. */
+  /** Returns the revision of everything committed so far: a cheap linearizable read. */
   async currentRevision(call: StoreCall): Promise<number> {
     const request = rangeOf({ key: `${this.prefix}\0`, countOnly: true });
     return revisionOf(await this.#guard('get', false, call, (o) => this.kv.range(request, { ...o, ...ONE_KEY })));
@@ -272,12 +272,12 @@ interface PutConditions {
   readonly unchanged?: { readonly key: string; readonly revision: number } | undefined;
 }
 
-/** The value as a Buffer over the same bytes. */
+/** Returns the value as a Buffer over the same bytes. */
 export function valueBuffer({ value }: Pick<KeyValue, 'value'>): Buffer {
   return Buffer.from(value.buffer, value.byteOffset, value.length);
 }
 
-/** How kube-apiserver names a value that cannot be decrypted. */
+/** Returns kube-apiserver's error for a value that cannot be decrypted. */
 const untransformed = (key: string, { message }: TransformError): TransformError =>
   new TransformError(`unable to transform key ${JSON.stringify(key)}: ${message}`);
 

@@ -12,14 +12,14 @@ import { findProperty, liesAt, type Span, skipValue } from './json-bytes.ts';
 const METADATA = '"metadata":{';
 const VERSION_FIELD = '"resourceVersion":"';
 
-/** The stored form. The object's resourceVersion is left out. */
+/** Encodes the stored form, which omits the resourceVersion. */
 export function encodeStored(object: KubeObject): Buffer {
   const { kind, apiVersion, metadata, ...rest } = object;
   const { resourceVersion: _, selfLink: __, ...kept } = (metadata ?? {}) as JsonObject;
   return encode({ kind, apiVersion, metadata: kept, ...rest });
 }
 
-/** The served form of a decoded object, which carries its resourceVersion. */
+/** Returns the served form of a decoded object, which carries its resourceVersion. */
 export function encodeServed(object: KubeObject): Buffer {
   const { kind, apiVersion, metadata, ...rest } = object;
   const { resourceVersion, ...kept } = (metadata ?? {}) as JsonObject;
@@ -32,7 +32,7 @@ function encode(object: JsonObject): Buffer {
   return Buffer.from(paths === undefined ? writeWithFieldSets(object) : writeWithRawTexts(object, paths));
 }
 
-/** Stored bytes to served bytes. */
+/** Converts stored bytes to served bytes. */
 export function spliceResourceVersion(stored: Buffer, revision: number): Buffer {
   const at = metadataStart(stored) + 1;
   const empty = stored[at] === 0x7d;
@@ -44,14 +44,14 @@ export function spliceResourceVersion(stored: Buffer, revision: number): Buffer 
   return served;
 }
 
-/** Served bytes with another resourceVersion (a DELETED event carries the deletion's). */
+/** Replaces the resourceVersion in served bytes (a DELETED event carries the deletion's). */
 export function replaceResourceVersion(served: Buffer, revision: number): Buffer {
   const at = metadataStart(served) + 1 + VERSION_FIELD.length;
   const end = served.indexOf(0x22, at);
   return Buffer.concat([served.subarray(0, at), Buffer.from(String(revision)), served.subarray(end)]);
 }
 
-/** Served bytes under another apiVersion, when the versions differ in nothing else. */
+/** Replaces the apiVersion in served bytes, for versions that are otherwise identical. */
 export function replaceApiVersion(served: Buffer, apiVersion: string): Buffer {
   const span = findProperty(served, 0, 'apiVersion');
   if (span === undefined) return served;
@@ -67,16 +67,16 @@ export function bodyStart(served: Buffer): number {
   return metadataAt(served);
 }
 
-/** Where the metadata object begins. */
+/** Returns the offset of the metadata object. */
 export const metadataStart = (served: Buffer): number => metadataAt(served) + METADATA.length - 1;
 
-/** The whole metadata object. */
+/** Returns the whole metadata object. */
 export function metadataSpan(served: Buffer): Span {
   const start = metadataStart(served);
   return { start, end: skipValue(served, start) };
 }
 
-/** metadata.labels, decoded from the bytes alone. */
+/** Decodes only metadata.labels from the bytes. */
 export function labelsIn(served: Buffer): Readonly<Record<string, string>> {
   const span = findProperty(served, metadataStart(served), 'labels');
   if (span === undefined || served[span.start] !== 0x7b) return NO_LABELS;
@@ -87,7 +87,10 @@ const NO_LABELS = Object.freeze({});
 const KIND = '{"kind":"';
 const API_VERSION = '","apiVersion":"';
 
-/** The offset of `"metadata":{` in bytes that start with kind and apiVersion; -1 when they are laid out otherwise. */
+/**
+ * Returns the offset of `"metadata":{` in bytes that start with kind and apiVersion; -1 when they are laid out
+ * otherwise.
+ */
 function metadataAt(bytes: Buffer): number {
   if (!liesAt(bytes, KIND, 0)) return -1;
   const kindEnd = skipValue(bytes, KIND.length - 1) - 1;

@@ -112,7 +112,7 @@ export function storeFailure(error: unknown, attempt: Attempt): unknown {
 export const isStoreFull = (error: unknown): boolean =>
   error instanceof ApiError && error.message.endsWith(STATUS_TABLE.NO_SPACE.text);
 
-/** 500 ServerTimeout, which clients try again after a pause. */
+/** Returns a 500 ServerTimeout, which clients retry after a delay. */
 export function serverTimeout({ verb, resource }: Pick<Attempt, 'verb' | 'resource'>): ApiError {
   const name = resource.group === '' ? resource.resource : `${resource.resource}.${resource.group}`;
   return new ApiError(

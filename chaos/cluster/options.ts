@@ -30,27 +30,27 @@ const FLAGS = {
 const listed = (all: readonly { readonly name: string; readonly summary: string }[]): string =>
   all.map(({ name, summary }) => `    ${name.padEnd(14)} ${summary}`).join('\n');
 
-export const USAGE = `Chaos on real processes: a cluster on this machine, clients that work on it through gRPC or the Kubernetes API, and faults; then everything is checked.
+export const USAGE = `Runs a cluster of real processes with gRPC or Kubernetes API clients, injects faults, and checks the results.
 
   npm run chaos                                             a minute of the default faults
   npm run chaos -- --fault kill --minutes 10 --every 5      a kill every 5 seconds for 10 minutes
-  npm run chaos -- --fault kill,pause --members 5 --seed 7  five members, the choices of seed 7
+  npm run chaos -- --fault kill,pause --members 5 --seed 7  five members, seed 7
   npm run chaos -- --fault kill-master,pause-api --workload objects,informers,leader-election
                                                             Kubernetes clients; an API server beside each member
 
-  --fault LIST      what is done, separated by commas (${FLAGS.fault.default})
+  --fault LIST      faults to inject, separated by commas (${FLAGS.fault.default})
 ${listed(FAULTS)}
-  --workload LIST   what clients do meanwhile (${FLAGS.workload.default})
+  --workload LIST   client workloads (${FLAGS.workload.default})
 ${listed(WORKLOADS)}
-  --minutes M       how long (${FLAGS.minutes.default})
+  --minutes M       duration (${FLAGS.minutes.default})
   --every S         seconds from one fault to the next (${FLAGS.every.default})
   --members N       1 to 7 (${FLAGS.members.default})
-  --clients N       of each workload (${FLAGS.clients.default})
+  --clients N       clients per workload (${FLAGS.clients.default})
   --think MS        the longest pause of a client between two calls (${FLAGS.think.default})
-  --seed N          choices are drawn from it; what the machine makes of them differs from run to run
-  --json FILE       everything that happened, for programs
-  --timeline FILE   draws what happened; when something was found it is drawn anyway, into chaos-SEED.html
-  --keep            keeps the directory of the cluster when something was found
+  --seed N          seed of the random choices; timing still differs between runs
+  --json FILE       write the full report as JSON
+  --timeline FILE   draw the timeline; a run with findings always draws it, into chaos-SEED.html
+  --keep            keep the cluster's directory if there are findings
 `;
 
 /** Parses the command line. Returns undefined if help was requested, and a message for a usage error. */

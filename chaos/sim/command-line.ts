@@ -18,12 +18,12 @@ export interface Request {
 /** How `npm run sim` is called. */
 export const USAGE = `usage: npm run sim -- --seed N | --seeds A..B | --minutes M [--from N]
   --hours H          long and quiet runs of H simulated hours instead of short ones with many faults
-  --profile NAME     of this kind only (chaos/profiles): ${PROFILE_NAMES.join(', ')}
-  --jobs N           that many processes; the findings are the same and come in the same order
-  --until-failure    stops at the first seed that fails
-  --trace            tells the story of one seed line by line
-  --timeline FILE    draws it (of a failed seed it is drawn anyway, into sim-N.html)
-  --json             one line of JSON a seed`;
+  --profile NAME     run only this profile (chaos/profiles): ${PROFILE_NAMES.join(', ')}
+  --jobs N           number of processes; does not affect the findings or their order
+  --until-failure    stop at the first seed that fails
+  --trace            print the trace of one seed
+  --timeline FILE    draw the timeline (a failed seed always draws it, into sim-N.html)
+  --json             print one line of JSON per seed`;
 
 /** Reads the command line; undefined when it makes no sense. */
 export function requestOf(args: readonly string[]): Request | undefined {

@@ -5,7 +5,7 @@ import type { Tools } from '../../apiserver/client/record.ts';
 import type { LabelSelector, OwnerReference } from '../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
 
-/** The reference by which `owner` controls an object. */
+/** Returns the reference by which `owner` controls an object. */
 export function controllerReference<O extends Stored>(shape: Shape<O>, { metadata }: O): OwnerReference {
   const { group = '', version = '', kind = '' } = shape.groupVersionKinds?.[0] ?? {};
   return {
@@ -18,7 +18,7 @@ export function controllerReference<O extends Stored>(shape: Shape<O>, { metadat
   };
 }
 
-/** Whether `owner` controls the object. */
+/** Reports whether `owner` controls the object. */
 export const isControlledBy = ({ metadata }: Stored, owner: Stored): boolean =>
   metadata.ownerReferences?.some(({ controller, uid }) => controller === true && uid === owner.metadata.uid) === true;
 
@@ -68,7 +68,7 @@ export async function claim<O extends Stored, D extends Stored>(
   return claimed;
 }
 
-/** Only an object that still has no controller is taken. */
+/** Adopts an object, provided that it still has no controller. */
 function adopt({ metadata }: Stored, reference: OwnerReference): void {
   const references = metadata.ownerReferences ?? [];
   if (references.some(({ controller }) => controller === true)) return;

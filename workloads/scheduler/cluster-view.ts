@@ -13,7 +13,7 @@ export interface PlacedPod {
   readonly ports: readonly string[];
 }
 
-/** A node with what is left of it. */
+/** A node with its remaining capacity. */
 export class NodeRoom {
   readonly name: string;
   /** Undefined: Pods name a node that does not exist. */
@@ -21,11 +21,14 @@ export class NodeRoom {
   allocatable: Amounts = new Map();
   readonly pods = new Map<string, PlacedPod>();
   readonly used = new Map<string, number>();
-  /** The same with what is counted for Pods that ask for nothing. */
+  /** The same, with default requests for Pods that have none. */
   readonly modestlyUsed = new Map<string, number>();
   /** How many Pods of each workload stay here, by the uid of their controlling owner. */
   readonly siblings = new Map<string, number>();
-  /** Pods that wait until lower ones have left this node, by uid: their room is not for less important Pods. */
+  /**
+   * Pods, by UID, that wait for lower-priority Pods to leave this node. Their capacity is reserved against less
+   * important Pods.
+   */
   readonly nominated = new Map<string, PlacedPod>();
 
   constructor(name: string) {
@@ -74,13 +77,13 @@ export class ClusterView {
   /** Pods that keep others away: they matter for every new Pod. */
   readonly repellent = new Map<string, { readonly room: NodeRoom; readonly placed: PlacedPod }>();
   readonly #places = new Map<string, NodeRoom>();
-  /** The nodes on which Pods wait for room, by the uid of the Pod. */
+  /** The nominated node of each waiting Pod, by the Pod's UID. */
   readonly #nominations = new Map<string, NodeRoom>();
-  /** The rooms in a row; undefined after one came or went. */
+  /** The nodes as an array; undefined after one was added or removed. */
   #row: readonly NodeRoom[] | undefined;
   #turn = 0;
 
-  /** `onRoom` is told when a Pod that found no node may find one. Returns what ends it. */
+  /** Follows the caches, and calls `onRoom` when an unschedulable Pod may fit. Returns a function that stops it. */
   follow(caches: Informers, onRoom: () => void): () => void {
     const [nodes, pods] = [caches.of(nodeShape), caches.of(podShape)];
     if (nodes === undefined || pods === undefined) return () => undefined;
@@ -107,7 +110,7 @@ export class ClusterView {
     };
   }
 
-  /** All rooms, beginning after the one where the last search ended. */
+  /** Yields all nodes, starting after the one where the last search ended. */
   *inTurn(): Iterable<NodeRoom> {
     const row = (this.#row ??= [...this.rooms.values()]);
     for (let seen = 0; seen < row.length; seen++) {
@@ -117,7 +120,7 @@ export class ClusterView {
     }
   }
 
-  /** Keeps the room of a node that is being emptied for this Pod; undefined: it waits for none. */
+  /** Reserves capacity for this Pod on a node where Pods are being preempted. Undefined clears the nomination. */
   nominate(pod: Pod, nodeName: string | undefined): void {
     const { uid = '' } = pod.metadata;
     const before = this.#nominations.get(uid);
@@ -163,7 +166,7 @@ export class ClusterView {
     if (pod.spec.nodeName && !hasEnded(pod)) {
       const room = this.#places.get(pod.metadata.uid ?? '');
       const placed = room?.pods.get(pod.metadata.uid ?? '')?.pod;
-      // Most changes are of the status, which takes no room.
+      // Most changes affect only the status, which uses no capacity.
       if (room?.name !== pod.spec.nodeName || placed === undefined || !isAlike(placed, pod))
         this.place(pod, pod.spec.nodeName);
     }
@@ -210,17 +213,20 @@ function hasChanged(before: Node, now: Node): boolean {
   return facts(before) !== facts(now);
 }
 
-/** Where a Pod takes room: on its node, or on the one that is being emptied for it. */
+/** Returns the node where a Pod uses capacity: its own, or its nominated one. */
 const placeOf = ({ spec, status }: Pod): string | undefined => spec.nodeName || status.nominatedNodeName;
 
-/** It takes no room any more where it did. */
+/** Reports whether a Pod has freed the capacity that it used. */
 const hasLeft = (before: Pod | undefined, now: Pod | undefined): boolean =>
   before !== undefined &&
   !hasEnded(before) &&
   Boolean(placeOf(before)) &&
   (now === undefined || hasEnded(now) || placeOf(now) !== placeOf(before));
 
-/** It has other labels, which affinities and constraints ask for, or other requests. Source: pkg/scheduler/framework PodSchedulingPropertiesChange. */
+/**
+ * Reports whether a Pod's requests, or the labels that affinities and constraints match, have changed. Source:
+ * pkg/scheduler/framework PodSchedulingPropertiesChange.
+ */
 const isOtherNeighbour = (before: Pod | undefined, now: Pod | undefined): boolean =>
   before !== undefined &&
   now !== undefined &&

@@ -8,11 +8,11 @@ import { type Amounts, requestsOf } from './requests.ts';
 import { domainOf, type NamespaceLabels, type Spread, skewOn, spreadOf } from './topology.ts';
 import { type ClaimedVolumes, isInZoneOf, volumeRefusals } from './volumes.ts';
 
-/** What is worked out once for a Pod before the nodes are looked at. */
+/** The state that is computed once for a Pod before the nodes are filtered. */
 export interface Wishes {
   readonly pod: Pod;
   readonly requests: Amounts;
-  /** The same, with a little for containers that ask for nothing. */
+  /** The same, with small defaults for containers without requests. */
   readonly modestRequests: Amounts;
   readonly ports: readonly string[];
   readonly spreads: readonly Spread[];
@@ -24,7 +24,7 @@ export interface Wishes {
   /** The Pods that use one of its ReadWriteOncePod claims. */
   readonly rivals: readonly Pod[];
   readonly devices: ClaimedDevices;
-  /** Those that can refuse a node for this Pod. */
+  /** The filters that can reject a node for this Pod. */
   readonly filters: readonly Filter[];
 }
 
@@ -75,7 +75,7 @@ export interface Refusal {
 type Filter = (wishes: Wishes, room: NodeRoom, moves: Moves) => Refusal | undefined;
 
 interface FilterEntry {
-  /** Whether it can refuse any node for a Pod; default: it can. Thousands of Pods wish for nothing but room. */
+  /** Reports whether the filter can reject any node for a Pod; default: true. Most Pods need only free capacity. */
   readonly concerns?: (wishes: Omit<Wishes, 'filters'>) => boolean;
   readonly refuses: Filter;
 }
@@ -84,7 +84,7 @@ const refuse = (reason: string, { final }: { readonly final: boolean }): Refusal
 
 const EXCLUSIVE_CLAIM = 'PersistentVolumeClaim with ReadWriteOncePod access mode';
 
-/** In the order of the real scheduler's; the first refusal counts. Source: pkg/scheduler/framework/plugins. */
+/** In kube-scheduler's order; the first rejection wins. Source: pkg/scheduler/framework/plugins. */
 const FILTERS: readonly FilterEntry[] = [
   {
     refuses: ({ pod }, { node }) =>
@@ -199,7 +199,10 @@ export function refusalOf(wishes: Wishes, room: NodeRoom, leaving: readonly Pod[
   return undefined;
 }
 
-/** Pods that this node is being emptied for, and that are no less important. Source: RunFilterPluginsWithNominatedPods. */
+/**
+ * Returns the Pods nominated for this node with at least this Pod's priority. Source:
+ * RunFilterPluginsWithNominatedPods.
+ */
 const goingFirst = ({ metadata, spec }: Pod, { nominated }: NodeRoom): readonly PlacedPod[] =>
   nominated.size === 0
     ? NONE

@@ -3,7 +3,7 @@ import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import type { Toleration } from '../../apiserver/api/core/pod-spec/scheduling.ts';
 import type { NodeSelector, NodeSelectorRequirement, NodeSelectorTerm } from '../../apiserver/api/core/selectors.ts';
 
-/** Which nodes a Pod wants and stands. Source: component-helpers scheduling/corev1. */
+/** Matches Pods against node selectors, affinities and taints. Source: component-helpers scheduling/corev1. */
 
 /** Node selector and required node affinity. */
 export function wantsNode({ nodeSelector = {}, affinity }: PodSpec, node: Node): boolean {
@@ -53,6 +53,6 @@ export const tolerates = (tolerations: readonly Toleration[] | undefined, taint:
     return operator === 'Exists' || (key !== '' && value === (taint.value ?? ''));
   });
 
-/** The first taint with one of the effects that the Pod does not stand. */
+/** Returns the first taint with one of the effects that the Pod does not tolerate. */
 export const untolerated = ({ tolerations }: PodSpec, { spec }: Node, effects: readonly string[]): Taint | undefined =>
   spec.taints?.find((taint) => effects.includes(taint.effect) && !tolerates(tolerations, taint));

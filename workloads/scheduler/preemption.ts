@@ -6,10 +6,10 @@ import { podCondition } from '../controllers/core/pod-state.ts';
 import type { ClusterView, NodeRoom } from './cluster-view.ts';
 import { type Refusal, refusalOf, type Wishes } from './filters.ts';
 
-/** Why a Pod is deleted that makes room. */
+/** The reason recorded on a preempted Pod. */
 export const PREEMPTED = 'PreemptionByScheduler';
 
-/** A node with the Pods that must go so that another one has room. */
+/** A node and the Pods that must be preempted there for another Pod to fit. */
 export interface Eviction {
   readonly room: NodeRoom;
   /** The most important ones first. */
@@ -21,7 +21,7 @@ export interface Eviction {
 const priorityOf = ({ spec }: Pod): number => spec.priority ?? 0;
 const startMsOf = ({ status }: Pod): number => Date.parse(status.startTime ?? '') || Number.POSITIVE_INFINITY;
 
-/** Whether Pods that make room for this one have yet to leave the node that it waits for. */
+/** Reports whether this Pod's victims have yet to leave its nominated node. */
 export const awaitsVictims = ({ rooms }: ClusterView, pod: Pod): boolean =>
   [...(rooms.get(pod.status.nominatedNodeName ?? '')?.pods.values() ?? [])].some(
     ({ pod: other }) =>
@@ -31,8 +31,8 @@ export const awaitsVictims = ({ rooms }: ClusterView, pod: Pod): boolean =>
   );
 
 /**
- * The node on which the least is lost when Pods of lower priority make room for this one; undefined: it would help nowhere. `refusals`: why each node was
- * refused. Source: pkg/scheduler/framework/preemption.
+ * Returns the node on which preempting lower-priority Pods for this one costs the least, or undefined if it helps
+ * nowhere. `refusals` holds the reason why each node was rejected. Source: pkg/scheduler/framework/preemption.
  */
 export function leastEviction(
   view: ClusterView,
@@ -70,7 +70,7 @@ function evictionOn(
       gone.add(pod);
     }
     if (refusalOf(wishes, room, lower) !== undefined) return undefined;
-    // Those that budgets keep come back first and then the important ones, as long as there is room.
+    // Reprieve Pods while capacity lasts: first those that disruption budgets protect, then by priority.
     for (const pod of [...lower.filter((one) => kept.has(one)), ...lower.filter((one) => !kept.has(one))]) {
       view.place(pod, room.name);
       gone.delete(pod);

@@ -28,8 +28,8 @@ import { awaitsNode, postpone, refuse, SCHEDULER } from './unschedulable.ts';
 import { bindOn, claimedVolumes } from './volumes.ts';
 
 /**
- * Gives each new Pod to a node. The decision is made in one go on a view of the cluster in memory, and many are written at the same time.
- * Source: pkg/scheduler.
+ * Assigns each new Pod to a node. Decisions are made synchronously on an in-memory view of the cluster, and the
+ * bindings are written concurrently. Source: pkg/scheduler.
  */
 export function schedulerController(clock: Clock): ControllerRecord {
   let view = new ClusterView();
@@ -48,7 +48,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
         view = fresh;
         chosen.clear();
       }),
-      // A Pod that has been given to a node needs no second look; one that is gone is forgotten.
+      // A bound Pod needs no further work, and a deleted one is forgotten.
       related(podShape, (pod, _, { now = pod }) => (pod === now && awaitsNode(pod) ? [keyOf(pod)] : [])),
       ifServed(related(claimShape, ({ metadata }) => waitingIn(waiting, metadata.namespace))),
       ...[volumeShape, classShape, csiNode, volumeAttachment, resourceClaim, resourceSlice, deviceClass].map((shape) =>
@@ -74,7 +74,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
     const labelsOf: NamespaceLabels = (name) => tools.get(namespaceShape, '', name)?.metadata.labels;
     let volumes = claimedVolumes(pod, tools);
     if (typeof volumes === 'string') {
-      // A claim that was made together with the Pod may not be in the cache yet.
+      // A claim that was created together with the Pod may not be in the cache yet.
       await tools.fresh(claimShape);
       volumes = claimedVolumes(pod, tools);
     }
@@ -109,13 +109,13 @@ export function schedulerController(clock: Clock): ControllerRecord {
 const waitingIn = (waiting: ReadonlySet<string>, namespace?: string): readonly Key[] =>
   [...waiting].map(textKey).filter((key) => namespace === undefined || key.namespace === namespace);
 
-/** Keeps the view, and wakes the waiting Pods a moment after there may be room. */
+/** Keeps the view up to date, and wakes the waiting Pods shortly after capacity may have been freed. */
 function followCluster(waiting: Set<string>, clock: Clock, use: (view: ClusterView) => void): Watch {
   return (caches) => {
     const [pods, nodes] = [caches.of(podShape), caches.of(nodeShape)];
     if (pods === undefined || nodes === undefined) return undefined;
     return {
-      // The first state of a cache comes without events: a view that began before it would have no nodes.
+      // A cache's initial state produces no events, so a view that started earlier would have no nodes.
       ready: async () => {
         await Promise.all([pods.cache.ready(), nodes.cache.ready()]);
       },
@@ -169,7 +169,7 @@ async function bind(
 ): Promise<void> {
   const { pod, devices } = wishes;
   const { node, name: nodeName } = room;
-  // The room counts as taken from here on, before the store knows.
+  // Count the capacity as used now, before the binding is stored.
   view.place(pod, nodeName);
   const now = timestamp(tools.clock.wallMs());
   const topology = topologyOf(node?.metadata.labels);

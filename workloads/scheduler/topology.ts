@@ -95,7 +95,9 @@ export function spreadOf(view: ClusterView, pod: Pod, constraint: TopologySpread
   return { constraint, counts, least, lacksDomains, matches, self: selects(selector, pod.metadata.labels) ? 1 : 0 };
 }
 
-/** Nodes that the Pod cannot use are no domains, unless the constraint says so. */
+/**
+ * Reports whether a node counts as a domain. One that the Pod cannot use does not, unless the constraint includes it.
+ */
 function isDomain(constraint: TopologySpreadConstraint, { spec }: Pod, node: Node): boolean {
   if (constraint.nodeAffinityPolicy !== 'Ignore' && !wantsNode(spec, node)) return false;
   return constraint.nodeTaintsPolicy !== 'Honor' || untolerated(spec, node, ['NoSchedule', 'NoExecute']) === undefined;

@@ -13,9 +13,9 @@ import type { NodeRoom } from './cluster-view.ts';
 import { fitsSelector } from './node-match.ts';
 import { volumeLimitCheck } from './volume-limits.ts';
 
-/** The claims of a Pod, sorted by what the scheduler has to do about them. */
+/** A Pod's claims, grouped by the action that the scheduler must take. */
 export interface ClaimedVolumes {
-  /** Volumes that are there: the node must reach them. */
+  /** Bound volumes, which the node must be able to reach. */
   readonly bound: readonly PersistentVolume[];
   /** Claims that are bound when a node is chosen, with the volumes that would do; none: the class makes one. */
   readonly delayed: readonly DelayedClaim[];
@@ -33,8 +33,8 @@ interface DelayedClaim {
 const NONE: ClaimedVolumes = { bound: [], delayed: [], exclusive: [] };
 
 /**
- * What the claims of a Pod ask of its node, or as text why it cannot go to any; '' while claims are being bound for the
- * node that was chosen. Source: pkg/scheduler volumebinding, podHasPVCs and PreFilter.
+ * Returns the node requirements of a Pod's claims, or a message if it cannot be scheduled anywhere. The message is ''
+ * while claims are being bound for the chosen node. Source: pkg/scheduler volumebinding, podHasPVCs and PreFilter.
  */
 export function claimedVolumes(pod: Pod, tools: Tools): ClaimedVolumes | string {
   const names = claimsOf(pod);
@@ -111,10 +111,7 @@ export function isInZoneOf({ metadata: { labels = {} } }: Node, volume: Persiste
   );
 }
 
-/**
- * Has the claims bound for `node`: to a volume that is there, or to one that the provisioner of their class makes. The
- * Pod follows when they are.
- */
+/** Starts binding the claims for `node`, to existing or newly provisioned volumes. The Pod is bound once they are. */
 export async function bindOn(tools: Tools, delayed: ClaimedVolumes['delayed'], node: Node): Promise<void> {
   for (const { claim, volumes } of delayed) {
     if (claim.metadata.annotations?.[SELECTED_NODE] !== undefined) continue;

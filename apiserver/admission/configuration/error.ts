@@ -1,4 +1,4 @@
-/** A configuration of admission that cannot be used; the message is one line and holds no secret. */
+/** Thrown for an unusable admission configuration. The message is one line and contains no secret. */
 export class ConfigurationError extends Error {
   override readonly name = 'ConfigurationError';
 }

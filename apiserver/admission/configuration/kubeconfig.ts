@@ -78,7 +78,7 @@ function credentialsOf(user: Json, files: Files): Credentials {
   });
 }
 
-/** In place, or in a file. */
+/** Reads PEM data that is either embedded or in a file. */
 function pemAt(of: Json, name: string, { path, readFile }: Files): string {
   const data = textAt(of, `${name}-data`);
   if (data !== '') return Buffer.from(data, 'base64').toString();

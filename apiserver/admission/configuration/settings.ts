@@ -1,7 +1,7 @@
 import type { Toleration } from '../../api/core/pod-spec/scheduling.ts';
 import type { EventLimit, LimitedResource, PodSecurityConfiguration } from './shapes.ts';
 
-/** The webhook that decides about images, and how long its decisions are kept. */
+/** The image policy webhook, and how long its decisions are cached. */
 export interface ImagePolicy {
   readonly webhook: WebhookAccess;
   /** How long responses are cached. */
@@ -12,7 +12,7 @@ export interface ImagePolicy {
   readonly defaultAllow: boolean;
 }
 
-/** Where a webhook is and how this server proves itself, from a kubeconfig. */
+/** A webhook's address and this server's credentials for it, from a kubeconfig. */
 export interface WebhookAccess extends Credentials {
   readonly url: string;
   readonly ca?: string;
@@ -31,7 +31,7 @@ export interface Credentials {
 /** The users of a kubeconfig by name. The names select the webhooks that they apply to. */
 export interface WebhookCredentials {
   readonly users: Readonly<Record<string, Credentials>>;
-  /** The user of the current context, for all others. */
+  /** The current context's user, which applies to all other webhooks. */
   readonly current?: string;
 }
 
@@ -39,7 +39,7 @@ export interface WebhookCredentials {
 export interface PluginConfigurations {
   readonly eventLimits?: readonly EventLimit[];
   readonly imagePolicy?: ImagePolicy;
-  /** By namespace; `clusterDefaultNodeSelector` is for all. */
+  /** Selectors by namespace. `clusterDefaultNodeSelector` is the default. */
   readonly nodeSelectors?: Readonly<Record<string, string>>;
   readonly tolerations?: { readonly defaults: readonly Toleration[]; readonly allowed: readonly Toleration[] };
   readonly podSecurity?: PodSecurityConfiguration;

@@ -6,8 +6,7 @@ import { isArray, isObject, type Json, type KubeObject } from '../../scheme/json
 import type { Schema } from '../../scheme/schema.ts';
 
 /**
- * The object with the fields of an apply configuration put over it, as an apply on the server would: lists merge by the
- * keys of their items.
+ * Merges an apply configuration into the object, as server-side apply would: lists merge by the keys of their items.
  * Errors: EvaluationError. Source: apiserver pkg/admission/plugin/policy/mutating/patch/smd.go.
  */
 export function withConfiguration(schema: Schema, object: KubeObject, configuration: Json): KubeObject {

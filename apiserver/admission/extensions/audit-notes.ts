@@ -12,11 +12,11 @@ import type { AdmissionRequest } from '../plugin.ts';
 export interface Registered {
   readonly name: string;
   readonly configuration: string;
-  /** Its place among all of its kind. */
+  /** Its index among all webhooks of its type. */
   readonly index: number;
 }
 
-/** The annotations that the webhook itself returns. */
+/** Records the annotations that the webhook returned. */
 export function noteAnswer(
   request: AdmissionRequest,
   { name }: Registered,
@@ -25,7 +25,7 @@ export function noteAnswer(
   for (const [key, value] of Object.entries(notes)) request.context.audit?.annotate(`${name}/${key}`, value);
 }
 
-/** The webhook failed, and the request went on without it. */
+/** Records that the webhook failed and the request continued without it. */
 export function noteFailedOpen(
   request: AdmissionRequest,
   { name, index }: Registered,
@@ -35,7 +35,7 @@ export function noteFailedOpen(
   request.context.audit?.annotate(`${prefix}/round_${round}_index_${index}`, name);
 }
 
-/** Whether a webhook has changed the object, and how; the patch only where bodies are recorded. */
+/** Records whether a webhook changed the object. The patch is included only if bodies are recorded. */
 export function noteMutation(
   request: AdmissionRequest,
   { name: webhook, configuration, index }: Registered,
@@ -49,7 +49,7 @@ export function noteMutation(
     audit.annotate(`patch.${key}`, writeJson({ configuration, webhook, patch, patchType: 'JSONPatch' }));
 }
 
-/** A validation failed of a policy whose binding has the action Audit. */
+/** Records a failed validation of a policy whose binding has the Audit action. */
 export function noteFailure(
   request: AdmissionRequest,
   { spec, metadata }: ValidatingAdmissionPolicyBinding,

@@ -20,7 +20,7 @@ import { type Compiler, compilerFor } from './programs.ts';
 /** The values of the names that expressions use. */
 export type Variables = Record<string, Value | undefined>;
 
-/** `object`, `oldObject`, `request`, `authorizer`. */
+/** Returns the variables `object`, `oldObject`, `request` and `authorizer`. */
 export function requestVariables(request: AdmissionRequest, fields: KubeObject, authorizer: Authorizer): Variables {
   const { object = null, oldObject = null, uid: _, ...rest } = fields;
   const asked = authorizerOf(request, authorizer);

@@ -4,8 +4,8 @@ export const EXTENSION_LIMITS = {
   answerBytes: 8 * 1024 * 1024,
   /** Maximum number of characters of a failed response that are shown. */
   shownAnswer: 1024,
-  /** Seconds that a webhook has when its configuration sets no timeout; the most that it can set is 30. */
+  /** The default webhook timeout. A configuration can set at most 30 seconds. */
   timeoutSeconds: 10,
-  /** Compiled expressions that are kept. */
+  /** Maximum number of cached compiled expressions. */
   expressions: 2000,
 } as const;

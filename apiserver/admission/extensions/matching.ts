@@ -36,7 +36,7 @@ export interface Matching {
   readonly matchPolicy: string | undefined;
 }
 
-/** The version in which the object is to be seen; undefined: no rule is about the request. */
+/** Returns the version in which to present the object, or undefined if no rule matches the request. */
 export function matchedVersion(
   { rules, matchPolicy }: Matching,
   request: AdmissionRequest,
@@ -93,8 +93,8 @@ const isEmpty = (selector: LabelSelector | undefined): boolean =>
   Object.keys(selector?.matchLabels ?? {}).length + (selector?.matchExpressions ?? []).length === 0;
 
 /**
- * By the labels of the namespace and of the object, as it is or as it was. Errors: ApiError 404 when the namespace is
- * gone.
+ * Matches the label selectors against the namespace, and against the new or old object. Errors: ApiError 404 when the
+ * namespace is gone.
  */
 export async function isSelected(
   selectors: {

@@ -8,7 +8,10 @@ import { requestNamespace, seenAs } from './matching.ts';
 
 const OPTIONS = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions' } as const;
 
-/** The fields of a request that a webhook gets, with the object as `seen` has it; policies know them as `request`. */
+/**
+ * Returns the fields of a request that a webhook gets, with the object as `seen` has it; policies know them as
+ * `request`.
+ */
 export async function requestFields(
   request: AdmissionRequest,
   seen: ResourceDefinition,
@@ -53,7 +56,7 @@ export async function requestFields(
   };
 }
 
-/** CreateOptions, UpdateOptions or DeleteOptions as the client gave them. */
+/** Returns the client's CreateOptions, UpdateOptions or DeleteOptions. */
 function optionsOf({ dryRun, deletion, context: { query } }: AdmissionRequest, kind: string): JsonObject {
   const options: Record<string, Json> = { kind, apiVersion: 'meta.k8s.io/v1' };
   const add = (name: string, value: Json | undefined): void => {

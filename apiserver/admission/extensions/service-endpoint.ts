@@ -51,5 +51,5 @@ function readyIn({ endpoints, ports }: EndpointSlice, portName: string): readonl
   );
 }
 
-/** `host:port`, with brackets round an IPv6 address. */
+/** Returns `host:port`, with brackets around an IPv6 address. */
 export const authorityOf = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;

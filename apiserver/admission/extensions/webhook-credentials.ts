@@ -12,7 +12,7 @@ export function credentialsFor({ users, current }: WebhookCredentials, target: s
   return (found === undefined ? undefined : users[found]) ?? {};
 }
 
-/** `a.b.c`: `*.b.c` and `*.c`. */
+/** Returns the wildcard domains of a host: `*.b.c` and `*.c` for `a.b.c`. */
 function domainsOf(name: string): readonly string[] {
   const parts = name.split('.');
   return parts.slice(1).map((_, i) => `*.${parts.slice(i + 1).join('.')}`);

@@ -37,7 +37,7 @@ export const alwaysPullImages: AdmissionPlugin = {
   },
 };
 
-/** An update that brings no new image changes nothing. */
+/** Returns the Pod, unless the request is an update that adds no new image. */
 function podWithNewImages(request: AdmissionRequest): Pod | undefined {
   const change = changeOf<Pod>(request, 'pods');
   if (change?.old === undefined) return change?.object;

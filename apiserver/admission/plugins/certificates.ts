@@ -36,7 +36,7 @@ export const certificateSigning = ({ authorizer }: Pick<AdmissionServices, 'auth
   },
 });
 
-/** The signer as it was stored, or all signers of its domain. */
+/** Requires the verb on the stored signer, or on all signers of its domain. */
 async function demand(authorizer: Authorizer, request: AdmissionRequest, verb: 'approve' | 'sign'): Promise<void> {
   const { signerName: signer } = (request.oldObject as CertificateSigningRequest).spec;
   for (const name of [signer, `${signer.split('/')[0]}/*`]) {

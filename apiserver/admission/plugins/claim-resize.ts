@@ -7,7 +7,10 @@ import type { AdmissionPlugin } from '../plugin.ts';
 import { refused } from '../refusal.ts';
 import type { AdmissionServices } from '../services.ts';
 
-/** Only volumes whose class allows it grow. Source: plugin/pkg/admission/storage/persistentvolume/resize. */
+/**
+ * Allows a claim to grow only if its class permits expansion. Source:
+ * plugin/pkg/admission/storage/persistentvolume/resize.
+ */
 export function persistentVolumeClaimResize({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'PersistentVolumeClaimResize',

@@ -47,7 +47,7 @@ async function problemsOf(request: AdmissionRequest, services: Needs): Promise<r
   ];
 }
 
-/** Only in namespaces whose administrators let it happen. */
+/** Allows admin access only in namespaces whose administrators enabled it. */
 async function adminAccess(
   { namespace }: AdmissionRequest,
   field: string,
@@ -87,7 +87,10 @@ async function allocation(
   return [fieldForbidden('status.allocation', `${what} ${needs}: ${denied}`)];
 }
 
-/** A driver on the claim's node needs less than one that speaks of any node. */
+/**
+ * Authorizes a device status change. A driver on the claim's node needs fewer permissions than one that may report for
+ * any node.
+ */
 async function deviceStatus(
   request: AdmissionRequest,
   next: ResourceClaimStatus,
@@ -120,7 +123,7 @@ function changedDrivers(next: readonly AllocatedDeviceStatus[], old: readonly Al
   return [...new Set(changed.map(({ driver }) => driver))].sort();
 }
 
-/** The one node that the devices are on; '' when they are on several. */
+/** Returns the one node that the devices are on; '' when they are on several. */
 function nodeOf({ allocation: given }: ResourceClaimStatus): string {
   const [term, ...terms] = given?.nodeSelector?.nodeSelectorTerms ?? [];
   const [field, ...fields] = term?.matchFields ?? [];

@@ -53,7 +53,7 @@ function keyOf({ type }: EventLimit, { namespace, context, object }: AdmissionRe
   }
 }
 
-/** Token buckets by key; the ones that were used longest ago are forgotten. */
+/** Token buckets by key. The least recently used are evicted. */
 class Buckets {
   readonly #limit: EventLimit;
   readonly #clock: Clock;

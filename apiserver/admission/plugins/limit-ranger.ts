@@ -43,7 +43,7 @@ const isBeingDeleted = ({ oldObject }: AdmissionRequest): boolean => Boolean(old
 
 type Judge = (item: LimitRangeItem) => readonly string[];
 
-/** Undefined: LimitRanges do not apply to this request. */
+/** Returns the check for this request, or undefined if LimitRanges do not apply. */
 function judgeOf(request: AdmissionRequest): Judge | undefined {
   const claim = changeOf<PersistentVolumeClaim>(request, 'persistentvolumeclaims')?.object;
   if (claim !== undefined) return (item) => claimProblems(claim, item);

@@ -7,9 +7,9 @@ import { refused } from '../refusal.ts';
 
 /** Namespaces as the plugins see them. */
 export interface Namespaces {
-  /** From the watch cache: fast, but possibly out of date. */
+  /** Reads from the watch cache, which is fast but may be stale. */
   cached(name: string): KubeObject | undefined;
-  /** From the store. Errors: ApiError 404 `namespaces "x" not found`. */
+  /** Reads from the store. Errors: ApiError 404 `namespaces "x" not found`. */
   live(name: string): Promise<KubeObject>;
 }
 

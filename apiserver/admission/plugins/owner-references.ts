@@ -61,7 +61,7 @@ export function ownerReferences({
   };
 }
 
-/** The owners whose deletion this write begins to block. */
+/** Returns the owners whose deletion this write begins to block. */
 function newlyBlocking(object: KubeObject, old: KubeObject | undefined): readonly OwnerReference[] {
   const before = blockingOwners(old).map(({ uid }) => uid);
   return blockingOwners(object).filter(({ uid }) => !isAmong(before, uid));

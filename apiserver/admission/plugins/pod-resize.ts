@@ -9,7 +9,7 @@ import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { refused } from '../refusal.ts';
 import type { AdmissionServices } from '../services.ts';
 
-/** A running Pod may not grow beyond its node. Source: plugin/pkg/admission/podresize. */
+/** Rejects resizing a running Pod beyond its node's capacity. Source: plugin/pkg/admission/podresize. */
 export function podResizeValidator({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'PodResizeValidator',

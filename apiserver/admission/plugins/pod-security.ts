@@ -16,7 +16,7 @@ import type { AdmissionServices } from '../services.ts';
 
 type Template = PodTemplateSpec | undefined;
 const inSpec = (object: KubeObject): Template => (object as ReplicationController | Deployment).spec.template;
-/** The template of the Pods that an object makes. */
+/** Finds the Pod template of each workload kind. */
 const TEMPLATES: Readonly<Record<string, (object: KubeObject) => Template>> = {
   podtemplates: (object) => (object as PodTemplate).template,
   replicationcontrollers: inSpec,
@@ -93,7 +93,7 @@ function warn({ context }: AdmissionRequest, standard: Standard, pod: PodTemplat
     context.warn(`would violate PodSecurity "${standardText(standard)}": ${violationsText(violations)}`);
 }
 
-/** For the audit log. */
+/** Records the violations in the audit log. */
 function noteViolations({ context: { audit } }: AdmissionRequest, standard: Standard, pod: PodTemplateSpec): void {
   const violations = audit === undefined ? [] : violationsOf(standard, pod);
   if (violations.length > 0)

@@ -12,7 +12,7 @@ const CLASSES = 'priorityclasses.scheduling.k8s.io';
  * plugin/pkg/admission/priority.
  */
 export function priority({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
-  /** The default class; of several ones, the one with the lowest priority. */
+  /** Returns the default class; of several ones, the one with the lowest priority. */
   const defaultClass = async (): Promise<PriorityClass | undefined> => {
     const classes = await objects.list<PriorityClass>(CLASSES);
     return classes.filter(({ globalDefault }) => globalDefault).sort((a, b) => a.value - b.value)[0];

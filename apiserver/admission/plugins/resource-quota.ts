@@ -39,7 +39,7 @@ export function resourceQuota(
   };
 }
 
-/** Whether the write can increase the use of resources. */
+/** Reports whether the write can increase the use of resources. */
 function isCounted(resource: string, { operation, subresource, object, oldObject }: AdmissionRequest): boolean {
   if (operation === 'CREATE') return subresource === '';
   if (operation !== 'UPDATE') return false;

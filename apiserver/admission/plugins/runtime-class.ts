@@ -89,7 +89,7 @@ export function mergeTolerations(all: readonly Toleration[]): Toleration[] {
   return merged;
 }
 
-/** Whether `wide` tolerates every taint that `narrow` tolerates. */
+/** Reports whether `wide` tolerates every taint that `narrow` tolerates. */
 export function covers(wide: Toleration, narrow: Toleration): boolean {
   if (same(wide, narrow)) return true;
   const isAnyKey = !wide.key && wide.operator === 'Exists';

@@ -23,7 +23,7 @@ interface ServiceAccount {
 const VOLUME = 'kube-api-access-';
 const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 const ENFORCE_SECRETS = 'kubernetes.io/enforce-mountable-secrets';
-/** An hour and a little: kubelets renew the token long before that. */
+/** Slightly over an hour. Kubelets renew the token long before it expires. */
 const TOKEN_SECONDS = 3607;
 
 /**
@@ -101,7 +101,7 @@ async function findPatiently(
   }
 }
 
-/** Every container that mounts nothing there gets the token, the CA and the name of the namespace. */
+/** Mounts the token, the CA and the namespace name in every container that has no mount at that path. */
 function mountToken(spec: PodSpec, random: Random): void {
   const existing = spec.volumes?.find(({ name }) => name.startsWith(VOLUME))?.name;
   const name = existing ?? generateName(VOLUME, random);

@@ -5,13 +5,13 @@ import type { PodSecurityContext, SecurityContext } from '../../api/core/pod-spe
 import type { ObjectMeta } from '../../scheme/meta-v1.ts';
 import { containersOf } from '../object-of.ts';
 
-/** A rule that a Pod, or the template of one, breaks: as a word, and in detail. */
+/** A rule that a Pod or Pod template violates, with a short name and details. */
 export interface Violation {
   readonly reason: string;
   readonly detail: string;
 }
 
-/** Undefined: nothing is broken. */
+/** Returns undefined if there is no violation. */
 export type Check = (metadata: ObjectMeta, spec: PodSpec) => Violation | undefined;
 
 /** The checks of the Pod Security Standards. Source: pod-security-admission/policy. */
@@ -101,7 +101,7 @@ const DEFAULT_CAPABILITIES = [
   ...['SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT'],
 ];
 
-/** The capabilities that a container adds beyond the allowed ones. */
+/** Returns the capabilities that a container adds beyond the allowed ones. */
 const addedBeyond =
   (allowed: readonly string[]) =>
   ({ securityContext }: Container): readonly string[] =>

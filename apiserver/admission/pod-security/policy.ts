@@ -5,7 +5,7 @@ import type { Level, Standard } from './standards.ts';
 export interface Policy {
   /** Pods that violate it are rejected. */
   readonly enforce: Standard;
-  /** Pods that break it are noted in the audit log. */
+  /** Pods that violate it are recorded in the audit log. */
   readonly audit: Standard;
   /** A user who creates Pods that violate it gets a warning. */
   readonly warn: Standard;
@@ -15,7 +15,7 @@ export interface Policy {
 export const PREFIX = 'pod-security.kubernetes.io/';
 const LEVELS: readonly Level[] = ['privileged', 'baseline', 'restricted'];
 
-/** How strict a level is. */
+/** Returns how strict a level is. */
 export const strictnessOf = (level: Level): number => LEVELS.indexOf(level);
 
 const FREE: Standard = { level: 'privileged', version: 'latest' };

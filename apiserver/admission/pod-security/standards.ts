@@ -14,9 +14,7 @@ export interface Standard {
 export const standardText = ({ level, version }: Standard): string =>
   `${level}:${version === 'latest' ? version : `v1.${version}`}`;
 
-/**
- * One check: from which minor version on which form of it holds, and which baseline check a restricted one replaces.
- */
+/** One check, with its forms by minimum minor version. A restricted check may replace a baseline one. */
 interface VersionedCheck {
   readonly id: string;
   readonly forms: readonly (readonly [since: number, check: Check])[];
@@ -131,7 +129,9 @@ function formAt({ forms }: VersionedCheck, version: Standard['version']): Check 
   return forms.filter(([since]) => since <= minor).at(-1)?.[1];
 }
 
-/** The rules of a standard that a Pod, or a template, breaks. Source: pod-security-admission/policy/registry.go. */
+/**
+ * Returns the rules of a standard that a Pod, or a template, breaks. Source: pod-security-admission/policy/registry.go.
+ */
 export function violationsOf(
   { level, version }: Standard,
   { metadata, spec }: { readonly metadata: ObjectMeta; readonly spec: PodSpec },
@@ -144,6 +144,6 @@ export function violationsOf(
   );
 }
 
-/** `privileged (container "a" must not …), hostPort (…)`. */
+/** Formats violations as `privileged (container "a" must not …), hostPort (…)`. */
 export const violationsText = (violations: readonly Violation[]): string =>
   violations.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`)).join(', ');

@@ -16,7 +16,7 @@ export class ClaimsError extends Error {
 export type UserOf = (claims: JsonObject) => UserInfo;
 
 /**
- * The mappings and rules of an issuer; the configuration has been found to be right. Source: apiserver
+ * Compiles the mappings and rules of a validated issuer configuration. Source: apiserver
  * plugin/pkg/authenticator/token/oidc.
  */
 export function userMapping(config: JwtAuthenticator): UserOf {

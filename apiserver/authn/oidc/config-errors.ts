@@ -7,8 +7,8 @@ import { mappingErrors, ruleErrors, userRuleErrors } from './mapping-errors.ts';
 const MOST_ISSUERS = 64;
 
 /**
- * The errors in a configuration. `ownIssuers`: those of service-account tokens, which no other may have. Source:
- * apiserver apis/apiserver/validation/validation.go.
+ * Returns the errors in a configuration. `ownIssuers`: those of service-account tokens, which no other may have.
+ * Source: apiserver apis/apiserver/validation/validation.go.
  */
 export function configurationErrors(
   { jwt = [], anonymous }: AuthenticationConfiguration,

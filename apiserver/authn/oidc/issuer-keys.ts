@@ -40,8 +40,8 @@ export class IssuerKeys {
   }
 
   /**
-   * The keys that may have signed a token with this `kid` (undefined: any). `areNew`: those that are known are not the
-   * right ones.
+   * Returns the keys that may have signed a token with this `kid` (undefined: any). `areNew`: those that are known are
+   * not the right ones.
    */
   async keysFor(kid: string | undefined, alg: string, areNew = false): Promise<readonly CryptoKey[]> {
     if (areNew || this.#keys.length === 0) await this.#read();
@@ -75,7 +75,7 @@ export class IssuerKeys {
     }
   }
 
-  /** Once at a time, and not too often. */
+  /** Fetches the keys, one request at a time and rate-limited. */
   #read(): Promise<void> {
     if (this.#keySetUrl === undefined || performance.now() - this.#readAtMs < OIDC_LIMITS.refreshMs)
       return this.#reading ?? Promise.resolve();

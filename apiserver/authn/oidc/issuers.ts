@@ -2,7 +2,7 @@ import type { AuthenticationResult, Authenticator } from '../authenticator.ts';
 import type { AuthenticationConfiguration } from './config.ts';
 import { OidcAuthenticator, type OidcOptions } from './oidc-authenticator.ts';
 
-/** The issuers whose tokens are taken. They can be replaced while the server runs. */
+/** The issuers whose tokens are accepted. They can be replaced while the server runs. */
 export class Issuers implements Authenticator {
   readonly name = 'oidc';
   readonly #options: OidcOptions;

@@ -1,4 +1,4 @@
-/** Bounds of the way to issuers of tokens. */
+/** Limits of requests to token issuers. */
 export const OIDC_LIMITS = {
   /** The limit of one request to an issuer. */
   timeoutMs: 10_000,

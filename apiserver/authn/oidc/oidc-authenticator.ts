@@ -10,12 +10,12 @@ import type { JwtAuthenticator } from './config.ts';
 import { IssuerKeys, type IssuerOptions } from './issuer-keys.ts';
 import { OIDC_LIMITS } from './limits.ts';
 
-/** Every algorithm that a token may have; `none` and shared secrets never. */
+/** The allowed signing algorithms. `none` and shared secrets are never allowed. */
 export const SIGNING_ALGORITHMS = ['ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'RS256', 'RS384', 'RS512'];
 
 export interface OidcOptions extends Pick<IssuerOptions, 'signal' | 'onError'> {
   readonly algorithms: readonly string[];
-  /** Users of these tokens are users of the API, and of nothing else. */
+  /** These tokens are valid only for the API server's audiences. */
   readonly apiAudiences: readonly string[];
   readonly nowMs?: () => number;
 }
@@ -79,7 +79,7 @@ export class OidcAuthenticator implements Authenticator {
     return { user: this.#userOf(claims), expiresMs };
   }
 
-  /** The claims, when one of the issuer's keys has signed them. The keys are read again when none has. */
+  /** Returns the claims if one of the issuer's keys signed them. Refetches the keys if none did. */
   async #signed(token: string): Promise<JsonObject> {
     const { alg = '', kid } = headerOf(token);
     if (!this.#options.algorithms.includes(alg))
@@ -97,7 +97,7 @@ export class OidcAuthenticator implements Authenticator {
 
 const quoted = (texts: readonly Json[]): string => texts.map((text) => JSON.stringify(text)).join(' ');
 
-/** As Go prints a moment. */
+/** Formats a time as Go does. */
 function goTime(ms: number): string {
   if (!Number.isFinite(ms) || Math.abs(ms) > 8.64e15) return 'unknown';
   return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} +0000 UTC`;
@@ -111,12 +111,12 @@ function headerOf(token: string): { readonly alg?: string; readonly kid?: string
   }
 }
 
-/** The issuer of a token that is not verified yet: only used to choose the authenticator. */
+/** Returns the issuer of an unverified token. It is used only to choose the authenticator. */
 function issuerOf(token: string): string | undefined {
   const parts = token.split('.');
   const payload = parts.length === 3 ? parsed(Buffer.from(parts[1] ?? '', 'base64url').toString()) : undefined;
   const issuer = isObject(payload) ? payload['iss'] : undefined;
-  // Google's tokens of old have no scheme.
+  // Google's legacy tokens have an issuer without a scheme.
   if (issuer === 'accounts.google.com') return 'https://accounts.google.com';
   return typeof issuer === 'string' ? issuer : undefined;
 }

@@ -93,7 +93,7 @@ function getNeeded(asked: NodeRequest): AccessDecision {
   return onlyGet(asked) ?? needed(asked);
 }
 
-/** Undefined: it is a GET of a whole object. */
+/** Returns undefined for a GET of a whole object. */
 function onlyGet({ request }: NodeRequest): AccessDecision | undefined {
   if (request.verb !== 'get') return refused('can only get individual resources of this type');
   return request.subresource === '' ? undefined : refused('cannot get subresource');
@@ -170,7 +170,7 @@ function pod(asked: NodeRequest): AccessDecision {
   return selectsNode(asked) ? ALLOWED : refused('can only list/watch pods with spec.nodeName field selector');
 }
 
-/** True when the request only sees Pods on the node. */
+/** Reports whether the request only sees Pods on the node. */
 function selectsNode({ node, request }: NodeRequest): boolean {
   try {
     return requiredValue(parseFieldSelector(request.fieldSelector ?? ''), 'spec.nodeName') === node;

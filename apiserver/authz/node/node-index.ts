@@ -22,7 +22,7 @@ interface PodEntry {
 export class NodeIndex {
   readonly #caches: NodeCaches;
   readonly #pods = new Map<string, PodEntry>();
-  /** Node to reference to the number of its Pods that make it. */
+  /** For each node, the number of its Pods that hold each reference. */
   readonly #byNode = new Map<string, Map<string, number>>();
   /** Secret to the volumes that need it, `secrets a/b` to `pv1`, and back. */
   readonly #volumesOf = new Map<string, Set<string>>();
@@ -44,7 +44,7 @@ export class NodeIndex {
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
   }
 
-  /** True when a Pod on the node refers to the object, or needs it for a volume. */
+  /** Reports whether a Pod on the node refers to the object, or needs it for a volume. */
   isNeeded(node: string, resource: string, namespace: string, name: string): boolean {
     if (resource === 'persistentvolumes') return this.#isVolumeNeeded(node, name);
     const reference = referenceTo(resource, namespace, name);
@@ -52,7 +52,7 @@ export class NodeIndex {
     return [...(this.#volumesOf.get(reference) ?? [])].some((volume) => this.#isVolumeNeeded(node, volume));
   }
 
-  /** True when `spec.nodeName` of the object is the node. */
+  /** Reports whether `spec.nodeName` of the object is the node. */
   isOn(
     node: string,
     resource: 'pods' | 'volumeAttachments' | 'resourceSlices',

@@ -10,8 +10,8 @@ export const referenceTo = (resource: string, namespace: string, name: string): 
 export const MIRROR_ANNOTATION = 'kubernetes.io/config.mirror';
 
 /**
- * The objects that the node of a Pod may read because of the Pod. A mirror Pod, which the node itself creates, gives it
- * none. Source: plugin/pkg/auth/authorizer/node Graph.AddPod.
+ * Returns the objects that the node of a Pod may read because of the Pod. A mirror Pod, which the node itself creates,
+ * gives it none. Source: plugin/pkg/auth/authorizer/node Graph.AddPod.
  */
 export function referencesOfPod(pod: Pod): readonly string[] {
   const { metadata, spec } = pod;
@@ -78,7 +78,7 @@ function partsOf({ spec }: Pod) {
 
 const present = (names: readonly (string | undefined)[]): readonly string[] => names.flatMap((name) => name || []);
 
-/** The secrets of the Pod's namespace that a volume names. Source: pkg/api/v1/pod VisitPodSecretNames. */
+/** Returns the secrets of the Pod's namespace that a volume names. Source: pkg/api/v1/pod VisitPodSecretNames. */
 const secretsOf = ({ secret, azureFile, csi, ...volume }: Volume): readonly (string | undefined)[] => [
   secret?.secretName,
   azureFile?.secretName,
@@ -93,8 +93,8 @@ const secretsOf = ({ secret, azureFile, csi, ...volume }: Volume): readonly (str
 ];
 
 /**
- * The claim that a PersistentVolume is bound to, and the secrets that a node needs to mount it. Without a claim no node
- * needs it. Source: Graph.AddPV, pkg/api/v1/persistentvolume VisitPVSecretNames.
+ * Returns the claim that a PersistentVolume is bound to, and the secrets that a node needs to mount it. Without a claim
+ * no node needs it. Source: Graph.AddPV, pkg/api/v1/persistentvolume VisitPVSecretNames.
  */
 export function referencesOfVolume({
   spec,

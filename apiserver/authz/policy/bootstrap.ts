@@ -15,7 +15,7 @@ export const AUTOUPDATE_ANNOTATION = 'rbac.authorization.kubernetes.io/autoupdat
 const API_VERSION = 'rbac.authorization.k8s.io/v1';
 const GROUP = 'rbac.authorization.k8s.io';
 
-/** Every RBAC object of a fresh cluster, roles before the bindings that name them. */
+/** Returns every RBAC object of a fresh cluster, roles before the bindings that name them. */
 export function bootstrapPolicy(): {
   readonly clusterRoles: readonly ClusterRole[];
   readonly clusterRoleBindings: readonly ClusterRoleBinding[];

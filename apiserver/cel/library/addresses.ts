@@ -91,7 +91,7 @@ function sixteenBytes(text: string): Attempt {
   return { bytes: [...bytes.slice(0, gap), ...zeros, ...bytes.slice(gap)], zone };
 }
 
-/** The shortest form: `::` in place of the longest run of zeros. */
+/** Formats an address in its shortest form, with `::` for the longest run of zeros. */
 export function addressText(bytes: readonly number[]): string {
   if (bytes.length === 4) return bytes.join('.');
   const groups = Array.from({ length: 8 }, (_, i) =>
@@ -107,6 +107,6 @@ export function addressText(bytes: readonly number[]): string {
   return `${groups.slice(0, start).join(':')}::${groups.slice(start + length).join(':')}`;
 }
 
-/** Such an address means an IPv4 one: `::ffff:1.2.3.4`. */
+/** Reports whether an address is IPv4-mapped, like `::ffff:1.2.3.4`. */
 export const isMapped = (bytes: readonly number[]): boolean =>
   bytes.length === 16 && bytes.every((byte, i) => i > 11 || byte === (i < 10 ? 0 : 255));

@@ -78,7 +78,7 @@ function parseVersion(text: string, normalize = false): Version | undefined {
   return match === null ? undefined : new Version(match.slice(1, 4).map(BigInt), match[4]?.split('.') ?? []);
 }
 
-/** `v1.2` becomes `1.2.0`, and leading zeros go. */
+/** Normalizes a version: `v1.2` becomes `1.2.0`, and leading zeros are removed. */
 function normalized(text: string): string {
   const [, numbers = '', rest = ''] = /^v?([\d.]*)(.*)$/s.exec(text) ?? [];
   const parts = numbers.split('.').map((part) => part.replace(/^0+(?=\d)/, ''));
@@ -92,7 +92,7 @@ function version(text: string, normalize = false): Version {
   return found;
 }
 
-/** As Go's semver library words it. */
+/** Returns the error message of Go's semver library. */
 function versionProblem(text: string): string {
   if (text === '') return 'Version string empty';
   const [major, minor, rest] = text.split(/\.(.*?)\.(.*)/s);

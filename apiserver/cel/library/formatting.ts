@@ -15,7 +15,10 @@ export function formatText(form: string, args: List): string {
   });
 }
 
-/** Why the arguments of these types do not fit the form: which one, or undefined for the call itself. */
+/**
+ * Returns why arguments of these types do not fit the format, with the argument's index (undefined for the call
+ * itself).
+ */
 export function formatProblem(
   form: string,
   types: readonly Type[],
@@ -204,7 +207,7 @@ function plain(value: Value): string {
   return `{${entries.map(([key, item]) => `${key}:${item}`).join(', ')}}`;
 }
 
-/** As an expression would write it. */
+/** Formats a value as a CEL literal. */
 function literal(value: Value): string {
   if (typeof value === 'string') return goQuoted(value);
   if (value instanceof Uint8Array) return `b${goQuoted(plain(value))}`;

@@ -244,7 +244,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   getMilliseconds: (date) => date.getUTCMilliseconds(),
 };
 
-/** A Date whose UTC parts are those of the time zone. */
+/** Returns a Date whose UTC parts are those of the time zone. */
 function localDate({ nanos }: Timestamp, zone: string): Date {
   const ms = Number(floorDiv(nanos, 1_000_000n));
   const [, sign = '', hours = '', minutes = ''] = /^([+-]?)(\d\d):(\d\d)$/.exec(zone) ?? [];

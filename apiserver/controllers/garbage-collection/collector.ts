@@ -48,9 +48,9 @@ class GarbageCollector implements ObjectListener {
   readonly #dependents = new Dependents();
   readonly #owners: Owners;
   readonly #queue: WorkQueue;
-  /** Objects that wait for their dependents to go: uid to key. */
+  /** Objects that wait for their dependents to be deleted, from UID to key. */
   readonly #waiting = new Map<string, string>();
-  /** Objects with an owner of a kind that is not served: they are looked at again when the kinds change. */
+  /** Objects with an owner of a kind that is not served. They are rechecked when the kinds change. */
   readonly #unknown = new Set<string>();
   #isFilled = false;
 
@@ -158,7 +158,7 @@ class GarbageCollector implements ObjectListener {
     const dependents = this.#dependents.of(uid);
     if (waiting.length === 0 || dependents.size === 0)
       return this.#delete(key, { propagationPolicy: policyOf(state), preconditions });
-    // A dependent that waits itself may wait for this object: a circle, which this object leaves.
+    // A dependent that is itself waiting may wait for this object. This object breaks the cycle.
     if ([...dependents].some((dependent) => this.#waiting.has(dependent.uid))) {
       await this.#changeOwners(key, uid, (owner) => ({ ...owner, blockOwnerDeletion: false }));
       return this.#delete(key, { propagationPolicy: 'Foreground', preconditions: { uid } });
@@ -174,7 +174,7 @@ class GarbageCollector implements ObjectListener {
 
   /** Frees all dependents of an object, then the object. */
   async #orphan(key: string, { uid }: Ownership): Promise<void> {
-    // A dependent that was created a moment ago must be freed as well: it would be deleted with its owner.
+    // A just-created dependent must be orphaned too, or it would be deleted with its owner.
     await this.#resources.waitComplete(namespaceIn(key));
     await forEachBounded([...this.#dependents.of(uid)], CONTROLLER_LIMITS.deletionConcurrency, (dependent) =>
       unless(this.#removeOwners(dependent.key, dependent.uid, [uid]), isNotFound),

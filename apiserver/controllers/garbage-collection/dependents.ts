@@ -32,12 +32,12 @@ export class Dependents {
     return this.#byKey.values();
   }
 
-  /** Everything that names this uid as an owner. */
+  /** Returns everything that names this uid as an owner. */
   of(ownerUid: string): ReadonlySet<Dependent> {
     return this.#byOwner.get(ownerUid) ?? NOBODY;
   }
 
-  /** True while a dependent holds up the foreground deletion of its owner. An object does not hold up itself. */
+  /** Reports whether a dependent blocks the foreground deletion of its owner. An object never blocks itself. */
   isBlocked(ownerUid: string): boolean {
     for (const { uid, owners } of this.of(ownerUid)) {
       if (uid !== ownerUid && owners.some((owner) => owner.uid === ownerUid && owner.blocks)) return true;

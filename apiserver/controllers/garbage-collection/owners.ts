@@ -18,7 +18,7 @@ export class UnknownKind extends Error {
   override readonly name = 'UnknownKind';
 }
 
-/** Where a reference leads: an owner is in the namespace of its dependent, or in none. */
+/** The location that a reference points to. An owner is in its dependent's namespace, or cluster-scoped. */
 interface Place {
   readonly definition: ResourceDefinition;
   readonly namespace: string;
@@ -39,7 +39,7 @@ export class Owners {
     this.#resources = resources;
   }
 
-  /** The object with this uid was deleted; a uid is never used again. */
+  /** Records that the object with this UID was deleted. UIDs are never reused. */
   gone(uid: string): void {
     this.#remember(uid, false);
   }
@@ -49,7 +49,7 @@ export class Owners {
     this.#absent.clear();
   }
 
-  /** True when the caches hold the owner. */
+  /** Reports whether the caches hold the owner. */
   isSeen(owner: OwnerReference, dependent: string): boolean {
     const place = this.#placeOf(owner, dependent);
     const cached = place && this.#resources.cacheOf(place.definition)?.get(place.namespace, owner.name);

@@ -8,7 +8,7 @@ export interface OwnerReference {
   readonly kind: string;
   readonly name: string;
   readonly uid: string;
-  /** The owner may not go in the foreground before this dependent is gone. */
+  /** Whether this dependent blocks the foreground deletion of the owner. */
   readonly blocks: boolean;
 }
 
@@ -45,7 +45,7 @@ export function ownershipOf(served: Buffer): Ownership {
   };
 }
 
-/** The uid of an object in its served form. */
+/** Returns the uid of an object in its served form. */
 export function servedUid(served: Buffer): string {
   const span = findProperty(served, metadataStart(served), 'uid');
   return span === undefined ? '' : served.toString('latin1', span.start + 1, span.end - 1);
@@ -56,7 +56,7 @@ function deletionBy(finalizers: readonly string[]): NonNullable<Ownership['delet
   return finalizers.includes(FOREGROUND_FINALIZER) ? 'foreground' : 'background';
 }
 
-/** The owner references of decoded metadata. */
+/** Returns the owner references of decoded metadata. */
 export function ownersOf(metadata: JsonObject): readonly OwnerReference[] {
   const references = metadata['ownerReferences'];
   if (!Array.isArray(references) || references.length === 0) return NONE;

@@ -21,11 +21,11 @@ type Followed = FollowedResource & { readonly stop: () => void };
 export interface ObjectListener {
   /** Called for an existing or changed object. */
   observe(key: string, object: CachedObject): void;
-  /** The object with this uid is gone for good. */
+  /** Called when the object with this UID is permanently gone. */
   vanished(key: string, uid: string): void;
   /** A cache has missed changes. After a restore of the store, deleted objects may exist again. */
   reloaded(): void;
-  /** The catalog has changed: a kind may be known that was not. */
+  /** Called when the catalog changes, so that a previously unknown kind may be known. */
   kindsChanged(): void;
 }
 
@@ -33,7 +33,7 @@ export interface ObjectListener {
 export const keyOf = ({ storagePath }: ResourceDefinition, namespace: string, name: string): string =>
   `${storagePath} ${namespace} ${name}`;
 
-/** The namespace in an object's key. */
+/** Returns the namespace in an object's key. */
 export function namespaceIn(key: string): string {
   const start = key.indexOf(' ') + 1;
   return key.slice(start, key.indexOf(' ', start));
@@ -104,7 +104,7 @@ export class FollowedResources {
     return this.#followed.get(definition.storagePath)?.cache;
   }
 
-  /** The definition of a kind in any served version. */
+  /** Returns the definition of a kind in any served version. */
   kind(apiVersion: string, kind: string): ResourceDefinition | undefined {
     const { catalog } = this.#services;
     if (this.#kinds?.generation !== catalog.generation) {
@@ -135,7 +135,7 @@ export class FollowedResources {
     );
   }
 
-  /** One definition of each stored resource that can be deleted, by storage path. */
+  /** Returns one definition of each stored resource that can be deleted, by storage path. */
   #wanted(): ReadonlyMap<string, ResourceDefinition> {
     const wanted = new Map<string, ResourceDefinition>();
     for (const definition of this.#services.catalog.all()) {

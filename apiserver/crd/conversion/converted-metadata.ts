@@ -41,7 +41,7 @@ type Texts = Readonly<Record<string, string>>;
 
 const annotationErrors = (texts: Texts) => validateAnnotations(texts, 'metadata.annotation');
 
-/** The names that the real server's messages give to types. */
+/** Returns the type name that kube-apiserver's messages use. */
 function goType(value: Json | undefined): string {
   switch (typeof value) {
     case 'string':

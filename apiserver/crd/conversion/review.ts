@@ -35,10 +35,10 @@ export function conversionReview(
   return { version, uid, body };
 }
 
-/** An error of a conversion: the real server gives these no reason. */
+/** Returns a conversion error. As in kube-apiserver, it has no reason. */
 export const conversionError = (message: string): ApiError => new ApiError(500, '', message);
 
-/** How errors name the webhook: by the version of the object that it was given. */
+/** Returns the webhook's name for errors, which includes the version of the object that it was given. */
 export function webhookOf(object: KubeObject | undefined): string {
   return `conversion webhook for ${object?.apiVersion ?? ''}, Kind=${object?.kind ?? ''}`;
 }

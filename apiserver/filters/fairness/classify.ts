@@ -27,7 +27,7 @@ export function classifier(
 
 const nameOf = ({ metadata }: FlowSchema): string => metadata.name ?? '';
 
-/** Whose a request is: requests of one flow wait in the same queues. */
+/** Returns a request's flow. Requests of one flow share the same queues. */
 export function flowOf({ metadata, spec }: FlowSchema, info: RequestInfo, user: UserInfo): string {
   const by = spec.distinguisherMethod?.type;
   return `${metadata.name}\0${by === 'ByUser' ? user.name : by === 'ByNamespace' ? info.namespace : ''}`;

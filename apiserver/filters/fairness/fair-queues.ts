@@ -18,7 +18,7 @@ export interface Waiting {
 
 interface Queue<T> {
   readonly waiting: T[];
-  /** Seat-milliseconds that it has had, as of the level's own clock: the queue that has had least is next. */
+  /** The seat-milliseconds that it has received, in the level's virtual time. The queue with the fewest is next. */
   served: number;
   /** Seats that its requests have now. */
   busy: number;
@@ -68,7 +68,7 @@ export class FairQueues<T extends Waiting> {
     this.#left(request, queue);
   }
 
-  /** The request that is next; undefined when none waits. */
+  /** Returns the request that is next, or undefined if none waits. */
   next(): T | undefined {
     return this.#first()?.waiting[0];
   }
@@ -125,13 +125,13 @@ export class FairQueues<T extends Waiting> {
   }
 }
 
-/** `handSize` different numbers below `queues`, chosen by `seed`. Every hand is as likely as any other. */
+/** Returns `handSize` distinct numbers below `queues`, chosen by `seed`. All hands are equally likely. */
 export function deal(seed: bigint, { queues, handSize }: Pick<QueueSettings, 'queues' | 'handSize'>): number[] {
   const hand: number[] = [];
   let rest = seed;
   for (let dealt = 0; dealt < handSize; dealt++) {
     const left = BigInt(queues - dealt);
-    // The card's place among those that are still there; the dealt ones before it are counted in, from the lowest up.
+    // The card's position among the remaining ones. Skip over the dealt cards, from the lowest up.
     let card = Number(rest % left);
     for (const taken of [...hand].sort((a, b) => a - b)) if (card >= taken) card++;
     hand.push(card);
@@ -140,5 +140,5 @@ export function deal(seed: bigint, { queues, handSize }: Pick<QueueSettings, 'qu
   return hand;
 }
 
-/** 64 bits that a client cannot aim. Source: hashFlowID in apf_controller.go. */
+/** Returns a 64-bit hash that a client cannot steer. Source: hashFlowID in apf_controller.go. */
 const hash = (text: string): bigint => createHash('sha256').update(text).digest().readBigUInt64LE(0);

@@ -10,13 +10,13 @@ import type { PriorityLevel, WaitingRequest } from './priority-level.ts';
 import { RetryAfter } from './retry-after.ts';
 import { SeatPool } from './seat-pool.ts';
 
-/** A request that wants to be served. */
+/** A request that is waiting for admission. */
 export interface Applicant {
   readonly info: RequestInfo;
   readonly user: UserInfo;
   /** How many objects it may read. */
   readonly objects: number;
-  /** How long it may take altogether. */
+  /** Its total timeout. */
   readonly timeoutMs: number;
   /** Aborted when the client is gone. */
   readonly signal: CancelSignal;
@@ -36,7 +36,7 @@ export type RefusalReason = 'concurrency-limit' | 'queue-full' | 'time-out' | 'c
 export interface FairnessObserver {
   served(flow: FlowState, waitedMs: number): void;
   refused(flow: FlowState, reason: RefusalReason, waitedMs: number): void;
-  /** A request found no free seat, and is the last of `length` in its queue. */
+  /** Called when a request is queued, as the last of `length`. */
   queued(flow: FlowState, length: number): void;
   /** Called when a request ends, or when a watch has sent its initial events. */
   ended(flow: FlowState, how: { readonly tookMs: number; readonly seats: number; readonly isWatch: boolean }): void;
@@ -51,14 +51,14 @@ export interface FlowState {
   executing: number;
   seats: number;
   waiting: number;
-  /** Seats that the waiting requests want. */
+  /** The number of seats that the waiting requests need. */
   waitingSeats: number;
 }
 
 /**
- * Priority and fairness: FlowSchemas sort requests into priority levels, each level has its share of the server's
- * seats, and those that find none wait in fair queues. So no client, however many requests it sends, keeps the others
- * out. Source: Kubernetes KEP-1040.
+ * Priority and fairness: FlowSchemas sort requests into priority levels, each level has a share of the server's seats,
+ * and requests that find none wait in fair queues. No client can therefore starve the others. Source: Kubernetes
+ * KEP-1040.
  */
 export class Fairness {
   readonly #pool: SeatPool;
@@ -116,7 +116,8 @@ export class Fairness {
   enter(applicant: Applicant): Turn | Promise<Turn> {
     const schema = this.#classify(applicant.info, applicant.user);
     const flow = schema === undefined ? undefined : this.#flows.get(schema);
-    // The catch-all schema takes every user; requests that are neither authenticated nor anonymous do not arrive here.
+    // The catch-all schema matches every user; requests that are neither authenticated nor anonymous do not arrive
+    // here.
     if (flow === undefined) return { type: 'served', headers: {}, leave: () => undefined };
     const { level } = flow;
     const wanted = Math.ceil(applicant.objects / FAIRNESS_LIMITS.objectsPerSeat);

@@ -1,11 +1,11 @@
 import { assert } from '../../../base/assert.ts';
 
 /**
- * Bounds of priority and fairness. Sources: apiserver pkg/server/filters/priority-and-fairness.go,
+ * Limits of priority and fairness. Sources: apiserver pkg/server/filters/priority-and-fairness.go,
  * pkg/util/flowcontrol.
  */
 export const FAIRNESS_LIMITS = {
-  /** A request waits for its turn at most this part of the time it has. */
+  /** A request is queued for at most this fraction of its timeout. */
   waitPart: 4,
   /** One seat for so many objects of a list … */
   objectsPerSeat: 100,

@@ -26,7 +26,7 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
   const name = (what: string): string => `apiserver_flowcontrol_${what}`;
   const dispatched = new Counter({
     name: name('dispatched_requests_total'),
-    help: 'Requests that were let in.',
+    help: 'Number of dispatched requests.',
     labelNames: LABELS,
     registers,
   });
@@ -44,9 +44,13 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
     registers,
   });
   const gauges: [what: string, help: string, of: (flow: FlowState) => number][] = [
-    ['current_inqueue_requests', 'Requests that wait in queues.', ({ waiting }) => waiting],
+    ['current_inqueue_requests', 'Number of queued requests.', ({ waiting }) => waiting],
     ['current_inqueue_seats', 'Number of seats demanded by queued requests.', ({ waitingSeats }) => waitingSeats],
-    ['current_executing_requests', 'Requests under way; of watches, those that still begin.', (f) => f.executing],
+    [
+      'current_executing_requests',
+      'Number of executing requests; watches count only until their initial events are sent.',
+      (f) => f.executing,
+    ],
     ['current_executing_seats', 'Number of seats occupied by executing requests.', ({ seats }) => seats],
   ];
   for (const [what, help, of] of gauges) {
@@ -57,9 +61,9 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
     new Gauge({ name: name(what), help, labelNames: LABELS, registers, collect });
   }
   const limits = [
-    ['nominal_limit_seats', 'Seats that belong to the level.', 'nominal'],
-    ['lower_limit_seats', 'Seats that it never lends.', 'least'],
-    ['upper_limit_seats', 'Seats that it has at most, with borrowed ones.', 'most'],
+    ['nominal_limit_seats', 'Nominal number of seats of the priority level.', 'nominal'],
+    ['lower_limit_seats', 'Number of seats that the priority level never lends.', 'least'],
+    ['upper_limit_seats', 'Maximum number of seats of the priority level, including borrowed ones.', 'most'],
   ] as const;
   for (const [what, help, part] of limits) {
     const collect = function (this: Gauge<typeof LEVEL>): void {
@@ -74,7 +78,7 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
   };
   new Gauge({
     name: name('current_limit_seats'),
-    help: 'Seats that the level can have now, with those that others lend.',
+    help: 'Current seat limit of the priority level, including seats that others lend.',
     labelNames: [LEVEL],
     registers,
     collect: seatsNow,
@@ -87,7 +91,7 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
   });
   const queueLength = new Histogram({
     name: name('request_queue_length_after_enqueue'),
-    help: 'Requests in a queue, as each one that joins it counts them.',
+    help: 'Length of a queue, sampled whenever a request joins it.',
     labelNames: LABELS,
     buckets: LENGTH_BUCKETS,
     registers,

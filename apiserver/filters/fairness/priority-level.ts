@@ -12,7 +12,7 @@ export interface SeatLimits {
   readonly most: number;
 }
 
-/** A request that waits for its turn; `start` lets it in, and `ended` then wants to know how long it took. */
+/** A queued request. `start` admits it, and `ended` must then be called with its duration. */
 export interface WaitingRequest extends Waiting {
   readonly start: (ended: (tookMs: number) => void) => void;
 }
@@ -51,7 +51,7 @@ export class PriorityLevel {
     return Math.max(1, Math.min(FAIRNESS_LIMITS.maxSeats, part, hand));
   }
 
-  /** Waiting requests go on waiting when the queues change. */
+  /** Applies new settings. Queued requests keep waiting. */
   configure(uid: string, limits: SeatLimits | undefined, settings: QueueSettings | undefined): void {
     this.uid = uid;
     this.limits = limits;
@@ -67,7 +67,7 @@ const same = (a: QueueSettings | undefined, b: QueueSettings | undefined): boole
   a?.queues === b?.queues && a?.handSize === b?.handSize && a?.lengthLimit === b?.lengthLimit;
 
 /**
- * How many seats each level has of `total`, by its shares. Undefined: exempt. Source: apf_controller.go,
+ * Divides `total` seats among the levels by their shares. An exempt level gets undefined. Source: apf_controller.go,
  * finishQueueSetReconfigsLocked.
  */
 export function seatLimits(

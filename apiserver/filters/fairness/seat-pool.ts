@@ -46,7 +46,7 @@ export class SeatPool {
     return level.limits === undefined || (level.waiting === 0 && this.#fits(level, seats));
   }
 
-  /** The seats that a level can have now; undefined: it is exempt. */
+  /** Returns the seats that a level can have now, or undefined if it is exempt. */
   seatsNow(level: PriorityLevel): number | undefined {
     const { limits } = level;
     return limits && Math.max(limits.least, Math.min(limits.most, this.#total - this.#othersOf(level)));

@@ -1,6 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 
-/** Bounds of one WebSocket. */
+/** Limits of one WebSocket. */
 export const WEBSOCKET_LIMITS = {
   /** A longer message of a client ends the connection with 1009. */
   maxMessageBytes: 1024 * 1024,

@@ -31,7 +31,7 @@ function* lines(chunk: Buffer): Generator<Buffer> {
   }
 }
 
-/** Four bytes of length before each event, which a message does not need. */
+/** Strips the four-byte length before each event, which a message does not need. */
 function* lengthDelimited(chunk: Buffer): Generator<Buffer> {
   for (let start = 0; start + 4 <= chunk.length; ) {
     const end = start + 4 + chunk.readUInt32BE(start);

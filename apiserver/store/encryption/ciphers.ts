@@ -62,8 +62,8 @@ export function aesGcm(secret: Buffer): ValueTransformer {
 }
 
 /**
- * XSalsa20 and Poly1305 with a random nonce (NaCl's secretbox): the value is authenticated, its place is not. `secret`:
- * 32 bytes.
+ * XSalsa20 and Poly1305 with a random nonce (NaCl's secretbox): the value is authenticated, its storage key is not.
+ * `secret`: 32 bytes.
  */
 export function secretbox(secret: Buffer): ValueTransformer {
   return {

@@ -133,7 +133,7 @@ function keyErrors({ name, secret }: Infer<typeof key>, path: string, sizes: rea
   return errors;
 }
 
-/** Undefined: not in base64. */
+/** Returns undefined for invalid base64. */
 export function secretBytes(secret: string): Buffer | undefined {
   const compact = secret.replace(/[\r\n]/g, '');
   return /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(compact)

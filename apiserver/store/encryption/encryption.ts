@@ -28,7 +28,7 @@ export function encryptionOf(source: string): TransformerOf {
 const nameOf = (group: string, resource: string): string => `${resource}.${group}`;
 const EVERYTHING = nameOf('*', '*');
 
-/** Several entries may name one resource: all their providers count, in order. */
+/** Several entries may name one resource. All their providers apply, in order. */
 function transformersOf({ resources = [] }: EncryptionConfiguration): ReadonlyMap<string, ValueTransformer> {
   const choices = new Map<string, Prefixed[]>();
   for (const { resources: names = [], providers = [] } of resources) {

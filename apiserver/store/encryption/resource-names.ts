@@ -6,7 +6,9 @@ export function groupResourceOf(name: string): GroupResource {
   return dot < 0 ? { group: '', resource: name } : { group: name.slice(dot + 1), resource: name.slice(0, dot) };
 }
 
-/** The errors in the names of one entry. Source: apiserver apis/apiserver/validation/validation_encryption.go. */
+/**
+ * Returns the errors in the names of one entry. Source: apiserver apis/apiserver/validation/validation_encryption.go.
+ */
 export function resourceErrors(names: readonly string[], path: string): readonly FieldError[] {
   return [
     ...overlapErrors(names, path),

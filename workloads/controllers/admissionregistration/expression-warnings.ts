@@ -17,7 +17,7 @@ interface KindTypes {
 }
 
 /**
- * The mistakes in the validations of a policy that only show when the types of its objects are known. Source: apiserver
+ * Type-checks a policy's validations against the kinds that it matches, and returns the warnings. Source: apiserver
  * pkg/admission/plugin/policy/validating/typechecking.go.
  */
 export function expressionWarnings(
@@ -45,7 +45,7 @@ function paramKindOf({ paramKind }: ValidatingAdmissionPolicySpec, discovery: Di
   return discovery.lookupKind(group, version, paramKind.kind ?? '');
 }
 
-/** One warning for the expression, with a paragraph for each kind that it does not fit. */
+/** Returns one warning for the expression, with a paragraph for each kind that it does not fit. */
 function warningOf(expression: string, fieldRef: string, types: readonly KindTypes[]): readonly ExpressionWarning[] {
   const paragraphs = types.flatMap(({ kind: { group, version, kind }, environment }) => {
     const problem = problemOf(expression, environment);

@@ -35,7 +35,7 @@ function tolerationsOf({ tolerations = [], hostNetwork }: PodSpec): Toleration[]
   return [...tolerations, ...own.filter(isNew)];
 }
 
-/** Whether a node is to have a Pod. */
+/** Reports whether a node is to have a Pod. */
 export function mayRunOn(set: DaemonSet, node: Node): boolean {
   const { spec } = set.spec.template;
   const tolerant = { ...spec, tolerations: tolerationsOf(spec) };
@@ -70,7 +70,7 @@ export function daemonPod(set: DaemonSet, { node, hash }: { readonly node: Node;
   };
 }
 
-/** The node that a Pod is on or is meant for. */
+/** Returns the node that a Pod is on or is meant for. */
 export function homeOf({ spec }: Pod): string | undefined {
   if (spec.nodeName) return spec.nodeName;
   const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;

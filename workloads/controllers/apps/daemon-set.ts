@@ -14,7 +14,7 @@ import { byHomeOf, daemonPod, homeOf, mayRunOn, mayStayOn } from './daemon-pods.
 import { scaled } from './deployment-sizes.ts';
 import { forgetRevisions, REVISION_HASH, revisionsOf } from './revision-history.ts';
 
-/** What there is and should be on one node. */
+/** The observed and desired state of one node. */
 interface Home {
   readonly node: Node;
   readonly wanted: boolean;
@@ -93,7 +93,10 @@ async function manage(
   await slowStart([...toCreate, ...create], (node) => createPod(tools, set, daemonPod(set, { node, hash })));
 }
 
-/** What a rolling update does next. With a surge, new Pods start beside the old ones; without, old ones make room. */
+/**
+ * Returns the next step of a rolling update. With a surge, new Pods start alongside the old ones; without, old ones are
+ * deleted first.
+ */
 function replacements(
   set: DaemonSet,
   { homes, hash, nowMs }: { readonly homes: readonly Home[]; readonly hash: string; readonly nowMs: number },

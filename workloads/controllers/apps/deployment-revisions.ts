@@ -41,7 +41,7 @@ export const byAge = (a: ReplicaSet, b: ReplicaSet): number =>
 export const byRevision = (a: ReplicaSet, b: ReplicaSet): number =>
   Number(revisionOf(a) - revisionOf(b)) || byAge(a, b);
 
-/** Whether two templates make the same Pods; the label that the controller adds does not count. */
+/** Reports whether two templates make the same Pods; the label that the controller adds does not count. */
 export const isSameTemplate = (a: PodTemplateSpec, b: PodTemplateSpec): boolean => same(withoutHash(a), withoutHash(b));
 
 function withoutHash({ metadata, spec }: PodTemplateSpec): Json {
@@ -49,7 +49,7 @@ function withoutHash({ metadata, spec }: PodTemplateSpec): Json {
   return { metadata: { ...metadata, labels }, spec } as Json;
 }
 
-/** The template of a ReplicaSet as the Deployment's own. */
+/** Returns the template of a ReplicaSet as the Deployment's own. */
 export function templateOf({ spec }: ReplicaSet): PodTemplateSpec {
   const template = copyJson(spec.template as Json) as PodTemplateSpec;
   delete template.metadata.labels?.[HASH_LABEL];
@@ -65,7 +65,7 @@ export function split(
   return { newest, old: sets.filter((set) => set !== newest) };
 }
 
-/** The ReplicaSet for the current template, without Pods yet. */
+/** Returns the ReplicaSet for the current template, without Pods yet. */
 export function newReplicaSet(
   deployment: Deployment,
 ): New<ReplicaSet> & { readonly metadata: { readonly name: string } } {
@@ -87,7 +87,7 @@ export function newReplicaSet(
   };
 }
 
-/** What the newest ReplicaSet is to be annotated with: what the Deployment says, its revision, and the revisions that it was before. */
+/** Returns the annotations of the newest ReplicaSet: the Deployment's, its revision, and its earlier revisions. */
 export function annotationsFor(deployment: Deployment, before: Annotations | undefined, revision: bigint): Annotations {
   const next: Annotations = { ...before };
   for (const [key, value] of Object.entries(deployment.metadata.annotations ?? {}))
@@ -104,7 +104,7 @@ export function annotationsFor(deployment: Deployment, before: Annotations | und
   return next;
 }
 
-/** The annotations of a Deployment that goes back to the revision of `set`. */
+/** Returns the annotations of a Deployment that rolls back to the revision of `set`. */
 export function annotationsFrom({ metadata }: Deployment, set: ReplicaSet): Annotations {
   const own = Object.entries(metadata.annotations ?? {}).filter(([key]) => OWN.includes(key) && key !== ROLLBACK_TO);
   const theirs = Object.entries(set.metadata.annotations ?? {}).filter(([key]) => !OWN.includes(key));

@@ -11,8 +11,8 @@ import {
 import type { Revisions } from './deployment-sets.ts';
 
 /**
- * Goes back to the revision that an annotation names (0: the one before), as clients of the old API groups ask for it. kubectl changes the template
- * itself. Source: pkg/controller/deployment/rollback.go.
+ * Rolls back to the revision that an annotation names (0: the one before), as clients of the old API groups request it.
+ * kubectl changes the template itself. Source: pkg/controller/deployment/rollback.go.
  */
 export async function rollBack(tools: Tools, one: Deployment, { all }: Revisions): Promise<void> {
   const asked = parseRevision(one.metadata.annotations?.[ROLLBACK_TO]);

@@ -19,8 +19,9 @@ export interface Revisions {
 }
 
 /**
- * Sorts the ReplicaSets and sees to their revisions. `create`: the one for the current template is made when it is missing. What it finds out about the
- * Deployment is written, and changes `one`. Source: pkg/controller/deployment/sync.go getNewReplicaSet.
+ * Sorts the ReplicaSets and updates their revisions. With `create`, a missing one for the current template is created.
+ * Resulting changes to the Deployment are written, and applied to `one`. Source: pkg/controller/deployment/sync.go
+ * getNewReplicaSet.
  */
 export async function revisions(
   tools: Tools,
@@ -101,7 +102,10 @@ async function make(
   }
 }
 
-/** The name is taken: by our own ReplicaSet of which the cache does not know yet, or by another template with the same hash. */
+/**
+ * Resolves a name collision: with our own ReplicaSet, which is not cached yet, or with another template of the same
+ * hash.
+ */
 async function settleCollision(
   tools: Tools,
   one: Deployment,

@@ -12,7 +12,7 @@ export const availableIn = (sets: readonly ReplicaSet[]): number =>
   sets.reduce((sum, { status }) => sum + (status.availableReplicas ?? 0), 0);
 export const isRolling = ({ spec }: Deployment): boolean => spec.strategy.type === 'RollingUpdate';
 
-/** The number that a count or a percentage of `total` means. */
+/** Returns the number that a count or a percentage of `total` means. */
 export function scaled(value: number | string | undefined, total: number, round: (value: number) => number): number {
   const percent = percentOf(value);
   return percent === undefined ? Number(value ?? 0) || 0 : round((percent * total) / 100);
@@ -35,7 +35,7 @@ export const maxSurge = (deployment: Deployment): number => limitsOf(deployment)
 export const maxUnavailable = (deployment: Deployment): number =>
   Math.min(limitsOf(deployment).unavailable, replicasOf(deployment));
 
-/** How large the newest ReplicaSet may be next to the others. `sets`: all of them. */
+/** Returns the allowed size of the newest ReplicaSet. `sets` includes all ReplicaSets. */
 export function sizeOfNewest(deployment: Deployment, sets: readonly ReplicaSet[], current: number): number {
   const wanted = replicasOf(deployment);
   if (!isRolling(deployment)) return wanted;
@@ -44,7 +44,7 @@ export function sizeOfNewest(deployment: Deployment, sets: readonly ReplicaSet[]
   return room <= 0 ? current : current + Math.min(room, wanted - current);
 }
 
-/** Whether the newest ReplicaSet has everything that the Deployment wants. */
+/** Reports whether the newest ReplicaSet has all of the Deployment's desired replicas. */
 export function isSaturated(deployment: Deployment, newest: ReplicaSet | undefined): boolean {
   const wanted = replicasOf(deployment);
   return (
@@ -61,7 +61,7 @@ export const isComplete = ({ spec, metadata }: Deployment, status: DeploymentSta
     (count) => (count ?? 0) === spec.replicas,
   ) && Number(status.observedGeneration ?? 0) >= Number(metadata.generation ?? 0);
 
-/** The number in an annotation; undefined when it has none. */
+/** Returns the number in an annotation, or undefined if it has none. */
 export function countIn({ metadata }: ReplicaSet, annotation: string): number | undefined {
   const text = metadata.annotations?.[annotation];
   return text !== undefined && /^\d{1,10}$/.test(text) ? Number(text) : undefined;
@@ -91,7 +91,7 @@ export function shares(
   return sets.map((set, i) => [set, Math.max(0, (sizes[i] ?? 0) + (i === 0 ? toAdd - added : 0))]);
 }
 
-/** By how much one ReplicaSet grows when all grow in proportion. */
+/** Returns the change in one ReplicaSet's size when all scale proportionally. */
 function shareOf(deployment: Deployment, set: ReplicaSet): number {
   const size = replicasOf(set);
   const wanted = replicasOf(deployment);

@@ -77,7 +77,7 @@ async function resize(tools: Tools, one: Deployment, found: Revisions): Promise<
   await writeCounts(tools, one, found);
 }
 
-/** One step of the strategy RollingUpdate: new Pods as the surge allows, or fewer old ones as availability allows. */
+/** Performs one RollingUpdate step: adds new Pods as the surge allows, or removes old ones as availability allows. */
 async function roll(tools: Tools, one: Deployment, sets: readonly ReplicaSet[]): Promise<void> {
   const found = await revisions(tools, one, sets, { create: true });
   const { newest, old, all } = found;
@@ -120,7 +120,7 @@ async function shrinkOld(tools: Tools, one: Deployment, { newest, old, all }: Re
   return hasShrunk;
 }
 
-/** The strategy Recreate: all old Pods end before the first new one begins. */
+/** Implements the Recreate strategy: all old Pods terminate before the first new one starts. */
 async function recreate(
   tools: Tools,
   one: Deployment,

@@ -87,7 +87,7 @@ async function manage<T extends Replicated>(
   }
 }
 
-/** The Pods of all objects with the same controller. */
+/** Returns the Pods of all objects with the same controller. */
 function relatedPods<T extends Replicated>(tools: Tools, shape: Shape<T>, set: T): readonly Pod[] {
   const owner = set.metadata.ownerReferences?.find(({ controller }) => controller === true);
   if (owner === undefined) return tools.controlledBy(pod, set);

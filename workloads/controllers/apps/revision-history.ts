@@ -100,7 +100,7 @@ async function createRevision<T extends Revised>(
   }
 }
 
-/** The template that a revision holds. */
+/** Returns the template that a revision holds. */
 export function templateIn({ data }: ControllerRevision): PodTemplateSpec {
   const { $patch: _, ...template } = ((data as JsonObject)['spec'] as JsonObject)['template'] as JsonObject;
   return copyJson(template as Json) as PodTemplateSpec;

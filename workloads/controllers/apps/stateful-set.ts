@@ -12,12 +12,12 @@ import { forgetRevisions, REVISION_HASH, revisionsOf } from './revision-history.
 import { createClaims, lostClaims, ownClaims } from './stateful-claims.ts';
 import { createMember, deleteMember, ordinalOf } from './stateful-pods.ts';
 
-/** A set with everything that a step looks at. */
+/** A set with all the state that a step needs. */
 interface Scene {
   readonly set: StatefulSet;
   /** By their places: the first one is the lowest number. */
   readonly members: readonly (Pod | undefined)[];
-  /** Pods above the wanted number, highest first. */
+  /** Pods beyond the desired count, highest ordinal first. */
   readonly surplus: readonly Pod[];
   readonly start: number;
   readonly current: ControllerRevision;
@@ -25,7 +25,10 @@ interface Scene {
   readonly isAvailable: (pod: Pod | undefined) => boolean;
 }
 
-/** Runs numbered Pods, one after the other unless the set allows all at once. Source: pkg/controller/statefulset. */
+/**
+ * Runs numbered Pods, one after the other unless the set allows parallel management. Source:
+ * pkg/controller/statefulset.
+ */
 export const statefulSetController = defineController({
   name: 'statefulset',
   component: 'statefulset-controller',
@@ -97,7 +100,10 @@ function sceneOf(
   };
 }
 
-/** Makes what is missing and deletes what is too much. True when all is as it should be, but for old revisions. */
+/**
+ * Creates missing Pods and deletes surplus ones. Returns true if the set is in its desired state, apart from old
+ * revisions.
+ */
 async function settle(tools: Tools, scene: Scene): Promise<boolean> {
   const { set, members, surplus } = scene;
   if (set.spec.podManagementPolicy === 'Parallel') {

@@ -58,7 +58,7 @@ export class ScalingHistory {
     return { replicas, isLimited: replicas !== wanted, ...STABILIZED[why] };
   }
 
-  /** The number as it may be within the bounds of the autoscaler and its rates. */
+  /** Limits the replica count to the autoscaler's bounds and rates. */
   limit(wanted: number, current: number, spec: HorizontalPodAutoscalerSpec, nowMs: number): Limited {
     const { minReplicas = 1, maxReplicas, behavior } = spec;
     const most = behavior
@@ -87,7 +87,7 @@ export class ScalingHistory {
     this.#changes = [...recent, { atMs: nowMs, count: to - from }];
   }
 
-  /** How far the rules let the number go; `way` is 1 for more replicas, -1 for fewer. */
+  /** Returns the furthest count that the rules allow. `way` is 1 for scaling up and -1 for scaling down. */
   #bound(rules: HPAScalingRules | null | undefined, way: 1 | -1, current: number, nowMs: number): number {
     const { selectPolicy = 'Max', policies = [] } = rules ?? {};
     if (selectPolicy === 'Disabled') return current;

@@ -108,7 +108,7 @@ async function schedule(
   await start(tools, cron, { due, status });
 }
 
-/** The last time that has passed and was not served; undefined: none. */
+/** Returns the last time that has passed and was not served, or undefined if none. */
 function latestDue(
   tools: Tools,
   { metadata, spec, status }: CronJob,
@@ -178,7 +178,7 @@ async function remove(tools: Tools, cron: CronJob, job: Job): Promise<void> {
   tools.event(cron, { type: 'Normal', reason: 'SuccessfulDelete', message: `Deleted job ${job.metadata.name}` });
 }
 
-/** Keeps as many ended Jobs as the CronJob says, the newest. */
+/** Deletes the finished Jobs beyond the CronJob's history limits, keeping the newest. */
 async function cleanUp(tools: Tools, cron: CronJob, jobs: readonly Job[]): Promise<void> {
   const { successfulJobsHistoryLimit: good = 3, failedJobsHistoryLimit: bad = 1 } = cron.spec;
   const started = ({ status }: Job): number => Date.parse(status.startTime ?? '') || 0;

@@ -19,10 +19,10 @@ const countOf = ({ metadata }: Pod, name: string): number => {
   return /^\d{1,9}$/.test(text) ? Number(text) : 0;
 };
 
-/** How often an index had failed when this Pod was created for it. */
+/** Returns how often the index had failed when this Pod was created. */
 export const earlierFailures = (pod: Pod): number => countOf(pod, COUNTED) + countOf(pod, IGNORED);
 
-/** The annotations of a Pod that replaces `before`, or of the first one of its index. */
+/** Returns the annotations of a Pod that replaces `before`, or of the first one of its index. */
 export function failureCounts(job: Job, before: Pod | undefined): Readonly<Record<string, string>> {
   if (before === undefined) return { [COUNTED]: '0' };
   const isIgnored = verdictOn(job, before).action === 'Ignore';

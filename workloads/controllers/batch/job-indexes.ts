@@ -4,13 +4,13 @@ import type { Pod } from '../../../apiserver/api/core/pod.ts';
 /** The annotation and label with a Pod's number in an indexed Job. */
 export const INDEX = 'batch.kubernetes.io/job-completion-index';
 
-/** -1 without one. */
+/** Returns a Pod's completion index, or -1 if it has none. */
 export function indexOf({ metadata }: Pod): number {
   const text = metadata.annotations?.[INDEX] ?? '';
   return /^\d{1,9}$/.test(text) ? Number(text) : -1;
 }
 
-/** The indexes that a status names: `1,3-5`. */
+/** Returns the indexes that a status names: `1,3-5`. */
 export function readIndexes(text: string): Set<number> {
   const indexes = new Set<number>();
   for (const part of text.split(',').filter((one) => one !== '')) {
@@ -20,7 +20,7 @@ export function readIndexes(text: string): Set<number> {
   return indexes;
 }
 
-/** The indexes that get no more Pods: they succeeded, or failed too often. */
+/** Returns the indexes that get no more Pods: they succeeded, or failed too often. */
 export const settledIndexes = ({ completedIndexes = '', failedIndexes = '' }: JobStatus): Set<number> =>
   readIndexes(`${completedIndexes},${failedIndexes}`);
 

@@ -13,7 +13,7 @@ import { stopTracking, TRACKING, totals } from './job-tracking.ts';
 
 /** Creates and deletes the Pods of a Job. Source: pkg/controller/job manageJob. */
 
-/** How many Pods may run at the same time. */
+/** Returns how many Pods may run at the same time. */
 function wantedPods(job: Job, status: JobStatus): number {
   const { completions, parallelism = 1 } = job.spec;
   const { succeeded } = totals(job, status);
@@ -22,7 +22,7 @@ function wantedPods(job: Job, status: JobStatus): number {
   return Math.max(0, Math.min(parallelism, completions - succeeded));
 }
 
-/** Active Pods that the Job has no use for: too many, two of one index, or an index beyond its completions. */
+/** Returns active Pods that the Job has no use for: too many, two of one index, or an index beyond its completions. */
 export function surplusOf(job: Job, status: JobStatus, active: readonly Pod[], nowMs: number): readonly Pod[] {
   const surplus = new Set<Pod>();
   if (job.spec.completionMode === 'Indexed') {
@@ -88,7 +88,7 @@ export async function createMissing(
   return wishes.length;
 }
 
-/** The indexes whose last Pod failed long enough ago. */
+/** Returns the indexes whose last Pod failed long enough ago. */
 function ripe(
   tools: Tools,
   indexes: readonly number[],

@@ -40,7 +40,9 @@ function exitOf(
   return undefined;
 }
 
-/** The message when the indexes that succeeded are enough for the Job's policy; undefined: they are not. */
+/**
+ * Returns the message when the indexes that succeeded are enough for the Job's policy, or undefined if they are not.
+ */
 export function isEnough({ spec }: Job, completedIndexes: string): string | undefined {
   const done = readIndexes(completedIndexes);
   for (const [i, { succeededIndexes, succeededCount }] of (spec.successPolicy?.rules ?? []).entries()) {

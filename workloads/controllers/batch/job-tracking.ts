@@ -24,7 +24,10 @@ export const stopTracking = (tools: Tools, pods: readonly Pod[]): Promise<void> 
     ),
   );
 
-/** Whether a Pod counts as failed: it is, or it is being deleted and the Job does not wait to see how it ends. */
+/**
+ * Reports whether a Pod counts as failed: it has failed, or it is being deleted and the Job does not wait for its
+ * outcome.
+ */
 export const hasFailed = ({ spec }: Job, { status, metadata }: Pod): boolean =>
   status.phase === 'Failed' ||
   (Boolean(metadata.deletionTimestamp) && status.phase !== 'Succeeded' && spec.podReplacementPolicy !== 'Failed');

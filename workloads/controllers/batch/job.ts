@@ -82,7 +82,7 @@ function tellEnd(tools: Tools, job: Job, { target: { reason, message }, last }: 
   else tools.event(job, { type: 'Warning', reason, message });
 }
 
-/** A Job starts when it is first seen or resumed; while it is suspended it has not started. */
+/** Handles suspension. A Job starts when it is first seen or resumed, and has no start time while it is suspended. */
 function pauseOrResume(tools: Tools, { spec, ...job }: Job, status: JobStatus): void {
   const nowMs = tools.clock.wallMs();
   const wasSuspended = isTrue(status, 'Suspended');

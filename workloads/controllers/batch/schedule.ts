@@ -2,7 +2,7 @@ import { parseSchedule, WEEKDAY_NAMES } from '../../../apiserver/api/batch/cron-
 
 /** The times at which a CronJob runs. Source: robfig/cron. */
 export interface Schedule {
-  /** The first time after `afterMs`; undefined: there is none in the next years (the 30th of February). */
+  /** Returns the first time after `afterMs`, or undefined if there is none in the next years (the 30th of February). */
   next(afterMs: number): number | undefined;
 }
 

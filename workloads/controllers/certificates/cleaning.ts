@@ -25,7 +25,7 @@ export const cleaningController = defineController({
   },
 });
 
-/** When the request is of no use any more. */
+/** Returns the time at which the request is no longer needed. */
 function endOf({ metadata, status }: CertificateSigningRequest): number {
   const conditions = status.conditions ?? [];
   if (conditions.length === 0) return Date.parse(metadata.creationTimestamp ?? '') + OPEN_MS;

@@ -38,7 +38,7 @@ export function kubeletClientProblem(request: CertificateRequest, usages: readon
   return nameProblem(request) ?? usageProblem(usages, 'client auth');
 }
 
-/** The same for the certificate by which a kubelet serves. */
+/** Returns why a request is not a valid kubelet serving certificate request. */
 export function kubeletServingProblem(request: CertificateRequest, usages: readonly string[]): string | undefined {
   const { dns, email, ip, uri } = request.alternativeNames;
   if (!isOfNodes(request)) return 'subject organization is not system:nodes';

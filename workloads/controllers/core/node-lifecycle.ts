@@ -47,7 +47,7 @@ const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.[SIMULATED
 
 const KNOWN = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
-/** Nothing is known of the node any more, and its Pods are not ready. */
+/** Marks the node's state as unknown, and its Pods as not ready. */
 async function giveUp(tools: Tools, node: Node): Promise<Node> {
   const { name } = node.metadata;
   const now = timestamp(tools.clock.wallMs());

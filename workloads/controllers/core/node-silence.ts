@@ -85,7 +85,7 @@ export class NodeSilence {
     };
   };
 
-  /** The nodes that have become silent, and when the next one can be. */
+  /** Returns the nodes that have become silent, and when the next one can be. */
   #look(): { readonly silent: readonly string[]; readonly nextMs: number } {
     const silent: string[] = [];
     let nextMs: number = WORKLOAD_LIMITS.silentNodeMs;

@@ -11,7 +11,7 @@ import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { controllerReference } from '../claim.ts';
 
-/** A Pod of a template, controlled by `owner`. It gets a name of its own unless `change` gives one. */
+/** Creates a Pod object from a template, controlled by `owner`. Its name is generated unless `change` sets one. */
 export function podOf<O extends Stored>(
   shape: Shape<O>,
   owner: O,
@@ -34,7 +34,10 @@ export function podOf<O extends Stored>(
   return pod;
 }
 
-/** Creates a Pod and says so in an event of its owner. Errors: ApiError, told in an event too unless the namespace is on its way out. */
+/**
+ * Creates a Pod and records an event on its owner. Errors: ApiError, also recorded as an event unless the namespace is
+ * terminating.
+ */
 export async function createPod(tools: Tools, owner: Stored, pod: New<Pod>): Promise<Pod> {
   try {
     const created = await tools.create(podShape, pod);
@@ -48,7 +51,7 @@ export async function createPod(tools: Tools, owner: Stored, pod: New<Pod>): Pro
   }
 }
 
-/** Deletes a Pod and says so in an event of its owner. */
+/** Deletes a Pod and records an event on its owner. */
 export async function deletePod(tools: Tools, owner: Stored, pod: Pod): Promise<void> {
   try {
     await tools.remove(podShape, pod);
@@ -78,13 +81,16 @@ export async function evictPod(tools: Tools, pod: Pod, why: Disruption): Promise
   await tools.remove(podShape, pod);
 }
 
-/** Does `work` in batches that double as long as all goes well, so that what cannot succeed is not tried a thousand times. Errors: the first one. */
+/**
+ * Runs `work` in batches that double in size while they succeed, so that a doomed operation is not tried a thousand
+ * times. Errors: the first failure.
+ */
 export async function slowStart<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
   for (let done = 0, size = 1; done < items.length; done += size, size *= 2)
     await forEachBounded(items.slice(done, done + size), WORKLOAD_LIMITS.podConcurrency, work);
 }
 
-/** Whether a creation failed because its namespace is being deleted, which ends the owner soon. */
+/** Reports whether a creation failed because its namespace is being deleted, which ends the owner soon. */
 export const isLeavingNamespace = (error: unknown): boolean =>
   error instanceof ApiError && error.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true;
 

@@ -12,7 +12,7 @@ export const hasEnded = ({ status }: Pod): boolean => status.phase === 'Succeede
 /** Reports whether a Pod is running or will run, and is not being deleted. */
 export const isActive = (pod: Pod): boolean => !hasEnded(pod) && !pod.metadata.deletionTimestamp;
 
-/** It is being deleted and has not ended. */
+/** Reports whether a Pod is being deleted and has not terminated. */
 export const isTerminating = (pod: Pod): boolean => !hasEnded(pod) && Boolean(pod.metadata.deletionTimestamp);
 
 /** Milliseconds until the Pod will have been ready for `minReadySeconds`; 0: it has been; undefined: it is not ready. */

@@ -67,7 +67,7 @@ export function resourceQuotaController(client: ApiClient): ControllerRecord {
   });
 }
 
-/** The resources that the bounds are about: `pods`, `deployments.apps`. */
+/** Returns the resources that the bounds are about: `pods`, `deployments.apps`. */
 function resourcesOf({ spec }: ResourceQuota): readonly string[] {
   const bounds = Object.keys(spec.hard ?? {});
   return [

@@ -26,11 +26,11 @@ export const podsOfServices: Watch = related(podShape, (pod, caches, { now, befo
 const factsOf = (pod: Pod): string =>
   JSON.stringify([pod.metadata.labels, pod.metadata.deletionTimestamp, isReady(pod), hasEnded(pod), pod.status.podIPs]);
 
-/** All Pods that the Service selects. */
+/** Returns all Pods that the Service selects. */
 export const selectedPods = (tools: Tools, service: Service): readonly Pod[] =>
   tools.list(podShape, service.metadata.namespace ?? '').filter((pod) => selectsPod(service, pod));
 
-/** The Pods that have an address and run. `terminating`: those that are being deleted, too. */
+/** Returns the Pods that have an address and run. `terminating`: those that are being deleted, too. */
 export const reachablePods = (
   pods: readonly Pod[],
   { terminating }: { readonly terminating: boolean },
@@ -42,7 +42,7 @@ export const reachablePods = (
       (terminating || !pod.metadata.deletionTimestamp),
   );
 
-/** The number of a Service's port on a Pod; undefined: the Pod has none of that name. */
+/** Returns the number of a Service's port on a Pod, or undefined if the Pod has none of that name. */
 export function portOn({ spec }: Pod, { targetPort, port, protocol = 'TCP' }: ServicePort): number | undefined {
   if (targetPort === undefined || targetPort === 0 || targetPort === '') return port;
   if (typeof targetPort === 'number') return targetPort;

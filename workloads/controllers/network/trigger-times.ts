@@ -51,7 +51,10 @@ export class TriggerTimes {
   }
 }
 
-/** The annotations of endpoints that are written for a change at `time`. The time of an earlier change does not stay. */
+/**
+ * Returns the annotations of endpoints that are written for a change at `time`. The time of an earlier change does not
+ * stay.
+ */
 export function withTriggerTime(
   annotations: Readonly<Record<string, string>> | undefined,
   time: string | undefined,

@@ -74,7 +74,7 @@ export const claimBindingController = defineController({
   },
 });
 
-/** A bound claim whose volume is gone has lost its data. */
+/** Maintains a bound claim. If its volume is gone, the claim has lost its data. */
 async function keep(tools: Tools, claim: PersistentVolumeClaim): Promise<void> {
   const volume = tools.get(volumeShape, '', claim.spec.volumeName ?? '');
   if (volume !== undefined && isMeantFor(volume, claim)) {
@@ -101,23 +101,23 @@ function defaultClassFor(tools: Tools, { metadata, spec }: PersistentVolumeClaim
   return hasClass ? undefined : newestOf(tools.list(classShape).filter(isDefaultClass));
 }
 
-/** Whether the claim is bound only when a Pod that uses it has a node. */
+/** Reports whether the claim is bound only when a Pod that uses it has a node. */
 export const isDelayed = (tools: Tools, { spec }: PersistentVolumeClaim): boolean =>
   !spec.volumeName &&
   tools.get(classShape, '', spec.storageClassName ?? '')?.volumeBindingMode === 'WaitForFirstConsumer';
 
-/** The volume that was reserved for the claim, the one that it names, or the smallest that fits. */
+/** Returns the volume that was reserved for the claim, the one that it names, or the smallest that fits. */
 function volumeFor(tools: Tools, claim: PersistentVolumeClaim): PersistentVolume | undefined {
   return reservedFor(tools, claim) ?? (isDelayed(tools, claim) ? undefined : volumesFor(tools, claim)[0]);
 }
 
-/** The volume that is kept for the claim. */
+/** Returns the volume that is kept for the claim. */
 export const reservedFor = (tools: Tools, claim: PersistentVolumeClaim): PersistentVolume | undefined =>
   tools.list(volumeShape).find((volume) => isUsable(volume) && isMeantFor(volume, claim));
 
 const isUsable = ({ metadata }: PersistentVolume): boolean => !metadata.deletionTimestamp;
 
-/** The free volumes that fit, the smallest first. */
+/** Returns the free volumes that fit, the smallest first. */
 export function volumesFor(tools: Tools, claim: PersistentVolumeClaim): readonly PersistentVolume[] {
   const { spec } = claim;
   const volumes = tools.list(volumeShape).filter(isUsable);
@@ -138,7 +138,7 @@ export function volumesFor(tools: Tools, claim: PersistentVolumeClaim): readonly
 
 const sizeOf = ({ spec }: Pick<PersistentVolume, 'spec'>): number => amountOf(spec.capacity?.['storage'] ?? '0');
 
-/** Volume first, then claim: each step can be done again. */
+/** Binds the volume first, then the claim. Each step is idempotent. */
 async function bind(tools: Tools, claim: PersistentVolumeClaim, volume: PersistentVolume): Promise<void> {
   if (volume.spec.claimRef?.uid !== claim.metadata.uid) await reserve(tools, volume, claim);
   await setVolumePhase(tools, volume, 'Bound');
