@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Machine, machineText, type Stamp } from '../report/machine.ts';
+import { sources } from '../report/format.ts';
+import type { Machine, Stamp } from '../report/machine.ts';
 import { jsonOf } from '../report/results.ts';
 import type { SchedulingRun } from './scheduling.ts';
 
@@ -26,7 +27,7 @@ export interface SchedulingRow {
   readonly runs: readonly SchedulingRun[];
 }
 
-/** What others say of their clusters. Only what a source tells is here. */
+/** Figures that other projects publish, each with its source. */
 const PUBLISHED = [
   {
     text: 'k3s: a server with a workload',
@@ -73,7 +74,7 @@ export function schedulingTable(rows: readonly SchedulingRow[]): string {
     String(Math.round(median(runs.map(({ podsPerSecond }) => podsPerSecond)))),
     `${median(runs.map(({ cpuMsPerPod }) => cpuMsPerPod)).toFixed(2)} ms`,
   ]);
-  return tableOf(['cluster', 'load', 'Pods a second', 'CPU for each Pod'], cells);
+  return tableOf(['cluster', 'load', 'Pods per second', 'CPU per Pod'], cells);
 }
 
 const secondsOf = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;
@@ -97,17 +98,21 @@ export function saveClusters(
   writeFileSync(join(folder, 'cluster.json'), jsonOf({ machine, ...stamp, rows, scale, scheduling }));
   const page = [
     '# The start of a cluster',
-    `${machineText(machine)}\n\n${stamp.date}, commit ${stamp.commit}: \`${stamp.command}\``,
-    'Medians of new clusters, one after the other. Pods run on simulated nodes: no image is pulled and no container starts, unlike with k3s and kind. An empty cell: no source was found.',
+    'Figures are medians of new clusters, started one after the other. Pods run on simulated nodes: unlike with k3s and kind,\nno image is pulled and no container starts. An empty cell means that no published figure was found.',
     clusterTable(rows),
     ...(scheduling.length === 0 ? [] : schedulingPage(scheduling, scale)),
+    sources(machine, [stamp]),
   ];
   writeFileSync(join(folder, 'cluster.md'), `${page.join('\n\n')}\n`);
 }
 
 const schedulingPage = (rows: readonly SchedulingRow[], { nodes, pods }: SavedClusters['scale']): readonly string[] => [
-  '## Pods that are given to nodes',
-  `${pods} Pods in a cluster of ${nodes} nodes without kubelets, after 1000 others; medians of new clusters. The time ends when a watch has told a node for every Pod, and begins when the scheduler may start, or when the first Pod or the Deployment is sent. The CPU is that of all processes of the cluster.`,
+  '## Scheduling',
+  [
+    `Each new cluster has ${nodes} nodes without kubelets, and schedules ${pods} Pods after a warm-up of 1000. The time begins`,
+    'when the scheduler may start, or when the first Pod or the Deployment is sent. It ends when a watch has reported a node',
+    'for every Pod. CPU time is the sum of all processes of the cluster.',
+  ].join('\n'),
   schedulingTable(rows),
 ];
 

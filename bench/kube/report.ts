@@ -76,7 +76,7 @@ export function isDisturbed({ runs }: Pick<ApiComparison, 'runs'>): boolean {
 export function startTable(runs: Readonly<Record<SideName, readonly StartRun[]>>): string {
   const row = (name: SideName): string => {
     const of = (measure: (run: StartRun) => number): number => median(runs[name].map(measure));
-    return `| ${name} | ${Math.round(of((run) => run.readyMs))} ms | ${of((run) => run.cpuSeconds).toFixed(2)} s | ${mib(of((run) => run.idleBytes))} |`;
+    return `| ${name === 'keelson' ? 'Keelson' : 'kube-apiserver'} | ${Math.round(of((run) => run.readyMs))} ms | ${of((run) => run.cpuSeconds).toFixed(2)} s | ${mib(of((run) => run.idleBytes))} |`;
   };
   const names = (['keelson', 'kubernetes'] as const).filter((name) => runs[name].length > 0);
   const ratio =

@@ -1,23 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Machine, machineText, type Stamp } from '../report/machine.ts';
+import { type Machine, machineText } from '../report/machine.ts';
 import { jsonOf, replaced } from '../report/results.ts';
 import { type Bar, chart } from '../report/svg.ts';
-import {
-  type ApiComparison,
-  type ApiRun,
-  isDisturbed,
-  loadTable,
-  ratioOf,
-  type StartRun,
-  startTable,
-} from './report.ts';
-import type { SideName } from './servers.ts';
-
-type Starts = Readonly<Record<SideName, readonly StartRun[]>>;
-
-/** The run that a measurement comes from, and the version of kube-apiserver beside which it was made. */
-type KubeStamp = Stamp & { readonly kubernetes?: string | undefined };
+import { type KubeStamp, page, type Starts } from './page.ts';
+import { type ApiComparison, type ApiRun, isDisturbed, ratioOf, type StartRun } from './report.ts';
 
 /** The measurements of the API servers, each with the run that it comes from. */
 export interface KubeResults {
@@ -40,25 +27,8 @@ export function saveKube(folder: string, newer: KubeResults): void {
   };
   mkdirSync(folder, { recursive: true });
   writeFileSync(path, jsonOf(results));
-  writeFileSync(join(folder, 'kube.md'), page(results));
+  writeFileSync(join(folder, 'kube.md'), page(results.machine, results.loads, results.starts));
   writeFileSync(join(folder, 'kube.svg'), picture(results));
-}
-
-function page({ machine, loads, starts }: KubeResults): string {
-  const stamps = [...loads, ...(starts === undefined ? [] : [starts])];
-  const sources = new Set(
-    stamps.map(({ date, commit, command, kubernetes }) => {
-      const beside = kubernetes === undefined ? '' : `, beside kube-apiserver ${kubernetes}`;
-      return `- ${date}, commit ${commit}${beside}: \`${command}\``;
-    }),
-  );
-  return [
-    '# The API server beside a real kube-apiserver',
-    'Made by `npm run bench -- kube`; how is said there by `--help`. ![](kube.svg)',
-    `${machineText(machine)}\n\n${[...sources].join('\n')}`,
-    ...(starts === undefined ? [] : [startTable(starts.runs)]),
-    `${loadTable(loads)}\n`,
-  ].join('\n\n');
 }
 
 /** Further right is better in each panel. */

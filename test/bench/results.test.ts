@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { page } from '../../bench/report/page.ts';
 import { picture } from '../../bench/report/picture.ts';
 import { merged, type Results } from '../../bench/report/results.ts';
 import { save } from '../../bench/report/save.ts';
@@ -90,14 +91,26 @@ test('what was saved is found again and completed', () => {
     const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
     const { loads, growth } = JSON.parse(read('results.json')) as Results;
     assert.deepEqual([loads.length, growth.length], [1, 1]);
-    const page = read('results.md');
-    assert.match(page, /- 2026-01-01, commit old: `npm run bench`\n\n\| load .*commit new: .*\| what /s);
-    assert.match(page, /\| put 10x100 \| 3\/s .*\| 1\.50 \(1\.50–3\.00\) \|/);
-    assert.match(page, /\| memory \| 10 \| 50 MB \|/);
+    const text = read('results.md');
+    assert.match(text, /\| 2026-01-01 \| old \| `npm run bench` \|\n\| 2026-01-01 \| new \| `npm run bench` \|\n$/);
+    assert.match(text, /\| put \| 100 \| 3 \| 1 \| 1\.50 \(1\.50–3\.00\) \| 4 \/ 4 \|/);
+    assert.match(text, /\| memory \| 10 \| 50 MB \|/);
     assert.match(read('results.svg'), /^<svg /);
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+test('the page puts each load in its section, and marks figures that cannot be trusted', () => {
+  const keelson = [run({ errors: 2, generatorCpuSeconds: 1.9 })];
+  const load = { ...puts([1, 1], [1, 1]), workload: 'fresh-tool-range', keelson, ...stamp('x') };
+  const text = page(results({ loads: [load] }));
+  assert.deepEqual(text.match(/^## .*/gm), [
+    "## With etcd's benchmark tool, in the first ten seconds",
+    '## Growth',
+    '## Machine and commands',
+  ]);
+  assert.match(text, /^\| linearizable read \(generator-bound\) \*\*errors: 2 \/ 0\*\* \| 100 \|/m);
 });
 
 test('in the picture further right is better for rates and for costs alike', () => {
