@@ -10,7 +10,7 @@ export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
     replace: 'if (reached <= log.commit)',
   }),
   planted('commit-counts-who-is-held-back', {
-    story: 'thrifty replication: what is held back from a follower counts as if it were there',
+    story: 'thrifty replication: entries deferred for a follower count as replicated',
     profile: 'unattended',
     file: 'raft/leader.js',
     find: '(voter) => leadership.progress.get(voter)?.match ?? 0)',
@@ -60,21 +60,21 @@ export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
     replace: 'const granted = mayVote;',
   }),
   planted('old-leader-obeyed', {
-    story: 'Raft paper §5.1: messages of an older term are taken like others',
+    story: 'Raft paper §5.1: messages of an older term are accepted',
     profile: 'deposed',
     file: 'raft/dispatch.js',
     find: 'if (message.term < core.term)',
     replace: 'if (message.term < 0)',
   }),
   planted('append-without-the-term-check', {
-    story: 'log matching, Raft paper §5.3: the entry before is there, its term is not looked at',
+    story: 'log matching, Raft paper §5.3: the term of the previous entry is not checked',
     profile: 'figure-eight',
     file: 'raft/follower.js',
     find: 'if (prev === message.prevIndex && log.termOf(prev) !== message.prevTerm)',
     replace: 'if (prev === message.prevIndex && log.termOf(prev) === undefined)',
   }),
   planted('commit-beyond-the-match', {
-    story: 'a heartbeat tells a follower to commit what it may not have',
+    story: 'a heartbeat makes a follower commit entries that it may not have',
     file: 'raft/leader.js',
     find: 'commit: Math.min(match, core.log.commit)',
     replace: 'commit: core.log.commit',
@@ -87,7 +87,7 @@ export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
     replace: 'core.reads.confirm(Number.POSITIVE_INFINITY)',
   }),
   planted('read-context-reused', {
-    story: 'an answer to an earlier round confirms a new one (etcd raft, a context of ReadIndex used twice)',
+    story: 'a response to an earlier round confirms a new one (etcd raft, a context of ReadIndex used twice)',
     profile: 'deposed',
     file: 'raft/read-index.js',
     find: 'context: ++this.#lastContext,',
@@ -101,7 +101,7 @@ export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
     replace: 'if (false)',
   }),
   planted('read-confirmed-by-the-asker-alone', {
-    story: 'a read of a follower is answered without a round where the two are no quorum',
+    story: 'a follower read is served without a round although leader and follower are no quorum',
     profile: 'minority',
     file: 'raft/reading.js',
     find: 'isInTerm && isQuorumWith(core, from)',
@@ -129,21 +129,21 @@ export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
   }),
   planted('acknowledged-by-index', {
     story:
-      'Raft paper §8: whatever is applied at its index counts as the proposal, though another leader put something else there',
+      'Raft paper §8: the entry at the index of a proposal counts as that proposal, although another leader replaced it',
     profile: 'deposed',
     file: 'member/clients/proposals.js',
     find: 'takePlaced(applied.index, this.#overtaken);',
     replace: 'takePlaced(applied.index, (placed) => this.#pending.has(placed) && placed.resolve(applied));',
   }),
   planted('two-changes-at-once', {
-    story: 'Ongaro, 2015: membership changes overlap, and majorities do not meet',
+    story: 'Ongaro, 2015: membership changes overlap, and majorities do not intersect',
     profile: 'reconfigured',
     file: 'raft/leader.js',
     find: 'if (leadership.pendingConfIndex > core.log.applied)\n        return false;',
     replace: '',
   }),
   planted('configuration-not-kept', {
-    story: 'who votes is not in what a member restores from: it counts by an old configuration',
+    story: 'the voters are not persisted, so a restarted member uses an old configuration',
     profile: 'members',
     file: 'storage/machine/commands/member.js',
     find: 'state.rows.push(confRow(state.membership.conf));',

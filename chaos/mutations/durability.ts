@@ -9,7 +9,7 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     replace: '{ hardState: undefined, entries: ready.entries, snapshot: void 0 }',
   }),
   planted('founds-on-an-empty-disk', {
-    story: 'a founder whose disk comes back empty takes part at once, as if its cluster were new',
+    story: 'a founder whose disk comes back empty participates immediately, as if its cluster were new',
     profile: 'emptied-disks',
     file: 'member/start/startup.js',
     find: 'return found?.incarnation === NOT_FOUNDED ? found : newFounding(random);',
@@ -23,7 +23,7 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     replace: '{ sync: false }',
   }),
   planted('acknowledged-before-written', {
-    story: 'Raft thesis §10.2.1: append responses and votes leave together with what needs no disk',
+    story: 'Raft thesis §10.2.1: append responses and votes are sent before the write is durable',
     profile: 'blackouts',
     file: 'member/driver.js',
     find: 'send(ready.messages);',
@@ -49,7 +49,7 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'failed-fsync-ignored',
-    story: 'fsyncgate: the error is swallowed, and what the kernel dropped counts as written',
+    story: 'fsyncgate: the error is swallowed, and data that the kernel dropped counts as written',
     profile: 'rot',
     edits: [
       {
@@ -66,14 +66,14 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     ],
   },
   planted('torn-tail-accepted', {
-    story: 'a record is taken for whole without its checksum',
+    story: 'a record is accepted without verifying its checksum',
     profile: 'blackouts',
     file: 'storage/wal/frame.js',
     find: 'if (checksum !== header.bodyChecksum)',
     replace: 'if (start > end)',
   }),
   planted('log-released-unsynced', {
-    story: 'the log is shortened before the backend has synced what its oldest entries did',
+    story: 'the log is truncated before the backend has synced the effects of its oldest entries',
     profile: 'blackouts',
     file: 'member/log/log-compactor.js',
     find: 'await replica.writer.backend.sync();',
@@ -93,26 +93,26 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     replace: 'rows.push(appliedRow(applied + 1, appliedTerm));',
   }),
   planted('revision-used-again', {
-    story: 'etcd #17780: after a restart the store goes on at an earlier revision',
+    story: 'etcd #17780: after a restart the store resumes at an earlier revision',
     file: 'storage/mvcc/restore.js',
     find: 'this.#store.revision = Math.max(this.#store.revision, at.main);',
     replace: 'this.#store.revision = Math.max(this.#store.revision, at.main - 1);',
   }),
   planted('created-anew-by-a-restart', {
-    story: 'a restored key is as if it had just been created: locks and compares of the create revision break',
+    story: 'a restored key appears newly created: locks and compares of the create revision break',
     file: 'storage/mvcc/restore.js',
     find: 'keys.records.setNewest(id, fields.createRevision, main, sub, fields.version);',
     replace: 'keys.records.setNewest(id, main, main, sub, fields.version);',
   }),
   planted('record-given-twice-after-a-checkpoint', {
-    story: 'after a start from what a clean stop has kept, a new key takes the record of another',
+    story: 'after a start from a checkpoint, a new key gets the record of another',
     profile: 'members',
     file: 'storage/mvcc/arena.js',
     find: 'this.#next = numbers.next;',
     replace: 'this.#next = Math.max(1, numbers.next - 1);',
   }),
   planted('other-values-in-a-checkpoint', {
-    story: 'what is read later of a checkpoint is not what was there',
+    story: 'values loaded later from a checkpoint differ from those that were saved',
     profile: 'snapshots',
     file: 'storage/mvcc/slabs.js',
     find: 'bytes: slab.bytes.subarray(0, used)',
@@ -126,7 +126,7 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     replace: 'return true;',
   }),
   planted('snapshot-newer-than-its-data', {
-    story: 'a snapshot is named after what is applied now, and holds what was written a moment ago',
+    story: 'a snapshot has the current applied index but older data',
     profile: 'snapshots',
     file: 'member/log/snapshot-transfer.js',
     find: 'return openSnapshotSource(disk, dir, view, { clusterId, meta });',
@@ -141,7 +141,7 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
     replace: '',
   }),
   planted('copy-in-force-unsynced', {
-    story: 'a backend is replaced by its copy before that is on the disk, and the log of before is given up',
+    story: 'a backend is replaced by its copy before the copy is durable, and the earlier log is released',
     profile: 'snapshots',
     file: 'storage/snapshots/backend-directory.js',
     find: 'await copy.sync();',

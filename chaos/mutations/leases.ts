@@ -10,16 +10,14 @@ export const LEASE_MUTATIONS: readonly Mutation[] = [
     replace: 'this.#add(id, ttlSeconds, options.nowMs - ttlSeconds * 900);',
   }),
   planted('lease-deadlines-of-an-earlier-office', {
-    story:
-      'a leader that was deposed and comes back goes on with the deadlines that it had: renewals elsewhere do not count',
+    story: 'a leader that was deposed and is re-elected keeps its old deadlines: renewals elsewhere do not count',
     profile: 'leases',
     file: 'member/upkeep/lease-keeper.js',
     find: 'demote() {\n        this.#isPrimary = false;\n        this.#deadlines.demote();',
     replace: 'demote() {',
   }),
   planted('lease-revoked-by-an-old-leader', {
-    story:
-      'etcd #12528, #15247: what a deposed leader wants to revoke is handed on to its successor, which has renewed it',
+    story: 'etcd #12528, #15247: a deposed leader forwards a revocation to its successor, which has renewed the lease',
     profile: 'leases',
     file: 'member/composition.js',
     find: 'const data = sealCommand(freshId(member), { case: "leaseRevoke", leaseRevoke: { ID } }); context.driver.append({ type: "normal", data });',
@@ -34,28 +32,28 @@ export const LEASE_MUTATIONS: readonly Mutation[] = [
     replace: '',
   }),
   planted('lease-renewal-not-armed', {
-    story: 'a renewal is acknowledged, the alarm clock stays where it was',
+    story: 'a renewal is acknowledged, but the deadline is not extended',
     profile: 'leases',
     file: 'storage/lease/deadlines.js',
     find: 'this.#wake(deadline, deadline.atMs);',
     replace: '',
   }),
   planted('lease-takes-a-detached-key', {
-    story: 'a key that was put on another lease, or on none, goes with the first one',
+    story: 'a key that was put on another lease, or on none, is deleted with its first lease',
     profile: 'leases',
     file: 'storage/mvcc/store.js',
     find: 'if (before !== 0n)\n            this.#links.detach(before, name);\n        if (lease',
     replace: 'if (lease',
   }),
   planted('restored-without-leases', {
-    story: 'leases are not in what a member restores from: their keys live for ever there',
+    story: 'leases are not persisted, so their keys never expire on a restarted member',
     profile: 'leases',
     file: 'storage/machine/restore.js',
     find: 'return lessor.grant(ID, TTL) === void 0;',
     replace: 'return ID !== TTL;',
   }),
   planted('lease-keys-forgotten', {
-    story: 'a restored key does not hang on its lease any more',
+    story: 'a restored key is no longer attached to its lease',
     profile: 'leases',
     file: 'storage/mvcc/restore.js',
     find: 'store.link(key, id, fields.lease);',

@@ -29,7 +29,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
   }),
   planted('txn-reads-what-is-being-compacted', {
     story:
-      'etcd #18667: a transaction may read a compacted revision for as long as its rows are there, which is another time on each member',
+      'etcd #18667: a transaction may read a compacted revision for as long as its rows are there, which differs between members',
     profile: 'slow-watchers',
     file: 'storage/mvcc/txn.js',
     find: 'const oldest = store.compactRevision === 0 ? -1 : store.compactRevision;',
@@ -43,15 +43,14 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     replace: 'return i + 1;',
   }),
   planted('sweep-takes-tombstones-first', {
-    story:
-      'useless rows are deleted from the backend, tombstones before what they hide: a key that was deleted is back after a restart',
+    story: 'tombstones are deleted before the rows that they hide: a deleted key reappears after a restart',
     profile: 'slow-watchers',
     file: 'member/upkeep/space-reclaimer.js',
     find: '.filter(({ key, value }) => !machine.isWanted(key, value))',
     replace: '.filter(({ key, value }) => key.length === 17 && !machine.isWanted(key, value))',
   }),
   planted('sweep-takes-what-is-only-old', {
-    story: 'a row that a newer revision follows is deleted from the backend, though it can still be read',
+    story: 'a superseded row is deleted from the backend, although it can still be read',
     profile: 'slow-watchers',
     file: 'storage/mvcc/compaction.js',
     find: 'if (lists.sub(list, i) === at.sub)\n            return true;',
@@ -66,7 +65,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     replace: 'return lists.isTombstone(list, i) ? i + 1 : i;',
   }),
   planted('dead-bytes-not-counted', {
-    story: 'values that were replaced count as live: their memory is never taken back, which no client ever notices',
+    story: 'values that were replaced count as live: their memory is never freed, which no client ever notices',
     file: 'storage/mvcc/slabs.js',
     find: 'slab.liveBytes -= length; this.#liveBytes -= length; if (slab.liveBytes === 0',
     replace: 'slab.liveBytes -= length; if (slab.liveBytes === 0',

@@ -3,21 +3,21 @@ import { type Mutation, planted } from './mutation.ts';
 /** Planted bugs of watches. */
 export const WATCH_MUTATIONS: readonly Mutation[] = [
   planted('watch-loses-an-event-when-slow', {
-    story: 'etcd #17529: a watcher whose client does not read goes on after the revision that did not fit',
+    story: 'etcd #17529: a watcher whose client does not read resumes after the revision that did not fit',
     profile: 'slow-watchers',
     file: 'watch/hub.js',
     find: 'this.#fallBehind(watcher, first.revision);',
     replace: 'this.#fallBehind(watcher, first.revision + 1);',
   }),
   planted('watch-tells-twice', {
-    story: 'a watcher that fell behind goes on with the revision that it was told last',
+    story: 'a watcher that fell behind resumes at the last revision that it received',
     profile: 'slow-watchers',
     file: 'watch/hub.js',
     find: 'this.#fallBehind(watcher, first.revision);',
     replace: 'this.#fallBehind(watcher, first.revision - 1);',
   }),
   planted('watch-event-doubled', {
-    story: 'etcd #17247: a transaction of several changes tells one of them twice',
+    story: 'etcd #17247: a transaction of several changes delivers one of them twice',
     file: 'storage/mvcc/store.js',
     find: 'this.#sub = 0;\n        return this.#changes;',
     replace:
@@ -38,34 +38,34 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     replace: 'fragment: false',
   }),
   planted('watch-progress-too-early', {
-    story: 'etcd #15220: a progress notification overtakes events that are still owed',
+    story: 'etcd #15220: a progress notification overtakes undelivered events',
     profile: 'slow-watchers',
     file: 'watch/hub.js',
     find: 'if (!stream.progressRequested || stream.behindCount > 0 || stream.hasUnreadProgress)',
     replace: 'if (!stream.progressRequested || stream.hasUnreadProgress)',
   }),
   planted('watch-of-the-future-told-old-events', {
-    story: 'etcd #20221: a watch that starts at a later revision is told of earlier ones',
+    story: 'etcd #20221: a watch that starts at a later revision receives earlier events',
     profile: 'slow-watchers',
     file: 'watch/watcher.js',
     find: 'next: request.startRevision === 0 ? revision + 1 : request.startRevision,',
     replace: 'next: request.startRevision === 0 ? revision + 1 : Math.min(request.startRevision, revision + 1),',
   }),
   planted('watch-of-the-future-told-old-progress', {
-    story: 'etcd #20221: and is told how far the store is before it has come to where the watch starts',
+    story: 'etcd #20221: a watch receives progress before the store has reached its start revision',
     file: 'watch/hub.js',
     find: ' && watcher.startRevision <= this.#revision)',
     replace: ')',
   }),
   planted('watch-travels-back-in-time', {
-    story: 'etcd #15271: when a snapshot takes the place of the store, watchers begin again where they once started',
+    story: 'etcd #15271: when a snapshot replaces the store, watchers restart at their start revisions',
     profile: 'snapshots',
     file: 'watch/hub.js',
     find: 'watcher.next = Math.max(watcher.next, offered);',
     replace: '',
   }),
   planted('watch-forgets-a-snapshot', {
-    story: 'watchers are not told that a snapshot took the place of the store: what it covers is never delivered',
+    story: 'watchers are not notified that a snapshot replaced the store: its events are never delivered',
     profile: 'snapshots',
     file: 'member/composition.js',
     find: 'context.watches.reset(revision, compactRevision);',
@@ -79,13 +79,13 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     replace: 'if (watcher.next <= this.#compactRevision)',
   }),
   planted('prev-kv-off-by-one', {
-    story: 'a watch that catches up is told the new value as the previous one',
+    story: 'a watch that catches up receives the new value as the previous one',
     file: 'storage/mvcc/history.js',
     find: 'versionAt(lists, list, main - 1)',
     replace: 'versionAt(lists, list, main)',
   }),
   planted('informer-loses-events-when-slow', {
-    story: 'a watch of the API server whose client reads late goes on with the present instead of with what it missed',
+    story: 'a watch of the API server whose client reads late skips the events that it missed',
     profile: 'api-servers',
     file: 'apiserver/handlers/watcher.js',
     find: 'const events = this.#options.cache.since(this.#position);',

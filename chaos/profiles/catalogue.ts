@@ -21,7 +21,7 @@ import { unattended } from './unattended.ts';
 
 /** All profiles by name; `mixed` is entirely random. */
 export const PROFILES = {
-  mixed: { story: 'whatever chance brings', plan: {} },
+  mixed: { story: 'a random mix of faults', plan: {} },
   alone,
   'api-servers': apiServers,
   archive,

@@ -5,7 +5,7 @@ import { isolate, leaderSoon, mend } from './steps.ts';
 
 /** Leaders that do not know that they were deposed, and clients that query them. */
 export const deposed: Profile = {
-  story: 'leaders are paused or cut off for about an election, and asked all the while',
+  story: 'leaders are paused or cut off for about an election, under continuous requests',
   plan: { members: 3, tickMs: 20, durationMs: 3500, clients: 6, thinkMs: 30, faults: [], drift: 0.1 },
   aim: async (world, prng) => {
     while (!world.isOver) {

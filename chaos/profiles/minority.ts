@@ -5,7 +5,7 @@ import { isolate, leaderSoon, mend, othersThan } from './steps.ts';
 
 /** A leader and a follower in a minority partition, and clients that query both. */
 export const minority: Profile = {
-  story: 'of five members the leader and one follower are cut off from the others, and asked all the while',
+  story: 'of five members the leader and one follower are cut off from the others, under continuous requests',
   plan: { members: 5, tickMs: 20, durationMs: 3500, clients: 8, thinkMs: 30, faults: [], drift: 0.1 },
   aim: async (world, prng) => {
     while (!world.isOver) {

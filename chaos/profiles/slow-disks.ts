@@ -6,7 +6,7 @@ import { leaderSoon, mend } from './steps.ts';
  * to the disk.
  */
 export const slowDisks: Profile = {
-  story: 'every disk takes long, and leaders die',
+  story: 'all disks are slow, and leaders die',
   plan: { members: 3, tickMs: 20, durationMs: 4000, clients: 6, thinkMs: 30, faults: [], drift: 0 },
   aim: async (world, prng) => {
     while (!world.isOver) {

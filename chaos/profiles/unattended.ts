@@ -8,7 +8,7 @@ import { leaderSoon, mend, othersThan } from './steps.ts';
  * must take over.
  */
 export const unattended: Profile = {
-  story: 'clients keep to a few members, the others get entries late, and those in front die or are cut off',
+  story: 'clients use only a few members, the others get entries late, and the up-to-date members die or are cut off',
   plan: { tickMs: 20, durationMs: 6000, clients: 6, thinkMs: 30, watchMs: 200, faults: [], drift: 0 },
   aim: async (world, prng) => {
     while (!world.isOver) {

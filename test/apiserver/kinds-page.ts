@@ -8,7 +8,8 @@ export function kindsPage(): string {
   const groups = [...new Set(definitions.map(({ group }) => group))].sort();
   return `# API kinds
 
-Written from what the API server serves (\`KEELSON_REWRITE=1 npm test -- apiserver/kinds\`); not edited by hand. A running server tells the same with \`kubectl api-resources\`.
+This page is generated from the server's definitions (\`KEELSON_REWRITE=1 npm test -- apiserver/kinds\`); do not edit it.
+\`kubectl api-resources\` prints the same list for a running server.
 
 ${groups
   .map(
@@ -17,7 +18,7 @@ ${groups
   )
   .join('\n\n')}
 
-Kinds of your own are served as CustomResourceDefinitions. A kind that is neither here nor defined so is answered with 404, as by kube-apiserver.
+Define further kinds with CustomResourceDefinitions. Requests for any other kind get 404, as from kube-apiserver.
 `;
 }
 
@@ -34,7 +35,7 @@ function table(definitions: readonly ResourceDefinition[]): string {
       ].join(' | ')} |`,
   );
   return [
-    '| kind | version | name in kubectl | in a namespace | subresources | verbs |',
+    '| kind | version | name in kubectl | namespaced | subresources | verbs |',
     '|---|---|---|---|---|---|',
     ...rows,
   ].join('\n');

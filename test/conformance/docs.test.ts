@@ -105,9 +105,15 @@ async function check(steps: readonly Step[]): Promise<void> {
 }
 
 const operating = (await readdir(join(ROOT, 'docs', 'operating'))).filter((name) => name.endsWith('.md')).sort();
-describe('what the pages tell to type works as printed', { skip }, async () => {
-  for (const path of ['README.md', ...operating.map((name) => join('docs', 'operating', name))]) {
-    const steps = stepsOf(await readFile(join(ROOT, path), 'utf8'));
-    if (steps.length > 0) it(path, { timeout: 300_000 }, () => check(steps));
+const pages = operating.map((name) => join('docs', 'operating', name));
+const TOUR = join('docs', 'operating', 'tour.md');
+/** The pages of one session share a cluster: a reader takes the tour on the cluster of the README. */
+const sessions = [['README.md', TOUR], ...pages.filter((path) => path !== TOUR).map((path) => [path])];
+
+describe('the commands of the manual work as printed', { skip }, async () => {
+  for (const paths of sessions) {
+    const texts = await Promise.all(paths.map((path) => readFile(join(ROOT, path), 'utf8')));
+    const steps = texts.flatMap(stepsOf);
+    if (steps.length > 0) it(paths.join(', then '), { timeout: 300_000 }, () => check(steps));
   }
 });
