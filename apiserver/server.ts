@@ -38,7 +38,7 @@ export interface ApiServer {
    * changes.
    */
   useTls(tls: ServingTls): void;
-  /** Takes the tokens of other issuers from when these have been found. */
+  /** Switches to other issuers once they have been discovered. */
   readonly useIssuers: ServerCore['useIssuers'];
   /** Replaces the authorizers. Errors: Error if one needs a restart, in which case nothing changes. */
   readonly useAuthorizers: ServerCore['useAuthorizers'];

@@ -1,6 +1,6 @@
 import type { JsonObject } from './scheme/json.ts';
 
-/** The Kubernetes minor release whose API is spoken. */
+/** The Kubernetes minor release whose API is served. */
 const MAJOR = '1';
 const MINOR = '36';
 

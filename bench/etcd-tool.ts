@@ -37,7 +37,7 @@ export async function runEtcdTool(
   return { ...reportIn(tool.output()), generatorCpuSeconds: endedChildrenCpuSeconds() - cpuBefore };
 }
 
-/** The figures in the report of etcd's `benchmark`. */
+/** Parses the figures from the report of etcd's `benchmark`. */
 export function reportIn(output: string): Omit<MeteredResult, 'generatorCpuSeconds'> {
   const numberAt = (pattern: RegExp): number => Number(pattern.exec(output)?.[1] ?? Number.NaN);
   const seconds = numberAt(/^ {2}Total:\s+(\S+) secs/m);
@@ -57,7 +57,7 @@ export function reportIn(output: string): Omit<MeteredResult, 'generatorCpuSecon
   };
 }
 
-/** CPU of the processes that this one has started and that have ended. Source: proc(5), cutime and cstime. */
+/** Returns cPU of the processes that this one has started and that have ended. Source: proc(5), cutime and cstime. */
 function endedChildrenCpuSeconds(): number {
   try {
     const fields = readFileSync('/proc/self/stat', 'utf8')

@@ -9,7 +9,7 @@ export interface CallEvents {
    * during the call.
    */
   onMessage(bytes: Buffer, start: number, end: number): void;
-  /** The call is over; `status` is gRPC's, 2 (UNKNOWN) when the connection or the stream broke. */
+  /** Called when the call ends. `status` is the gRPC status, or 2 (UNKNOWN) if the connection or stream failed. */
   onEnd(status: number): void;
 }
 
@@ -160,7 +160,7 @@ function messagesIn(events: CallEvents, bytes: Buffer, start: number, end: numbe
   return at;
 }
 
-/** Where the message ends whose five bytes are at `at`. */
+/** Returns the end of the message whose five-byte prefix is at `at`. */
 function messageEnd(bytes: Buffer, at: number): number {
   return at + GRPC_PREFIX_BYTES + (((bytes[at + 1] as number) << 24) | uint24At(bytes, at + 2));
 }

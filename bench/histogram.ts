@@ -19,7 +19,7 @@ export class LatencyHistogram {
     this.#count++;
   }
 
-  /** The latency that the share `q` of all did not exceed; 0 when there are none. */
+  /** Returns the latency that the share `q` of all did not exceed; 0 when there are none. */
   quantile(q: number): number {
     let left = Math.ceil(q * this.#count);
     if (left === 0) return 0;

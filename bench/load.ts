@@ -116,7 +116,7 @@ export function openAll(urls: readonly string[], count: number): Promise<readonl
   return Promise.all(Array.from({ length: count }, (_, i) => GrpcConnection.open(urls[i % urls.length] ?? '')));
 }
 
-/** User and system time of this process since `before`. */
+/** Returns user and system time of this process since `before`. */
 function cpuSecondsSince(before: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(before);
   return (user + system) / 1e6;

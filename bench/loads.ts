@@ -51,7 +51,7 @@ function sizesOf(workload: Workload, { connections, clients }: LoadsOptions): re
   return [{ connections: connections ?? Math.ceil(many / 10), clients: many }];
 }
 
-/** Beside each profile, under its name. */
+/** Writes a flame graph next to each profile, under the same name. */
 function writeFlameGraphs(profiles: readonly TakenProfile[], load: string, log: (line: string) => void): void {
   for (const [i, { path, profile }] of profiles.entries()) {
     const page = path.replace(/\.cpuprofile$/, '.html');

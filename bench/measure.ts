@@ -36,7 +36,7 @@ export function loadName({ workload, size }: SizedLoad): string {
   return `${workload.name} ${size.connections}x${size.clients}`;
 }
 
-/** A run as one line of the log. */
+/** Formats a run as one log line. */
 export function runText(run: MeasuredRun): string {
   return [
     `${Math.round(run.perSecond)}/s`,

@@ -6,7 +6,7 @@ export interface DiskUse {
 
 const SYNC = 'etcd_disk_wal_fsync_duration_seconds';
 
-/** The sum over members, of the metrics that Keelson and etcd both have. */
+/** Returns the sum over members, of the metrics that Keelson and etcd both have. */
 export async function diskUseOf(urls: readonly string[]): Promise<DiskUse> {
   const texts = await Promise.all(urls.map(async (url) => (await fetch(`${url}/metrics`)).text()));
   const sumOf = (name: string): number => texts.reduce((sum, text) => sum + sampleIn(text, name), 0);

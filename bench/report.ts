@@ -41,7 +41,7 @@ export interface Bound {
   readonly isDisturbed?: boolean;
 }
 
-/** The middle one (of an even number the lower middle). */
+/** Returns the median; for an even count, the lower of the two middle values. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
@@ -73,7 +73,7 @@ export function ratios(comparison: Comparison, measure: (run: MeasuredRun) => nu
   return pairRatios(comparison.keelson.map(measure), comparison.etcd.map(measure));
 }
 
-/** The spread of ours to theirs, pair by pair; undefined without pairs. */
+/** Returns the spread of ours to theirs, pair by pair; undefined without pairs. */
 export function pairRatios(ours: readonly number[], theirs: readonly number[]): Spread | undefined {
   const pairs = ours.flatMap((our, i) => {
     const their = theirs[i];
@@ -82,17 +82,17 @@ export function pairRatios(ours: readonly number[], theirs: readonly number[]): 
   return pairs.length === 0 ? undefined : { min: Math.min(...pairs), median: median(pairs), max: Math.max(...pairs) };
 }
 
-/** The name of a load: its workload, connections and clients. */
+/** Returns the name of a load: its workload, connections and clients. */
 export function nameOf({ workload, connections, clients }: Comparison): string {
   return `${workload} ${connections}x${clients}`;
 }
 
-/** Whether each operation of the load is a put, alone or in a transaction. */
+/** Reports whether each operation of the load is a put, alone or in a transaction. */
 export function isPut({ workload }: Pick<Comparison, 'workload'>): boolean {
   return workload.endsWith('put');
 }
 
-/** A Markdown table: medians, and the ratios with their spread. */
+/** Returns a Markdown table: medians, and the ratios with their spread. */
 export function table(comparisons: readonly Comparison[]): string {
   return markdown(
     [
@@ -156,7 +156,7 @@ export function percent(share: number): string {
   return `${Math.round(100 * share)} %`;
 }
 
-/** A table of Markdown. */
+/** Formats a Markdown table. */
 export function markdown(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');

@@ -40,14 +40,14 @@ export async function inRounds<Side, Run extends SharedRun>(
 }
 
 /**
- * The order of the sides in a round, counted from 1: A B, B A, A B … So no side always has the other's leftovers in the
- * caches or on the disk.
+ * Returns the order of the sides in a round, counted from 1: A B, B A, A B … So no side always has the other's
+ * leftovers in the caches or on the disk.
  */
 export function orderIn<Side>(round: number, sides: readonly Side[]): readonly Side[] {
   return round % 2 === 1 ? sides : [...sides].reverse();
 }
 
-/** Whether more than half the runs shared the machine with something else. */
+/** Reports whether more than half the runs shared the machine with something else. */
 export function areDisturbed(runs: readonly SharedRun[]): boolean {
   return runs.filter((run) => otherCores(run) > DISTURBED_CORES).length > runs.length / 2;
 }
@@ -58,7 +58,7 @@ export function disturbanceText(run: SharedRun): string {
   return `, DISTURBED: other processes or virtual machines took ${otherCores(run).toFixed(1)} cores`;
 }
 
-/** The name of a row in a table. */
+/** Returns the name of a row in a table. */
 export function marked(name: string, isDisturbed: boolean): string {
   return isDisturbed ? `${name} **disturbed**` : name;
 }

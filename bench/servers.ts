@@ -19,7 +19,7 @@ export interface Side {
    */
   readonly urls: readonly string[];
   usage(): Usage;
-  /** The use of the disk by the members' logs so far, together. */
+  /** Returns the use of the disk by the members' logs so far, together. */
   diskUse(): Promise<DiskUse>;
   stop(): Promise<void>;
 }
@@ -117,7 +117,7 @@ function hookArgs(profileFolder: string): readonly string[] {
   return ['--inspect-port=0', '--import', hook.href];
 }
 
-/** As many members of the real etcd, with the same flags. */
+/** Starts the same number of etcd members, with the same flags. */
 async function startEtcd(folder: string, { members }: KeelsonOptions): Promise<Side> {
   installClients();
   return sideOf('etcd', await startRealEtcd(folder, members, { args: QUOTA }));

@@ -20,7 +20,7 @@ export interface ThreadUsage {
 /** Kernel clock ticks a second: USER_HZ, which is 100 on every Linux that Node runs on. */
 export const TICKS_PER_SECOND = 100;
 
-/** The sum over `pids`; a process that is gone counts nothing. Linux only: elsewhere everything is 0. */
+/** Returns the sum over `pids`; a process that is gone counts nothing. Linux only: elsewhere everything is 0. */
 export function usageOf(pids: readonly number[]): Usage {
   return pids.map(one).reduce((sum, { cpuSeconds, residentBytes }) => ({
     cpuSeconds: sum.cpuSeconds + cpuSeconds,
@@ -37,7 +37,7 @@ function one(pid: number): Usage {
   }
 }
 
-/** How much of the resident memory of a process is pages of files, which the kernel can share and take back. */
+/** Returns how much of the resident memory of a process is pages of files, which the kernel can share and take back. */
 export function fileBytesOf(pid: number): number {
   try {
     return Number(/^RssFile:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024;
@@ -46,12 +46,12 @@ export function fileBytesOf(pid: number): number {
   }
 }
 
-/** CPU that everything on this machine has used, in seconds. */
+/** Returns cPU that everything on this machine has used, in seconds. */
 export function machineCpuSeconds(): number {
   return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0) / 1000;
 }
 
-/** For how long the cores of this virtual machine had work and its host ran something else, in seconds. Linux only. */
+/** Returns this virtual machine's CPU steal time in seconds. Linux only. */
 export function stolenCpuSeconds(): number {
   try {
     return stolenSecondsIn(readFileSync('/proc/stat', 'utf8'));
@@ -66,7 +66,7 @@ export function stolenSecondsIn(stat: string): number {
 }
 
 /**
- * Where the CPU of one process went so far. A thread that ended is not counted. Linux only: elsewhere everything is 0.
+ * Returns one process's CPU time by thread. A thread that ended is not counted. Linux only: elsewhere everything is 0.
  */
 export function threadUsageOf(pid: number): ThreadUsage {
   const usage = { main: 0, disk: 0, helpers: 0 };
@@ -102,8 +102,8 @@ function kindOf(folder: string): 'disk' | 'helpers' | undefined {
 }
 
 /**
- * User and system time of a process or a thread. Fields are counted behind the name, which may hold blanks. Source:
- * proc(5), 14 and 15.
+ * Returns the user and system time of a process or thread. Fields are counted after the name, which may contain spaces.
+ * Source: proc(5), 14 and 15.
  */
 function cpuSecondsOf(folder: string): number {
   const fields = readFileSync(`${folder}/stat`, 'utf8')

@@ -37,7 +37,7 @@ Examples:
   keelson server --init             the first master of a cluster on several machines
   keelson member --help             one store member, with etcd's flags
   keelson apiserver --help          one API server, with kube-apiserver's flags
-  keelson status                    who is up, who leads, how large the data is`,
+  keelson status                    member health, leader and database size`,
   );
   for (const command of [
     upCommand(exit),

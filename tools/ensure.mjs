@@ -56,7 +56,7 @@ function install() {
   writeFileSync(lockStamp, lock);
 }
 
-/** A digest of the names, sizes and times of all sources: a removed file counts as a change, too. */
+/** Returns a digest of the names, sizes and times of all sources: a removed file counts as a change, too. */
 function sourceState() {
   const hash = createHash('sha256');
   const visit = (path) => {

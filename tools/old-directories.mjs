@@ -19,7 +19,7 @@ const messages = await load('proto/gen/etcd.js');
 const bytes = (text) => new TextEncoder().encode(text);
 const TEN_YEARS_S = 315_360_000;
 
-/** Something of everything that a directory can hold; half of the history is compacted. */
+/** Writes every kind of data that a directory can hold, and compacts half of the history. */
 async function fill(cluster) {
   const client = cluster.client('m1');
   const put = (key, value, more) => client.put({ ...messages.EMPTY_PUT_REQUEST, key, value: bytes(value), ...more });

@@ -24,7 +24,7 @@ const READS_UNKNOWN_JSON = {
 
 const IMPORTS_READER = /import \{[^}]*\b(?:at|textAt)\b[^}]*\} from '[./]*(?:apiserver\/)?(?:scheme\/)?json\.ts'/;
 
-/** Every file that reads fields by name without a reason in the table: one line each. */
+/** Returns one line for each file that reads fields by name without a reason in the table. */
 export function checkTypedReads(root) {
   const places = Object.keys(READS_UNKNOWN_JSON).map((place) => `apiserver/${place}`);
   return ['apiserver', 'workloads']

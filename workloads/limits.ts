@@ -1,8 +1,11 @@
 /** Bounds of the workload controllers and the scheduler. */
 export const WORKLOAD_LIMITS = {
-  /** Pods that one controller creates or deletes in one go. Source: pkg/controller/replicaset BurstReplicas. */
+  /**
+   * Maximum number of Pods that a controller creates or deletes per call. Source: pkg/controller/replicaset
+   * BurstReplicas.
+   */
   podBurst: 500,
-  /** Pods that are given to nodes at the same time. */
+  /** Number of concurrent Pod bindings. */
   bindingsAtOnce: 128,
   /** Maximum number of feasible nodes that are scored for one Pod. */
   comparedNodes: 100,
@@ -12,7 +15,7 @@ export const WORKLOAD_LIMITS = {
   waitingPodsMs: 100,
   /** A node without a heartbeat for this long is unreachable. Source: --node-monitor-grace-period. */
   silentNodeMs: 50_000,
-  /** Silent nodes are looked for no more often than this. */
+  /** The minimum interval between checks for silent nodes. */
   silenceLookMs: 1_000,
   /** Changes of nodes are collected for this long before the health of the zones is computed. */
   zoneCheckMs: 1_000,

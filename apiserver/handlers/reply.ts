@@ -24,7 +24,7 @@ export type Reply = { readonly document?: Document | undefined } & (
       readonly type: 'chunks';
       readonly status: number;
       readonly headers: Headers;
-      /** Pieces of some size, each in parts. */
+      /** The body in chunks, each a list of buffers. */
       readonly chunks: Iterable<readonly Buffer[]>;
       readonly sizeBytes: number;
     }

@@ -17,7 +17,7 @@ import { partialObjectMetadata } from './protobuf.ts';
  * verify their certificates, as kube-apiserver does.
  */
 export interface KubeletAccess {
-  /** The kinds of addresses at which they are reached, best first; default: kube-apiserver's. */
+  /** The address types to reach them by, in order of preference. Default: kube-apiserver's. */
   readonly addressTypes?: readonly string[];
   readonly cert?: string;
   readonly key?: string;
@@ -34,7 +34,7 @@ export interface HandlerDeps {
   readonly stopping: AbortSignal;
   /** The value of --min-request-timeout. */
   readonly minWatchSeconds?: number;
-  /** How the parts of the control plane are that this server knows of. */
+  /** Returns the health of the control plane components that this server knows. */
   readonly components?: () => Promise<readonly Component[]>;
   /** The settings for connections to kubelets. */
   readonly kubelets?: KubeletAccess;
@@ -48,9 +48,9 @@ export interface ResourceCall {
   readonly definition: ResourceDefinition;
   readonly subresource: Subresource | undefined;
   readonly context: RequestContext;
-  /** As HTTP has it. */
+  /** The HTTP method. */
   readonly method: string;
-  /** The client wants to go on in another protocol (exec, port-forward). */
+  /** Whether the client requests a protocol upgrade (exec, port-forward). */
   readonly wantsUpgrade: boolean;
   readonly headers: IncomingHttpHeaders;
   /** Returns the client's headers that another server may see. */

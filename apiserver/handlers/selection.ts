@@ -6,7 +6,7 @@ import { apiVersionOf } from '../scheme/decode.ts';
 import { type FieldSelector, matchesFields, parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
 import { parseLabelSelector } from '../selectors/label-selector.ts';
 
-/** Which objects a list or watch is about. */
+/** The objects that a list or watch selects. */
 export interface Selection {
   /** The requested version. The fields that a selector sees may differ between versions. */
   readonly apiVersion: string;
@@ -14,7 +14,7 @@ export interface Selection {
   readonly namespace: string;
   /** The one name that can match, when the field selector demands one. */
   readonly name: string | undefined;
-  /** No selectors: everything of the namespace. */
+  /** Whether there are no selectors, so that the whole namespace matches. */
   readonly everything: boolean;
   /** The selectors as the client wrote them, for messages. */
   readonly label: string;
@@ -45,7 +45,7 @@ export function select(
     matches(object) {
       if (namespace !== '' && object.namespace !== namespace) return false;
       if (everything) return true;
-      // The cheap ones first: only fields beyond metadata need the decoded object.
+      // Check the cheap selectors first. Only fields outside metadata need the decoded object.
       return (
         matchesFields(ofMeta, (field) => (field === 'metadata.name' ? object.name : object.namespace)) &&
         (labels.everything || labels.matches(object.labels)) &&

@@ -46,7 +46,7 @@ export function upgradeHeaders(headers: IncomingHttpHeaders): OutgoingHttpHeader
   const passed: OutgoingHttpHeaders = { connection: 'Upgrade', upgrade: headers.upgrade };
   for (const [name, value] of Object.entries(headers)) {
     if (name.startsWith('sec-websocket-')) passed[name] = value;
-    // Clients send a header for each version that they speak.
+    // Clients send a header for each version that they support.
     if (name === 'x-stream-protocol-version') passed[name] = String(value).split(/,\s*/);
   }
   return passed;

@@ -66,7 +66,7 @@ export function eventLine(event: CacheEvent, selection: Selection, form: EventFo
   return line;
 }
 
-/** The frames of a burst of events, put together, and how many they are. */
+/** The concatenated frames of a burst of events, and their number. */
 export interface Burst {
   readonly bytes: Buffer;
   readonly count: number;

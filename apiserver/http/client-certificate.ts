@@ -4,9 +4,9 @@ import type { Credentials } from '../authn/authenticator.ts';
 
 export interface ClientIdentity {
   readonly certificate: Credentials['clientCertificate'];
-  /** A certificate was shown that the client CA does not vouch for, or one that has run out. */
+  /** Whether the client presented an expired certificate, or one that the client CA did not sign. */
   readonly bad: boolean;
-  /** Whose certificate it is and why it is bad, for the log. */
+  /** The certificate's subject and its fault, for the log. */
   readonly fault?: string;
   /** DER of the certificate and of its issuers, whichever CA signed them. */
   readonly chain: readonly Uint8Array[] | undefined;

@@ -118,7 +118,7 @@ export class H2Request implements ApiRequest, StreamUser {
   }
 
   onHeaders(): void {
-    // A server's streams have trailers only, which mean nothing here.
+    // On a server these can only be trailers, which are ignored.
   }
 
   onData(bytes: Buffer): void {

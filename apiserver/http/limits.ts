@@ -8,11 +8,11 @@ export const HTTP_LIMITS = {
   maxHeaderBytes: 1024 * 1024,
   /** Request headers must be complete within this. Source: apiserver ReadHeaderTimeout. */
   headersTimeoutMs: 32_000,
-  /** How often HTTP/1.1 connections are looked after. */
+  /** The interval at which HTTP/1.1 connection timeouts are checked. */
   connectionsCheckMs: 5_000,
-  /** A whole request, body included. */
+  /** The timeout for receiving a whole request, including its body. */
   requestTimeoutMs: 60_000,
-  /** An idle HTTP/1.1 connection is closed. */
+  /** The idle time after which an HTTP/1.1 connection is closed. */
   keepAliveTimeoutMs: 90_000,
   tlsHandshakeTimeoutMs: 10_000,
   /** The idle time before TCP keepalive probes. */

@@ -104,7 +104,7 @@ function listening(server: Server, { host, port }: ServeOptions): Promise<void> 
     server.once('error', reject);
     server.listen({ host, port, backlog: 1024 }, () => {
       server.off('error', reject);
-      server.on('error', () => undefined); // A failed accept is the client's loss.
+      server.on('error', () => undefined); // A failed accept affects only that client.
       resolve();
     });
   });
@@ -160,7 +160,7 @@ function tlsServer(
   // This server never listens itself, but Node enforces request timeouts only after the event.
   to.http1.emit('listening');
   server.on('close', () => to.http1.close());
-  // The client broke off the handshake or does not speak TLS.
+  // The client aborted the handshake or does not speak TLS.
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   return server;
 }

@@ -27,8 +27,8 @@ export function contextFor(server: Server, serverName: string): SecureContext | 
 }
 
 /**
- * Node's ciphers, but TLS 1.3 encrypts with AES of 128 bits before that of 256, which costs more for each byte. So do
- * Go's servers. Source: crypto/tls defaultCipherSuitesTLS13.
+ * Node's ciphers, except that TLS 1.3 prefers AES-128 to the slower AES-256, as Go's servers do. Source: crypto/tls
+ * defaultCipherSuitesTLS13.
  */
 const CIPHERS = DEFAULT_CIPHERS.split(':')
   .sort((a, b) => Number(b === 'TLS_AES_128_GCM_SHA256') - Number(a === 'TLS_AES_128_GCM_SHA256'))

@@ -21,7 +21,7 @@ export class DefinitionSet {
 
   /** Returns all definitions, by name. */
   json(): JsonObject {
-    // Writing one down may bring further ones.
+    // Serializing one definition may add further ones.
     for (const [name, schema] of this.#known) {
       if (!this.#written.has(name))
         this.#written.set(

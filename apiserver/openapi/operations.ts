@@ -18,7 +18,7 @@ export type Action =
   | 'watch'
   | 'watchlist';
 
-/** One operation, before it is written down in either version of OpenAPI. */
+/** One operation, independent of the OpenAPI version. */
 export interface Operation {
   readonly path: string;
   readonly method: Method;

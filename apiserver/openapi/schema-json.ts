@@ -78,7 +78,7 @@ function shapeJson(lazy: Schema, dialect: Dialect, refer: Refer): JsonObject {
     if (value !== undefined) json[field] = Array.isArray(value) ? [...value] : (value as JsonObject);
   }
   if (dialect === 'v2') forgetForV2(json, schema);
-  // Kubernetes' clients of v2 know neither properties nor items beside a field that is kept whole.
+  // Kubernetes' v2 clients do not support properties or items on a field that preserves unknown fields.
   if (dialect === 'v3' || schema.preserveUnknownFields !== true) {
     if (schema.properties !== undefined && Object.keys(schema.properties).length > 0) {
       const entries = Object.entries(schema.properties).map(

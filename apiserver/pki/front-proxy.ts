@@ -6,7 +6,7 @@ import { placeDirectory } from './store.ts';
 /** The PEM credentials with which an API server proves to aggregated servers that it acts for its users. */
 export interface FrontProxy {
   readonly caPem: string;
-  /** The certificate to show now: another one before the last has run out. */
+  /** Returns the current client certificate, renewing it before it expires. */
   readonly client: (nowMs?: number) => KeyPair;
 }
 

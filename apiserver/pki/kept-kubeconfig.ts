@@ -13,7 +13,7 @@ type Config = Readonly<Record<string, unknown>>;
  * namespaces, contexts, other clusters. A file that is not YAML is replaced.
  */
 export function keptKubeconfig(old: string, fresh: string): string {
-  // Loading the library takes longer than all else here, and most files are as they were written.
+  // Skip the slow YAML library in the common case of an unmodified file.
   if (old === fresh) return old;
   const document = yaml().parseDocument(old);
   if (document.errors.length > 0 || !yaml().isMap(document.contents)) return fresh;

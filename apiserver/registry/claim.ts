@@ -24,7 +24,7 @@ export class Claim {
     try {
       result = await write();
     } catch (error) {
-      // After any other error the object may have been written nevertheless: the repair finds resources without an
+      // After any other error, the object may still have been written. The repair loop finds allocations without an
       // owner.
       if (error instanceof ApiError && error.code < 500) await this.#taken?.undo();
       throw error;

@@ -10,7 +10,7 @@ export interface Column {
   readonly priority: number;
   /** Its cells are sent without the column, as kube-apiserver does for one kind; kubectl does not show them. */
   readonly isUnnamed?: boolean;
-  /** A date that is shown as the moment that it is. */
+  /** Whether a date is shown as a timestamp rather than as an age. */
   readonly isMoment?: boolean;
   /** The cell. `nowMs` for ages. Cells of type date given as RFC 3339 are shown as an age by the printer. */
   readonly of: (object: KubeObject, nowMs: number) => Json;

@@ -16,7 +16,7 @@ const FOREGROUND = 'foregroundDeletion';
 export type DeletionStep =
   /** The object is removed now, and this is its final state. */
   | { readonly type: 'remove'; readonly object: KubeObject }
-  /** It stays in this state until its finalizers or its grace period have run out. */
+  /** The object stays in this state until its finalizers are removed and its grace period is over. */
   | { readonly type: 'mark'; readonly object: KubeObject }
   /** It is being deleted already and this request changes nothing. */
   | { readonly type: 'pending' };

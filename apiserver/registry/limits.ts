@@ -4,7 +4,7 @@ export const REGISTRY_LIMITS = {
   sharedReads: 4,
   /** A list at an older revision is served from the watch cache if at most this many events must be undone. */
   maxUndoneEvents: 1_000,
-  /** Names tried for a generateName before 409. Source: apiserver maxNameGenerationCreateAttempts. */
+  /** Number of names tried for a generateName before 409. Source: apiserver maxNameGenerationCreateAttempts. */
   generateNameAttempts: 8,
   /** A generateName is cut to this before five characters are added. Source: apiserver storage/names. */
   generateNameBase: 58,

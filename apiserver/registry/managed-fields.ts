@@ -93,7 +93,7 @@ function programOf(userAgent: string): string {
  */
 export interface ManagedView {
   readonly read: (parent: KubeObject) => KubeObject;
-  /** The managers of `body` go along. */
+  /** The managers of `body` are carried over. */
   readonly write: (parent: KubeObject, body: KubeObject) => KubeObject;
 }
 

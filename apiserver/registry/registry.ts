@@ -63,6 +63,6 @@ export interface Registry {
   cache(definition: ResourceDefinition): ResourceCache;
 }
 
-/** For things that run as the server itself. */
+/** The user for the server's own operations. */
 export const SYSTEM_USER: UserInfo = { name: 'system:apiserver', uid: '', groups: ['system:masters'], extra: {} };
 export type { JsonObject };

@@ -107,7 +107,7 @@ export interface Cluster {
     change: (current: KubeObject) => KubeObject,
   ) => Promise<KubeObject>;
   readonly delete: (resource: ResourceName, object: KubeObject, options: JsonObject) => Promise<void>;
-  /** As metadata has moments. */
+  /** Returns the current time in the format of metadata timestamps. */
   readonly now: () => string;
 }
 
@@ -122,7 +122,7 @@ export interface ConnectRequest {
   readonly read: ReadObject;
   /** Picks one of several servers that could serve the request. */
   readonly random: Random;
-  /** The kinds of addresses at which kubelets are reached, best first; default: kube-apiserver's. */
+  /** The address types to reach kubelets by, in order of preference. Default: kube-apiserver's. */
   readonly kubeletAddressTypes?: readonly string[] | undefined;
 }
 
@@ -132,11 +132,11 @@ export interface Destination {
   readonly server: 'kubelet' | 'workload';
   readonly scheme: 'http' | 'https';
   readonly host: string;
-  /** '': the scheme's. */
+  /** '' means the scheme's default port. */
   readonly port: string;
   /** Path and query, as they are sent. */
   readonly path: string;
-  /** The certificate of the other server is not looked at. */
+  /** Whether to skip verifying the other server's certificate. */
   readonly isInsecure?: boolean;
   /**
    * Whether the client's own request is forwarded, with its headers. It never goes to the API server's machine, even if

@@ -14,7 +14,7 @@ export type Labels = Readonly<Record<string, string>>;
 
 /** A parsed label selector. */
 export interface LabelSelector {
-  /** True when every object matches: nothing has to be looked at. */
+  /** True if every object matches, so that labels need not be read. */
   readonly everything: boolean;
   matches(labels: Labels): boolean;
 }

@@ -7,7 +7,8 @@ export interface ContinuePoint {
   /** The path below the resource's prefix of the first key that may be on the page (byte string). */
   readonly start: string;
   /**
-   * The revision of the first page; -1: as of now, the pages are then not of one snapshot ("inconsistent continue").
+   * The revision of the first page; -1 means the current one, so that the pages are not one snapshot ("inconsistent
+   * continue").
    */
   readonly revision: number;
 }

@@ -51,7 +51,7 @@ export function skipValue(bytes: Buffer, start: number): number {
   return bytes.length + 1;
 }
 
-/** Most strings end within so many bytes, which are looked at here: `indexOf` is a call into Node. */
+/** Most strings end within this many bytes, which are scanned inline because `indexOf` is a native call. */
 const SHORT_BYTES = 64;
 
 function skipString(bytes: Buffer, start: number): number {

@@ -47,7 +47,7 @@ export class LeasePool {
   }
 
   #join(ttlSeconds: number): Shared {
-    // Leases do not run on the wall clock: when that is set back, one would be shared after its end.
+    // Use the monotonic clock: if the wall clock were set back, an expired lease would be reused.
     const now = this.#clock.nowMs();
     let shared = this.#shared.get(ttlSeconds);
     if (shared === undefined || now >= shared.reuseUntilMs || shared.objects >= STORE_LIMITS.leaseMaxObjects) {

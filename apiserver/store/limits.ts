@@ -1,6 +1,6 @@
 /** Limits of the way to the store. */
 export const STORE_LIMITS = {
-  /** A read or write that takes longer is given up: the outcome of a write is then unknown. */
+  /** The timeout of a read or write. After a timeout, a write's outcome is unknown. */
   callTimeoutMs: 30_000,
   /** How long a write is retried after a failover interrupted it, and the first pause, which doubles. */
   settleMs: 5_000,

@@ -41,7 +41,7 @@ export interface StoredPage {
 
 export type WriteResult =
   | { readonly done: true; readonly revision: number }
-  /** Another writer was faster: the current value (undefined: none). */
+  /** Another writer won. `current` is the present value, if any. */
   | { readonly done: false; readonly current: StoredValue | undefined };
 
 export interface StoreCall {

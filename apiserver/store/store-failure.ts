@@ -6,7 +6,7 @@ import { ApiError, expired, type GroupResource, internalError, timeout } from '.
 export interface Attempt {
   readonly verb: string;
   readonly resource: GroupResource;
-  /** A write whose outcome is unknown must not invite the client to try again by itself. */
+  /** Whether it is a write. A write with an unknown outcome must not invite an automatic retry. */
   readonly write: boolean;
 }
 

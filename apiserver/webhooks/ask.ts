@@ -12,7 +12,7 @@ export interface AskOptions {
   readonly timeoutMs: number;
   /** The shape of the response's `status`. */
   readonly status: Schema;
-  /** Before the second try; the pauses grow. Default: half a second. */
+  /** The delay before the first retry, which then grows. Default: half a second. */
   readonly backoffMs?: number;
 }
 

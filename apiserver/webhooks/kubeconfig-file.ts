@@ -6,7 +6,7 @@ import { at, isArray, type Json, textAt } from '../scheme/json.ts';
 import { TextError } from '../scheme/json-text.ts';
 import { parseYaml } from '../scheme/yaml-text.ts';
 
-/** Where a webhook is, and how to speak with it. */
+/** A webhook's address and connection settings. */
 export interface WebhookTarget {
   readonly url: URL;
   /** PEM; absent: the system's certificate authorities. */
@@ -122,7 +122,7 @@ function check(ca: string, cert: string, key: string): void {
   }
 }
 
-/** A token's file is read again from time to time: tokens are renewed. */
+/** The interval at which a token file is reread, because tokens are rotated. */
 const TOKEN_LIFE_MS = 60_000;
 
 function authorizationOf(user: Json, files: Files): () => string {
@@ -134,7 +134,7 @@ function authorizationOf(user: Json, files: Files): () => string {
         try {
           read = { token: files.read(tokenFile, 'tokenFile').trim(), atMs: Date.now() };
         } catch {
-          // The old one may still be good.
+          // The old token may still be valid.
         }
       }
       return `Bearer ${read.token}`;

@@ -32,7 +32,7 @@ const OPTIONS = {
   help: { type: 'boolean', default: false },
 } as const;
 
-/** `args`: the command line from `cluster` on. Returns the exit code. */
+/** Runs the cluster benchmark and returns the exit code. `args` starts at `cluster`. */
 export async function benchCluster(args: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({ args: [...args], allowPositionals: true, options: OPTIONS });
   if (values.help || positionals.length > 1) {
@@ -67,7 +67,9 @@ interface Scale {
   readonly pods: number;
 }
 
-/** Each run has a cluster of its own. Those of one member have the machine's cores for the work itself. */
+/**
+ * Measures scheduling. Each run has its own cluster; with one member, the machine's cores are free for the work itself.
+ */
 async function measureScheduling(rounds: number, scale: Scale): Promise<readonly SchedulingRow[]> {
   const sides = OURS.filter(({ name }) => name !== 'up');
   const rows = sides.flatMap((side) => SCHEDULING.map((load) => ({ side, load, runs: [] as SchedulingRun[] })));

@@ -33,7 +33,7 @@ const POLL_MS = 50;
 /** A scheduler that is to rest has stopped by then. */
 const REST_MS = 500;
 
-/** The address and the credentials of the administrator in a kubeconfig of Keelson. */
+/** Returns the address and the credentials of the administrator in a kubeconfig of Keelson. */
 export function targetOf(kubeconfig: string): ApiTarget {
   const text = readFileSync(kubeconfig, 'utf8');
   const textOf = (name: string): string => new RegExp(`${name}: "?([^"\\s]+)`).exec(text)?.[1] ?? '';

@@ -78,7 +78,7 @@ async function startUp(folder: string, args: readonly string[], nodes?: number):
   return { usage: () => usageOf([...pids]), kubeconfig, stop: () => cluster.stop() };
 }
 
-/** From the command that creates a Deployment of three Pods until a second command sees them ready. Milliseconds. */
+/** Returns the milliseconds from creating a Deployment of three Pods until a second command sees them ready. */
 export async function deploy(kubeconfig: string): Promise<number> {
   const startedMs = performance.now();
   for (const args of [

@@ -11,7 +11,7 @@ export const VALUE_BYTES = 256;
 const KEYS_PER_TXN = 100;
 const CONNECTIONS = 16;
 
-/** The key of number `n`, in the order of the numbers; behind `ALL` there is none. */
+/** Returns key number `n`. Keys sort by number, and none sorts after `ALL`. */
 export const keyOf = (n: number): string => String(n).padStart(8, '0');
 /** All keys. */
 export const ALL = { key: '0', rangeEnd: ':' } as const;

@@ -35,7 +35,7 @@ const OPERATIONS: Readonly<Record<string, (url: string) => Promise<void>>> = {
   'a snapshot': readSnapshot,
 };
 
-/** The latency of puts during maintenance, and its ratio to the latency at other times. */
+/** Measures the latency of puts during maintenance, and its ratio to the latency at other times. */
 export async function maintenanceRows(stage: Stage): Promise<readonly GrowthRow[]> {
   const few = { ...stage, rounds: Math.min(MOST_ROUNDS, stage.rounds) };
   const load = { message: putsOver(stage.keys), perSecond: PER_SECOND };
@@ -73,7 +73,9 @@ async function compact(connection: GrpcConnection): Promise<void> {
   });
 }
 
-/** In a process of its own: a process that reads hundreds of megabytes cannot measure latencies at the same time. */
+/**
+ * Reads a snapshot in a separate process, because reading hundreds of megabytes would distort the latency measurements.
+ */
 async function readSnapshot(url: string): Promise<void> {
   const { code, stderr } = await run(process.execPath, [join(import.meta.dirname, 'snapshot-reader.js'), url], {
     timeoutMs: SNAPSHOT_LIMIT_MS,

@@ -45,7 +45,7 @@ export async function memoryRows(stage: Stage): Promise<readonly GrowthRow[]> {
   return [filled, idle.all, idle.files, started.seconds, started.memory];
 }
 
-/** The value of `measure` once it has stopped growing. */
+/** Returns the value of `measure` once it has stopped growing. */
 async function settled(measure: () => Promise<number>): Promise<number> {
   let now = 0;
   for (let i = 0; i < MOST_SETTLES; i++) {
@@ -57,7 +57,7 @@ async function settled(measure: () => Promise<number>): Promise<number> {
   return now;
 }
 
-/** A clean stop, then from the start of the process until it is healthy. */
+/** Stops the member cleanly, and measures the time from its restart until it is healthy. */
 async function startSeconds(side: Side): Promise<number> {
   await side.store.processes[0]?.stop();
   const startedMs = performance.now();

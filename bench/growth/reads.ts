@@ -9,7 +9,7 @@ const COUNT_SECONDS = 0.5;
 const PAGES = [500, 10_000];
 const MOST_ROUNDS = 3;
 
-/** Counting all keys, and reading them all in pages. */
+/** Measures counting all keys, and reading them in pages. */
 export async function readRows(stage: Stage): Promise<readonly GrowthRow[]> {
   const { keys } = stage;
   const few = { ...stage, rounds: Math.min(MOST_ROUNDS, stage.rounds) };
@@ -25,7 +25,7 @@ export async function readRows(stage: Stage): Promise<readonly GrowthRow[]> {
   return rows;
 }
 
-/** How long it takes to count all keys, in milliseconds: the median of one client. Rejects when the count is wrong. */
+/** Returns the median time for one client to count all keys, in milliseconds. Rejects if the count is wrong. */
 async function countMs(urls: readonly string[], keys: number): Promise<number> {
   const message = encodeRangeRequest({ ...EMPTY_RANGE_REQUEST, ...ALL, countOnly: true, serializable: true });
   const [connection] = await openAll(urls, 1);

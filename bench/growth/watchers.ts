@@ -10,10 +10,7 @@ const LOADS = [
 ];
 const NAME = 'event to one of so many watchers of a prefix';
 
-/**
- * The server's CPU for one event to one watcher: when an event is encoded once, it gets less as there are more
- * watchers.
- */
+/** Measures the server's CPU per event and watcher. If an event is encoded once, it falls as watchers are added. */
 export async function watchRows(stage: Stage): Promise<readonly GrowthRow[]> {
   const rows: GrowthRow[] = [];
   for (const { watchers, puts } of LOADS) {

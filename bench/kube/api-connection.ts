@@ -148,7 +148,7 @@ export class ApiConnection extends FrameConnection {
   }
 }
 
-/** An integer of HPACK after a pattern (RFC 7541 §5.1). */
+/** Encodes an HPACK integer after a bit pattern (RFC 7541 §5.1). */
 function integer(pattern: number, mask: number, value: number): number[] {
   if (value < mask) return [pattern | value];
   const bytes = [pattern | mask];
@@ -161,12 +161,12 @@ function textOf(text: string): Buffer {
   return Buffer.concat([Buffer.from(integer(0, 0x7f, text.length)), Buffer.from(text, 'latin1')]);
 }
 
-/** A field with a name of the static table, kept in no table (§6.2.2). */
+/** Encodes a field with a name from the static table, without indexing (§6.2.2). */
 function literal(name: number, value: string): Buffer {
   return Buffer.concat([Buffer.from(integer(0, 0x0f, name)), textOf(value)]);
 }
 
-/** The same, kept in the dynamic table (§6.2.1). */
+/** Like `literal`, but adds the field to the dynamic table (§6.2.1). */
 function indexed(name: number, value: string): Buffer {
   return Buffer.concat([Buffer.from(integer(0x40, 0x3f, name)), textOf(value)]);
 }

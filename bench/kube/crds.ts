@@ -37,7 +37,7 @@ export async function populateCrds(side: Side, count: number): Promise<void> {
   );
 }
 
-/** A CRD with a schema of some twenty fields. */
+/** Returns a CRD with a schema of some twenty fields. */
 function crd(n: number): Buffer {
   const text = { type: 'string', maxLength: 100 };
   const fields = Object.fromEntries(Array.from({ length: 18 }, (_, i) => [`field${i}`, text]));

@@ -57,7 +57,7 @@ const START = 'kube-start';
 const IDLE_MS = 3_000;
 const SAMPLE_MS = 20;
 
-/** `args`: the command line from the workload on. Returns the exit code. */
+/** Runs the API server benchmark and returns the exit code. `args` starts at the workload. */
 export async function benchKube(args: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({ args: [...args], allowPositionals: true, options: OPTIONS });
   const known = [...API_WORKLOADS.map(({ name }) => name), START, 'kube'];

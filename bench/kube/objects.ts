@@ -8,7 +8,7 @@ const WINDOW = 8;
 export const collectionPath = (namespace: string): string => `/api/v1/namespaces/${namespace}/configmaps`;
 export const nameOf = (n: number): string => `object-${String(n).padStart(6, '0')}`;
 
-/** A ConfigMap of about OBJECT_BYTES; `round` is in its data, so that updates change something. */
+/** Returns a ConfigMap of about OBJECT_BYTES; `round` is in its data, so that updates change something. */
 export function configMap(namespace: string, name: string, round = 0): Buffer {
   const object = {
     kind: 'ConfigMap',

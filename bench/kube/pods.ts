@@ -26,7 +26,7 @@ export function pod(namespace: string, n: number): Buffer {
   );
 }
 
-/** A namespace in which Pods can be created: no controller makes its ServiceAccount. */
+/** Creates a namespace and its ServiceAccount, which no controller creates here, so that Pods can be created in it. */
 export async function makePodNamespace(target: ApiTarget, namespace: string): Promise<void> {
   await makeNamespace(target, namespace);
   const account = { kind: 'ServiceAccount', apiVersion: 'v1', metadata: { name: 'default', namespace } };
@@ -39,7 +39,7 @@ export async function populatePods(target: ApiTarget, namespace: string, count: 
   await createAll(target, podsPath(namespace), count, (n) => pod(namespace, n));
 }
 
-/** A merge patch of the status, as a kubelet reports it. `round`: a patch must change something. */
+/** Returns a merge patch of the status, as a kubelet reports it. `round`: a patch must change something. */
 export const podStatus = (round: number): Buffer =>
   Buffer.from(
     JSON.stringify({

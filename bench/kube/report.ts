@@ -3,11 +3,11 @@ import { areDisturbed, marked } from '../rounds.ts';
 import type { SideName } from './servers.ts';
 import type { ApiLoadResult } from './workloads.ts';
 
-/** One run, and what it cost: CPU in seconds, the API server's memory in bytes. */
+/** One run, and its cost: CPU in seconds, the API server's memory in bytes. */
 export interface ApiRun extends ApiLoadResult {
   readonly apiCpuSeconds: number;
   readonly storeCpuSeconds: number;
-  /** What the host of a virtual machine gave to others. */
+  /** CPU time that the hypervisor gave to other virtual machines. */
   readonly otherCpuSeconds: number;
   /** Resident before the run, at most while it ran, and at its end. */
   readonly beforeBytes: number;

@@ -114,7 +114,7 @@ function frameCounter(): (piece: Buffer) => number {
   };
 }
 
-/** An object is updated by one at a time, without a resourceVersion. */
+/** Updates each object from one client at a time, without a resourceVersion. */
 async function updateAll(writer: ApiConnection, load: WatchFanOut, meter: Meter): Promise<void> {
   const { objects, updates, window } = load;
   let sent = 0;

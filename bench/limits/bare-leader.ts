@@ -51,7 +51,7 @@ export class BareLeader {
     this.#commit();
   }
 
-  /** All that one turn of the event loop brings leaves together. */
+  /** Sends all proposals of one event loop turn together. */
   propose(entries: number, answer: () => void): void {
     this.#length += entries;
     this.#waiting.push({ upTo: this.#length, answer });

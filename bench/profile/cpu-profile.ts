@@ -27,7 +27,7 @@ export interface Call {
   readonly calls: Call[];
 }
 
-/** The profile as a tree from `(root)` down. */
+/** Converts the profile to a tree rooted at `(root)`. */
 export function callTree({ nodes, samples, timeDeltas }: CpuProfile): Call {
   const byId = new Map<number, Call>();
   for (const { id, callFrame } of nodes) {

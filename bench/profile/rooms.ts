@@ -42,7 +42,7 @@ export function partsOf(root: Call): PartTimes {
   return times;
 }
 
-/** The part of a source file; undefined when it has none of its own. */
+/** Returns the part of a source file, or undefined if it has none of its own. */
 export function partOf(url: string): Part | undefined {
   return ROOMS.find(([pattern]) => pattern.test(url))?.[1];
 }
@@ -51,7 +51,7 @@ export function noTimes(): PartTimes {
   return { serving: 0, network: 0, consensus: 0, apply: 0, disk: 0, collection: 0, other: 0 };
 }
 
-/** Each part's share of the sum; all 0 when there is none. */
+/** Returns each part's share of the sum; all 0 when there is none. */
 export function sharesOf(times: PartTimes): PartTimes {
   const sum = PARTS.reduce((total, part) => total + times[part], 0);
   const shares = noTimes();

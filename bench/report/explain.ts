@@ -50,12 +50,12 @@ export function explanations(comparisons: readonly Comparison[], setting: Settin
   );
 }
 
-/** How much of all cores members and generator used. */
+/** Returns the fraction of all cores that the members and the generator used. */
 function machineShare({ serverCpuSeconds, generatorCpuSeconds, seconds }: MeasuredRun, { cores }: Setting): number {
   return (serverCpuSeconds + generatorCpuSeconds) / seconds / cores;
 }
 
-/** How many operations one durable write of one member carries: every member writes every operation. */
+/** Returns how many operations one durable write of one member carries: every member writes every operation. */
 export function batchOf(runs: readonly MeasuredRun[], { members }: Pick<Setting, 'members'>): number {
   const sum = (of: (run: MeasuredRun) => number): number => runs.reduce((total, run) => total + of(run), 0);
   return (sum((run) => run.operations) * members) / sum((run) => run.disk.syncs);

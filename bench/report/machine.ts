@@ -41,7 +41,7 @@ export function stampOf(args: readonly string[]): Stamp {
   };
 }
 
-/** The commit that is checked out, with a plus when the sources differ from it; empty outside a checkout. */
+/** Returns the commit that is checked out, with a plus when the sources differ from it; empty outside a checkout. */
 function commit(): string {
   const git = (...args: readonly string[]): string => {
     const { status, stdout } = spawnSync('git', args, { encoding: 'utf8' });

@@ -104,7 +104,7 @@ function scaleTable(growth: readonly GrowthRow[]): string {
   );
 }
 
-/** The text about the generator's own limits; empty when they were not measured. */
+/** Returns the text about the generator's own limits; empty when they were not measured. */
 export function generatorText(checks: readonly GeneratorCheck[]): string {
   if (checks.length === 0) return '';
   const each = checks.map(

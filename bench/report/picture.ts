@@ -4,7 +4,7 @@ import { machineText } from './machine.ts';
 import type { Results } from './results.ts';
 import { type Bar, chart, type Panel } from './svg.ts';
 
-/** results.svg: how many times better than etcd, so that further right is better in each panel. */
+/** Renders results.svg, with ratios to etcd such that further right is better in each panel. */
 export function picture({ machine, loads, growth }: Results): string {
   const panels: Panel[] = [
     {

@@ -27,7 +27,7 @@ export function merged(older: Results | undefined, newer: Results): Results {
   };
 }
 
-/** Each newer row in the place of the older one with its key. A disturbed row does not replace an undisturbed one. */
+/** Replaces each older row with the newer one of the same key. A disturbed row does not replace an undisturbed one. */
 export function replaced<Row>(
   older: readonly Row[],
   newer: readonly Row[],
@@ -41,7 +41,7 @@ export function replaced<Row>(
   return [...byKey.values()];
 }
 
-/** With fractions of six digits: more would only be noise in a diff. */
+/** Encodes JSON with six-digit fractions, because more would only add noise to diffs. */
 export function jsonOf(value: unknown): string {
   const rounded = (_: string, v: unknown): unknown =>
     typeof v === 'number' && !Number.isInteger(v) ? Number(v.toPrecision(6)) : v;

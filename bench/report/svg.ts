@@ -28,7 +28,7 @@ const STYLE = `
     .better { fill: #3fb950 } .worse { fill: #e0823d } .spread { stroke: #e6edf3 }
   }`;
 
-/** Horizontal bars from the line at 1x on a logarithmic scale and whiskers from least to greatest. */
+/** Draws horizontal bars from the 1x line on a logarithmic scale, with whiskers from minimum to maximum. */
 export function chart(of: {
   readonly title: string;
   readonly subtitle: string;

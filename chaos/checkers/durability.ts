@@ -12,8 +12,8 @@ export interface WriteRecord {
 }
 
 /**
- * Every acknowledged write is in the log, complete, at the revision of its response. The log has no duplicates, no
- * missing revisions, and nothing that no client wrote.
+ * Checks that every acknowledged write is in the log, complete, at the revision of its response. The log has no
+ * duplicates, no missing revisions, and nothing that no client wrote.
  */
 export function checkDurability(
   log: RevisionLog,

@@ -130,7 +130,7 @@ class Replay {
     this.#comeTo(resourceVersion);
   }
 
-  /** A revision is one change, whichever client reports it. */
+  /** Checks that all clients report the same change for a revision. */
   #agree(kind: string, object: HeldObject): void {
     const change: Change = { kind: kind === 'DELETED' ? 'delete' : 'put', object };
     const known = this.#changes.get(object.resourceVersion);
@@ -210,7 +210,7 @@ function checkEnd(
   return difference === undefined ? [] : [`informer ${name} ended with ${difference}`];
 }
 
-/** The differences between `got` and `expected`, in both directions. */
+/** Returns the differences between `got` and `expected`, in both directions. */
 function differenceOf(got: readonly HeldObject[], expected: readonly HeldObject[]): string | undefined {
   const lines = (objects: readonly HeldObject[]): Map<string, string> =>
     new Map(objects.map((object) => [object.name, `${object.name}=${object.value} of ${object.resourceVersion}`]));

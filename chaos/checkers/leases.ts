@@ -32,8 +32,8 @@ export interface LeaseBounds {
 }
 
 /**
- * A lease never ends early, by true time and however often the leader changes; and not forever late once the cluster is
- * healthy.
+ * Checks that a lease never expires early in true time, however often the leader changes, and that it does expire once
+ * the cluster is healthy.
  */
 export function checkLeases(leases: readonly LeaseRecord[], bounds: LeaseBounds): Violations {
   const violations: string[] = [];
@@ -69,10 +69,10 @@ export interface LeaseLook {
 }
 
 /**
- * A lease deletes all of its own keys and no others: no key that has moved to another lease, and none that has no lease
- * any more. TimeToLive lists the same keys. `isOurs`: keys that only leases delete. `extendMs`: the time that a new
- * leader adds to every lease, because clients could not renew it without a leader. A response right after an election
- * may therefore report more than the granted TTL, as etcd's does.
+ * Checks that a lease deletes all of its own keys and no others: no key that has moved to another lease, and none that
+ * has no lease any more. TimeToLive lists the same keys. `isOurs`: keys that only leases delete. `extendMs`: the time
+ * that a new leader adds to every lease, because clients could not renew it without a leader. A response right after an
+ * election may therefore report more than the granted TTL, as etcd's does.
  */
 export function checkLeaseKeys(
   log: RevisionLog,

@@ -171,7 +171,10 @@ class Search<State, Input, Output> {
     return { type: 'linearizable', steps };
   }
 
-  /** The operations of unknown outcome that can make a call possible that is not, directly or through each other. */
+  /**
+   * Returns the operations of unknown outcome that, directly or through each other, can enable a call that is currently
+   * impossible.
+   */
   #helpful(): readonly number[] {
     const { hints } = this.#model;
     if (hints === undefined) return this.#unknown.filter((operation) => this.#isPlaced[operation] === 0);

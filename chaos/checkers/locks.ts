@@ -19,8 +19,8 @@ export interface GuardedWrite {
 }
 
 /**
- * Mutual exclusion with fencing: every write that was accepted under a lock was accepted while its client owned the
- * lock, and tokens never fall from one accepted write to the next.
+ * Checks mutual exclusion with fencing: every write that was accepted under a lock was accepted while its client owned
+ * the lock, and tokens never decrease from one accepted write to the next.
  */
 export function checkLocks(log: RevisionLog, writes: readonly GuardedWrite[]): Violations {
   const violations: string[] = [];
@@ -40,7 +40,7 @@ export function checkLocks(log: RevisionLog, writes: readonly GuardedWrite[]): V
   return violations;
 }
 
-/** The key that had the lock right before the write. */
+/** Returns the key that had the lock right before the write. */
 function holderOf(log: RevisionLog, { lock, isQueue, revision }: GuardedWrite): KeyState | undefined {
   const state = log.stateAt(revision - 1);
   if (isQueue !== true) return state.get(lock);

@@ -17,8 +17,8 @@ export interface NamespaceLook {
 export const DEFAULT_OBJECTS = ['configmaps/kube-root-ca.crt', 'serviceaccounts/default'] as const;
 
 /**
- * A deleted namespace disappears, with all its objects, also those that were created during the deletion; a namespace
- * that is gone leaves no object behind; and a namespace that stays has its default objects.
+ * Checks that a deleted namespace disappears with all its objects, including those that were created during the
+ * deletion; a namespace that is gone leaves no object behind; and a namespace that stays has its default objects.
  */
 export function checkNamespaces(looks: readonly NamespaceLook[]): Violations {
   return looks.flatMap(({ name, fate, isThere, objects }) => {

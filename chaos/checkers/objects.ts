@@ -31,8 +31,8 @@ export interface SeenList {
 }
 
 /**
- * A version has one resourceVersion, and a resourceVersion is one version: of one object, with one uid and one value.
- * Every value is written once.
+ * Checks that versions and resourceVersions correspond one to one, each with one object, UID and value. Every value is
+ * written once.
  */
 export function checkVersions(seen: readonly SeenVersion[]): Violations {
   const violations: string[] = [];

@@ -16,8 +16,8 @@ export interface ReadRecord {
 }
 
 /**
- * Every read shows exactly the state at its revision: the keys in their order, each with all its numbers, how many
- * there are, and whether there are more.
+ * Checks that every read shows exactly the state at its revision: the keys in order with their revisions and versions,
+ * their count, and the `more` flag.
  */
 export function checkReads(log: RevisionLog, reads: readonly ReadRecord[]): Violations {
   return reads.flatMap((read) => checkRead(log, read));

@@ -67,7 +67,7 @@ function filled(change: Change, other: Change | undefined): Change {
   return change.previous === undefined && other !== undefined ? { ...change, previous: other.previous } : change;
 }
 
-/** The state after the changes of one revision. */
+/** Returns the state after the changes of one revision. */
 export function after(before: StoreState, changes: readonly Change[], revision: number): StoreState {
   if (changes.length === 0) return before;
   const next = new Map(before);

@@ -49,7 +49,7 @@ function asWriter(
   return differenceOfStates(log.stateAt(revision), result.state, revision) ?? differenceOf(answer, result.answer);
 }
 
-/** Why the transaction cannot have read the state at the revision without a change; undefined when it can. */
+/** Returns why the transaction cannot have been a pure read at the revision, or undefined if it can have been. */
 function asReader(
   log: RevisionLog,
   request: TxnRequest,

@@ -64,7 +64,7 @@ function isWanted({ prefix, noPut, noDelete }: WatchRecord, { key, value }: Chan
   return key.startsWith(prefix) && (value === undefined ? noDelete !== true : noPut !== true);
 }
 
-/** Ordered and unique, and nothing from before the start. */
+/** Checks that events are ordered and unique, and that none precedes the start. */
 function checkOrder({ client, from, told }: WatchRecord): Violations {
   const violations: string[] = [];
   let last = from;
@@ -147,7 +147,7 @@ function checkReliable(log: RevisionLog, watch: WatchRecord, compactions: Readon
     : [];
 }
 
-/** Create and mod revision, version and lease of every event are those that the key had: after it, and before it. */
+/** Checks each event's create and mod revision, version and lease against the key's state before and after it. */
 function checkExact(log: RevisionLog, watch: WatchRecord, compactions: ReadonlySet<number>): Violations {
   const violations: string[] = [];
   const name = `watch of client ${watch.client}`;

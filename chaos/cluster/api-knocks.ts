@@ -3,7 +3,7 @@ import { KUBE_LIMITS } from '../kubernetes/limits.ts';
 import type { ClusterUnderTest } from '../kubernetes/workload.ts';
 import type { Knock } from './probe.ts';
 
-/** A write through each API server: an object of its own, without conditions. */
+/** Returns probes that unconditionally write a separate object through each API server. */
 export function apiKnocks(cluster: ClusterUnderTest): readonly Knock[] {
   return cluster.apiservers.map((url, i) => {
     const api = new KubeClient({ ...cluster, apiservers: [url] });

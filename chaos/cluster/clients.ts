@@ -18,10 +18,7 @@ export type Outcome<T> =
 
 let lastStampMs = 0;
 
-/**
- * Now, of this process's monotonic clock, later than every stamp before: calls never seem to begin and end at one
- * moment.
- */
+/** Returns a strictly increasing monotonic timestamp, so that no call appears to begin and end at the same moment. */
 export function stampMs(): number {
   lastStampMs = Math.max(performance.now(), lastStampMs + 1e-6);
   return lastStampMs;

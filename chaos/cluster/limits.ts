@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 
-/** Bounds of chaos on real processes. Times in milliseconds. */
+/** Limits of chaos on real processes. Times in milliseconds. */
 export const CLUSTER_LIMITS = {
   /** How long a new cluster, or one that was healed, may take until every member serves. */
   readyMs: 60_000,

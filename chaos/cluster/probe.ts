@@ -27,12 +27,12 @@ export interface GapFigures {
 /** One way in, and a write through it. */
 export interface Knock {
   readonly pauseMs: number;
-  /** Whether it was acknowledged, soon. */
+  /** Writes, and reports whether the write was acknowledged in time. */
   write(): Promise<boolean>;
   close(): Promise<void>;
 }
 
-/** A write through each member: a key of its own. */
+/** Returns probes that write a separate key through each member. */
 export function memberKnocks(urls: readonly string[]): readonly Knock[] {
   return urls.map((url, member) => {
     const kv = connectKvClient({ endpoints: [url] });
@@ -100,7 +100,7 @@ export function longestGap(
   return momentsMs.length === 0 ? { fromMs, gapMs: endMs - fromMs } : longest;
 }
 
-/** Median, 99th percentile (nearest rank) and maximum. */
+/** Returns median, 99th percentile (nearest rank) and maximum. */
 export function figuresOf(gaps: readonly Gap[]): GapFigures {
   const sorted = gaps.map(({ gapMs }) => gapMs).sort((a, b) => a - b);
   const rank = (share: number): number => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;

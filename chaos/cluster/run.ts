@@ -187,7 +187,7 @@ function heal({ cluster, apiServers, journal }: Stage): number {
   return performance.now();
 }
 
-/** Everything that must hold once the cluster is whole again. */
+/** Checks all invariants after the cluster has healed. */
 async function judge(
   { cluster, apiServers, journal, findings }: Stage,
   of: {

@@ -56,7 +56,7 @@ export class Watcher {
     return `the watch of ${prefix === '' ? 'everything' : prefix} was told up to ${this.#through}, the store had come to ${goal}`;
   }
 
-  /** One stream, to its end. */
+  /** Follows one stream to its end. */
   async #stream(on: { readonly untilStopped: Promise<void>; readonly isDone: () => boolean }): Promise<void> {
     const { kv, prng, prefix, prevKv } = this.#options;
     const stream = kv.watch();

@@ -71,7 +71,7 @@ export class Watchman {
   }
 }
 
-/** The sum of the counts of all workloads. */
+/** Returns the sum of the counts of all workloads. */
 export function totalOf(workloads: readonly ClusterWorkload[]): WorkloadCount {
   return workloads
     .map((workload) => workload.count())

@@ -22,7 +22,7 @@ export function emptySome(world: World, prng: Prng): string | undefined {
   return emptied.length === 0 ? undefined : `empty disks for ${emptied.map(({ name }) => name).join(' ')}`;
 }
 
-/** The disks that were taken out of some machines go in again. */
+/** Restores the disks that were removed from some machines. */
 export function putBackSome(world: World, prng: Prng): string | undefined {
   const restored = world.present.filter((member) => prng.chance(0.5) && world.putDiskBack(member));
   for (const member of restored) member.start();
@@ -30,8 +30,8 @@ export function putBackSome(world: World, prng: Prng): string | undefined {
 }
 
 /**
- * A founding that only one disk knows of has acknowledged nothing. Once a founder has left, no founding can succeed any
- * more.
+ * A bootstrap that only one disk knows about has acknowledged nothing. Once a founder has left, no bootstrap can
+ * succeed.
  */
 function mayForget(world: World, member: SimMember): boolean {
   const founders = world.members.filter(({ isFounder }) => isFounder);

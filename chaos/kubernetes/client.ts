@@ -91,7 +91,7 @@ export class KubeClient {
     return this.#write('PATCH', pathOf(place), { body: JSON.stringify(patch), contentType }, options);
   }
 
-  /** `resourceVersion`: only if it still is at that one. */
+  /** With `resourceVersion`, deletes the object only if it still has that version. */
   async delete(place: Place, resourceVersion?: number, options?: CallOptions): Promise<Outcome<undefined>> {
     const preconditions =
       resourceVersion === undefined ? {} : { preconditions: { resourceVersion: String(resourceVersion) } };
@@ -114,7 +114,7 @@ export class KubeClient {
   }
 
   /**
-   * All pages of a list, of at most `limit` objects each; 0: in one. They are of one moment: the first one's
+   * Lists all pages of at most `limit` objects (0 for a single page). They are one snapshot, at the first page's
    * resourceVersion.
    */
   async list(place: Place, limit: number, options?: CallOptions): Promise<Outcome<KubePage>> {
@@ -135,7 +135,10 @@ export class KubeClient {
     }
   }
 
-  /** One watch on one API server, until it ends or `signal` aborts; another one is used next time when it broke. */
+  /**
+   * Watches on one API server until the watch ends or `signal` aborts. After a failure, the next watch uses another
+   * server.
+   */
   async watch(
     { resource, namespace }: Place,
     watch: KubeWatch & { readonly seconds: number },

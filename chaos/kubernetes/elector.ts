@@ -100,7 +100,7 @@ export class Elector {
     return true;
   }
 
-  /** So that the next one need not wait. */
+  /** Releases the lease, so that the next candidate need not wait. */
   async #release(): Promise<void> {
     const observed = this.#observed;
     const isLeader = this.token !== undefined;
@@ -129,7 +129,7 @@ export class Elector {
     this.#observe(object);
   }
 
-  /** The time counts from when a change was seen first, by the own clock: those of others need not agree. */
+  /** Measures time from when a change was first observed, on the local clock, so that clocks need not agree. */
   #observe(object: KubeObject): void {
     const record = recordOf(object);
     this.versions.push({

@@ -99,7 +99,7 @@ export class InformersWorkload implements ClusterWorkload {
     );
   }
 
-  /** A write that got through; its resourceVersion. */
+  /** Makes a successful write and returns its resourceVersion. */
   async #writeLast(api: KubeClient, deadlineMs: number): Promise<number | undefined> {
     for (let i = 0; api.time.nowMs() < deadlineMs; i++) {
       const outcome = await this.#create(api, `last-${i}`, 'last');

@@ -76,7 +76,7 @@ export class LeaderElectionWorkload implements ClusterWorkload {
     return { operations: this.#attempted, acknowledged: this.#acknowledged, unknown: this.#unknown };
   }
 
-  /** How many terms there were. */
+  /** Returns how many terms there were. */
   terms(): number {
     return this.#candidates.reduce((total, { elector }) => total + elector.terms.length, 0);
   }

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 
-/** Bounds of the Kubernetes workloads. Times in milliseconds. */
+/** Limits of the Kubernetes workloads. Times in milliseconds. */
 export const KUBE_LIMITS = {
   /** A call with all its attempts; afterwards the outcome of a write that was sent is unknown. */
   callTimeoutMs: 6_000,

@@ -164,7 +164,7 @@ export class ObjectsWorkload implements ClusterWorkload {
   }
 }
 
-/** Without a known version there is nothing to compare with: such a client reads, or creates. */
+/** Chooses an operation. Without a known version to compare with, a client reads or creates. */
 function inputOf(
   kind: Exclude<(typeof KINDS)[number], 'list'>,
   { name, value, known }: { readonly name: string; readonly value: string; readonly known: KubeObject | undefined },

@@ -27,8 +27,8 @@ export type KvOperation = Operation<KvInput, KvOutput>;
 export type KvState = readonly (string | undefined)[];
 
 /**
- * The history in independent parts: keys that no operation touches together. A history is linearizable exactly when
- * every part is (Herlihy and Wing 1990, locality).
+ * Returns the history in independent parts: keys that no operation touches together. A history is linearizable exactly
+ * when every part is (Herlihy and Wing 1990, locality).
  */
 export function partitionByKey(operations: readonly KvOperation[]): readonly Part<KvState, KvInput, KvOutput>[] {
   const groups = new Groups();
@@ -46,7 +46,7 @@ export function partitionByKey(operations: readonly KvOperation[]): readonly Par
   });
 }
 
-/** A store of these keys, empty at first. Every put and every cas of a history must have a value of its own. */
+/** Returns a store of these keys, empty at first. Every put and every cas of a history must have a value of its own. */
 export function kvModel(keys: readonly string[]): Model<KvState, KvInput, KvOutput> {
   const places = new Map(keys.map((key, i) => [key, i]));
   const placeOf = (key: string): number => places.get(key) ?? -1;

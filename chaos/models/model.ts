@@ -19,13 +19,13 @@ export interface Model<State, Input, Output> {
 }
 
 export interface Hints<Input, Output> {
-  /** The state that it leads to, by its key. */
+  /** Returns the key of the state that the operation produces. */
   makes(input: Input): string;
-  /** The operation leads to the same state whatever was there before. */
+  /** Reports whether the operation produces the same state regardless of the previous one. */
   isBlind(input: Input): boolean;
   /** The states, by their keys, in which it could be; 'other': not in this one, but in any other. */
   wants(input: Input, output: Output | undefined): readonly string[] | 'other';
-  /** Whether it leaves the state as it is, for later ones to see. */
+  /** Reports whether the operation leaves the state unchanged for later ones. */
   keeps(input: Input, output: Output | undefined): boolean;
 }
 

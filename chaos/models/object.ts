@@ -57,7 +57,7 @@ export const objectModel: Model<ObjectState, ObjectInput, ObjectOutput> = {
   },
 };
 
-/** The response of an object in `state`. */
+/** Returns the response of an object in `state`. */
 function answerIn(state: ObjectState, input: ObjectInput): ObjectOutput {
   if (input.type === 'create') return { type: state === NONE ? 'done' : 'AlreadyExists' };
   if (state === NONE) return { type: 'NotFound' };

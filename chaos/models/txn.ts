@@ -110,7 +110,7 @@ class Work {
   }
 }
 
-/** A store's response in the form of this model; undefined when its shape does not fit the request. */
+/** Converts a store's response to this model's form. Returns undefined if its shape does not fit the request. */
 export function answerOf({ succeeded, responses }: TxnResponse): TxnResult['answer'] {
   return { type: 'txn', succeeded, answers: responses.map(answerOfOp) };
 }

@@ -16,7 +16,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...ARCHIVE_MUTATIONS,
 ];
 
-/** The mutations of which the name contains one of `names`; all when there are none. */
+/** Returns the mutations of which the name contains one of `names`; all when there are none. */
 export function chosen(names: readonly string[]): readonly Mutation[] {
   return MUTATIONS.filter(({ name }) => names.length === 0 || names.some((part) => name.includes(part)));
 }

@@ -10,10 +10,7 @@ export interface Hunted extends Omit<MutationResult, 'mutation'> {
   readonly of: number;
 }
 
-/**
- * The hunts that a file keeps, without those of bugs that are not in the catalogue any more, or are planted in another
- * way now.
- */
+/** Reads the stored hunts, dropping those whose mutation has been removed from the catalogue or changed. */
 export function readHunts(path: string): readonly Hunted[] {
   if (!existsSync(path)) return [];
   const hunts = JSON.parse(readFileSync(path, 'utf8')) as readonly Hunted[];

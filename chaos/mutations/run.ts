@@ -48,7 +48,7 @@ export async function hunt(tree: MutableTree, mutation: Mutation, limits: Limits
   return notFound(mutation, first - 1, secondsSoFar());
 }
 
-/** Whether a seed passes without any bug planted: the control of every find. */
+/** Reports whether a seed passes without any bug planted: the control of every find. */
 export async function isSound(tree: MutableTree, seed: number, profile: ProfileName): Promise<boolean> {
   const [report] = await simulate(tree.root, { first: seed, last: seed, maxSeconds: 120, profile });
   if (report === undefined) throw new Error(`seed ${seed} did not finish without any bug planted`);

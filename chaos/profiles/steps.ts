@@ -14,7 +14,7 @@ export async function soon<T>(world: World, find: () => T | undefined, limitMs: 
   }
 }
 
-/** A leader among `members`, as soon as there is one. */
+/** Returns a leader among `members`, as soon as there is one. */
 export function leaderSoon(
   world: World,
   limitMs: number,
@@ -23,7 +23,7 @@ export function leaderSoon(
   return soon(world, () => members.find(({ running }) => running?.member.isLeader), limitMs);
 }
 
-/** All present members except the given ones, in an order that the seed decides. */
+/** Returns all present members except the given ones, in an order that the seed decides. */
 export function othersThan(world: World, members: readonly SimMember[], prng: Prng): readonly SimMember[] {
   const others = world.present.filter((member) => !members.includes(member));
   return others

@@ -61,7 +61,7 @@ export class SimClock implements Clock {
     };
   }
 
-  /** A promise that settles after `delayMs`. */
+  /** Returns a promise that settles after `delayMs`. */
   sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }

@@ -46,7 +46,7 @@ export function requestOf(args: readonly string[]): Request | undefined {
   };
 }
 
-/** The line that runs one seed of this request again. */
+/** Returns the line that runs one seed of this request again. */
 export function replayOf(seed: number, { plan }: Pick<Request, 'plan'>): string {
   const flags = Object.entries(plan).map(([name, value]) => ` --${name} ${value}`);
   return `npm run sim -- --seed ${seed}${flags.join('')} --trace`;

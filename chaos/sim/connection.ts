@@ -6,7 +6,7 @@ import { SIM_NETWORK_LIMITS } from './limits.ts';
 export interface Wire {
   /** Carries bytes to the other end; `arrived` is called on delivery. */
   carry(chunk: Uint8Array, arrived: () => void): void;
-  /** This end was closed here: the other one learns it later. */
+  /** Called when this end is closed locally. The other end learns of it later. */
   closed(): void;
 }
 

@@ -110,7 +110,7 @@ function applied(durable: Uint8Array, change: Change): Uint8Array<ArrayBuffer> {
   return next;
 }
 
-/** The parts of a write that reach the disk, or do not, by themselves. */
+/** Splits a write into sectors, each of which independently reaches the disk or not. */
 function sectorsOf(write: PendingWrite): PendingWrite[] {
   const sectors: PendingWrite[] = [];
   for (let at = 0; at < write.bytes.length; ) {

@@ -232,14 +232,16 @@ export class SimDisk implements Disk {
     return this.#failures.length === 0 && this.#readFlips === undefined && !isFull;
   }
 
-  /** Every file, with its size. */
+  /** Returns every file, with its size. */
   files(): readonly { readonly path: string; readonly sizeBytes: number }[] {
     return [...this.#names]
       .map(([path, { size }]) => ({ path, sizeBytes: size }))
       .sort((a, b) => (a.path < b.path ? -1 : 1));
   }
 
-  /** The bytes that a process would read of a whole file at this moment; undefined when no file has that name. */
+  /**
+   * Returns the bytes that a process would read of a whole file at this moment, or undefined if no file has that name.
+   */
   contentOf(path: string): Uint8Array | undefined {
     const inode = this.#names.get(path);
     return inode?.read(0, inode.size);

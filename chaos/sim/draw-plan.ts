@@ -26,7 +26,7 @@ function profileOf(seed: number): ProfileName {
   return prng.chance(0.6) ? 'mixed' : prng.pick(DRAWN_PROFILES);
 }
 
-/** A seed enables some kinds of faults only: together they would hide each other. */
+/** Draws a plan that enables only some kinds of faults, because together they would mask each other. */
 function drawnPlan(seed: number, hours: number | undefined): Omit<Plan, 'profile'> {
   const prng = new Prng(seed ^ 0x9e37);
   const members = prng.pick([3, 3, 3, 3, 3, 3, 5, 5, 4, 7]);

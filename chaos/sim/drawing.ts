@@ -113,7 +113,7 @@ function axis({ fromMs, toMs }: Window, xOf: (atMs: number) => number, y: number
   return ticks.join('');
 }
 
-/** A round number of milliseconds that is not below `ms`. */
+/** Returns a round number of milliseconds that is not below `ms`. */
 function niceStep(ms: number): number {
   const steps = [10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 30_000, 60_000, 300_000, 900_000, 3_600_000];
   return steps.find((step) => step >= ms) ?? 7_200_000 * Math.ceil(ms / 7_200_000);

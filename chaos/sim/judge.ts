@@ -50,7 +50,7 @@ export function findings(world: World): readonly Finding[] {
   ];
 }
 
-/** When that happened which a finding names: a call by its turns, `[12..15]`, or a revision. */
+/** Returns the time of the event that a finding names: a call by its turns, `[12..15]`, or a revision. */
 function momentOf({ records, revisionMs }: World, text: string): number | undefined {
   const turn = Number(/\[(\d+)\.\./.exec(text)?.[1]);
   const call = records.calls.find(({ start }) => start === turn);

@@ -40,7 +40,7 @@ export class Progress {
     this.#tell();
   }
 
-  /** All of it in one line. */
+  /** Returns a one-line summary. */
   summary(): string {
     const tookMs = performance.now() - this.#startMs;
     const simulatedMs = this.#simulatedMs + this.#passedMs;

@@ -82,7 +82,7 @@ export function watchEventOf(event: Event): WatchEvent {
   return { revision: revisionOf(event), change: changeOf(event), kv, previousKv };
 }
 
-/** The revision an event belongs to. */
+/** Returns the revision an event belongs to. */
 export function revisionOf(event: Event): number {
   return event.kv === undefined ? 0 : decodeKeyValue(event.kv).modRevision;
 }

@@ -53,7 +53,7 @@ const SETTLE_TICKS = 600;
 const LEASES_GONE_TICKS = 200;
 const PROGRESS_TICKS = 150;
 
-/** One run: a cluster, its clients, faults for a while, then healing, and the checks. */
+/** Runs one seed: starts a cluster and its clients, injects faults for a while, heals them, and runs the checks. */
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<RunReport> {
   const plan = planOf(seed, options);
   const world = new World(plan, { trace: new Trace(options) });
@@ -186,12 +186,12 @@ async function leave(world: World, guest: Guest): Promise<void> {
     world.violations.push('the guest did not leave');
 }
 
-/** The leases that some member has. */
+/** Returns the leases that some member has. */
 function leasesLeft(world: World): ReadonlySet<bigint> {
   return new Set(world.present.flatMap(({ running }) => running?.member.machine.leaseIds() ?? []));
 }
 
-/** Some member has the key. */
+/** Reports whether any member has the key. */
 function isAnywhere(world: World, key: string): boolean {
   return world.present.some(({ running }) => {
     const plan = running?.member.machine.range({ ...EMPTY_RANGE_REQUEST, key });
@@ -199,7 +199,7 @@ function isAnywhere(world: World, key: string): boolean {
   });
 }
 
-/** Whether the client that watches all keys has received every event. */
+/** Reports whether the client that watches all keys has received every event. */
 function isToldAll(world: World): boolean {
   const newest = new Map<number, OpenWatch>(world.records.watches.map((watch) => [watch.client, watch]));
   return [...newest.values()].every((watch) => watch.prefix !== '' || throughOf(watch) >= world.log.last);
@@ -209,7 +209,7 @@ function isVoting(member: { readonly running: World['members'][number]['running'
   return member.running !== undefined && !member.running.member.isLearner;
 }
 
-/** The state of every member, for a report. */
+/** Returns the state of every member, for a report. */
 function standing(world: World): string {
   return world.present
     .map(({ name, running, isTainted }) => {

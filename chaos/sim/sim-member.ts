@@ -165,7 +165,7 @@ export class SimMember {
     return true;
   }
 
-  /** Every write of its database fails, or none. */
+  /** Makes all writes to its database fail, or none. */
   failBackend(code: 'IO' | 'NO_SPACE' | undefined): void {
     this.#backends.fail(code);
     this.#isBackendFailing = code !== undefined;
@@ -180,7 +180,7 @@ export class SimMember {
     return format !== undefined && utf8Text(format) !== `keelson ${FIRST_COMMAND_FORMAT}\n`;
   }
 
-  /** A bit of its database flips while it is off; false when there is nothing in it yet. */
+  /** Flips a bit in its database while it is off. Returns false if the database is empty. */
   rotBackend(prng: Prng): boolean {
     if (!this.isDown || this.#backends.rot(prng, () => true) === undefined) return false;
     this.isRotten = true;
@@ -314,7 +314,7 @@ export class SimMember {
     }
   }
 
-  /** Its own clock: as fast as `clockRate`, and starting anywhere, as the time since boot does. */
+  /** Returns its own clock, which runs at `clockRate` from an arbitrary origin, like the time since boot. */
   #clock(run: MemberRun): Clock {
     const { clock } = this.#options;
     const startMs = clock.nowMs();

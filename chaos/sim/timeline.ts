@@ -32,8 +32,8 @@ const KEY = [
 ] as const;
 
 /**
- * The story of a run as a page that needs nothing else: the findings, the whole run and the time around the first
- * finding as pictures, and the lines.
+ * Renders a run as a self-contained page: the findings, pictures of the whole run and of the time around the first
+ * finding, and the trace.
  */
 export function timelineHtml(
   report: RunReport,
@@ -57,7 +57,7 @@ ${story(lines)}
 `;
 }
 
-/** The time around the first broken promise, when that is a small part of the run. */
+/** Returns the period around the first violation, if it is a small part of the run. */
 function closeUp(picture: Picture): string {
   const first = picture.moments.find(({ kind }) => kind === 'violation');
   const spanMs = Math.min(picture.endMs / 8, 10_000);

@@ -47,7 +47,7 @@ export class Trace {
     this.#tell?.(line);
   }
 
-  /** The hash so far, hexadecimal. */
+  /** Returns the hash so far, hexadecimal. */
   digest(): string {
     return this.#hash.copy().digest('hex').slice(0, 16);
   }

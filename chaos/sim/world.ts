@@ -241,7 +241,7 @@ export class World {
     this.#stop();
   }
 
-  /** All members have applied the same, and there is one leader. */
+  /** Reports whether all members have applied the same entries and there is one leader. */
   isSettled(): boolean {
     const statuses = this.present.map((member) => member.running?.member.raftStatus());
     const [first] = statuses;

@@ -8,8 +8,8 @@ import { attempt } from './calls.ts';
 const NAMES = ['ann', 'bob', 'eve'] as const;
 
 /**
- * One client that changes users, roles and permissions; authentication stays off. The resulting state of the members is
- * compared at the end.
+ * Runs a client that changes users, roles and permissions; authentication stays off. The resulting state of the members
+ * is compared at the end.
  */
 export async function runAuthClient(world: World, client: number, prng: Prng): Promise<void> {
   while (!world.isOver) {

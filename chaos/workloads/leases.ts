@@ -9,8 +9,8 @@ import { attempt } from './calls.ts';
 const UNTOLD_REVISIONS = 20;
 
 /**
- * One client that keeps a key alive by a lease for a while, and then forgets about it or revokes it. Other keys of its
- * own hang now on this lease, now on the one before, now on none.
+ * Runs a client that keeps a key alive with a lease for a while, then abandons or revokes the lease. Its other keys
+ * move between this lease, the previous one and none.
  */
 export async function runLeaseClient(world: World, client: number, prng: Prng): Promise<void> {
   let before: OpenLease | undefined;

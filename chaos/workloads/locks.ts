@@ -28,7 +28,7 @@ interface Held {
   readonly token: number;
 }
 
-/** One client that takes a lock with a lease, writes under it with its token as a fence, and lets it go. */
+/** Runs a client that takes a lock with a lease, writes under it with its fencing token, and releases it. */
 export async function runLockClient(world: World, client: number, prng: Prng): Promise<void> {
   for (let count = 1; !world.isOver; count++) {
     await world.clock.sleep(prng.unit() * 6 * world.plan.thinkMs);

@@ -83,13 +83,13 @@ class Operator {
     for (const url of listed) if (!wanted.has(url)) await this.#order((kv) => removeUrl(kv, url));
   }
 
-  /** The peer URLs of all that the cluster knows. */
+  /** Returns the peer URLs of all members of the cluster. */
   async #list(): Promise<readonly string[] | undefined> {
     const list = await this.#ask((kv) => kv.memberList({ linearizable: true }));
     return list?.members.flatMap(({ peerURLs }) => peerURLs);
   }
 
-  /** True once the cluster knows it no more. */
+  /** Returns true once the member has been removed. */
   async #remove(member: SimMember): Promise<boolean> {
     member.isLeaving = true;
     const removed = await this.#order((kv) => removeUrl(kv, urlOf(member.name)), { notAt: member });
@@ -117,7 +117,7 @@ class Operator {
     return member;
   }
 
-  /** True once the learner votes. */
+  /** Returns true once the learner is a voter. */
   async #promote(member: SimMember): Promise<boolean> {
     if (member.isDown && !member.hasTakenPart) {
       // The member list and the cluster's format may have changed since it was added, so the operator checks again

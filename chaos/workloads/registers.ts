@@ -31,8 +31,8 @@ interface Seen {
 }
 
 /**
- * One client: one call after the other, on whichever member runs: registers, transactions on two keys, reads of the
- * past.
+ * Runs a client that makes sequential calls on any running member: register operations, two-key transactions and
+ * historical reads.
  */
 export async function runRegisterClient(world: World, client: number, prng: Prng): Promise<void> {
   const seen = new Map<string, Seen>();

@@ -26,7 +26,7 @@ export function removeCommand(): Command {
   const given = addFlags(command, REMOVE_FLAGS);
   return command.allowExcessArguments(false).action(async (which: string) => {
     const flags = new FlagReader(REMOVE_FLAGS, given);
-    if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key go together');
+    if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
     const [tls, user] = [tlsOf(flags), userOf(flags)];
     const [{ connectKvClient }, { removeMember }, { pathsOf, requireRecord, storeAccess }] = await Promise.all([
       import('../../client/grpc-client.ts'),

@@ -47,7 +47,9 @@ export class FlagReader {
       const only = this.#flags.get(name)?.only;
       if (only !== undefined && !only.includes(value)) {
         const supported =
-          only.length === 0 ? '' : ` with the value "${value}": only ${only.map((v) => `"${v}"`).join(' or ')} is`;
+          only.length === 0
+            ? ''
+            : ` with the value "${value}": only ${only.map((v) => `"${v}"`).join(' or ')} is supported`;
         const why = this.#flags.get(name)?.why;
         throw new UsageError(`--${name} is not supported${supported}${why === undefined ? '' : ` (${why})`}`);
       }

@@ -11,7 +11,7 @@ Keelson is ready after ${seconds.toFixed(1)} s.
 Members (etcd API):
 ${members}API servers (Kubernetes API):
 ${servers}${endpoints.apiservers.length > 1 ? `One address for all of them (in the kubeconfig):\n  ${endpoints.server}\n` : ''}
-Where everything is:  ${join(dataDir, 'endpoints.json')}
+Endpoints:            ${join(dataDir, 'endpoints.json')}
 Logs:                 ${join(dataDir, 'logs')}
 
 Try, in another terminal:

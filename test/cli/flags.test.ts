@@ -105,7 +105,7 @@ describe('a member', () => {
     [{ 'log-level': 'loud' }, /invalid value "loud" for --log-level/],
     [
       { 'socket-reuse-port': 'true' },
-      /--socket-reuse-port is not supported with the value "true": only "false" is \(Node 20 cannot/,
+      /--socket-reuse-port is not supported with the value "true": only "false" is supported \(Node 20 cannot/,
     ],
     [{ 'discovery-srv': 'example.com' }, /--discovery-srv is not supported .* \(the initial members are listed in/],
     [{ discovery: 'https://discovery.etcd.io/x' }, /--discovery is not supported/],

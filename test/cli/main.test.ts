@@ -48,7 +48,7 @@ describe('what is wrong is one line, exit code 2, and nothing is written', () =>
     [['up', '--members', '10'], /invalid value "10" for --members: must be from 1 to 9/],
     [
       ['up', '--port', '8'],
-      /--port is not supported with the value "8": only "0" is \(use --client-port and --api-port to choose ports\)/,
+      /--port is not supported with the value "8": only "0" is supported \(use --client-port and --api-port to choose ports\)/,
     ],
     [['up', '--token-auth-file', '/nope'], /cannot read \/nope: ENOENT: no such file or directory\n$/],
     [['up', 'extra'], /too many arguments/],

@@ -55,7 +55,7 @@ export async function claim<O extends Stored, D extends Stored>(
       (object) => selects(selector, object.metadata.labels) && !object.metadata.deletionTimestamp && mayAdopt(object),
     );
   if (orphans.length === 0) return claimed;
-  // The cache may not know yet that the owner is being deleted: its dependents would then go with it.
+  // The cache may not show yet that the owner is being deleted, in which case adopted objects would be deleted with it.
   const live = await tools.live(ownerShape, namespace, name);
   if (live === undefined || live.metadata.uid !== uid || live.metadata.deletionTimestamp) return claimed;
   for (const orphan of orphans) {

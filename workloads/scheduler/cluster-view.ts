@@ -60,7 +60,7 @@ export class NodeRoom {
   }
 }
 
-/** The uid of the controlling owner. */
+/** Returns the uid of the controlling owner. */
 export const ownerOf = ({ ownerReferences }: Pod['metadata']): string | undefined =>
   ownerReferences?.find(({ controller }) => controller === true)?.uid;
 
@@ -74,7 +74,7 @@ function change(used: Map<string, number>, amounts: Amounts, sign: 1 | -1): void
  */
 export class ClusterView {
   readonly rooms = new Map<string, NodeRoom>();
-  /** Pods that keep others away: they matter for every new Pod. */
+  /** Pods with anti-affinity, which must be checked for every new Pod. */
   readonly repellent = new Map<string, { readonly room: NodeRoom; readonly placed: PlacedPod }>();
   readonly #places = new Map<string, NodeRoom>();
   /** The nominated node of each waiting Pod, by the Pod's UID. */
@@ -202,7 +202,7 @@ const placedOf = (pod: Pod): PlacedPod => ({
   ports: portsOf(pod),
 });
 
-/** Whether two states of a Pod are the same to the scheduler. */
+/** Reports whether two states of a Pod are the same to the scheduler. */
 const isAlike = ({ metadata: a }: Pod, { metadata: b }: Pod): boolean =>
   a.generation === b.generation && a.deletionTimestamp === b.deletionTimestamp && same(a.labels, b.labels);
 

@@ -66,7 +66,7 @@ const isRival = (other: Pod, { pod, volumes }: Pick<Wishes, 'pod' | 'volumes'>):
   other.metadata.uid !== pod.metadata.uid &&
   claimsOf(other).some(({ name }) => volumes.exclusive.includes(name));
 
-/** Why a Pod cannot go to a node. `final`: deleting other Pods would not help. */
+/** Why a Pod does not fit a node. `final` means that preemption would not help. */
 export interface Refusal {
   readonly reasons: readonly string[];
   readonly final: boolean;
@@ -227,7 +227,7 @@ function fitsIn({ pod, requests }: Wishes, room: NodeRoom): Refusal | undefined 
   return reasons && { reasons, final };
 }
 
-/** An empty address is every address. */
+/** An empty address conflicts with every address. */
 function clash(a: string, b: string): boolean {
   const [protocol, address, port] = a.split('/');
   const [otherProtocol, otherAddress, otherPort] = b.split('/');

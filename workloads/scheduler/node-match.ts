@@ -5,7 +5,7 @@ import type { NodeSelector, NodeSelectorRequirement, NodeSelectorTerm } from '..
 
 /** Matches Pods against node selectors, affinities and taints. Source: component-helpers scheduling/corev1. */
 
-/** Node selector and required node affinity. */
+/** Reports whether a node matches the node selector and the required node affinity. */
 export function wantsNode({ nodeSelector = {}, affinity }: PodSpec, node: Node): boolean {
   const labels = node.metadata.labels ?? {};
   if (!Object.entries(nodeSelector).every(([key, value]) => labels[key] === value)) return false;

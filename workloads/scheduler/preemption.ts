@@ -51,7 +51,7 @@ export function leastEviction(
 
 type Budgets = readonly PodDisruptionBudget[];
 
-/** The fewest and least important Pods whose end lets this one in. The view is as before when it returns. */
+/** Returns the fewest and least important Pods whose preemption lets this one fit. It leaves the view unchanged. */
 function evictionOn(
   view: ClusterView,
   wishes: Wishes,
@@ -87,7 +87,7 @@ function evictionOn(
   }
 }
 
-/** The Pods whose eviction would break a budget, when those before them have gone. */
+/** Returns the Pods whose eviction would break a budget, when those before them have gone. */
 function keptByBudgets(pods: readonly Pod[], budgets: Budgets): ReadonlySet<Pod> {
   const left = new Map(budgets.map((budget) => [budget, budget.status.disruptionsAllowed ?? 0]));
   const kept = new Set<Pod>();

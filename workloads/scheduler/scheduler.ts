@@ -105,7 +105,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
   }
 }
 
-/** The Pods that wait for something, in one namespace or in all. */
+/** Returns the Pods that wait for something, in one namespace or in all. */
 const waitingIn = (waiting: ReadonlySet<string>, namespace?: string): readonly Key[] =>
   [...waiting].map(textKey).filter((key) => namespace === undefined || key.namespace === namespace);
 

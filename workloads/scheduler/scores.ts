@@ -3,12 +3,12 @@ import type { Wishes } from './filters.ts';
 import { fitsTerm, tolerates } from './node-match.ts';
 import { concerns, countByDomain, domainOf, type NamespaceLabels, skewOn, spreadOf } from './topology.ts';
 
-/** Points of each node for one wish; more are better. Undefined: the wish does not matter for this Pod. */
+/** Each node's score for one preference; higher is better. Undefined if the preference does not apply to this Pod. */
 type Score = { readonly weight: number; readonly of: (room: NodeRoom) => number };
 
 /**
- * The nodes with the most points among those that a Pod can go to. Each wish gives 0 to 100 points, times its weight.
- * Source: the default weights of pkg/scheduler/apis/config/v1/default_plugins.go.
+ * Returns the nodes with the most points among those that a Pod can go to. Each wish gives 0 to 100 points, times its
+ * weight. Source: the default weights of pkg/scheduler/apis/config/v1/default_plugins.go.
  */
 export function bestOf(
   rooms: readonly NodeRoom[],
@@ -29,7 +29,7 @@ export function bestOf(
   return rooms.filter((_, i) => (points[i] ?? 0) > top - 1e-9);
 }
 
-/** How much of processor and memory stays free, of 100. */
+/** Returns the percentage of CPU and memory that stays free. */
 function freeShare({ modestRequests }: Wishes, { allocatable, modestlyUsed }: NodeRoom): number {
   let sum = 0;
   for (const name of ['cpu', 'memory']) {

@@ -15,7 +15,7 @@ export const domainOf = (node: Node | undefined, key: string): string | undefine
 /** Labels of namespaces, for terms that select them. */
 export type NamespaceLabels = (name: string) => Readonly<Record<string, string>> | undefined;
 
-/** Whether a term of `owner` is about `other`. */
+/** Reports whether a term of `owner` is about `other`. */
 export function concerns(
   term: PodAffinityTerm,
   owner: Pod,
@@ -29,7 +29,10 @@ export function concerns(
   return (isOwn || isNamed || isSelected) && selects(withKeys(term, owner), other.metadata.labels);
 }
 
-/** The selector of a term with the owner's own values of `matchLabelKeys` and without those of `mismatchLabelKeys`. */
+/**
+ * Returns the selector of a term with the owner's own values of `matchLabelKeys` and without those of
+ * `mismatchLabelKeys`.
+ */
 function withKeys(
   {
     labelSelector,
@@ -48,7 +51,7 @@ function withKeys(
   return { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...more] };
 }
 
-/** How many Pods that a term is about are in each of its domains. */
+/** Counts the Pods that match a term, by topology domain. */
 export function countByDomain(
   view: ClusterView,
   key: string,
@@ -65,11 +68,11 @@ export function countByDomain(
   return counts;
 }
 
-/** A constraint with the Pods that there are in each domain. */
+/** A constraint with the number of matching Pods in each domain. */
 export interface Spread {
   readonly constraint: TopologySpreadConstraint;
   readonly counts: ReadonlyMap<string, number>;
-  /** The least of them. */
+  /** The smallest of those numbers. */
   readonly least: number;
   /** Whether there are fewer domains than `minDomains`, which makes the least 0. */
   readonly lacksDomains: boolean;

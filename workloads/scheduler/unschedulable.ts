@@ -28,7 +28,7 @@ export async function refuse(
   if (awaitsVictims(view, pod)) return;
   const eviction = leastEviction(view, wishes, { refusals, budgets: tools.list(budgetShape) });
   const message = textOf(refusals, eviction !== undefined);
-  // It may still keep the room of a node that another one has taken.
+  // It may still be nominated for a node that another Pod has taken.
   const isNews = !isReported(pod, message) || Boolean(pod.status.nominatedNodeName);
   if (isNews || eviction !== undefined) {
     await tools.update<Pod>(

@@ -17,7 +17,9 @@ import { volumeLimitCheck } from './volume-limits.ts';
 export interface ClaimedVolumes {
   /** Bound volumes, which the node must be able to reach. */
   readonly bound: readonly PersistentVolume[];
-  /** Claims that are bound when a node is chosen, with the volumes that would do; none: the class makes one. */
+  /**
+   * Claims that are bound once a node is chosen, with their candidate volumes. Without any, the class provisions one.
+   */
   readonly delayed: readonly DelayedClaim[];
   /** The names of the ReadWriteOncePod claims. */
   readonly exclusive: readonly string[];
@@ -75,7 +77,7 @@ function delayedClaim(tools: Tools, claim: PersistentVolumeClaim): DelayedClaim 
   };
 }
 
-/** Why a node cannot have the volumes. Source: pkg/scheduler volumebinding, FindPodVolumes. */
+/** Returns the reasons why a node cannot use the volumes. Source: pkg/scheduler volumebinding, FindPodVolumes. */
 export function volumeRefusals({ bound, delayed }: ClaimedVolumes, node: Node): readonly string[] {
   return [
     ...(bound.every((volume) => reaches(node, volume))

@@ -14,7 +14,7 @@ export interface ValueTransformer {
   toStorage(value: Buffer, key: string): Buffer;
 }
 
-/** A stored value that cannot be read: no key fits, or it was changed. Never shows the value or a key. */
+/** Thrown for a stored value that no key decrypts or that was modified. It never includes the value or a key. */
 export class TransformError extends Error {
   override readonly name = 'TransformError';
 }

@@ -68,7 +68,10 @@ async function rejoin(kv: KvClient, member: ChaosMember, oldId: bigint): Promise
   }
 }
 
-/** The member's id in the cluster. It is found by the peer URL, because a member that never started has no name yet. */
+/**
+ * Returns the member's id in the cluster. It is found by the peer URL, because a member that never started has no name
+ * yet.
+ */
 async function idOf(kv: KvClient, { peerUrl }: ChaosMember): Promise<bigint | 'none' | 'unknown'> {
   const list = await kv.memberList({ linearizable: true }, CALL).catch(() => undefined);
   if (list === undefined) return 'unknown';

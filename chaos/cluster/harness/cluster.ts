@@ -127,8 +127,8 @@ export class ChaosCluster {
   }
 
   /**
-   * The current leader, as far as the members' statuses show it: of several members that claim to lead, the one with
-   * the latest term.
+   * Returns the current leader, as far as the members' statuses show it: of several members that claim to lead, the one
+   * with the latest term.
    */
   async leader(): Promise<ChaosMember | undefined> {
     return leaderAmong(await this.look());
@@ -171,7 +171,7 @@ export class NotReady extends Error {
   }
 }
 
-/** Of the members that claim to lead, the one with the latest term. */
+/** Returns the member with the latest term among those that claim to lead. */
 export function leaderAmong(looks: readonly MemberLook[]): ChaosMember | undefined {
   let best: MemberLook | undefined;
   for (const look of looks) {

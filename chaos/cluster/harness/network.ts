@@ -51,7 +51,7 @@ export class PeerNetwork {
     });
   }
 
-  /** The member with this id is called so; nothing can be done to connections of members that were not named. */
+  /** Associates a member ID with its name. Faults can affect only the connections of named members. */
   learn(id: bigint, name: string): void {
     this.#names.set(id, name);
   }
@@ -66,7 +66,7 @@ export class PeerNetwork {
     };
   }
 
-  /** Both directions between two groups. */
+  /** Cuts both directions between two groups. */
   part(group: readonly string[], others: readonly string[]): () => void {
     const mend = [this.impair({ from: group, to: others, isCut: true })];
     mend.push(this.impair({ from: others, to: group, isCut: true }));

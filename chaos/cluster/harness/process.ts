@@ -79,7 +79,7 @@ export class ChaosProcess {
     });
   }
 
-  /** SIGKILL; resolves when it is gone. */
+  /** Sends SIGKILL, and resolves when the process has exited. */
   async kill(): Promise<void> {
     const child = this.#child;
     this.#forget();
@@ -97,7 +97,7 @@ export class ChaosProcess {
     this.#child?.kill('SIGCONT');
   }
 
-  /** SIGTERM, and SIGKILL when that does not do; resolves when it is gone. */
+  /** Sends SIGTERM, then SIGKILL if necessary. Resolves when the process has exited. */
   async stop(): Promise<void> {
     const child = this.#child;
     if (child === undefined) return;
@@ -114,7 +114,7 @@ export class ChaosProcess {
     if (this.#child?.connected === true) this.#child.send(message, () => undefined); // a dying process does not receive it
   }
 
-  /** The last lines of its log. */
+  /** Returns the last lines of its log. */
   logTail(): string {
     return readFileSync(this.logPath, 'utf8').trimEnd().split('\n').slice(-CLUSTER_LIMITS.logTailLines).join('\n');
   }

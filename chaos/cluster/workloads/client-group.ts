@@ -5,7 +5,7 @@ import type { StoreWorkloadOptions } from './options.ts';
 
 /** The calls of the clients of one workload, and the checks of their responses. */
 export interface ClientWork {
-  /** One client, until `until` aborts. */
+  /** Runs one client until `until` aborts. */
   run(client: ChaosClient, until: AbortSignal): Promise<void>;
   check(cluster: ClusterUnderTest): Promise<Violations>;
 }

@@ -102,7 +102,7 @@ class Leases implements ClientWork {
   }
 }
 
-/** A lease with its key; undefined when it is not certain that it has one. */
+/** Grants a lease with its key. Returns undefined if it is uncertain whether the key exists. */
 async function grant(client: ChaosClient, key: string): Promise<OpenLease | undefined> {
   const TTL = client.prng.pick(TTL_SECONDS);
   const granted = await client.call((kv, options) => kv.leaseGrant({ ID: 0n, TTL }, options));

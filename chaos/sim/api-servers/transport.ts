@@ -81,7 +81,7 @@ export class SimTransport implements Transport {
     });
   }
 
-  /** Undefined: nothing was sent. Without a reply: the server died over it. */
+  /** Returns undefined if nothing was sent, and no reply if the server died while serving the request. */
   async #ask(
     call: HttpCall,
     gone: CancelSignal,

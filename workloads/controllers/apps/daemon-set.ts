@@ -49,7 +49,7 @@ export const daemonSetController = defineController({
     let failure: unknown;
     if (!set.metadata.deletionTimestamp) {
       failure = await failureOf(manage(tools, set, { homes, hash }));
-      // Pods whose node is gone go with it.
+      // Pods whose node is gone are deleted.
       const names = new Set(homes.map(({ node }) => node.metadata.name));
       const lost = pods.filter((pod) => !names.has(homeOf(pod)) && !pod.metadata.deletionTimestamp);
       for (const pod of lost) await deletePod(tools, set, pod);

@@ -140,6 +140,6 @@ async function writeRevision(tools: Tools, one: Deployment, revision: string | u
     },
     { subresource: 'status' },
   );
-  // The annotation raises the generation, which would otherwise be taken for one that was not looked at.
+  // The annotation increments the generation, which would otherwise appear unobserved.
   if (written.metadata.generation !== undefined) one.metadata.generation = written.metadata.generation;
 }

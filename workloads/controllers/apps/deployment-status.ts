@@ -9,7 +9,7 @@ import { availableIn, isComplete, maxUnavailable, replicasOf, wantedIn } from '.
 const AVAILABLE = 'NewReplicaSetAvailable';
 const TIMED_OUT = 'ProgressDeadlineExceeded';
 const PAUSED = 'DeploymentPaused';
-/** This deadline means none. */
+/** This value means no deadline. */
 const NEVER = 2 ** 31 - 1;
 
 export const conditionOf = (status: DeploymentStatus, type: string): DeploymentCondition | undefined =>

@@ -1,7 +1,7 @@
 import { replicaSet } from '../../../apiserver/api/apps/replica-set.ts';
 import { replicasController } from './replicas.ts';
 
-/** Keeps as many Pods as a ReplicaSet wants. */
+/** Maintains a ReplicaSet's desired number of Pods. */
 export const replicaSetController = replicasController({
   name: 'replicaset',
   component: 'replicaset-controller',

@@ -15,7 +15,7 @@ import { podsToDelete } from '../core/deletion-order.ts';
 import { createPod, deletePod, isLeavingNamespace, messageOf, podOf, slowStart } from '../core/pod-control.ts';
 import { isActive, isAvailable, isReady, isTerminating, untilAvailableMs } from '../core/pod-state.ts';
 
-/** ReplicaSets and ReplicationControllers, as far as they are the same. */
+/** The fields that ReplicaSets and ReplicationControllers have in common. */
 export interface Replicated extends Stored {
   readonly spec: {
     readonly replicas?: number | undefined;

@@ -99,7 +99,7 @@ export async function ownClaims(
     if (claim === undefined) continue;
     const { ownerReferences = [] } = claim.metadata;
     const others = ownerReferences.filter(({ uid }) => !ours.includes(uid));
-    // Another controller has the last word.
+    // Another controller's ownership takes precedence.
     const wanted = owner === undefined || others.some(({ controller }) => controller === true) ? [] : [owner];
     const found = ownerReferences.filter(({ uid }) => ours.includes(uid)).map(({ uid }) => uid);
     if (String(found) === String(wanted.map(({ uid }) => uid))) continue;

@@ -15,7 +15,7 @@ import { createMember, deleteMember, ordinalOf } from './stateful-pods.ts';
 /** A set with all the state that a step needs. */
 interface Scene {
   readonly set: StatefulSet;
-  /** By their places: the first one is the lowest number. */
+  /** Indexed by position, starting with the lowest ordinal. */
   readonly members: readonly (Pod | undefined)[];
   /** Pods beyond the desired count, highest ordinal first. */
   readonly surplus: readonly Pod[];
@@ -138,7 +138,7 @@ async function tend(tools: Tools, scene: Scene, place: number): Promise<void> {
     return;
   }
   const { type, rollingUpdate } = set.spec.updateStrategy;
-  // Places that an update leaves out keep the old revision.
+  // Positions that an update excludes keep the old revision.
   const isOld = type !== 'OnDelete' && place < (rollingUpdate?.partition ?? 0);
   await createMember(tools, set, { ordinal, revision: isOld ? current : update });
 }

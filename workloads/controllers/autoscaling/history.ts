@@ -3,7 +3,7 @@ import type {
   HPAScalingRules,
 } from '../../../apiserver/api/autoscaling/horizontal-pod-autoscaler-v2.ts';
 
-/** Keeps the number of replicas from jumping about. Source: Kubernetes pkg/controller/podautoscaler/horizontal.go. */
+/** Prevents the replica count from flapping. Source: Kubernetes pkg/controller/podautoscaler/horizontal.go. */
 
 /** The default stabilization window: how long a higher recommendation delays a scale-down. */
 const STABLE_MS = 300_000;
@@ -37,7 +37,7 @@ const STABILIZED = {
 /** One autoscaler's recent recommendations and scaling events. */
 export class ScalingHistory {
   #wanted: readonly Moment[];
-  /** Changes of the number: negative when there were fewer. */
+  /** Past changes of the replica count; negative for a scale-down. */
   #changes: readonly Moment[] = [];
 
   constructor(current: number, nowMs: number) {
@@ -99,7 +99,7 @@ export class ScalingHistory {
       return way === 1 ? Math.ceil(share) : Math.trunc(share);
     });
     if (bounds.length === 0) return current;
-    // The greatest change is the greatest number on the way up, and the smallest one on the way down.
+    // The largest change yields the highest count on a scale-up, and the lowest on a scale-down.
     return (selectPolicy === 'Min') === (way === 1) ? Math.min(...bounds) : Math.max(...bounds);
   }
 }

@@ -201,7 +201,7 @@ function propose(sync: Sync, target: Scale, usageOf: UsageOf): Proposed {
 
 interface Outcome {
   readonly proposal?: Proposal;
-  /** Why there is none. */
+  /** The reason why there is no decision. */
   readonly reason?: string;
   readonly message?: string;
 }

@@ -14,7 +14,7 @@ export interface Measure {
   readonly target: { readonly utilization: number } | { readonly value: number };
 }
 
-/** A change within these shares of the target is none. */
+/** Deviations within these fractions of the target are ignored. */
 export interface Tolerances {
   readonly up: number;
   readonly down: number;
@@ -28,12 +28,12 @@ export interface Proposal {
   readonly utilization: number | undefined;
 }
 
-/** Nothing can be proposed; the message is that of the real controller. */
+/** Thrown when no replica count can be proposed. The message is kube-controller-manager's. */
 export class MetricError extends Error {
   override readonly name = 'MetricError';
 }
 
-/** A Pod that began less than this ago may be busy with beginning. */
+/** A Pod that started less than this long ago may still be initializing. */
 const STARTING_MS = 5 * 60_000;
 const FIRST_READY_MS = 30_000;
 
@@ -87,7 +87,7 @@ function usedBy({ resource, container }: Measure, usage: ReturnType<UsageOf>): n
 interface Groups {
   readonly ready: ReadonlySet<Pod>;
   readonly unready: ReadonlySet<Pod>;
-  /** They run, and nothing is known of them. */
+  /** Running Pods without metrics. */
   readonly missing: ReadonlySet<Pod>;
 }
 

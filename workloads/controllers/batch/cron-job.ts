@@ -12,10 +12,10 @@ import { isFinished } from './job-end.ts';
 import { type Schedule, scheduleOf } from './schedule.ts';
 
 const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
-/** More missed times than this are warned of. Source: pkg/controller/cronjob mostRecentScheduleTime. */
+/** More missed start times than this cause a warning. Source: pkg/controller/cronjob mostRecentScheduleTime. */
 const MANY = 100;
 
-/** Makes Jobs at the times of a schedule. Source: pkg/controller/cronjob. */
+/** Creates Jobs on a schedule. Source: pkg/controller/cronjob. */
 export const cronJobController = defineController({
   name: 'cronjob',
   component: 'cronjob-controller',
@@ -122,7 +122,7 @@ function latestDue(
   while (time !== undefined && time <= nowMs) {
     latest = time;
     missed++;
-    // After a long pause only the last time counts: the ones before are passed over in growing steps.
+    // After a long pause only the latest time matters, so skip the earlier ones in growing steps.
     const leap = missed > MANY ? Math.floor((nowMs - time) / 2) : 0;
     time = times.next(time + leap) ?? Number.POSITIVE_INFINITY;
     if (leap > 0 && time > nowMs) time = times.next(latest);
@@ -144,7 +144,7 @@ async function start(
 ): Promise<void> {
   const { namespace = '', name = '' } = cron.metadata;
   const { metadata, spec } = copyJson(cron.spec.jobTemplate as Json) as CronJob['spec']['jobTemplate'];
-  // The name follows from the time, so that no time is served twice.
+  // The name is derived from the scheduled time, so that no time runs twice.
   const jobName = `${name}-${Math.floor(due / 60_000)}`;
   const annotations = { ...metadata.annotations, [SCHEDULED]: timestamp(due) };
   try {

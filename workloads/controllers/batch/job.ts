@@ -24,7 +24,7 @@ export const jobController = defineController({
     const pods = await claim(tools, jobShape, job, { shape: podShape, selector: job.spec.selector });
     if (isFinished(job) || job.metadata.deletionTimestamp) return stopTracking(tools, pods);
     const nowMs = tools.clock.wallMs();
-    // When the end is decided, no Pod gets a successor any more.
+    // Once the outcome is decided, no Pod is replaced.
     const replaced = decidedEnd(job.status) === undefined ? awaitingSuccessor(job, pods) : new Map<number, Pod>();
     const isReplaced = (pod: Pod): boolean => replaced.get(indexOf(pod)) === pod;
     const isIgnored = (pod: Pod): boolean => verdictOn(job, pod).action === 'Ignore';

@@ -7,7 +7,7 @@ import { defineController } from '../../../apiserver/client/record.ts';
 import { each } from '../../../apiserver/client/watches.ts';
 
 const HOUR_MS = 3_600_000;
-/** How long a request stays when it was decided, and when it was not. Source: pkg/controller/certificates/cleaner. */
+/** How long decided and undecided requests are kept. Source: pkg/controller/certificates/cleaner. */
 const DECIDED_MS = HOUR_MS;
 const OPEN_MS = 24 * HOUR_MS;
 

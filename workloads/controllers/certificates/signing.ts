@@ -18,7 +18,7 @@ import {
   SIGNERS,
 } from './requests.ts';
 
-/** Certificates begin in the past, so that a clock that lags accepts them; short ones keep their whole length. */
+/** Certificates are backdated, so that a lagging clock accepts them. Short-lived ones keep their full duration. */
 const BACKDATE_MS = 5 * 60_000;
 const SHORT_MS = 8 * 3_600_000;
 const SHORTEST_MS = 10 * 60_000;

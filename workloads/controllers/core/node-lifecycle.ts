@@ -22,7 +22,7 @@ export function nodeLifecycleController(clock: Clock): ControllerRecord {
     name: 'node-lifecycle',
     component: 'node-controller',
     watches: [each(nodeShape), silence.watch],
-    // Nothing is known of the time before: every node is new, and gets its time again.
+    // Nothing is known about earlier heartbeats, so every node gets a new grace period.
     begin: () => silence.forgetAll(),
     async reconcile({ name }, tools) {
       const node = tools.get(nodeShape, '', name);

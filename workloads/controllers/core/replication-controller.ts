@@ -1,7 +1,7 @@
 import { replicationController } from '../../../apiserver/api/core/replication-controller.ts';
 import { replicasController } from '../apps/replicas.ts';
 
-/** Keeps as many Pods as a ReplicationController wants. Source: pkg/controller/replication. */
+/** Maintains a ReplicationController's desired number of Pods. Source: pkg/controller/replication. */
 export const replicationControllerController = replicasController({
   name: 'replicationcontroller',
   component: 'replication-controller',

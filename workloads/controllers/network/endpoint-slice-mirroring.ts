@@ -23,11 +23,11 @@ import { TRIGGER_TIME } from './trigger-times.ts';
 
 const MIRROR = 'endpointslicemirroring-controller.k8s.io';
 const SKIP = 'endpointslice.kubernetes.io/skip-mirror';
-/** Endpoints with this annotation are the lock of a leader election, and no addresses. */
+/** Endpoints with this annotation are leader election locks, not addresses. */
 const LEADER = 'control-plane.alpha.kubernetes.io/leader';
 /** These annotations describe the Endpoints object itself. */
 const NOT_COPIED = [TRIGGER_TIME, 'kubectl.kubernetes.io/last-applied-configuration'];
-/** Of the addresses of one subset. Source: --mirroring-max-endpoints-per-subset. */
+/** Maximum number of addresses per subset. Source: --mirroring-max-endpoints-per-subset. */
 const MAX_ENDPOINTS = 1_000;
 
 /** The contents of one EndpointSlice. */

@@ -59,7 +59,7 @@ export function endpointSliceController(): ControllerRecord {
     async reconcile(key, tools) {
       const service = tools.get(serviceShape, key.namespace, key.name);
       if (service === undefined) triggers.forget(key);
-      // The slices of a Service that is gone go by garbage collection.
+      // A deleted Service's slices are garbage collected.
       if (service === undefined || !isManaged(service) || service.metadata.deletionTimestamp) return;
       const labels = {
         ...labelsOf(service, [HEADLESS, SERVICE, MANAGED_BY]),

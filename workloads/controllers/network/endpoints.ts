@@ -27,7 +27,7 @@ import { TriggerTimes, withTriggerTime } from './trigger-times.ts';
 
 const MANAGED_BY = 'endpoints.kubernetes.io/managed-by';
 const OVER_CAPACITY = 'endpoints.kubernetes.io/over-capacity';
-/** An Endpoints object holds no more addresses. Source: pkg/controller/endpoint maxCapacity. */
+/** Maximum number of addresses in an Endpoints object. Source: pkg/controller/endpoint maxCapacity. */
 const MAX_ADDRESSES = 1_000;
 
 /** Lists the addresses behind each Service in an Endpoints object with its name. Source: pkg/controller/endpoint. */

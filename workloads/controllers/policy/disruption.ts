@@ -15,7 +15,10 @@ import { scaled } from '../apps/deployment-sizes.ts';
 import { isReady } from '../core/pod-state.ts';
 import { expectedPods } from './expected-pods.ts';
 
-/** An eviction that was allowed must be seen within this time; then it counts no more. Source: pkg/controller/disruption DeletionTimeout. */
+/**
+ * An eviction that was allowed must be observed within this time, or it is no longer counted. Source:
+ * pkg/controller/disruption DeletionTimeout.
+ */
 const EVICTION_MS = 120_000;
 
 /** Counts how many Pods of a PodDisruptionBudget may be evicted. Source: pkg/controller/disruption. */
@@ -64,7 +67,7 @@ export const disruptionController = (client: Pick<ApiClient, 'discovery' | 'scal
         status = unknownStatus(budget, error.message, nowMs);
       }
       const write = (draft: PodDisruptionBudget): void => {
-        // An eviction that was allowed since counts: the next call, which it causes, takes it into account.
+        // If an eviction was allowed in the meantime, leave the status to the next call, which that eviction triggers.
         if (draft.metadata.resourceVersion === budget.metadata.resourceVersion) draft.status = status;
       };
       if (!same(status, budget.status))

@@ -10,7 +10,7 @@ import { ApiError } from '../../../apiserver/errors.ts';
 import type { OwnerReference } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 
-/** How many Pods an object wants. */
+/** An object's desired number of Pods. */
 interface Size {
   readonly uid: string;
   readonly replicas: number;

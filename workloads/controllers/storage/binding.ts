@@ -20,7 +20,7 @@ const BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
 /** Assigns a claim to a provisioner. */
 export const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const OLD_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
-/** The class of a claim before it had a field. */
+/** The annotation that held a claim's class before the field existed. */
 const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class';
 /** The node that the scheduler chose, for which the volume is provisioned. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';

@@ -6,7 +6,7 @@ import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { defineController } from '../../../apiserver/client/record.ts';
 import { each, related } from '../../../apiserver/client/watches.ts';
 
-/** Makes the claims of volumes that live as long as their Pod. Source: pkg/controller/volume/ephemeral. */
+/** Creates the claims of ephemeral volumes. Source: pkg/controller/volume/ephemeral. */
 export const ephemeralVolumeController = defineController({
   name: 'ephemeral-volume',
   component: 'ephemeral-volume-controller',

@@ -13,7 +13,7 @@ import { claimsOf } from './pod-claims.ts';
 
 const hasEnded = ({ status }: Pod): boolean => status.phase === 'Succeeded' || status.phase === 'Failed';
 
-/** Lets a deleted claim go when no Pod on a node has it any more. Source: pkg/controller/volume/pvcprotection. */
+/** Removes a deleted claim's finalizer once no scheduled Pod uses it. Source: pkg/controller/volume/pvcprotection. */
 export const claimProtectionController = defineController({
   name: 'pvc-protection',
   component: 'pvc-protection-controller',
@@ -34,7 +34,7 @@ export const claimProtectionController = defineController({
   },
 });
 
-/** Lets a deleted volume go when no claim has it any more. Source: pkg/controller/volume/pvprotection. */
+/** Removes a deleted volume's finalizer once no claim is bound to it. Source: pkg/controller/volume/pvprotection. */
 export const volumeProtectionController = defineController({
   name: 'pv-protection',
   component: 'pv-protection-controller',
@@ -50,7 +50,10 @@ export const volumeProtectionController = defineController({
   },
 });
 
-/** Lets a deleted class of properties go when no volume and no claim has it any more. Source: pkg/controller/volume/vacprotection. */
+/**
+ * Removes a deleted VolumeAttributesClass's finalizer once no volume or claim uses it. Source:
+ * pkg/controller/volume/vacprotection.
+ */
 export const attributesClassProtectionController = defineController({
   name: 'vac-protection',
   component: 'volumeattributesclass-protection-controller',
