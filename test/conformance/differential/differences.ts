@@ -32,24 +32,24 @@ export const AREAS = [
 export type Area = (typeof AREAS)[number];
 
 /** A refusal with nothing else. */
-const refuses = (code: number, text: string) => (): Answer => ({ code, text, messages: [] });
+const rejects = (code: number, text: string) => (): Answer => ({ code, text, messages: [] });
 
 export const INVALID_SORT: Difference = {
   id: 'invalid-sort',
   area: 'KV',
   etcd: '3.5 reads a sort order or target that does not exist as none, or as by key.',
   keelson: 'InvalidArgument, `etcdserver: invalid sort option`.',
-  why: 'etcd 3.6 and later refuse it so.',
-  ours: refuses(3, 'etcdserver: invalid sort option'),
+  why: 'etcd 3.6 and later do the same.',
+  ours: rejects(3, 'etcdserver: invalid sort option'),
 };
 
 export const INVALID_SORT_TARGET: Difference = {
   id: 'invalid-sort-target',
   area: 'KV',
-  etcd: '3.5 ends with a segmentation fault at a sort target that does not exist (`sort_target: 5`), sent by any client.',
+  etcd: '3.5 crashes with a segmentation fault on a sort target that does not exist (`sort_target: 5`), sent by any client.',
   keelson: 'InvalidArgument, `etcdserver: invalid sort option`.',
-  why: 'etcd 3.6 and later refuse it so.',
-  ours: refuses(3, 'etcdserver: invalid sort option'),
+  why: 'etcd 3.6 and later do the same.',
+  ours: rejects(3, 'etcdserver: invalid sort option'),
   endsEtcd: true,
 };
 
@@ -59,7 +59,7 @@ export const NEGATIVE_WATCH: Difference = {
   etcd: '3.5 creates a watcher from a negative revision, and cancels it a moment later once there was a compaction.',
   keelson:
     'Created and canceled in one response with watch id -1 and the reason `etcdserver: mvcc: required revision has been compacted`.',
-  why: 'etcd 3.6 and later answer so.',
+  why: 'etcd 3.6 and later do the same.',
   ours: (theirs) => {
     const [created] = theirs.messages as readonly { readonly header: object }[];
     const cancelReason = 'etcdserver: mvcc: required revision has been compacted';
@@ -71,7 +71,7 @@ export const MALFORMED: Difference = {
   id: 'malformed-words',
   area: 'Wire',
   etcd: 'Names the Go field or message in which a request is malformed (`proto: wrong wireType = 0 for field Key`).',
-  keelson: 'The same code and the same beginning, up to `proto: `; then a text of its own.',
+  keelson: 'The same code and the same beginning, up to `proto: `; then its own text.',
   why: 'The text comes from a protobuf library and differs between etcd 3.6 and 3.7. No client can act on it.',
   ours: (theirs, is) => {
     const beginning = theirs.text.slice(0, theirs.text.indexOf('proto: '));
@@ -84,26 +84,26 @@ export const FIELD_NUMBER: Difference = {
   area: 'Wire',
   etcd: '3.5 skips fields whose number protobuf does not allow (2^29 and above).',
   keelson: 'The request is malformed (Internal).',
-  why: 'The protobuf library of etcd 3.7 refuses them, as the format says.',
-  ours: refuses(13, 'grpc: error unmarshalling request: proto: illegal tag: field number too large'),
+  why: 'The protobuf library of etcd 3.7 rejects them, as the format says.',
+  ours: rejects(13, 'grpc: error unmarshalling request: proto: illegal tag: field number too large'),
 };
 
 export const UTF8: Difference = {
   id: 'utf-8',
   area: 'Wire',
-  etcd: '3.5 takes any bytes for a `string`.',
+  etcd: '3.5 accepts any bytes for a `string`.',
   keelson: 'The request is malformed (Internal).',
-  why: 'The protobuf library of etcd 3.7 refuses what is not UTF-8. Keys and values are `bytes` and may be anything.',
-  ours: refuses(13, 'grpc: error unmarshalling request: string field contains invalid UTF-8'),
+  why: 'The protobuf library of etcd 3.7 rejects what is not UTF-8. Keys and values are `bytes` and may be anything.',
+  ours: rejects(13, 'grpc: error unmarshalling request: string field contains invalid UTF-8'),
 };
 
 export const CLIENT_VERSION: Difference = {
   id: 'client-version',
   area: 'Wire',
-  etcd: '3.5.16 ends with a panic at metadata `client-api-version` that is not UTF-8, sent by any client.',
+  etcd: '3.5.16 exits with a panic on metadata `client-api-version` that is not UTF-8, sent by any client.',
   keelson: 'InvalidArgument, `etcdserver: invalid client api version`.',
-  why: 'Later releases refuse it so.',
-  ours: refuses(3, 'etcdserver: invalid client api version'),
+  why: 'Later releases do the same.',
+  ours: rejects(3, 'etcdserver: invalid client api version'),
   endsEtcd: true,
 };
 
@@ -145,7 +145,7 @@ export const STORED_HASH: Difference = {
   area: 'Maintenance',
   etcd: '3.5 answers a HashKV of revision 0 or less with the hash that it stored at its first compaction.',
   keelson: 'Revision 0 is the newest one. The hash of a negative revision covers no rows.',
-  why: 'etcd 3.6 and later answer so.',
+  why: 'etcd 3.6 and later do the same.',
   ours: (_theirs, is) => is,
 };
 
@@ -161,10 +161,10 @@ export const FILE_HASH: Difference = {
 export const ALARM_ACTION: Difference = {
   id: 'alarm-action',
   area: 'Maintenance',
-  etcd: 'Ends with a panic at an alarm action that does not exist (3.5 to 3.7).',
+  etcd: 'Exits with a panic on an alarm action that does not exist (3.5 to 3.7).',
   keelson: 'Unknown, `etcdserver: unknown method`.',
-  why: 'As etcd refuses a downgrade action that does not exist.',
-  ours: refuses(2, 'etcdserver: unknown method'),
+  why: 'As etcd rejects a downgrade action that does not exist.',
+  ours: rejects(2, 'etcdserver: unknown method'),
   endsEtcd: true,
 };
 
@@ -174,7 +174,7 @@ export const DOWNGRADE: Difference = {
   etcd: 'Can be downgraded to the minor version before its own.',
   keelson: 'InvalidArgument, `etcdserver: invalid downgrade target version`, for every version.',
   why: 'There is no older version that reads this data. A snapshot is a way back to etcd.',
-  ours: refuses(3, 'etcdserver: invalid downgrade target version'),
+  ours: rejects(3, 'etcdserver: invalid downgrade target version'),
 };
 
 export const TXN_ERRORS: Difference = {
@@ -192,10 +192,10 @@ const OF_PUTS = /(key|lease) not found/;
 export const UPDATE_URL: Difference = {
   id: 'update-url',
   area: 'Cluster',
-  etcd: 'MemberUpdate takes any text for a URL, and every other member ends with a panic when it applies it (3.5 to 3.7).',
+  etcd: 'MemberUpdate accepts any text for a URL, and every other member exits with a panic when it applies it (3.5 to 3.7).',
   keelson: 'InvalidArgument, `etcdserver: given member URLs are invalid`.',
   why: 'As for MemberAdd.',
-  ours: refuses(3, 'etcdserver: given member URLs are invalid'),
+  ours: rejects(3, 'etcdserver: given member URLs are invalid'),
   endsEtcd: true,
 };
 
@@ -216,8 +216,8 @@ export const UPDATED_LEARNER: Difference = {
 export const FUTURE_PROGRESS: Difference = {
   id: 'future-progress',
   area: 'Watch',
-  etcd: '3.5 answers a request for progress even if a watcher of the stream starts at a future revision.',
-  keelson: 'Answers when the store has reached that revision.',
+  etcd: '3.5 responds to a request for progress even if a watcher of the stream starts at a future revision.',
+  keelson: 'Responds when the store has reached that revision.',
   why: 'etcd 3.6 and later do (#20221): no watcher gets a revision before its start revision.',
   ours: (theirs) => ({ ...theirs, messages: theirs.messages.slice(0, 1) }),
 };
