@@ -6,11 +6,19 @@ import { columns } from '../run/columns.ts';
 import { UsageError } from '../usage-error.ts';
 import { addOutput, say } from './output.ts';
 
-const TTL_FLAG: Flag = { name: 'ttl', value: 'DURATION', help: 'how long the token is valid', default: '24h' };
+/** No token is of use after its CA has ended. */
+const MAX_TTL_MS = 87_600 * 3_600_000;
 
-/** `keelson token`: the tokens with which masters join. */
+const CREATE_FLAGS: readonly Flag[] = [
+  MASTER_DIRECTORY_FLAG,
+  { name: 'node', help: 'create a token for nodes, and print a kubeadm join command' },
+  { name: 'ttl', value: 'DURATION', help: 'how long the token is valid', default: '24h' },
+  { name: 'server', value: 'URL', help: "the address of the API in the command (default: this master's)" },
+];
+
+/** `keelson token`: the tokens with which masters and nodes join. */
 export function tokenCommand(): Command {
-  const command = new Command('token').summary('create, list and delete the tokens with which masters join');
+  const command = new Command('token').summary('create, list and delete the tokens with which masters and nodes join');
   return command.addCommand(createCommand()).addCommand(listCommand()).addCommand(deleteCommand());
 }
 
@@ -18,15 +26,19 @@ function createCommand(): Command {
   const command = new Command('create')
     .summary('create a token and print the join command')
     .description(
-      'Creates a token and prints the command that joins another master. Until it expires or is deleted, the token gives full control of the cluster.',
+      'Creates a token and prints the command that joins another master, or a node. Until it expires or is deleted, the token of a master gives full control of the cluster.',
     );
-  const given = addFlags(command, [MASTER_DIRECTORY_FLAG, TTL_FLAG]);
+  const given = addFlags(command, CREATE_FLAGS);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
-    const ttlMs = new FlagReader([TTL_FLAG], given).durationMs('ttl');
+    const flags = new FlagReader(CREATE_FLAGS, given);
+    const ttlMs = flags.durationMs('ttl');
+    const [server] = flags.has('server') ? flags.urls('server') : [];
+    if (server?.startsWith('http:')) throw new UsageError('--server must be an https URL');
+    if (ttlMs > MAX_TTL_MS) throw new UsageError('--ttl must be at most 87600h');
     if (ttlMs <= 0) throw new UsageError('--ttl must be positive: every token expires');
     const { createFor } = await import('../master/token-commands.ts');
-    const created = await createFor(masterDirectory(given), ttlMs);
+    const created = await createFor(masterDirectory(given), { ttlMs, server, isForNode: flags.bool('node') });
     print(created, created.command);
   });
 }
@@ -38,8 +50,13 @@ function listCommand(): Command {
   return command.allowExcessArguments(false).action(async () => {
     const { listFor } = await import('../master/token-commands.ts');
     const tokens = await listFor(masterDirectory(given));
-    const rows = tokens.map(({ id, expires, expired }) => [id, expires, expired ? 'expired' : 'valid']);
-    print(tokens, columns([['ID', 'EXPIRES', 'STATE'], ...rows]));
+    const rows = tokens.map(({ id, joins, expires = 'never', expired }) => [
+      id,
+      joins,
+      expires,
+      expired ? 'expired' : 'valid',
+    ]);
+    print(tokens, columns([['ID', 'JOINS', 'EXPIRES', 'STATE'], ...rows]));
   });
 }
 

@@ -1,10 +1,9 @@
-import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
-import { type RequestOptions, request } from 'node:https';
+import type { RequestOptions } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
 import { pemBlocks } from '../../base/pem.ts';
 import { refused } from '../run/cluster-steps.ts';
 import { API_SERVER_NAME } from './credentials.ts';
+import { exchange, type Response } from './https.ts';
 import { GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './join-protocol.ts';
 import { MASTER_LIMITS } from './limits.ts';
 import { caHashOf, type JoinToken, tokenText } from './token.ts';
@@ -22,12 +21,6 @@ export interface JoinTarget {
 export interface FoundCluster {
   readonly caPem: string;
   /** The address of this machine on the route to the cluster. */
-  readonly localAddress: string;
-}
-
-interface Response {
-  readonly status: number;
-  readonly text: string;
   readonly localAddress: string;
 }
 
@@ -112,17 +105,4 @@ async function patiently(target: JoinTarget, send: () => Promise<Response>): Pro
     if (attempt === 1) onWaiting(reason);
     await pause(MASTER_LIMITS.retryMs);
   }
-}
-
-async function exchange(url: string, options: RequestOptions, body = ''): Promise<Response> {
-  const sent = request(url, { ...options, agent: false, signal: AbortSignal.timeout(MASTER_LIMITS.callMs) });
-  sent.on('error', () => undefined); // After the response has begun, its body reports the failure.
-  const [response] = (await once(sent.end(body), 'response')) as [IncomingMessage];
-  const localAddress = response.socket.localAddress ?? '';
-  let text = '';
-  for await (const chunk of response.setEncoding('utf8')) {
-    text += chunk;
-    if (text.length > MASTER_LIMITS.responseBytes) throw new Error('the response is too large');
-  }
-  return { status: response.statusCode ?? 0, text, localAddress };
 }

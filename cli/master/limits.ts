@@ -8,8 +8,8 @@ export const MASTER_LIMITS = {
   maxSkewMs: 2 * 60_000,
   /** Join requests that a master serves at once; further ones get 429. */
   joinRequests: 16,
-  /** The size of a response to a joining master. */
-  responseBytes: 64 * 1024,
+  /** The size of a response from a master. */
+  responseBytes: 16 * 1024 * 1024,
   /** One call to a master or to the store. */
   callMs: 10_000,
   /** The pause between attempts. */

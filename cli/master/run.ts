@@ -74,7 +74,12 @@ export async function runMaster(command: MasterCommand, notices: readonly Notice
       (error: unknown) => ({ code: 1, reason: `cannot complete the start: ${String(error)}` }),
     );
     const ended = Promise.race([member.ended, server.ended, failed]);
-    return await runUntilStopped(stop, { logger, ended, ready: ready.catch(() => new Promise<void>(() => {})) });
+    return await runUntilStopped(stop, {
+      logger,
+      ended,
+      delayMs: settings.tuning.shutdownDelayMs,
+      ready: ready.catch(() => new Promise<void>(() => {})),
+    });
   } finally {
     await stop();
   }

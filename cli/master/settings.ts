@@ -154,6 +154,8 @@ export function apiServerGiven(
     'cert-dir': paths.pki,
     'admin-kubeconfig': 'none',
     'enable-bootstrap-token-auth': 'true',
+    // The host names of nodes often do not resolve.
+    'kubelet-preferred-address-types': 'InternalIP,ExternalIP,Hostname',
     controllers: `*,${WORKLOADS}`,
     ...(given.has('authorization-config') ? {} : { 'authorization-mode': 'Node,RBAC' }),
   };

@@ -2,43 +2,68 @@ import { refused } from '../run/cluster-steps.ts';
 import { UsageError } from '../usage-error.ts';
 import { readAuthorities } from './authorities.ts';
 import { pathsOf, requireRecord } from './directory.ts';
+import { createNodeToken, deleteNodeToken, listNodeTokens } from './node-token.ts';
 import { onStore } from './store-client.ts';
 import { createToken, deleteToken, joinCommand, listTokens, parseToken, tokenText } from './token.ts';
 
 /** A token as `keelson token list` shows it. */
 export interface ListedToken {
   readonly id: string;
-  readonly expires: string;
+  readonly joins: 'master' | 'node';
+  /** Undefined for a node's token that was created by hand without an expiry. */
+  readonly expires: string | undefined;
   readonly expired: boolean;
 }
 
-/** Creates a token through the master in `root`. Errors: UsageError, ExitError. */
-export async function createFor(
-  root: string,
-  ttlMs: number,
-): Promise<{ readonly id: string; readonly token: string; readonly expires: string; readonly command: string }> {
-  const paths = pathsOf(root);
-  const { apiUrl } = requireRecord(paths);
-  const options = { caPem: readAuthorities(paths)['ca.crt'], nowMs: Date.now(), ttlMs };
-  const token = await onStore(root, 'cannot create a token', (kv) => createToken(kv, options));
-  const expires = new Date(options.nowMs + ttlMs).toISOString();
-  return { id: token.id, token: tokenText(token), expires, command: joinCommand(apiUrl, token) };
+/** A new token, and the command that uses it. */
+export interface CreatedToken {
+  readonly id: string;
+  readonly token: string;
+  readonly expires: string;
+  readonly command: string;
 }
 
-/** Lists the tokens. Errors: UsageError, ExitError. */
+/** Creates a token through the master in `root`. `server` defaults to its URL. Errors: UsageError, ExitError. */
+export async function createFor(
+  root: string,
+  wanted: { readonly ttlMs: number; readonly isForNode: boolean; readonly server: string | undefined },
+): Promise<CreatedToken> {
+  const paths = pathsOf(root);
+  const { apiUrl } = requireRecord(paths);
+  const { ttlMs, server = apiUrl } = wanted;
+  const options = { caPem: readAuthorities(paths)['ca.crt'], nowMs: Date.now(), ttlMs };
+  const expires = new Date(options.nowMs + ttlMs).toISOString();
+  if (wanted.isForNode) return { ...(await createNodeToken(paths, { server, expires })), expires };
+  const token = await onStore(root, 'cannot create a token', (kv) => createToken(kv, options));
+  return { id: token.id, token: tokenText(token), expires, command: joinCommand(server, token) };
+}
+
+/** Lists the tokens of masters and of nodes. Errors: UsageError, ExitError. */
 export async function listFor(root: string): Promise<readonly ListedToken[]> {
-  const tokens = await onStore(root, 'cannot list the tokens', listTokens);
-  return tokens.map(({ id, expiresMs }) => ({
+  const masters = await onStore(root, 'cannot list the tokens', listTokens);
+  const nodes = await listNodeTokens(pathsOf(root));
+  const listed = (joins: ListedToken['joins'], id: string, expiresMs: number): ListedToken => ({
     id,
-    expires: new Date(expiresMs).toISOString(),
+    joins,
+    expires: Number.isFinite(expiresMs) ? new Date(expiresMs).toISOString() : undefined,
     expired: expiresMs <= Date.now(),
-  }));
+  });
+  return [
+    ...masters.map(({ id, expiresMs }) => listed('master', id, expiresMs)),
+    ...nodes.map(({ id, expiresMs }) => listed('node', id, expiresMs)),
+  ];
 }
 
 /** Deletes the token with this id or text, and returns its id. Errors: UsageError, ExitError. */
 export async function deleteFor(root: string, which: string): Promise<string> {
-  const id = parseToken(which)?.id ?? which;
-  if (!/^[0-9a-f]{8}$/.test(id)) throw new UsageError('name a token, or its id as keelson token list shows it');
-  if (await onStore(root, 'cannot delete the token', (kv) => deleteToken(kv, id))) return id;
+  const [, nodeId] = /^([a-z0-9]{6})(?:\.[a-z0-9]{16})?$/.exec(which) ?? [];
+  const id = nodeId ?? parseToken(which)?.id ?? which;
+  if (nodeId === undefined && !/^[0-9a-f]{8}$/.test(id))
+    throw new UsageError('name a token, or its id as keelson token list shows it');
+  const existed =
+    nodeId === undefined
+      ? await onStore(root, 'cannot delete the token', (kv) => deleteToken(kv, id))
+      : await deleteNodeToken(pathsOf(root), id);
+  if (existed) return id;
   throw refused(`there is no token ${id}`);
 }

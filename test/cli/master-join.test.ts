@@ -17,11 +17,13 @@ import { joinRoutes } from '../../cli/master/join-routes.ts';
 import { joinStore } from '../../cli/master/join-store.ts';
 import { removeMember } from '../../cli/master/remove.ts';
 import { createToken, deleteToken, type JoinToken, requireToken, tokenText } from '../../cli/master/token.ts';
+import { compareCredentials } from '../../cli/run/compare-credentials.ts';
 import { type RunningMember, runMember } from '../../cli/run/member.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
+import { eventually } from '../kit/process.ts';
 import { rangeOf } from '../kit/writers.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'keelson-join-'));
@@ -163,6 +165,23 @@ describe('obtaining the credentials', () => {
       /--token is incomplete or not a join token; run/,
     );
   });
+});
+
+it('API servers that did not join each other both report their different keys', async () => {
+  const reported = new Set<string>();
+  const stops = ['a', 'b'].map((server) =>
+    compareCredentials(kv, {
+      storePrefix: '/registry',
+      own: () => ({ server, clientCas: [server], tokenKeys: [server] }),
+      logger: { warn: () => void reported.add(server), debug: () => undefined },
+      everyMs: 50,
+    }),
+  );
+  try {
+    await eventually('two warnings', () => reported.size === 2 || undefined, { timeoutMs: 60_000 });
+  } finally {
+    for (const stop of stops) stop();
+  }
 });
 
 describe('adding the member', () => {
