@@ -76,7 +76,7 @@ function protect(app: FastifyInstance): void {
     const why = foreignRequest(request.method, request.headers);
     if (why !== undefined) throw new ConsoleError(403, why);
   });
-  app.setNotFoundHandler((_, reply) => reply.code(404).send({ message: 'there is nothing here' }));
+  app.setNotFoundHandler((_, reply) => reply.code(404).send({ message: 'not found' }));
   app.setErrorHandler((error: Error & { readonly statusCode?: number }, _, reply) => {
     const status = error instanceof ConsoleError ? error.status : (error.statusCode ?? 500);
     reply.code(status).send({ message: error.message });
@@ -107,9 +107,9 @@ function sessionOf(sessions: Sessions, request: FastifyRequest): Session {
   return session;
 }
 
-const NO_TOKEN = 'this is no token: it has other characters, or is too long';
+const NO_TOKEN = 'invalid token: it has illegal characters or is too long';
 const BAD_TOKEN = 'the cluster does not accept this token; it may have expired';
-const USED_LINK = 'this link was used already, or is not of this console';
+const USED_LINK = 'this link was used already, or belongs to another console';
 
 /**
  * A browser signs in with the code of the link, as the console's own user, or with a bearer token of any user of the

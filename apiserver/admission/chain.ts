@@ -1,20 +1,37 @@
 import type { Admission, AdmissionPlugin, AdmissionRequest } from './plugin.ts';
 import { Reinvocation } from './reinvocation.ts';
+import { type AdmissionTimers, NO_TIMERS } from './timers.ts';
 
 /**
  * The chain in force: every mutate in order, once more when a webhook or policy has changed the object, then (after
  * defaulting and validation) every validate in order.
  */
-export function admissionChain(plugins: readonly AdmissionPlugin[]): Admission {
+export function admissionChain(plugins: readonly AdmissionPlugin[], timers: AdmissionTimers = NO_TIMERS): Admission {
+  const run = async (method: 'mutate' | 'validate', request: AdmissionRequest, again?: Reinvocation): Promise<void> => {
+    const type = method === 'mutate' ? 'admit' : 'validate';
+    const { operation } = request;
+    const startedMs = timers.nowMs();
+    let lastMs = startedMs;
+    do {
+      for (const plugin of plugins) {
+        if (plugin[method] === undefined) continue;
+        try {
+          await plugin[method](request);
+        } catch (error) {
+          timers.plugin(plugin.name, type, operation, lastMs, true);
+          timers.step('', type, operation, startedMs, true);
+          throw error;
+        }
+        lastMs = timers.plugin(plugin.name, type, operation, lastMs, false);
+      }
+    } while (again?.next() === true);
+    timers.step('', type, operation, startedMs, false);
+  };
   return {
-    async mutate(request: AdmissionRequest): Promise<void> {
-      const reinvocation = new Reinvocation();
-      request.reinvocation = reinvocation;
-      do for (const plugin of plugins) if (plugin.mutate !== undefined) await plugin.mutate(request);
-      while (reinvocation.next());
+    mutate(request) {
+      request.reinvocation = new Reinvocation();
+      return run('mutate', request, request.reinvocation);
     },
-    async validate(request: AdmissionRequest): Promise<void> {
-      for (const plugin of plugins) if (plugin.validate !== undefined) await plugin.validate(request);
-    },
+    validate: (request) => run('validate', request),
   };
 }

@@ -6,6 +6,7 @@ import type { Catalog } from '../registry/catalog.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { PluginConfigurations } from './configuration/settings.ts';
 import type { Namespaces } from './plugins/namespace-lifecycle.ts';
+import type { AdmissionTimers } from './timers.ts';
 
 /** Built-in objects as plugins see them: frozen, of the type that the caller names. */
 export interface ClusterObjects {
@@ -62,4 +63,5 @@ export interface AdmissionServices {
   readonly simulatesNodes?: boolean;
   readonly clock: Clock;
   readonly random: Random;
+  readonly timers?: AdmissionTimers;
 }

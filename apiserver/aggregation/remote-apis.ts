@@ -31,6 +31,8 @@ export class RemoteApis {
   readonly #documents = new Map<string, RemoteDocuments>();
   readonly #reading = new Set<string>();
   #generation = 0;
+  /** Called when an APIService becomes unavailable. */
+  onUnavailable: (name: string, reason: string) => void = () => undefined;
   #isStarted = false;
   #stop: () => void = () => undefined;
 
@@ -64,6 +66,11 @@ export class RemoteApis {
     };
     follow();
     this.#isStarted = true;
+  }
+
+  /** Returns the APIServices of other servers, by name. */
+  get all(): ReadonlyMap<string, APIService> {
+    return this.#apis;
   }
 
   close(): void {
@@ -108,6 +115,11 @@ export class RemoteApis {
     this.#apis = new Map(all.filter(([, api]) => isRemote(api) && !isSimulated(api)));
     if (before.size === 0 && this.#apis.size === 0) return;
     this.#generation++;
+    for (const [name, api] of this.#apis) {
+      const old = before.get(name);
+      if (old === undefined || !isAvailable(old) || isAvailable(api)) continue;
+      this.onUnavailable(name, api.status.conditions?.find(({ type }) => type === 'Available')?.reason ?? '');
+    }
     for (const name of this.#documents.keys()) if (!this.#apis.has(name)) this.#documents.delete(name);
     for (const [name, api] of this.#apis)
       if (mayAnswerOtherwise(api, before.get(name)) || (isAvailable(api) && !this.#documents.has(name)))

@@ -1,6 +1,7 @@
+import { Counter, Gauge, type Registry as MetricsRegistry } from 'prom-client';
 import type { Clock } from '../../io/interfaces.ts';
 import type { ClusterObjects } from '../admission/services.ts';
-import { RemoteApis } from '../aggregation/remote-apis.ts';
+import { isAvailable, RemoteApis } from '../aggregation/remote-apis.ts';
 import { type ProxyIdentity, RemoteClient } from '../aggregation/remote-client.ts';
 import { clusterObjects } from '../lookup.ts';
 import type { Storage } from './storage.ts';
@@ -20,6 +21,27 @@ export function buildAggregation(
   const objects = clusterObjects(catalog, registry);
   const client = new RemoteClient(objects, identity);
   return { apis: new RemoteApis(client, clock, onError), client, objects };
+}
+
+/** Registers the metrics of the availability of aggregated APIs. */
+export function exportAvailability(registry: MetricsRegistry, apis: RemoteApis): void {
+  new Gauge({
+    name: 'aggregator_unavailable_apiservice',
+    help: 'Whether an APIService is unavailable.',
+    labelNames: ['name'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const [name, api] of apis.all) this.set({ name }, Number(!isAvailable(api)));
+    },
+  });
+  const total = new Counter({
+    name: 'aggregator_unavailable_apiservice_total',
+    help: 'Times that an APIService became unavailable.',
+    labelNames: ['name', 'reason'],
+    registers: [registry],
+  });
+  apis.onUnavailable = (name, reason) => total.inc({ name, reason });
 }
 
 /** Begins to follow the APIServices. */

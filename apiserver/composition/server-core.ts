@@ -4,6 +4,7 @@ import { buildPlugins } from '../admission/build.ts';
 import { admissionChain } from '../admission/chain.ts';
 import type { AdmissionPlugin } from '../admission/plugin.ts';
 import { DEFAULT_ADMISSION_SETTINGS } from '../admission/services.ts';
+import type { AdmissionTimers } from '../admission/timers.ts';
 import { ClusterIps } from '../allocation/cluster-ips.ts';
 import { NodePorts } from '../allocation/node-ports.ts';
 import { serviceClaims } from '../allocation/service-claims.ts';
@@ -23,11 +24,12 @@ import { localClient } from '../controllers/local-client.ts';
 import { QueueMetrics } from '../controllers/queue-metrics.ts';
 import type { RecordServices } from '../controllers/runner.ts';
 import { SharedCaches } from '../controllers/shared-cache.ts';
+import { admissionTimers } from '../filters/admission-metrics.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { clusterLookup, clusterNamespaces, clusterObjects, secretLabels, systemSecrets } from '../lookup.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { buildAggregation } from './aggregation.ts';
+import { buildAggregation, exportAvailability } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
 import type { ServerSettings } from './options.ts';
 import { buildRemoteIdentity, type RemoteIdentity } from './remote-identity.ts';
@@ -70,7 +72,8 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const metrics = new MetricsRegistry();
 
   const plugins: AdmissionPlugin[] = [];
-  const storage = buildStorage({ ...settings, admission: admissionChain(plugins), metrics, onError });
+  const timers = admissionTimers(metrics, clock);
+  const storage = buildStorage({ ...settings, admission: admissionChain(plugins, timers), metrics, onError });
   const { catalog, registry, store } = storage;
 
   const lookup = clusterLookup(catalog, registry);
@@ -138,9 +141,10 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   // they reject.
   if (authorization.policies !== undefined) plugins.push(escalationCheck(authorization.policies, authorizer));
   if (settings.allowPrivileged === false) plugins.push(noPrivilegedContainers);
-  plugins.push(...admissionPlugins(settings, storage, authorizer));
+  plugins.push(...admissionPlugins(settings, storage, { authorizer, timers }));
 
   const aggregation = buildAggregation(storage, { clock, identity: settings.proxyClient }, onError);
+  exportAvailability(metrics, aggregation.apis);
   const stopping = new AbortController();
   setMaxListeners(0, stopping.signal); // every watch listens
   const fairness = buildFairness(settings);
@@ -194,7 +198,7 @@ function withEventTtl(
 function admissionPlugins(
   { admission: flags, clock, random, extension }: ServerSettings,
   { catalog, registry }: Storage,
-  authorizer: Authorizer,
+  { authorizer, timers }: { readonly authorizer: Authorizer; readonly timers: AdmissionTimers },
 ): readonly AdmissionPlugin[] {
   const namespaces = clusterNamespaces(catalog, registry);
   return buildPlugins(flags, {
@@ -204,6 +208,7 @@ function admissionPlugins(
     authorizer,
     catalog,
     registry,
+    timers,
     settings: flags.settings ?? DEFAULT_ADMISSION_SETTINGS,
     simulatesNodes: extension?.simulatesNodes === true,
     clock,

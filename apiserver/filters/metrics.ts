@@ -19,6 +19,8 @@ interface Row {
   readonly total: Counter.Internal;
   readonly duration: HistogramRow;
   readonly indicator: HistogramRow;
+  /** Only reads have one. */
+  readonly size: HistogramRow | undefined;
 }
 
 /** The metrics of requests. Names and labels as kube-apiserver has them. */
@@ -26,6 +28,8 @@ export class RequestMetrics {
   readonly #total: Counter<(typeof LABELS)[number] | 'code' | 'dry_run'>;
   readonly #duration: RowHistogram<(typeof LABELS)[number] | 'dry_run'>;
   readonly #indicator: RowHistogram<(typeof LABELS)[number]>;
+  readonly #size: RowHistogram<(typeof LABELS)[number]>;
+  readonly #deprecated: Gauge<'group' | 'version' | 'resource' | 'subresource' | 'removed_release'>;
   readonly #expiry: HistogramRow;
   readonly #longRunning: Gauge<(typeof LABELS)[number]>;
   readonly #watchEvents: Counter<'group' | 'version' | 'resource'>;
@@ -55,6 +59,17 @@ export class RequestMetrics {
       name: 'apiserver_request_sli_duration_seconds',
       help: 'The same, for service level objectives.',
       buckets: DURATION_BUCKETS.slice(2),
+    });
+    this.#size = new RowHistogram(registry, {
+      name: 'apiserver_response_sizes',
+      help: 'Size of the responses to reads in bytes, before compression.',
+      buckets: [1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9],
+    });
+    this.#deprecated = new Gauge({
+      name: 'apiserver_requested_deprecated_apis',
+      help: 'Deprecated APIs that have been requested.',
+      labelNames: ['group', 'version', 'resource', 'subresource', 'removed_release'],
+      registers,
     });
     this.#expiry = new RowHistogram(registry, {
       name: 'apiserver_client_certificate_expiration_seconds',
@@ -101,8 +116,9 @@ export class RequestMetrics {
     });
   }
 
-  answered(info: RequestInfo, code: number, seconds: number, dryRun: boolean): void {
+  answered(info: RequestInfo, code: number, seconds: number, dryRun: boolean, sizeBytes = 0): void {
     const row = this.#rowOf(info, code, dryRun);
+    row.size?.observe(sizeBytes);
     row.total.inc();
     if (info.verb !== 'watch') {
       row.duration.observe(seconds);
@@ -127,6 +143,7 @@ export class RequestMetrics {
         total: this.#total.labels({ ...labels, code: String(code), dry_run: dry }),
         duration: this.#duration.row({ ...labels, dry_run: dry }),
         indicator: this.#indicator.row(labels),
+        size: labels.verb === 'GET' || labels.verb === 'LIST' ? this.#size.row(labels) : undefined,
       };
       this.#rows.set(key, row);
     }
@@ -138,6 +155,12 @@ export class RequestMetrics {
     const labels = labelsOf(info);
     this.#longRunning.inc(labels);
     return () => this.#longRunning.dec(labels);
+  }
+
+  /** Records a request for a deprecated version, whose warning may name the release that removed it. */
+  deprecated({ group, version, resource, subresource }: RequestInfo, warning: string): void {
+    const removed = /unavailable in v(\d+\.\d+)/.exec(warning)?.[1] ?? '';
+    this.#deprecated.set({ group, version, resource, subresource, removed_release: removed }, 1);
   }
 
   watchEvents(

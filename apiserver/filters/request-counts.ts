@@ -21,10 +21,12 @@ export const requestCounts =
     const reply = await next(exchange);
     const seconds = (clock.nowMs() - startedMs) / 1000;
     const isDryRun = exchange.query.get('dryRun') === 'All';
-    metrics.answered(countable(catalog, exchange.info), reply.status, seconds, isDryRun);
-    return exchange.info.verb === 'watch' && reply.type === 'stream'
-      ? countedWatch(reply, metrics, countable(catalog, exchange.info))
-      : reply;
+    const info = countable(catalog, exchange.info);
+    const sizeBytes = reply.type === 'bytes' ? reply.body.length : reply.type === 'chunks' ? reply.sizeBytes : 0;
+    metrics.answered(info, reply.status, seconds, isDryRun, sizeBytes);
+    const warning = catalog.lookup(info.group, info.version, info.resource)?.deprecationWarning;
+    if (warning !== undefined) metrics.deprecated(info, warning);
+    return exchange.info.verb === 'watch' && reply.type === 'stream' ? countedWatch(reply, metrics, info) : reply;
   };
 
 const countedWatch = (reply: Reply & { type: 'stream' }, metrics: RequestMetrics, info: RequestInfo): Reply => ({

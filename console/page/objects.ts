@@ -71,7 +71,7 @@ export function objectsView(namespace: string, wanted = ''): View {
   return { title: `Objects of ${nameOf(namespace)}`, element, run };
 }
 
-const NOT_WELL = 'something is not ready or has failed';
+const NOT_WELL = 'some objects are not ready or have failed';
 
 /** `isMixed`: the objects are of several namespaces, which are shown. */
 function contents(

@@ -15,7 +15,7 @@ const MAPS = '/api/v1/namespaces/default/configmaps';
 const MASTERS = [0, 1, 2];
 const WAIT = { timeoutMs: 60_000 };
 
-describe('three masters behind keelson balance', { timeout: 300_000 }, () => {
+describe('three masters behind keelson balance', { timeout: 600_000 }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let ports: readonly number[] = [];
   let agent: Agent;

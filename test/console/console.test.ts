@@ -136,7 +136,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     await second.post('/api/sign-out');
     assert.equal((await second.get('/api/session')).status, 401);
     await assert.rejects(Page.signIn(running.url, { token: 'nobodys' }), /401 .*does not accept this token/);
-    await assert.rejects(Page.signIn(running.url, { token: 'in two\nlines' }), /401 .*this is no token/);
+    await assert.rejects(Page.signIn(running.url, { token: 'in two\nlines' }), /401 .*invalid token/);
   });
 
   it('keeps the link when no API server can tell whom it signs in', async () => {

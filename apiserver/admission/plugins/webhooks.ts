@@ -19,6 +19,7 @@ import { callWebhook, WebhookFailure } from '../extensions/webhook-client.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { Reinvocation } from '../reinvocation.ts';
 import type { AdmissionServices } from '../services.ts';
+import { NO_TIMERS } from '../timers.ts';
 
 type Webhook = (MutatingWebhook | ValidatingWebhook) & Registered;
 
@@ -86,6 +87,9 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
   const timeoutMs = 1000 * Math.min(timeoutSeconds ?? EXTENSION_LIMITS.timeoutSeconds, 30);
   const { objects, settings } = services;
   const credentials = mutating ? settings.plugins?.mutatingCredentials : settings.plugins?.validatingCredentials;
+  const { timers = NO_TIMERS } = services;
+  const startedMs = timers.nowMs();
+  let isRejected = false;
   try {
     const answer = await callWebhook(clientConfig, review, { timeoutMs, objects, credentials }).catch(
       (error: unknown) => {
@@ -98,11 +102,14 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
     if (response.allowed !== true) throw denialOf(name, response);
     return mutating ? patchOf(response) : [];
   } catch (error) {
+    isRejected = !(error instanceof WebhookFailure) || webhook.failurePolicy !== 'Ignore';
     if (!(error instanceof WebhookFailure)) throw error;
     if (webhook.failurePolicy !== 'Ignore')
       throw internalError(`failed calling webhook ${JSON.stringify(name)}: ${error.message}`);
     noteFailedOpen(request, webhook, invocation);
     return [];
+  } finally {
+    timers.webhook(name, mutating ? 'admit' : 'validate', request.operation, startedMs, isRejected);
   }
 }
 

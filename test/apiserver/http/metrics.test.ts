@@ -15,6 +15,7 @@ import { type Members, startMembers } from '../../rpc/members.ts';
  */
 
 const REQUEST = ['component', 'group', 'resource', 'scope', 'subresource', 'verb', 'version'];
+const ADMISSION = ['operation', 'rejected', 'type'];
 const QUEUE = ['name'];
 const STORE = ['group', 'operation', 'resource'];
 
@@ -25,6 +26,17 @@ const WANTED: readonly (readonly [name: string, type: string, labels: readonly s
   ['apiserver_longrunning_requests', 'gauge', REQUEST, 1],
   ['apiserver_current_inflight_requests', 'gauge', ['request_kind'], 1],
   ['apiserver_client_certificate_expiration_seconds', 'histogram', [], 1],
+  ['apiserver_response_sizes', 'histogram', REQUEST, 1],
+  [
+    'apiserver_requested_deprecated_apis',
+    'gauge',
+    ['group', 'version', 'resource', 'subresource', 'removed_release'],
+    1,
+  ],
+  ['apiserver_admission_step_admission_duration_seconds', 'histogram', ADMISSION, 1],
+  ['apiserver_admission_controller_admission_duration_seconds', 'histogram', ['name', ...ADMISSION], 1],
+  ['apiserver_admission_webhook_admission_duration_seconds', 'histogram', ['name', ...ADMISSION], 1],
+  ['aggregator_unavailable_apiservice', 'gauge', ['name'], 1],
   ['apiserver_storage_objects', 'gauge', ['resource'], 4],
   ['apiserver_storage_size_bytes', 'gauge', ['storage_cluster_id'], 1],
   ['etcd_request_duration_seconds', 'histogram', STORE, 1],
@@ -57,21 +69,34 @@ suite('metrics of an API server', { timeout: 90_000 }, () => {
     server = start(process.execPath, [
       ...[KEELSON, 'apiserver', '--etcd-servers', members.urls.join(), '--cert-dir', folder.path],
       ...['--bind-address', '127.0.0.1', '--secure-port', String(port), '--log-level', 'error'],
+      '--runtime-config=batch/v1beta1=true',
     ]);
-    const get = async (path: string): Promise<string> => {
+    const get = async (path: string, posted?: object): Promise<string> => {
       const file = (name: string): Promise<Buffer> => readFile(join(folder.path, 'pki', name));
       const [ca, cert, key] = await Promise.all(['ca.crt', 'admin.crt', 'admin.key'].map(file));
       return new Promise((resolve, reject) => {
-        request({ host: '127.0.0.1', port, path, ca, cert, key, agent: false }, (response) => {
-          let body = '';
-          response.on('data', (chunk: Buffer) => {
-            body += String(chunk);
-          });
-          response.on('end', () => resolve(body)).on('error', () => resolve(body));
-          if (path.includes('watch')) resolve('');
-        })
+        request(
+          {
+            ...(posted && { method: 'POST', headers: { 'content-type': 'application/json' } }),
+            host: '127.0.0.1',
+            port,
+            path,
+            ca,
+            cert,
+            key,
+            agent: false,
+          },
+          (response) => {
+            let body = '';
+            response.on('data', (chunk: Buffer) => {
+              body += String(chunk);
+            });
+            response.on('end', () => resolve(body)).on('error', () => resolve(body));
+            if (path.includes('watch')) resolve('');
+          },
+        )
           .on('error', reject)
-          .end();
+          .end(JSON.stringify(posted));
       });
     };
     await eventually('it is ready', async () => ((await get('/readyz')) === 'ok' ? true : undefined), {
@@ -79,12 +104,52 @@ suite('metrics of an API server', { timeout: 90_000 }, () => {
     });
     await get('/api/v1/namespaces/default');
     await get('/api/v1/namespaces?watch=true');
+    await get('/apis/batch/v1beta1/cronjobs');
+    await get('/apis/apiregistration.k8s.io/v1/apiservices', {
+      metadata: { name: 'v1.example.test' },
+      spec: {
+        group: 'example.test',
+        version: 'v1',
+        groupPriorityMinimum: 1,
+        versionPriority: 1,
+        service: { namespace: 'default', name: 'absent' },
+      },
+    });
+    const rules = [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'] }];
+    await get('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', {
+      metadata: { name: 'absent' },
+      webhooks: [
+        {
+          name: 'absent.example.test',
+          rules,
+          sideEffects: 'None',
+          admissionReviewVersions: ['v1'],
+          clientConfig: { service: { namespace: 'default', name: 'absent' } },
+        },
+      ],
+    });
+    const isRejected = async () =>
+      /failed calling webhook/.test(
+        await get('/api/v1/namespaces/default/configmaps', { metadata: { generateName: 'a' } }),
+      ) || undefined;
+    await eventually('the webhook is called', isRejected, { timeoutMs: 30_000 });
     text = await get('/metrics');
   });
   after(async () => {
     await server?.stop();
     await members?.stop();
     await folder?.remove();
+  });
+
+  test('the Grafana dashboard reads only metrics that exist', async () => {
+    const dashboard = await readFile(
+      new URL('../../../../docs/operating/grafana-dashboard.json', import.meta.url),
+      'utf8',
+    );
+    const served = text + (await (await fetch(`${members.urls[0]}/metrics`)).text());
+    const names = [...dashboard.matchAll(/\b((?:apiserver|etcd|workqueue|process)_[a-z_]+?)(?:_bucket)?\b/g)];
+    assert.ok(names.length > 10);
+    for (const [, name] of names) assert.ok(served.includes(`# TYPE ${name} `), name);
   });
 
   for (const [name, type, labels, least] of WANTED) {
