@@ -1,6 +1,7 @@
 import { node } from '../apiserver/api/core/node.ts';
 import { pod } from '../apiserver/api/core/pod.ts';
 import type { ApiClient, Extension, ExtensionController } from '../apiserver/client/api-client.ts';
+import { ingressAddresses, serviceAddresses } from './nodes/load-balancers.ts';
 import { type Measured, simulatedMetrics } from './nodes/metrics.ts';
 import { nodeHeartbeat } from './nodes/node-heartbeat.ts';
 import { simulatedNodes } from './nodes/node-objects.ts';
@@ -33,7 +34,8 @@ export function workloads(settings: WorkloadSettings): Extension {
 
 function simulation({ simulatedNodes: count, simulationRules }: WorkloadSettings): readonly ExtensionController[] {
   const nodes = simulatedNodes(count);
-  return [nodeHeartbeat(nodes), podRunner(nodes, simulationRules), volumeProvisioner].map((record) => ({ record }));
+  const providers = [volumeProvisioner, serviceAddresses(), ingressAddresses];
+  return [nodeHeartbeat(nodes), podRunner(nodes, simulationRules), ...providers].map((record) => ({ record }));
 }
 
 /** Returns the Pods and nodes whose usage is reported. */

@@ -43,6 +43,37 @@ test('APIServices of simulated Pods leave metrics and namespace deletion working
   assert.equal((await get('/api/v1/namespaces/brief')).status, 404);
 });
 
+test('load balancers without a class and Ingresses get addresses', async () => {
+  const paths: string[] = [];
+  for (const [name, more] of [
+    ['a', {}],
+    ['b', {}],
+    ['c', { loadBalancerClass: 'example.com/own' }],
+  ] as const) {
+    const spec = { type: 'LoadBalancer', ports: [{ port: 80 }], ...more };
+    await cluster.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name }, spec });
+    paths.push(`/api/v1/namespaces/default/services/${name}`);
+  }
+  const spec = { defaultBackend: { service: { name: 'a', port: { number: 80 } } } };
+  await cluster.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'a' }, spec });
+  paths.push('/apis/networking.k8s.io/v1/namespaces/default/ingresses/a');
+  await cluster.advance(1_000);
+  const ipAt = async (path: string) => /"ip":"(.*?)"/.exec(JSON.stringify((await get(path)).body['status']))?.[1];
+  assert.deepEqual(await Promise.all(paths.map(ipAt)), ['198.19.128.1', '198.19.128.2', undefined, '198.19.127.1']);
+});
+
+test('a Pod that waits for a Secret names the setting that starts it', async () => {
+  const spec = { containers: [{ name: 'main', image: 'x' }], volumes: [{ name: 'v', secret: { secretName: 'tls' } }] };
+  const phaseWith = async (annotations: object): Promise<string> => {
+    await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'waiting', annotations }, spec });
+    await cluster.advance(2_000);
+    return JSON.stringify((await get('/api/v1/namespaces/default/pods/waiting')).body['status']);
+  };
+  assert.match(await phaseWith({}), /"phase":"Pending"/);
+  assert.match(JSON.stringify((await get('/api/v1/namespaces/default/events')).body), /ignore-missing=true/);
+  assert.match(await phaseWith({ 'simulation.keelson/ignore-missing': 'true' }), /"phase":"Running"/);
+});
+
 test('a webhook is skipped only while nothing real can be behind its Service', async () => {
   const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['*'], resources: ['secrets'] }];
   const webhook = { name: 'guard.example.com', admissionReviewVersions: ['v1'], sideEffects: 'None', rules };

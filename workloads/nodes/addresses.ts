@@ -17,6 +17,14 @@ export function hostIpOf(index: number): string {
 export const podIpOf = (index: number, host: number): string => `${networkOf(index)}.${host}`;
 export const podRangeOf = (index: number): string => `${networkOf(index)}.0/24`;
 
+/** The address of all Ingresses. */
+export const INGRESS_IP = '198.19.127.1';
+
+/** Load balancers have the addresses 198.19.128.1 to 198.19.255.250. */
+export const BALANCER_ADDRESSES = 128 * GROUP;
+/** `index` counts from 0. */
+export const balancerIpOf = (index: number): string => hostIpOf(128 * GROUP + index + 1);
+
 function networkOf(index: number): string {
   const [group, number] = placeOf(index);
   return `${group === 0 ? '198.18' : `254.${group}`}.${number}`;

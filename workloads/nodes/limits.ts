@@ -18,4 +18,8 @@ export const NODE_LIMITS = {
   podsAtOnce: 64,
   /** Addresses of one node: 1 to this. */
   addresses: 254,
+  /** Longer scripts are not interpreted. */
+  scriptLength: 4096,
+  /** A Pod is checked again after at most this time, because timers cannot wait for months. */
+  longestWaitMs: 24 * 3_600_000,
 } as const;

@@ -5,7 +5,7 @@ import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../../apiser
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
 import { related, type Watch } from '../../apiserver/client/watches.ts';
 import { NODE_LIMITS } from './limits.ts';
-import { needsHeartbeat, nodeObject, nodeStatus, type SimulatedNode } from './node-objects.ts';
+import { hasNewResources, needsHeartbeat, nodeObject, nodeStatus, type SimulatedNode } from './node-objects.ts';
 import { POWER } from './simulation.ts';
 
 const LEASES = 'kube-node-lease';
@@ -35,7 +35,10 @@ export function nodeHeartbeat(nodes: readonly SimulatedNode[]): ControllerRecord
       related(nodeShape, ({ metadata: { name = '' } }, _, { now, before }) => {
         const crew = crewOf.get(name);
         // Its own heartbeats must not wake it.
-        const isNews = now === undefined || now.metadata.annotations?.[POWER] !== before?.metadata.annotations?.[POWER];
+        const isNews =
+          now === undefined ||
+          hasNewResources(now) ||
+          now.metadata.annotations?.[POWER] !== before?.metadata.annotations?.[POWER];
         return crew !== undefined && isNews ? [{ namespace: '', name: crew }] : [];
       }),
     ],
@@ -90,7 +93,7 @@ async function keepAlive(tools: Tools, simulated: SimulatedNode, count: number):
   await unless(renew(tools, node, nowMs), isNotFound);
   const { statusMs: everyMs } = NODE_LIMITS;
   const phaseMs = Math.floor(((simulated.index / count) * everyMs) / 1000) * 1000;
-  if (needsHeartbeat(node, { nowMs, everyMs, phaseMs }))
+  if (hasNewResources(node) || needsHeartbeat(node, { nowMs, everyMs, phaseMs }))
     await unless(
       tools.update<Node>(
         nodeShape,

@@ -1,5 +1,6 @@
 import type { Node, NodeCondition } from '../../apiserver/api/core/node.ts';
 import { SIMULATED } from '../../apiserver/api/core/simulated-node.ts';
+import { same } from '../../apiserver/api/meta/rules.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
 import type { New } from '../../apiserver/client/record.ts';
 import { versionDocument } from '../../apiserver/version.ts';
@@ -39,10 +40,11 @@ const ROOM = { cpu: '16', memory: '64Gi', 'ephemeral-storage': '100Gi', pods: '1
 
 export function nodeStatus(simulated: SimulatedNode, before: Node | undefined, nowMs: number): Node['status'] {
   const { name, index } = simulated;
+  const extended = extendedIn(before?.status.capacity);
   const version = String(versionDocument()['gitVersion']);
   return {
-    capacity: { ...ROOM },
-    allocatable: { ...ROOM },
+    capacity: { ...ROOM, ...extended },
+    allocatable: { ...ROOM, ...extended },
     conditions: conditions(before?.status.conditions ?? [], timestamp(nowMs)),
     addresses: [
       { type: 'InternalIP', address: hostIpOf(index) },
@@ -63,6 +65,14 @@ export function nodeStatus(simulated: SimulatedNode, before: Node | undefined, n
     },
   };
 }
+
+/** Returns the extended resources, such as `example.com/gpu`, which users advertise in a node's capacity. */
+const extendedIn = (amounts: Readonly<Record<string, string>> = {}): Record<string, string> =>
+  Object.fromEntries(Object.entries(amounts).filter(([name]) => name.includes('/')));
+
+/** Reports whether a node's allocatable resources have yet to follow its capacity. */
+export const hasNewResources = ({ status }: Node): boolean =>
+  !same(extendedIn(status.capacity), extendedIn(status.allocatable));
 
 const CONDITIONS = [
   ['MemoryPressure', 'False', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'],

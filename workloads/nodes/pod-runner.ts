@@ -1,6 +1,6 @@
 import { configMap as configMapShape } from '../../apiserver/api/core/config-map.ts';
 import { node as nodeShape } from '../../apiserver/api/core/node.ts';
-import { type Pod, type PodStatus, pod as podShape } from '../../apiserver/api/core/pod.ts';
+import { type ContainerStatus, type Pod, type PodStatus, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { secret as secretShape } from '../../apiserver/api/core/secret.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
 import { isNotFound, unless } from '../../apiserver/client/calls.ts';
@@ -8,11 +8,13 @@ import { type ControllerRecord, defineController, type Tools } from '../../apise
 import { type Key, keyOf, keyText, related, relatedByName, textKey } from '../../apiserver/client/watches.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { Addresses, hostIpOf, podIpOf } from './addresses.ts';
+import { pullPause } from './container-life.ts';
 import { NODE_LIMITS } from './limits.ts';
 import type { SimulatedNode } from './node-objects.ts';
-import { lifeAt, type Moment, type Place, pullPause, stopped, unconfigured, untilDeadlineMs } from './pod-life.ts';
+import { hasStarted, lifeAt, type Moment, stopped, unconfigured, untilDeadlineMs } from './pod-life.ts';
 import { environmentFailures, mountFailure } from './pod-needs.ts';
-import { behaviourOf, POWER } from './simulation.ts';
+import type { Place } from './pod-status.ts';
+import { behaviourOf, POWER, PREFIX } from './simulation.ts';
 import { annotationsFor, type SimulationRule } from './simulation-rules.ts';
 
 /** Plays the kubelet for the Pods of simulated nodes: they start, get ready, end and go, and nothing really runs. */
@@ -67,6 +69,10 @@ export function podRunner(nodes: readonly SimulatedNode[], rules: readonly Simul
   });
 }
 
+const SECRET_HINT =
+  'Simulated Jobs and operators create no Secrets. Create the Secret, or annotate the Pod with ' +
+  `${PREFIX}/ignore-missing=true`;
+
 async function live(
   tools: Tools,
   pod: Pod,
@@ -76,17 +82,18 @@ async function live(
   const when = { place, nowMs: tools.clock.wallMs() };
   const momentOf = (one: Pod): Moment => lifeAt(one, behaviourOf(one), when);
   const planned = momentOf(pod);
-  const lack = isStarting(pod, planned) ? lackOf(tools, pod, planned) : undefined;
+  const lack = isStarting(pod, planned) && !behaviourOf(pod).ignoresMissing ? lackOf(tools, pod, planned) : undefined;
   if (lack !== undefined) awaitNeeds();
   if (lack?.mount !== undefined) {
     tools.event(pod, { type: 'Warning', reason: 'FailedMount', message: lack.mount });
+    if (/: secret "/.test(lack.mount)) tools.event(pod, { type: 'Normal', reason: 'Simulated', message: SECRET_HINT });
   } else {
     const statusOf = (one: Pod): PodStatus =>
       lack === undefined ? momentOf(one).status : unconfigured(one, lack.environment, when);
     const status = statusOf(pod);
     if (!same(status, pod.status)) {
       await changeStatus(tools, pod, statusOf);
-      tell(tools, pod, status);
+      reportEvents(tools, pod, status);
       for (const message of new Set(lack?.environment.values()))
         tools.event(pod, { type: 'Warning', reason: 'Failed', message: `Error: ${message}` });
     }
@@ -99,6 +106,7 @@ async function live(
 const isStarting = ({ status }: Pod, planned: Moment): boolean =>
   Boolean(status.startTime) &&
   status.phase === 'Pending' &&
+  !hasStarted(status) &&
   planned.status !== status &&
   planned.status.phase !== 'Failed';
 
@@ -109,7 +117,7 @@ function lackOf(
   { status }: Moment,
 ): { readonly mount: string | undefined; readonly environment: ReadonlyMap<string, string> } | undefined {
   const mount = mountFailure(tools, pod);
-  const environment = status.phase === 'Pending' ? new Map<string, string>() : environmentFailures(tools, pod);
+  const environment = hasStarted(status) ? environmentFailures(tools, pod) : new Map<string, string>();
   return mount === undefined && environment.size === 0 ? undefined : { mount, environment };
 }
 
@@ -142,14 +150,18 @@ async function end(tools: Tools, pod: Pod, place: Place): Promise<void> {
     await tools.remove(podShape, pod, { gracePeriodSeconds: 0 });
 }
 
-/** The events of a kubelet about containers that have another state than before, in its words. */
-function tell(tools: Tools, pod: Pod, { containerStatuses = [] }: Pod['status']): void {
-  const before = pod.status.containerStatuses ?? [];
-  for (const [i, { name, image, state }] of containerStatuses.entries()) {
+/** Records a kubelet's events for the containers whose state has changed. */
+function reportEvents(tools: Tools, pod: Pod, status: PodStatus): void {
+  const allOf = ({ initContainerStatuses = [], containerStatuses = [] }: PodStatus): readonly ContainerStatus[] => [
+    ...initContainerStatuses,
+    ...containerStatuses,
+  ];
+  const before = allOf(pod.status);
+  for (const [i, { name, image, state, containerID }] of allOf(status).entries()) {
     const old = before[i]?.state;
     const say = (reason: string, message: string, type: 'Normal' | 'Warning' = 'Normal'): void =>
       tools.event(pod, { type, reason, message });
-    if (state.running !== undefined && old?.running === undefined) {
+    if (containerID !== undefined && containerID !== before[i]?.containerID) {
       say('Pulled', `Container image "${image}" already present on machine`);
       say('Created', `Container created`);
       say('Started', `Container started`);

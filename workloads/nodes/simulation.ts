@@ -17,6 +17,7 @@ export const SETTINGS: readonly string[] = [
   'restart-seconds',
   'stop-seconds',
   'image-error',
+  'ignore-missing',
   'cpu',
   'memory',
   'shared-cpu',
@@ -33,37 +34,36 @@ export interface Behaviour {
   readonly readyMs: number;
   /** False: never ready. */
   readonly ready: boolean;
-  /** Until the containers end by themselves; undefined: they do not. */
+  /** The run time and exit code of the main containers; undefined: they follow from each one's command. */
   readonly runMs: number | undefined;
-  readonly exitCode: number;
+  readonly exitCode: number | undefined;
   /** Pause before the first restart; doubled each time. */
   readonly restartMs: number;
   /** How long the containers take to end when the Pod is deleted. */
   readonly stopMs: number;
   /** Why the images cannot be pulled; undefined: they can. */
   readonly imageError: string | undefined;
+  /** Whether the Pod starts without the ConfigMaps and Secrets that it names. */
+  readonly ignoresMissing: boolean;
 }
 
-/**
- * Returns a Pod's behavior. By default, containers that restart on exit run forever, and those of Jobs succeed after a
- * second.
- */
-export function behaviourOf({ metadata, spec }: Pod): Behaviour {
+/** Returns the behavior that a Pod's annotations set. */
+export function behaviourOf({ metadata }: Pod): Behaviour {
   const textOf = (name: string): string | undefined => metadata.annotations?.[`${PREFIX}/${name}`];
   const msOf = (name: string, otherwise: number): number => {
     const seconds = Number(textOf(name) ?? Number.NaN);
     return seconds >= 0 ? Math.min(seconds, MAX_SECONDS) * 1000 : otherwise;
   };
-  const runsForEver = (spec.restartPolicy ?? 'Always') === 'Always' && textOf('run-seconds') === undefined;
   return {
     startMs: msOf('start-seconds', 300),
     readyMs: msOf('ready-seconds', 0),
     ready: textOf('ready') !== 'false',
-    runMs: runsForEver ? undefined : msOf('run-seconds', 1_000),
-    exitCode: Math.trunc(Number(textOf('exit-code') ?? 0)) || 0,
+    runMs: textOf('run-seconds') === undefined ? undefined : msOf('run-seconds', 1_000),
+    exitCode: textOf('exit-code') === undefined ? undefined : Math.trunc(Number(textOf('exit-code'))) || 0,
     restartMs: msOf('restart-seconds', 10_000),
     stopMs: msOf('stop-seconds', 300),
     imageError: textOf('image-error') || undefined,
+    ignoresMissing: textOf('ignore-missing') === 'true',
   };
 }
 

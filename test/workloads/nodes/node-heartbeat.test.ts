@@ -76,3 +76,13 @@ test('a node that was deleted comes back, and one without power is silent until 
   await clock.advance(0);
   assert.notEqual(renewed('node-78'), dead);
 });
+
+test('an extended resource in the capacity becomes allocatable', async () => {
+  const { clock, registry, definition } = await startNodes();
+  const nodes = definition('', 'nodes');
+  await clock.advance(1_000);
+  const status = { capacity: { 'example.com/card': '4' } };
+  await registry.update(nodes, '', 'node-1', (node) => ({ ...node, status }), { subresource: 'status' });
+  await clock.advance(0);
+  assert.equal(at(registry.cache(nodes).get('', 'node-1')?.object(), 'status', 'allocatable', 'example.com/card'), '4');
+});

@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ContainerStatus, Pod } from '../../../apiserver/api/core/pod.ts';
+import type { Container } from '../../../apiserver/api/core/pod-spec/containers.ts';
+import { outcomeOf } from '../../../workloads/nodes/commands.ts';
+import { lifeAt } from '../../../workloads/nodes/pod-life.ts';
+import { behaviourOf } from '../../../workloads/nodes/simulation.ts';
+
+const FOREVER = Number.POSITIVE_INFINITY;
+
+test('run time and exit code follow from simple scripts', () => {
+  for (const [script, seconds, exitCode, isExact] of [
+    ['sleep 1000000', 1_000_000, 0, true],
+    ['/bin/sleep 1m 0.5; exit 3; sleep 9', 60.5, 3, true],
+    ['echo "a; exit 1" >&2 # exit 2\nsleep 2', 2, 0, true],
+    ['false && sleep 5 || exit 7', 0, 7, true],
+    ['true ||\n exit 1', 0, 0, true],
+    ['set -eu; false; sleep 5', 0, 1, true],
+    ['exec sleep 4; exit 1', 4, 0, true],
+    ['migrate && sleep 30', 30, 0, false],
+    ['echo up; while true; do date; sleep 1; done', FOREVER, 0, true],
+    ['tail -f /dev/null; exit 1', FOREVER, 0, true],
+    ['while true; do check && break; done', 0, 0, false],
+    ['if [ -f x ]; then exit 1; fi', 0, 0, false],
+    ['test -f x || exit 1', 0, 0, false],
+    ['sleep 9 & wait', 0, 0, false],
+    ['sleep $TIME', 0, 0, false],
+  ] as const)
+    assert.deepEqual(outcomeOf(['/bin/sh', '-c', script]), { runMs: seconds * 1000, exitCode, isExact }, script);
+});
+
+const container = (name: string, script: string, more: Partial<Container> = {}): Container => ({
+  name,
+  image: 'app:1',
+  command: ['sh', '-c', script],
+  resources: {},
+  ...more,
+});
+
+/** Returns a function that advances a Pod to a second of its life and summarizes its status. */
+function lifeOf(spec: Pod['spec'], annotations: Record<string, string> = {}): (second: number) => string {
+  const metadata = { annotations: { 'simulation.keelson/start-seconds': '0', ...annotations } };
+  const pod = { metadata, spec, status: { phase: 'Pending' } } as unknown as Pod;
+  const place = { hostIP: '198.19.0.1', podIP: '198.18.1.1' };
+  let now = 0;
+  const summary = ({ state, restartCount }: ContainerStatus): string =>
+    `${state.waiting?.reason ?? state.terminated?.exitCode ?? 'running'}${'+'.repeat(restartCount)}`;
+  return (second) => {
+    for (; now <= second; now++)
+      for (let i = 0; i < 3; i++) pod.status = lifeAt(pod, behaviourOf(pod), { place, nowMs: now * 1000 }).status;
+    const { phase, conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status;
+    const holds = conditions.filter(({ type, status }) => /^(Initialized|Ready)$/.test(type) && status === 'True');
+    const states = [...initContainerStatuses, ...containerStatuses].map(summary);
+    return [phase, ...holds.map(({ type }) => type), ...states].join(' ');
+  };
+}
+
+test('init containers run in order, and sidecars until the main containers have ended', () => {
+  const at = lifeOf({
+    restartPolicy: 'Never',
+    initContainers: [container('a', 'sleep 5'), container('b', 'proxy', { restartPolicy: 'Always' })],
+    containers: [container('c', 'sleep 5'), container('d', 'sleep 10; exit 2')],
+  });
+  assert.equal(at(4), 'Pending running PodInitializing PodInitializing PodInitializing');
+  assert.equal(at(5), 'Running Initialized Ready 0 running running running');
+  assert.equal(at(10), 'Running Initialized 0 running 0 running');
+  assert.equal(at(15), 'Failed Initialized 0 0 0 2');
+});
+
+test('a failing init container is restarted, or fails a Pod that never restarts', () => {
+  const spec = { initContainers: [container('a', 'sleep 1; false')], containers: [container('b', 'serve')] };
+  assert.equal(lifeOf(spec)(12), 'Pending CrashLoopBackOff+ PodInitializing');
+  assert.equal(lifeOf({ ...spec, restartPolicy: 'Never' })(2), 'Failed 1 PodInitializing');
+});
+
+test('annotations override the command', () => {
+  const annotations = { 'simulation.keelson/run-seconds': '2', 'simulation.keelson/exit-code': '0' };
+  const at = lifeOf({ restartPolicy: 'Never', containers: [container('a', 'sleep 99; exit 1')] }, annotations);
+  assert.equal(at(2), 'Succeeded Initialized 0');
+});
+
+test('a new image restarts its container, and a resize only if the policy says so', () => {
+  const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
+  const changing = container('a', 'serve', { resizePolicy });
+  const at = lifeOf({ containers: [changing, container('b', 'serve')] });
+  assert.equal(at(0), 'Running Initialized Ready running running');
+  changing.resources = { requests: { cpu: '2' } };
+  assert.equal(at(1), 'Running Initialized Ready running running');
+  changing.resources = { requests: { cpu: '2', memory: '1Gi' } };
+  assert.equal(at(2), 'Running Initialized Ready running+ running');
+  changing.image = 'app:2';
+  assert.equal(at(3), 'Running Initialized Ready running++ running');
+});
