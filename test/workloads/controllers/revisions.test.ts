@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Answer } from '../../apiserver/kit/server.ts';
-import { Workloads } from '../../apiserver/kit/workloads.ts';
+import { template, Workloads } from '../../apiserver/kit/workloads.ts';
 
 type Body = Answer['body'];
 const APPS = '/apis/apps/v1/namespaces/default';
@@ -29,7 +29,7 @@ const workload = (app: string, image = 'nginx:1.27') => ({
 describe('revisions of workloads', () => {
   let cluster: Workloads;
   before(async () => {
-    cluster = await Workloads.start(0);
+    cluster = await Workloads.start(1);
   });
   after(() => cluster.close());
 
@@ -71,6 +71,23 @@ describe('revisions of workloads', () => {
       'it is seen',
     );
     assert.equal(status.updateRevision, 'old-other');
+  });
+
+  it('do not replace daemon Pods when another controller records their template again', async () => {
+    const spec = { selector: { matchLabels: { app: 'twice' } }, template: template('twice', 'x') };
+    const [path, pods] = [`${APPS}/daemonsets/twice`, '/api/v1/namespaces/default/pods?labelSelector=app%3Dtwice'];
+    await cluster.create(`${APPS}/daemonsets`, { metadata: { name: 'twice' }, spec });
+    await cluster.until(path, ({ status }) => status.numberAvailable === 1, 'its Pod runs');
+    const podStates = async () =>
+      (await cluster.get(pods)).items.map(({ metadata }: Body) => [metadata.uid, metadata.deletionTimestamp]);
+    const running = await podStates();
+    const [{ data }] = await listOf('controllerrevisions', 'twice', 1);
+    const metadata = { name: 'twice-other', labels: { app: 'twice', 'controller-revision-hash': 'other' } };
+    await cluster.create(`${APPS}/controllerrevisions`, { metadata, data, revision: 2 });
+    await cluster.until(`${APPS}/controllerrevisions/twice-other`, (one) => one.metadata.ownerReferences, 'adopted');
+    await cluster.patch(path, { spec: { revisionHistoryLimit: 5 } });
+    await cluster.until(path, ({ status }) => status.observedGeneration === 2, 'another pass is done');
+    assert.deepEqual(await podStates(), running);
   });
 
   it('count beyond 2^53', async () => {

@@ -13,6 +13,7 @@ import { REVISION_HASH } from './revision-history.ts';
  */
 
 const GENERATION = 'deprecated.daemonset.template.generation';
+const GENERATION_LABEL = 'pod-template-generation';
 
 const stands = (condition: string, effect: string): Toleration => ({
   key: `node.kubernetes.io/${condition}`,
@@ -51,13 +52,22 @@ export function mayStayOn(set: DaemonSet, node: Node): boolean {
   );
 }
 
+/**
+ * Reports whether a Pod has the current template. Its generation counts too, because another controller may have
+ * recorded the same template under a second hash. Source: IsPodUpdated.
+ */
+export function isUpdated(set: DaemonSet, { metadata: { labels = {} } }: Pod, hash: string): boolean {
+  const generation = set.metadata.annotations?.[GENERATION];
+  return labels[REVISION_HASH] === hash || (generation !== undefined && labels[GENERATION_LABEL] === generation);
+}
+
 export function daemonPod(set: DaemonSet, { node, hash }: { readonly node: Node; readonly hash: string }): New<Pod> {
   const { template } = set.spec;
   const generation = set.metadata.annotations?.[GENERATION];
   const labels = {
     ...template.metadata.labels,
     [REVISION_HASH]: hash,
-    ...(generation === undefined ? {} : { 'pod-template-generation': generation }),
+    ...(generation === undefined ? {} : { [GENERATION_LABEL]: generation }),
   };
   const pod = podOf(daemonSet, set, { ...template, metadata: { ...template.metadata, labels } });
   const matchFields = [{ key: 'metadata.name', operator: 'In', values: [node.metadata.name ?? ''] }];

@@ -10,7 +10,7 @@ import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
 import { createPod, deletePod, slowStart } from '../core/pod-control.ts';
 import { hasEnded, isAvailable, isReady, untilAvailableMs } from '../core/pod-state.ts';
-import { byHomeOf, daemonPod, homeOf, mayRunOn, mayStayOn } from './daemon-pods.ts';
+import { byHomeOf, daemonPod, homeOf, isUpdated, mayRunOn, mayStayOn } from './daemon-pods.ts';
 import { scaled } from './deployment-sizes.ts';
 import { forgetRevisions, REVISION_HASH, revisionsOf } from './revision-history.ts';
 
@@ -103,7 +103,7 @@ function replacements(
 ): { readonly create: readonly Node[]; readonly remove: readonly Pod[] } {
   const { type, rollingUpdate } = set.spec.updateStrategy;
   if (type === 'OnDelete') return { create: [], remove: [] };
-  const isNew = (pod: Pod): boolean => pod.metadata.labels?.[REVISION_HASH] === hash;
+  const isNew = (pod: Pod): boolean => isUpdated(set, pod, hash);
   const serves = (pod: Pod): boolean =>
     !pod.metadata.deletionTimestamp && isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs);
   const wanted = homes.filter((home) => home.wanted);
@@ -146,7 +146,7 @@ async function writeStatus(
     numberReady: count(isReady),
   };
   const counts = {
-    updatedNumberScheduled: count((pod) => pod.metadata.labels?.[REVISION_HASH] === hash),
+    updatedNumberScheduled: count((pod) => isUpdated(set, pod, hash)),
     numberAvailable: available,
     numberUnavailable: wanted.length - available,
   };
