@@ -35,7 +35,7 @@ export interface StatusCause {
 export interface StatusDetails {
   readonly name?: string;
   readonly group?: string;
-  /** The *resource* (plural) for most errors, the kind for Invalid: as the real server has it. */
+  /** The *resource* (plural) for most errors, the kind for Invalid, as in kube-apiserver. */
   readonly kind?: string;
   readonly uid?: string;
   readonly causes?: readonly StatusCause[];

@@ -12,7 +12,7 @@ import { warmUp } from './warm-up.ts';
 export interface CompareOptions extends Plan {
   readonly members: number;
   readonly seconds: number;
-  /** The most that each side runs before its first run that counts. */
+  /** The maximum warm-up of each side before its first measured run. */
   readonly warmUpSeconds: number;
   /** Where profiles are left; undefined: they are removed with the members' data. */
   readonly profileFolder: string | undefined;
@@ -21,7 +21,7 @@ export interface CompareOptions extends Plan {
   readonly onProfiles: (profiles: readonly TakenProfile[], load: string) => void;
 }
 
-/** A load on a store that has just been started lasts so long. */
+/** The duration of a load on a freshly started store. */
 const FRESH_SECONDS = 10;
 
 /** How long a profiled run lasts, and how long the members run the load before it. */

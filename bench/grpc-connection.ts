@@ -119,7 +119,7 @@ export class GrpcConnection extends FrameConnection {
     if (call === undefined) return;
     const at = call.partBytes === 0 ? messagesIn(call.events, bytes, start, end) : start;
     if (at === end) return;
-    call.parts.push(Buffer.from(bytes.subarray(at, end))); // the bytes themselves will be read over
+    call.parts.push(Buffer.from(bytes.subarray(at, end))); // the read buffer will be overwritten
     call.partBytes += end - at;
     if (call.partBytes >= call.endBytes) this.#onMessages(call);
   }

@@ -1,4 +1,4 @@
-/** Buckets grow by 2 % each, from a microsecond up: a quantile is exact to that, for any count. */
+/** Buckets grow by 2 % each, starting at a microsecond, so quantiles are accurate to 2 % for any count. */
 const GROWTH = Math.log(1.02);
 const LEAST_MS = 0.001;
 const BUCKETS = 1200;

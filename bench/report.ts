@@ -36,7 +36,7 @@ export interface Comparison {
 /** The rate of members without a store. */
 export interface Bound {
   readonly perSecond: number;
-  /** In times of etcd's rate, pair by pair. */
+  /** As a multiple of etcd's rate, pair by pair. */
   readonly toEtcd?: Spread;
   readonly isDisturbed?: boolean;
 }
@@ -47,7 +47,7 @@ export function median(values: readonly number[]): number {
   return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
 }
 
-/** Least, median and greatest. */
+/** Minimum, median and maximum. */
 export interface Spread {
   readonly min: number;
   readonly median: number;
@@ -65,7 +65,7 @@ export const MEASURES = {
   generator: (run: MeasuredRun) => run.generatorCpuSeconds / run.seconds,
 } satisfies Record<string, (run: MeasuredRun) => number>;
 
-/** Above this share of a core the generator is taken for the limit of a run, not the server. */
+/** Above this share of a core, the generator rather than the server is considered the bottleneck. */
 export const GENERATOR_BOUND = 0.85;
 
 /** Undefined when there is nothing to compare with. */

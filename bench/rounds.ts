@@ -14,7 +14,7 @@ export const DISTURBED_CORES = 0.15;
 export interface Plan {
   /** The rounds that count. */
   readonly rounds: number;
-  /** At most so many more are run in place of disturbed ones. */
+  /** Maximum number of extra rounds that replace disturbed ones. */
   readonly extraRounds: number;
 }
 

@@ -14,8 +14,7 @@ export interface Side {
   readonly name: 'keelson' | 'etcd';
   readonly store: Store;
   /**
-   * Where its members serve clients, the leader first: one client alone is nearer to it by two messages than at another
-   * member.
+   * The members' client URLs, the leader's first. A single client saves two messages there compared with a follower.
    */
   readonly urls: readonly string[];
   usage(): Usage;

@@ -90,7 +90,9 @@ function threadsOf(pid: number): readonly string[] {
   }
 }
 
-/** V8's helpers never call write(2) but to wake others, a few bytes each time; the pool's threads write the log. */
+/**
+ * V8's helpers call write(2) only to wake other threads, with a few bytes each time. The pool's threads write the log.
+ */
 const HELPER_WRITTEN_BYTES = 1024 * 1024;
 
 function kindOf(folder: string): 'disk' | 'helpers' | undefined {

@@ -2,7 +2,7 @@ import { median } from './report.ts';
 
 const RUN_SECONDS = 1;
 /**
- * Runs are compared so many at a time, by their median: compiled code arrives in steps, and a shared machine has dear
+ * Runs are compared by the median of this many, because compiled code arrives in steps and a shared machine has slow
  * seconds.
  */
 const WINDOW = 6;

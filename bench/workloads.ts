@@ -20,7 +20,7 @@ export interface Workload {
   readonly sizes: readonly Size[];
   /** Each run has members of its own, which have just been started. */
   readonly isFresh?: boolean;
-  /** etcd's own load program sends it, which is not on every machine. */
+  /** Whether it needs etcd's benchmark tool, which is not installed everywhere. */
   readonly needsTool?: boolean;
   /** The event that an operation must wait for in any store; undefined if bare members cannot serve it. */
   readonly waitsFor?: WaitsFor;

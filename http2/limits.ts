@@ -14,7 +14,7 @@ export const HTTP2_LIMITS = {
    * compressed ends the connection with ENHANCE_YOUR_CALM.
    */
   maxHeaderListBytes: 64 * KIB,
-  /** A header block may use one frame for every so many bytes of that limit. */
+  /** A header block may use one frame per this many bytes of that limit. */
   bytesPerHeaderFrame: 2 * KIB,
   /**
    * Budget for frames that cost us more than the peer (resets of fresh streams, empty frames, SETTINGS ...): the burst,

@@ -3,8 +3,8 @@ import { Reinvocation } from './reinvocation.ts';
 import { type AdmissionTimers, NO_TIMERS } from './timers.ts';
 
 /**
- * The chain in force: every mutate in order, once more when a webhook or policy has changed the object, then (after
- * defaulting and validation) every validate in order.
+ * Builds the admission chain. It runs every mutate in order, again if a webhook or policy changed the object, and then,
+ * after defaulting and validation, every validate in order.
  */
 export function admissionChain(plugins: readonly AdmissionPlugin[], timers: AdmissionTimers = NO_TIMERS): Admission {
   const run = async (method: 'mutate' | 'validate', request: AdmissionRequest, again?: Reinvocation): Promise<void> => {

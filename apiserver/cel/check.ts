@@ -40,7 +40,7 @@ export interface Checked {
   readonly problems: readonly Problem[];
 }
 
-/** Resolves names and types. Source: cel-spec, gradual type checking; messages as cel-go has them. */
+/** Resolves names and types. Source: cel-spec, gradual type checking; the messages are cel-go's. */
 export function check(root: Node, environment: Environment): Checked {
   const checker = new Checker(environment);
   const type = checker.visit(root);

@@ -78,7 +78,7 @@ export function startBackground(
             if (isStoreFull(error)) resolve();
             throw error;
           });
-        void persist('making the default objects', attempt).then(resolve);
+        void persist('creating the default objects', attempt).then(resolve);
       }),
   );
   let hasLeft = false;

@@ -58,7 +58,7 @@ export class KubernetesService {
   /** Runs one attempt at a time, because with an unreachable store an attempt outlasts the interval. */
   #run(): Promise<void> {
     this.#running ??= this.#reconcile()
-      .catch((error: unknown) => this.#services.onError('keeping the Service kubernetes', error))
+      .catch((error: unknown) => this.#services.onError('maintaining the Service kubernetes', error))
       .finally(() => {
         this.#running = undefined;
       });

@@ -23,7 +23,7 @@ interface Row {
   readonly size: HistogramRow | undefined;
 }
 
-/** The metrics of requests. Names and labels as kube-apiserver has them. */
+/** The metrics of requests, with kube-apiserver's names and labels. */
 export class RequestMetrics {
   readonly #total: Counter<(typeof LABELS)[number] | 'code' | 'dry_run'>;
   readonly #duration: RowHistogram<(typeof LABELS)[number] | 'dry_run'>;
@@ -57,7 +57,7 @@ export class RequestMetrics {
     });
     this.#indicator = new RowHistogram(registry, {
       name: 'apiserver_request_sli_duration_seconds',
-      help: 'The same, for service level objectives.',
+      help: 'Response latency of requests, excluding watches, for service level objectives.',
       buckets: DURATION_BUCKETS.slice(2),
     });
     this.#size = new RowHistogram(registry, {
@@ -78,7 +78,7 @@ export class RequestMetrics {
     }).row({});
     this.#longRunning = new Gauge({
       name: 'apiserver_longrunning_requests',
-      help: 'Watches under way.',
+      help: 'Number of active watches.',
       labelNames: LABELS,
       registers,
     });
@@ -90,7 +90,7 @@ export class RequestMetrics {
     });
     this.#terminated = new Counter({
       name: 'apiserver_request_terminations_total',
-      help: 'Requests turned away to protect the server.',
+      help: 'Number of requests rejected to protect the server.',
       labelNames: [...LABELS, 'code'],
       registers,
     });
@@ -106,7 +106,7 @@ export class RequestMetrics {
     });
     new Gauge({
       name: 'apiserver_storage_objects',
-      help: 'Objects of each cached resource.',
+      help: 'Number of objects of each cached resource.',
       labelNames: ['resource'],
       registers,
       collect() {

@@ -30,7 +30,7 @@ export interface SchedulingLoad {
 /** All Pods must have a node by then. */
 const LIMIT_MS = 120_000;
 const POLL_MS = 50;
-/** A scheduler that is to rest has stopped by then. */
+/** A scheduler that must pause has stopped by then. */
 const REST_MS = 500;
 
 /** Returns the address and the credentials of the administrator in a kubeconfig of Keelson. */
@@ -68,7 +68,7 @@ export async function registerNodes(target: ApiTarget, count: number): Promise<v
   await untilNodesAreReady(target, count);
 }
 
-/** Resolves when there are so many nodes and none has a taint, which new nodes have. */
+/** Resolves when there are this many nodes and none has a taint, which new nodes have. */
 async function untilNodesAreReady(target: ApiTarget, count: number): Promise<void> {
   const connection = await ApiConnection.open(target);
   try {
@@ -91,7 +91,7 @@ export const SCHEDULING: readonly SchedulingLoad[] = [
 
 const WARM_UP_PODS = 1_000;
 
-/** Pods before those that are counted, as scheduler_perf has them, too. */
+/** Schedules warm-up Pods before the measured ones, as scheduler_perf does. */
 export async function warmUp(target: ApiTarget, usage: () => Usage): Promise<void> {
   await scheduleCreated({ target, usage, namespace: 'warm-up', pods: WARM_UP_PODS });
 }

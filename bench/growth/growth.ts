@@ -24,7 +24,7 @@ const PARTS: Readonly<
 export const GROWTH_PARTS: readonly string[] = Object.keys(PARTS);
 
 const STAGES = [10_000, 100_000, 1_000_000, 10_000_000];
-/** For flushes and collections that a fill leaves behind. */
+/** The pause for the flushes and garbage collections that follow a fill. */
 const SETTLE_MS = 3000;
 
 export interface GrowthOptions {

@@ -43,7 +43,7 @@ export async function takeAll<K extends string>(
       }
     }
   }
-  // The kernel counts in ticks, of which a shorter time has too few.
+  // The kernel counts CPU time in ticks, so a shorter period would be too coarse.
   const seconds = Math.max(1, (performance.now() - before.ms) / 1000);
   const isDisturbed = areDisturbed([{ seconds, otherCpuSeconds: stolenCpuSeconds() - before.stolen }]);
   const row = { keys: stage.keys, keelson: [], etcd: [], ...(isDisturbed && { isDisturbed }) };

@@ -23,8 +23,8 @@ export async function populateNodes(target: ApiTarget, count: number): Promise<v
 const STATUS_EVERY = 5;
 
 /**
- * The requests of kubelets, as merge patches: a lease is renewed every 10 s, and a status is reported once in so many
- * renewals.
+ * Returns a kubelet's request as a merge patch. A lease is renewed every 10 s, and the status is reported once per
+ * fixed number of renewals.
  */
 export function heartbeat(n: number, nodes: number): PlannedRequest {
   const name = nameOf(n % nodes);

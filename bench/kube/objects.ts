@@ -1,6 +1,6 @@
 import { ApiConnection, type ApiTarget } from './api-connection.ts';
 
-/** JSON bytes of one object, more or less. */
+/** The approximate JSON size of one object. */
 export const OBJECT_BYTES = 2_048;
 const CONNECTIONS = 4;
 const WINDOW = 8;

@@ -9,7 +9,7 @@ export interface ApiRun extends ApiLoadResult {
   readonly storeCpuSeconds: number;
   /** CPU time that the hypervisor gave to other virtual machines. */
   readonly otherCpuSeconds: number;
-  /** Resident before the run, at most while it ran, and at its end. */
+  /** Resident memory before the run, at its peak, and at its end. */
   readonly beforeBytes: number;
   readonly peakBytes: number;
   readonly afterBytes: number;

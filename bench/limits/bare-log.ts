@@ -6,7 +6,7 @@ const FILE_BYTES = 16 * 1024 * 1024;
 /** The most that one write takes. */
 const ZEROS = new Uint8Array(4 * 1024 * 1024);
 
-/** A log of which nothing is ever read: all entries that wait are written with one durable write, as members do. */
+/** A write-only log. Like a member's, it writes all pending entries with one durable write. */
 export class BareLog {
   readonly #file: DiskFile;
   readonly #entryBytes: number;

@@ -19,10 +19,10 @@ const needs = (what: WaitsFor): boolean => WAITS.indexOf(waitsFor as WaitsFor) >
 const entryBytes = needs('disks') ? 8 + 256 + 64 : 1;
 const quorum = needs('majority') ? Math.floor(Number(members) / 2) + 1 : 1;
 
-/** A question of a follower is a quorum's where two are one (raft/reading.ts). */
+/** With a quorum of two, a follower's own request confirms the leader (raft/reading.ts). */
 const isConfirmedByAsker = !needs('disks') && quorum <= 2;
 
-/** They stay awake for a client that reads alone, as Keelson's members do (docs/decisions/polling.md). */
+/** They busy-poll for a single reading client, as Keelson's members do (docs/decisions/polling.md). */
 const polling = pollingOfThisThread(waitsFor === 'majority' ? POLLING_LIMITS.usualWindowMs : 0);
 
 /** Only keep-alives wait for the leader alone. */

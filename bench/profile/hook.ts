@@ -3,9 +3,9 @@ import { Session } from 'node:inspector';
 import { join } from 'node:path';
 
 /**
- * Loaded into a member before its own code (`node --import`): SIGUSR2 begins a profile of the CPU (V8's), the next one
- * ends it and leaves `<pid>-<count>.cpuprofile` in the folder that this module's URL names. Between two profiles it
- * costs nothing.
+ * Loaded into a member before its own code (`node --import`): SIGUSR2 starts a V8 CPU profile, and the next one stops
+ * it and writes `<pid>-<count>.cpuprofile` in the folder that this module's URL names. Between two profiles it costs
+ * nothing.
  */
 const folder = new URL(import.meta.url).searchParams.get('folder') ?? '.';
 

@@ -3,12 +3,12 @@ import type { Violations } from './operation.ts';
 /** One version of the lease, as a response or an event showed it. */
 export interface LeaseVersion {
   readonly resourceVersion: number;
-  /** Empty: it was given back. */
+  /** Empty if the lease was released. */
   readonly holder: string;
   readonly transitions: number;
 }
 
-/** An acknowledged write, on the strength of the version `replaces` (0: it was created). */
+/** An acknowledged write, conditional on the version `replaces` (0 for a create). */
 export interface AcknowledgedUpdate {
   readonly by: string;
   readonly replaces: number;
@@ -23,7 +23,7 @@ export interface Term {
   readonly holder: string;
   readonly transitions: number;
   readonly from: number;
-  /** When its last acknowledged renewal, counted from when that was sent, ran out; or when it gave up. */
+  /** When its last acknowledged renewal expired, counted from when that was sent, or when it stepped down. */
   readonly until: number;
 }
 

@@ -17,7 +17,9 @@ export interface LeaseRecord {
   readonly revokedMs: number | undefined;
   /** When any member first published that a key of the lease was gone because of it; undefined: it never was. */
   readonly goneMs: number | undefined;
-  /** At the end no member has the lease, and no client saw when it went: history was compacted before it was read. */
+  /**
+   * True if no member has the lease at the end and no client saw it expire, because the history was compacted first.
+   */
   readonly wentUnseen?: boolean;
 }
 

@@ -16,10 +16,10 @@ export type Linearizability<Input, Output> =
       readonly stuck: Operation<Input, Output>;
       readonly steps: number;
     }
-  /** The search was broken off after `maxSteps`. */
+  /** The search was aborted after `maxSteps`. */
   | { readonly type: 'undecided'; readonly part: string; readonly steps: number };
 
-/** Steps after which a search is broken off: some seconds. */
+/** The number of steps after which a search is aborted, which takes a few seconds. */
 const MAX_STEPS = 20_000_000;
 
 /**
@@ -130,7 +130,7 @@ class Search<State, Input, Output> {
     this.#link();
   }
 
-  /** The most operations that could be placed before the search had to turn back. */
+  /** The most operations that were placed before the search had to backtrack. */
   get depth(): number {
     return this.#depth;
   }

@@ -108,7 +108,7 @@ function checkComplete(
       violations.push(
         `${where} has ${textOf(item)}, and not ${textOf(write)}, acknowledged with ${write.resourceVersion}`,
       );
-    // A delete that was over before the write began cannot have been of it.
+    // A delete that finished before the write began cannot have deleted it.
     const mayBeGone = deletes.some(({ name, end }) => name === write.name && end > write.start);
     if (item === undefined && !mayBeGone)
       violations.push(`${where} lacks ${textOf(write)}, acknowledged with ${write.resourceVersion}`);

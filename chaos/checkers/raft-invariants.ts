@@ -18,14 +18,14 @@ export interface RaftSample {
   readonly appliedTerm: number;
 }
 
-/** Where each member stood the last time it was looked at. */
+/** Each member's state at its last sample. */
 interface Seen extends RaftSample {
   /** The highest term in which it led: to be elected it had to put the term on its disk. */
   readonly ledTerm: number;
   readonly lastTerm: number;
 }
 
-/** An entry that some member took for committed, and the term that member was in. */
+/** An entry that some member considered committed, and that member's term at the time. */
 interface Committed {
   readonly term: number;
   readonly inTerm: number;

@@ -29,7 +29,7 @@ export interface WatchRecord {
   readonly prevKv: boolean;
   readonly noPut?: boolean;
   readonly noDelete?: boolean;
-  /** It was ended because history before this revision is gone. */
+  /** Set if the watch was cancelled because the history before this revision was compacted. */
   readonly compactedTo?: number | undefined;
 }
 

@@ -13,7 +13,7 @@ export interface NamespacesOptions {
 }
 
 const SERVICE_ACCOUNTS: KubeResource = { root: '/api/v1', plural: 'serviceaccounts' };
-/** One in so many is kept. */
+/** One in this many is kept. */
 const KEPT = 4;
 /** How long a client fills a namespace before it is deleted, and how long the client continues after that. */
 const FILL_MS = 400;

@@ -128,7 +128,7 @@ export class SimNetwork {
     this.resetBetween(a, b);
   }
 
-  /** From now on. */
+  /** Applies to later traffic. */
   setMessageFaults(faults: MessageFaults): void {
     this.#messageFaults = faults;
   }
@@ -153,13 +153,13 @@ export class SimNetwork {
     this.#slow.set(`${a}>${b}`, moreMs).set(`${b}>${a}`, moreMs);
   }
 
-  /** From now on. */
+  /** Applies to later traffic. */
   setDelay(minDelayMs: number, maxDelayMs: number): void {
     this.#minDelayMs = minDelayMs;
     this.#maxDelayMs = maxDelayMs;
   }
 
-  /** From now on. */
+  /** Applies to later traffic. */
   setLoss(probability: number): void {
     this.#lossProbability = probability;
   }

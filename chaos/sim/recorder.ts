@@ -17,7 +17,7 @@ interface Recording {
   checkMember(member: SimMember): void;
 }
 
-/** After so many batches of events a member checks its own invariants, which costs as much as reading all keys. */
+/** After this many batches of events a member checks its own invariants, which costs as much as reading all keys. */
 const BATCHES_PER_CHECK = 8;
 
 /** Follows everything that one run of a member publishes, for the log against which all else is checked. */

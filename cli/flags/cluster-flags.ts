@@ -44,7 +44,7 @@ export function rebuildSettings(given: Given): RebuildSettings {
   return { ...successorOf(flags, ['name', 'peer-url', 'data-dir']), ...dirsOf(flags) };
 }
 
-/** Reads and checks the flags of `keelson cluster rebuild`. Errors: UsageError. */
+/** Reads and checks the flags of `keelson cluster replace`. Errors: UsageError. */
 export function replaceSettings(given: Given): ReplaceSettings {
   const flags = new FlagReader(REPLACE_FLAGS, given);
   return { ...successorOf(flags, ['dead', 'name', 'peer-url']), dead: flags.text('dead') };

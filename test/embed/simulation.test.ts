@@ -58,7 +58,7 @@ test('a mistake in the file is told', async (t) => {
   const path = join(folder, 'simulation.yaml');
   for (const [text, why] of [
     ['image: x', /is not a list of rules/],
-    ['- { exit-code: [3] }', /rule 1: exit-code is neither a text nor a number/],
+    ['- { exit-code: [3] }', /rule 1: exit-code is neither a string nor a number/],
     ['- { exit-cod: 3 }', /rule 1: unknown setting "exit-cod"; valid settings are start-seconds, /],
     ['- [x]', /rule 1 is not a map/],
     ['- { image: 3 }', /rule 1: image is not a string/],

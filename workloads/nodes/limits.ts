@@ -6,13 +6,13 @@ export const NODE_LIMITS = {
   leaseSeconds: 40,
   renewMs: 20_000,
   statusMs: 300_000,
-  /** A lease that was renewed so lately is not renewed again. */
+  /** A lease that was renewed this recently is skipped. */
   freshMs: 5_000,
   /** Nodes whose leases are renewed at the same time. */
   crew: 25,
   /** Few, so that the start of a cluster does not wait behind its nodes. */
   crewsAtOnce: 2,
-  /** The namespace of the leases is looked for again after this. */
+  /** The retry delay while the leases' namespace is missing. */
   namespaceMs: 1_000,
   /** Pods whose state is written at the same time. */
   podsAtOnce: 64,

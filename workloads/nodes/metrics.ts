@@ -71,7 +71,7 @@ export function simulatedMetrics(measured: Measured): readonly ComputedKind[] {
       definition: { ...facts, compute: () => metricsOfPods(measured) },
     }),
   ];
-  // Like those of an aggregated server, they speak JSON only.
+  // Like the kinds of an aggregated server, they support only JSON.
   return kinds.map((definition) => ({ ...definition, builtIn: false }));
 }
 

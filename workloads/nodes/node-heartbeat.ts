@@ -10,7 +10,7 @@ import { POWER } from './simulation.ts';
 
 const LEASES = 'kube-node-lease';
 
-/** Nodes that are kept alive together: their writes share the way to the disk. */
+/** A group of nodes whose leases are renewed together, so that their writes share disk syncs. */
 interface Crew {
   readonly name: string;
   readonly nodes: readonly SimulatedNode[];
@@ -120,7 +120,7 @@ async function renew(tools: Tools, { metadata: { name = '', uid = '' } }: Node, 
     return;
   }
   const home = tools.get(namespaceShape, '', LEASES);
-  // A new cluster has its namespaces in a moment.
+  // A new cluster creates its namespaces shortly.
   if (home === undefined) return tools.again(NODE_LIMITS.namespaceMs);
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid }];
   const spec = { holderIdentity: name, leaseDurationSeconds: NODE_LIMITS.leaseSeconds, renewTime };

@@ -13,7 +13,7 @@ interface Need {
   readonly keys: readonly string[];
 }
 
-/** Every namespace gets it in a moment, and every Pod names it. */
+/** Every Pod refers to it, and every namespace gets it shortly after creation. */
 const ROOT_CA = 'kube-root-ca.crt';
 
 /** Why a volume cannot be mounted, in a kubelet's words; undefined: all can. */
@@ -30,7 +30,7 @@ export function mountFailure(tools: Pick<Tools, 'get'>, { metadata, spec }: Pod)
   return undefined;
 }
 
-/** Why containers cannot get their environment, by their names. */
+/** Returns the reasons why containers cannot get their environment, by container name. */
 export function environmentFailures(
   tools: Pick<Tools, 'get'>,
   { metadata: { namespace = '' }, spec }: Pod,
@@ -65,7 +65,7 @@ interface Source {
   readonly items?: readonly { readonly key: string }[] | undefined;
 }
 
-/** Nothing, when the source is optional or not of this kind. */
+/** Returns nothing if the source is optional or of another kind. */
 const need = (kind: Need['kind'], source: Source | undefined): readonly Need[] =>
   source === undefined || source.optional === true || source.name === ROOT_CA
     ? []

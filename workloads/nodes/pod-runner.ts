@@ -102,7 +102,7 @@ async function live(
   if (nextMs !== undefined) tools.again(nextMs);
 }
 
-/** Whether the node has prepared the Pod and is about to start its containers. */
+/** Reports whether the node has prepared the Pod and is about to start its containers. */
 const isStarting = ({ status }: Pod, planned: Moment): boolean =>
   Boolean(status.startTime) &&
   status.phase === 'Pending' &&

@@ -29,7 +29,7 @@ export function readRules(list: Json | undefined): readonly SimulationRule[] | s
     if (unknown !== undefined)
       return `rule ${i + 1}: unknown setting ${JSON.stringify(unknown)}; valid settings are ${SETTINGS.join(', ')}`;
     const odd = Object.entries({ ...labels, ...rest }).find(([, value]) => typeof value === 'object');
-    if (odd !== undefined) return `rule ${i + 1}: ${odd[0]} is neither a text nor a number`;
+    if (odd !== undefined) return `rule ${i + 1}: ${odd[0]} is neither a string nor a number`;
     rules.push({
       image: image as string | undefined,
       namespace: namespace as string | undefined,
@@ -43,7 +43,9 @@ export function readRules(list: Json | undefined): readonly SimulationRule[] | s
 const texts = (values: JsonObject): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]));
 
-/** The annotations that the rules give a Pod, which has none of them yet. The first rule that has a setting counts. */
+/**
+ * Returns the annotations that the rules give a Pod and that it does not have yet. The first rule with a setting wins.
+ */
 export function annotationsFor({ metadata, spec }: Pod, rules: readonly SimulationRule[]): Record<string, string> {
   const found: Record<string, string> = {};
   const images = [...(spec.initContainers ?? []), ...(spec.containers ?? [])].map(({ image = '' }) => image);

@@ -11,8 +11,8 @@ const IDLE = { cpu: 1, memory: 16 * 1024 * 1024 * 1000 };
 export type SimulatedUsage = ReadonlyMap<string, { readonly cpu: number; readonly memory: number }>;
 
 /**
- * The simulated usage of a Pod's containers: from its annotations, otherwise half of their requests. A shared load is
- * spread evenly over the ready Pods of the same owner, so that more of them have less to do each.
+ * Returns the simulated usage of a Pod's containers: from its annotations, otherwise half of their requests. A shared
+ * load is spread evenly over the ready Pods of the same owner, so that more of them have less to do each.
  */
 export function simulatedUsage(pod: Pod, pods: readonly Pod[]): SimulatedUsage | undefined {
   if (pod.status.phase !== 'Running' || !isSimulatedAddress(pod.status.hostIP ?? '')) return undefined;

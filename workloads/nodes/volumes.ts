@@ -11,8 +11,8 @@ const MADE_BY = 'pv.kubernetes.io/provisioned-by';
 const CLASS = 'standard';
 
 /**
- * Makes the default storage class of a cluster of simulated nodes, and volumes of it: they have a size, and hold
- * nothing.
+ * Creates the default storage class of a cluster of simulated nodes, and provisions its volumes, which have a size but
+ * no data.
  */
 export const volumeProvisioner = defineController({
   name: 'simulated-volumes',

@@ -7,7 +7,7 @@ import { assert } from '../../../base/assert.ts';
 export const FAIRNESS_LIMITS = {
   /** A request is queued for at most this fraction of its timeout. */
   waitPart: 4,
-  /** One seat for so many objects of a list … */
+  /** A list takes one seat per this many objects … */
   objectsPerSeat: 100,
   /** … up to this many seats, and no more than this fraction of the level's seats. */
   maxSeats: 10,

@@ -6,11 +6,11 @@ export const MAX_DRIFT = 0.1;
 
 const WALL_JUMPS_MS = [-86_400_000, -3_600_000, -5_000, 5_000, 3_600_000, 86_400_000] as const;
 
-/** The calendar jumps, and the monotonic clock runs fast or slow. */
+/** The wall clock jumps, and the monotonic clock runs fast or slow. */
 export const clock: ClusterFault = {
   name: 'clock',
   summary:
-    'the calendar of a member jumps by up to a day and its clock runs up to 10 % fast or slow, for 2 to 10 seconds',
+    'the wall clock of a member jumps by up to a day and its monotonic clock runs up to 10 % fast or slow, for 2 to 10 seconds',
   needs: ['test build'],
   async inject(scene) {
     const member = victim(scene, 0.6);

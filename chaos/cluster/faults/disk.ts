@@ -5,7 +5,7 @@ import { type ClusterFault, described, type FaultScene, type Injury, victim } fr
 /** A member's syncs fail, and its unsynced writes are lost. It must stop, and is restarted on a healthy disk. */
 export const failedSync: ClusterFault = {
   name: 'fsync',
-  summary: 'every fsync of a member fails and loses what it should have kept; started again after 2 to 5 seconds',
+  summary: 'every fsync of a member fails and loses the unsynced data; restarted after 2 to 5 seconds',
   needs: ['test build'],
   inject: async (scene) => failing(scene, 'sync'),
 };

@@ -12,7 +12,7 @@ export interface FaultScene {
   readonly leader: ChaosMember | undefined;
 }
 
-/** A fault that was done. */
+/** An injected fault. */
 export interface Injury {
   /** A one-line description of the fault. */
   readonly text: string;
@@ -30,11 +30,11 @@ export interface Injury {
  */
 export type Need = 'proxies' | 'test build' | 'small disks' | 'api servers';
 
-/** One kind of faults. A new one is a file like its siblings and a line in catalogue.ts. */
+/** One kind of fault. To add one, create a file like its siblings and list it in catalogue.ts. */
 export interface ClusterFault {
   /** As `--fault` calls it. */
   readonly name: string;
-  /** In a line, for people. */
+  /** A one-line description for users. */
   readonly summary: string;
   /** The equipment that the cluster must be started with. */
   readonly needs?: readonly Need[];

@@ -1,9 +1,9 @@
 import type { ClusterFault } from './fault.ts';
 
-/** Everything between members takes longer. */
+/** Delays all traffic between members. */
 export const delay: ClusterFault = {
   name: 'delay',
-  summary: 'everything between members is late by up to 300 ms, for 2 to 8 seconds',
+  summary: 'traffic between members is delayed by up to 300 ms, for 2 to 8 seconds',
   needs: ['proxies'],
   async inject({ cluster, prng }) {
     const names = cluster.members.map(({ name }) => name);
@@ -15,10 +15,10 @@ export const delay: ClusterFault = {
   },
 };
 
-/** Packets get lost between members: connections stall until TCP has sent again. */
+/** Drops packets between members, so that connections stall until TCP retransmits. */
 export const loss: ClusterFault = {
   name: 'loss',
-  summary: 'up to a tenth of what members send is lost and sent again by TCP, for 2 to 8 seconds',
+  summary: 'up to a tenth of the traffic between members is lost and retransmitted by TCP, for 2 to 8 seconds',
   needs: ['proxies'],
   async inject({ cluster, prng }) {
     const names = cluster.members.map(({ name }) => name);

@@ -2,7 +2,7 @@ import type { ChaosProcess } from '../harness/process.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';
 import { type ClusterFault, described, type FaultScene } from './fault.ts';
 
-/** SIGKILL of one API server: its clients find their connections closed, and must go on with another one. */
+/** SIGKILL of one API server: its clients find their connections closed, and must fail over to another one. */
 export const killApi: ClusterFault = {
   name: 'kill-api',
   summary: 'SIGKILL of an API server; started again after a second',

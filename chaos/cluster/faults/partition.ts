@@ -24,7 +24,7 @@ export const partition: ClusterFault = {
 /** Cuts one direction only: from the leader to the others, or from them to the leader. */
 export const oneWay: ClusterFault = {
   name: 'one-way',
-  summary: 'what one member sends, or is sent, does not arrive, for 2 to 10 seconds',
+  summary: 'outgoing or incoming traffic of one member is blocked, for 2 to 10 seconds',
   needs: ['proxies'],
   async inject(scene) {
     const { cluster, prng, leader } = scene;

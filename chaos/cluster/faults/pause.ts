@@ -1,9 +1,6 @@
 import { type ClusterFault, described, victim } from './fault.ts';
 
-/**
- * SIGSTOP for a while that may be longer than an election or than a lease, then SIGCONT: the member wakes up in another
- * time.
- */
+/** Sends SIGSTOP, then SIGCONT after a time that may exceed an election timeout or a lease's TTL. */
 export const pause: ClusterFault = {
   name: 'pause',
   summary: 'SIGSTOP of a member, often the leader, for 1 to 8 seconds, then SIGCONT',

@@ -19,7 +19,7 @@ export const replace: ClusterFault = {
   summary: 'an operator removes a member, and a new and empty one joins in its place after a second',
   async inject({ cluster, prng, leader }) {
     const member = prng.pick(cluster.members);
-    // With another one down the cluster could not spare it: a careful operator waits.
+    // With another member down, the cluster cannot spare this one, so a careful operator waits.
     const isAnyDown = cluster.members.some(({ process }) => process.isDown || process.isPaused);
     if (leader === undefined || member === leader || isAnyDown) return undefined;
     const id = await idOf(leader.kv, member);

@@ -22,10 +22,7 @@ export interface ScheduleOptions {
   readonly prng: Prng;
 }
 
-/**
- * Does one fault after the other, each of them drawn from the seed, and heals each when its time is over. They may
- * overlap.
- */
+/** Injects faults drawn from the seed, one after another, and heals each when its time is up. They may overlap. */
 export class Schedule {
   readonly done: DoneFault[] = [];
   readonly #options: ScheduleOptions;

@@ -9,7 +9,7 @@ import { ChaosProcess } from './process.ts';
 export interface ApiServersOptions {
   /** The cluster's directory, which holds the certificates and logs. */
   readonly directory: string;
-  /** Client URLs of the store: there is one API server for each, which knows it first and the others besides. */
+  /** The store's client URLs. Each has one API server, which lists that URL first and the others as fallbacks. */
   readonly memberUrls: readonly string[];
   readonly script: string;
   /** Called when an API server ended that the harness did not kill. */

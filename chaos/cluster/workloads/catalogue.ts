@@ -44,7 +44,7 @@ export const WORKLOADS: readonly {
   },
   {
     name: 'namespaces',
-    summary: 'namespaces that are made, filled, and deleted while they are still filled',
+    summary: 'namespaces that are created, filled, and deleted while clients still write to them',
     needsApiServers: true,
     make: ({ seed, thinkMs }) => new NamespacesWorkload({ seed, thinkMs }),
   },

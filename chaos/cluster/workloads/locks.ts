@@ -22,7 +22,7 @@ const GUARDED = 'guarded/x';
 const TTL_SECONDS = 2;
 const MAX_WRITES = 6;
 
-/** The lock as its owner has it. `token`: the revision at which its key was created. */
+/** A held lock. `token`: the revision at which its key was created. */
 interface Held {
   readonly owner: string;
   readonly token: number;
