@@ -12,6 +12,9 @@ export const TOKEN_CACHE_TTL_MS = 10_000;
 /** The minimum and maximum lifetime that a TokenRequest may specify. */
 export const MIN_EXPIRATION_SECONDS = 600;
 export const MAX_EXPIRATION_SECONDS = 2 ** 32;
+/** The lifetime that the token volume of a Pod requests. Such tokens are extended for clients that never reload them. */
+export const EXTENDABLE_EXPIRATION_SECONDS = 3607;
+export const EXTENDED_EXPIRATION_SECONDS = 365 * 24 * 3600;
 /** A deleted object keeps its tokens alive for at most this long after its deletion time. */
 export const DELETION_LEEWAY_MS = 60_000;
 /**

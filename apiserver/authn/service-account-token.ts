@@ -60,6 +60,8 @@ export interface TokenSpec {
   readonly node?: BoundObject;
   readonly audiences: readonly string[];
   readonly expirationSeconds: number;
+  /** The token stays valid for this long, and the end of `expirationSeconds` becomes its `warnafter` claim. */
+  readonly extendedSeconds?: number | undefined;
 }
 
 /** Signs a bound token, and returns it with its expiry. Source: KEP-1205, KEP-4193 (jti, node). */
@@ -77,6 +79,7 @@ export async function issueToken(
       ...(spec.pod === undefined ? {} : { pod: spec.pod }),
       ...(spec.secret === undefined ? {} : { secret: spec.secret }),
       serviceaccount: spec.serviceAccount,
+      ...(spec.extendedSeconds === undefined ? {} : { warnafter: expiry }),
     },
   })
     .setProtectedHeader({ alg: signer.key.algorithm, kid: signer.key.keyId })
@@ -85,7 +88,7 @@ export async function issueToken(
     .setAudience([...spec.audiences])
     .setIssuedAt(issuedAt)
     .setNotBefore(issuedAt)
-    .setExpirationTime(expiry)
+    .setExpirationTime(issuedAt + (spec.extendedSeconds ?? spec.expirationSeconds))
     .setJti(signer.random.uuid())
     .sign(signer.key.key);
   return { token, expiresMs: expiry * 1000 };

@@ -4,7 +4,12 @@ import type { TokenRequest, TokenRequestSpec } from '../api/authentication/token
 import type { Pod } from '../api/core/pod.ts';
 import { DEFAULT_TOKEN_SECONDS, type ServiceAccount } from '../api/core/service-account.ts';
 import { ApiError, badRequest, conflict, fieldInvalid, invalid, notFound } from '../errors.ts';
-import { MAX_EXPIRATION_SECONDS, MIN_EXPIRATION_SECONDS } from './limits.ts';
+import {
+  EXTENDABLE_EXPIRATION_SECONDS,
+  EXTENDED_EXPIRATION_SECONDS,
+  MAX_EXPIRATION_SECONDS,
+  MIN_EXPIRATION_SECONDS,
+} from './limits.ts';
 import type { ObjectLookup } from './service-account.ts';
 import { type BoundObject, issueToken } from './service-account-token.ts';
 import type { VerifyingKey } from './token-keys.ts';
@@ -16,6 +21,8 @@ export interface TokenIssuer {
   readonly apiAudiences: readonly string[];
   /** A longer requested lifetime is reduced to this; 0 means no limit. */
   readonly maxExpirationSeconds: number;
+  /** Whether the tokens of Pods' default volumes stay valid for longer than requested. */
+  readonly extendsExpiration: boolean;
   readonly lookup: ObjectLookup;
   readonly clock: Clock;
   readonly random: Random;
@@ -44,6 +51,13 @@ export async function createToken(
   if (isShortened) {
     warn(`requested expiration of ${wantedSeconds} seconds shortened to ${maxExpirationSeconds} seconds`);
   }
+  const isExtended =
+    issuer.extendsExpiration &&
+    bound.pod !== undefined &&
+    expirationSeconds === EXTENDABLE_EXPIRATION_SECONDS &&
+    audiences.every((audience) => issuer.apiAudiences.includes(audience));
+  const longestSeconds = Math.min(EXTENDED_EXPIRATION_SECONDS, maxExpirationSeconds || Number.POSITIVE_INFINITY);
+  // The response reports the requested expiry even for an extended token, so that the kubelet still rotates it.
   const { token, expiresMs } = await issueToken(
     {
       namespace,
@@ -51,6 +65,7 @@ export async function createToken(
       ...bound,
       audiences,
       expirationSeconds,
+      extendedSeconds: isExtended ? longestSeconds : undefined,
     },
     issuer,
     nowMs,

@@ -74,6 +74,8 @@ export interface ServerSettings {
     readonly apiAudiences: readonly string[];
     /** 0 means no limit. */
     readonly maxTokenSeconds: number;
+    /** Whether Pods' tokens of 3,607 seconds stay valid for a year. Default: true. */
+    readonly extendsTokens?: boolean;
     readonly jwksUri?: string;
   };
   /** Absent: nothing is recorded. */

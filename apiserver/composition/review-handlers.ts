@@ -21,12 +21,13 @@ export function reviewHandlers(
   { clock, random, serviceAccounts }: ServerSettings,
   { tokens, authorizer, lookup }: ReviewParts,
 ): Omit<Parameters<typeof builtInResources>[0], 'serviceClaims'> {
-  const { signing, issuers, apiAudiences, maxTokenSeconds } = serviceAccounts;
+  const { signing, issuers, apiAudiences, maxTokenSeconds, extendsTokens = true } = serviceAccounts;
   const issuer = {
     key: signing,
     issuer: issuers[0] ?? '',
     apiAudiences,
     maxExpirationSeconds: maxTokenSeconds,
+    extendsExpiration: extendsTokens,
     lookup,
     clock,
     random,

@@ -44,7 +44,6 @@ export const APISERVER_FLAGS_WITHOUT_EFFECT: readonly Flag[] = [
   ...idle('endpoints are kept by leases', 'apiserver-count='),
   ...idle('there is no insecure port', 'insecure-bind-address='),
   ...idle('tokens are always checked against their ServiceAccount and Secret', 'service-account-lookup'),
-  ...idle('tokens never last longer than requested', 'service-account-extend-token-expiration'),
   ...idle(
     'a stopping server always finishes its requests and ends its watches with a bookmark',
     ...['shutdown-send-retry-after', 'shutdown-watch-termination-grace-period='],

@@ -76,6 +76,11 @@ export const APISERVER_FLAGS: readonly Flag[] = [
     help: 'maximum lifetime of a service-account token; 0 means no limit',
     default: '0',
   },
+  {
+    name: 'service-account-extend-token-expiration',
+    help: "keep the tokens of Pods' default volumes valid for a year, or for the maximum lifetime if that is shorter",
+    default: 'true',
+  },
   { name: 'api-audiences', value: 'NAMES', help: 'accepted token audiences (default: the issuers)' },
   {
     name: 'authorization-mode',

@@ -66,6 +66,7 @@ export interface ApiServerSettings {
   readonly issuers: readonly string[];
   readonly jwksUri?: string;
   readonly maxTokenSeconds: number;
+  readonly extendsTokens: boolean;
   readonly apiAudiences: readonly string[];
   readonly authorizationModes: ReturnType<typeof authorizationModes>;
   /** Reads --authorization-config again; absent without that flag. Errors: UsageError. */
@@ -313,7 +314,7 @@ function serviceAccountKeys(flags: FlagReader): Pick<ApiServerSettings, 'service
 
 function issuer(
   flags: FlagReader,
-): Pick<ApiServerSettings, 'issuers' | 'jwksUri' | 'maxTokenSeconds' | 'apiAudiences'> {
+): Pick<ApiServerSettings, 'issuers' | 'jwksUri' | 'maxTokenSeconds' | 'extendsTokens' | 'apiAudiences'> {
   const issuers = flags.list('service-account-issuer');
   for (const name of issuers) {
     if (name.includes(':') && !URL.canParse(name))
@@ -329,6 +330,7 @@ function issuer(
     issuers,
     ...(jwksUri === '' ? {} : { jwksUri }),
     maxTokenSeconds,
+    extendsTokens: flags.bool('service-account-extend-token-expiration'),
     apiAudiences: audiences.length === 0 ? issuers : audiences,
   };
 }

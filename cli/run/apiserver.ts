@@ -115,6 +115,7 @@ export async function runApiServer(
       issuers: settings.issuers,
       apiAudiences: settings.apiAudiences,
       maxTokenSeconds: settings.maxTokenSeconds,
+      extendsTokens: settings.extendsTokens,
       ...(settings.jwksUri === undefined ? {} : { jwksUri: settings.jwksUri }),
     },
     authorizationModes: settings.authorizationModes,

@@ -134,6 +134,7 @@ describe('TokenRequest', () => {
     issuer: 'https://i',
     apiAudiences: ['api'],
     maxExpirationSeconds: 7200,
+    extendsExpiration: true,
     lookup,
     clock: new ManualClock(Date.parse('2026-01-01T00:00:00Z')),
     random: seededRandom(),
@@ -158,6 +159,29 @@ describe('TokenRequest', () => {
     assert.equal(spec.expirationSeconds, 7200);
     assert.deepEqual(warnings, ['requested expiration of 99999 seconds shortened to 7200 seconds']);
   });
+  const ofPod = { expirationSeconds: 3607, boundObjectRef: { kind: 'Pod', apiVersion: 'v1', name: 'mine' } };
+  const lifetimes: readonly (readonly [string, JsonObject, Partial<TokenIssuer>, number, number?])[] = [
+    ["extends a Pod's token of 3607 seconds to a year", ofPod, {}, 31_536_000, 3607],
+    ['extends a token only up to the maximum lifetime', ofPod, { maxExpirationSeconds: 7200 }, 7200, 3607],
+    ['does not extend a token if that is turned off', ofPod, { extendsExpiration: false }, 3607],
+    ['does not extend another lifetime', { ...ofPod, expirationSeconds: 3608 }, {}, 3608],
+    ['does not extend a token without a Pod', { expirationSeconds: 3607 }, {}, 3607],
+    ['does not extend a token for another audience', { ...ofPod, audiences: ['api', 'vault'] }, {}, 3607],
+  ];
+  for (const [title, spec, settings, validSeconds, warnSeconds] of lifetimes) {
+    it(title, async () => {
+      const own = { ...issuer, maxExpirationSeconds: 0, ...settings };
+      const answer = await createToken(decoded(tokenRequest, { spec }), account, own, warn);
+      const claims = payload(answer);
+      const issuedAt = Number(claims['iat']);
+      assert.equal(claims['exp'], issuedAt + validSeconds);
+      assert.equal(at(claims, 'kubernetes.io', 'warnafter'), warnSeconds && issuedAt + warnSeconds);
+      assert.equal(
+        Date.parse(answer.status.expirationTimestamp ?? '') / 1000,
+        issuedAt + (warnSeconds ?? validSeconds),
+      );
+    });
+  }
   it('binds to a pod', async () => {
     const answer = await ask({ boundObjectRef: { kind: 'Pod', apiVersion: 'v1', name: 'mine', uid: 'p1' } });
     assert.deepEqual(at(payload(answer), 'kubernetes.io', 'pod'), { name: 'mine', uid: 'p1' });
