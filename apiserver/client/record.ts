@@ -58,6 +58,13 @@ export interface Tools {
     change: (draft: T) => void,
     options?: { readonly subresource?: string },
   ): Promise<T>;
+  /** Applies `patch` as `manager` and takes over conflicting fields. Errors: as for `update`. */
+  apply<T extends Stored>(
+    shape: Shape<T>,
+    seen: Stored,
+    patch: Omit<New<T>, 'metadata'>,
+    options: { readonly manager: string; readonly subresource?: string },
+  ): Promise<T>;
   /** Succeeds if the object no longer exists. Errors: ApiError. */
   remove<T extends Stored>(
     shape: Shape<T>,

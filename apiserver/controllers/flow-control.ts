@@ -15,6 +15,8 @@ import type { Shape } from '../scheme/shapes.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
 const AUTO_UPDATE = 'apf.kubernetes.io/autoupdate-spec';
+/** The field manager of the Dangling condition in kube-apiserver, which may share the store. */
+const CONDITION_MANAGER = 'api-priority-and-fairness-config-consumer-v1';
 
 type Kept = FlowSchema | PriorityLevelConfiguration;
 
@@ -25,6 +27,7 @@ type Kept = FlowSchema | PriorityLevelConfiguration;
  */
 export const flowControl = defineController({
   name: 'flow-control',
+  fieldManager: 'api-priority-and-fairness-config-producer-v1',
   watches: [together(flowSchema), together(priorityLevelConfiguration)],
   async reconcile(_key, tools) {
     await ensure(tools, priorityLevelConfiguration, PRIORITY_LEVELS);
@@ -76,17 +79,21 @@ const isGoneOrChanged = (error: unknown): boolean => isNotFound(error) || isConf
 async function reportReferences(tools: Tools): Promise<void> {
   const known = new Set(tools.list(priorityLevelConfiguration).map(({ metadata }) => metadata.name ?? ''));
   await forEachBounded(tools.list(flowSchema), CONTROLLER_LIMITS.concurrency, async (schema) => {
-    const report = (draft: FlowSchema): boolean => reportReference(draft, known, tools.clock.wallMs());
-    if (!report(copyOf(schema))) return;
-    await unless(
-      tools.update(flowSchema, schema, (draft) => void report(draft), { subresource: 'status' }),
-      isGoneOrChanged,
-    );
+    const condition = changedCondition(schema, known, tools.clock.wallMs());
+    if (condition === undefined) return;
+    const options = { manager: CONDITION_MANAGER, subresource: 'status' };
+    await unless(tools.apply(flowSchema, schema, { status: { conditions: [condition] } }, options), isGoneOrChanged);
   });
 }
 
-/** Sets the condition Dangling of a FlowSchema right; false when it is. */
-function reportReference({ spec, status }: FlowSchema, levels: ReadonlySet<string>, nowMs: number): boolean {
+type Condition = NonNullable<FlowSchema['status']['conditions']>[number];
+
+/** Returns the Dangling condition that a FlowSchema should have, or undefined if it already has it. */
+function changedCondition(
+  { spec, status }: FlowSchema,
+  levels: ReadonlySet<string>,
+  nowMs: number,
+): Condition | undefined {
   const level = spec.priorityLevelConfiguration.name;
   const found = levels.has(level);
   const about = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)}`;
@@ -96,10 +103,8 @@ function reportReference({ spec, status }: FlowSchema, levels: ReadonlySet<strin
     reason: found ? 'Found' : 'NotFound',
     message: `${about} ${found ? 'and it exists' : 'but there is no such object'}`,
   };
-  const all = status.conditions ?? [];
-  const old = all.find(({ type }) => type === wanted.type);
-  if (old?.status === wanted.status && old.reason === wanted.reason && old.message === wanted.message) return false;
-  const lastTransitionTime = old?.status === wanted.status ? old.lastTransitionTime : timestamp(nowMs);
-  status.conditions = [...all.filter((condition) => condition !== old), { ...wanted, lastTransitionTime }];
-  return true;
+  const old = status.conditions?.find(({ type }) => type === wanted.type);
+  if (old?.status === wanted.status && old.reason === wanted.reason && old.message === wanted.message) return undefined;
+  const since = old?.status === wanted.status ? old.lastTransitionTime : undefined;
+  return { ...wanted, lastTransitionTime: since ?? timestamp(nowMs) };
 }

@@ -1,11 +1,13 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { applyPatch } from '../apply/apply-patch.ts';
 import { isConflict, isNotFound } from '../client/calls.ts';
 import type { Stored } from '../client/informer.ts';
 import type { ControllerRecord, CreateOptions, EventFacts, EventSubject, New, Tools } from '../client/record.ts';
 import { type Key, keyText, textKey } from '../client/watches.ts';
 import { notFound } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
+import { timestamp } from '../registry/object-meta.ts';
 import type { WriteOptions } from '../registry/registry.ts';
 import { apiVersionOf, conform } from '../scheme/decode.ts';
 import { isArray, isObject, type Json, type KubeObject, setOwn } from '../scheme/json.ts';
@@ -170,6 +172,33 @@ class Workbench implements Tools {
       },
       { ...options, ...this.#writer, ownsObject: isTakenOver || this.#copies },
     );
+    return this.#wrote(cache, object as unknown as T);
+  }
+
+  async apply<T extends Stored>(
+    shape: Shape<T>,
+    seen: Stored,
+    patch: Omit<New<T>, 'metadata'>,
+    { manager, ...options }: { readonly manager: string; readonly subresource?: string },
+  ): Promise<T> {
+    const cache = this.#cache(shape);
+    const { definition } = cache;
+    const { registry, clock } = this.#services;
+    const { namespace = '', name = '', uid } = seen.metadata;
+    const endpoint = definition.subresources.find((one) => one.name === options.subresource);
+    const kind = registry.managedKind(definition, endpoint);
+    const stated = { kind: definition.kind, apiVersion: apiVersionOf(definition), ...patch } as unknown as KubeObject;
+    const change = (live: KubeObject | undefined): KubeObject => {
+      if (live?.metadata?.uid !== uid) throw notFound({ group: definition.group, resource: definition.plural }, name);
+      const applier = { manager, time: timestamp(clock.wallMs()), force: true };
+      return decoded(applyPatch(kind, live, stated, applier), definition);
+    };
+    const { object } = await registry.update(definition, namespace, name, change, {
+      ...options,
+      ...this.#writer,
+      isApplied: true,
+      ownsObject: true,
+    });
     return this.#wrote(cache, object as unknown as T);
   }
 

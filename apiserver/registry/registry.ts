@@ -1,8 +1,10 @@
+import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import type { RequestContext, UserInfo } from '../request.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import type { ResourceDefinition } from './definition.ts';
 import type { NamespacePrecondition } from './namespace-precondition.ts';
+import type { Subresource } from './subresource.ts';
 
 export interface WriteOptions {
   readonly dryRun?: boolean;
@@ -50,7 +52,11 @@ export interface Registry {
     namespace: string,
     name: string,
     change: (current: KubeObject | undefined) => KubeObject | Promise<KubeObject>,
-    options?: WriteOptions & { readonly subresource?: string; readonly allowCreate?: boolean },
+    options?: WriteOptions & {
+      readonly subresource?: string;
+      readonly allowCreate?: boolean;
+      readonly isApplied?: boolean;
+    },
   ): Promise<{ readonly object: KubeObject; readonly created: boolean }>;
   /** `gone` is true if the object was removed immediately. Otherwise it stays with a deletionTimestamp. */
   delete(
@@ -61,6 +67,8 @@ export interface Registry {
   ): Promise<{ readonly object: KubeObject; readonly gone: boolean }>;
   /** Returns the cache of a stored resource, started on first use. */
   cache(definition: ResourceDefinition): ResourceCache;
+  /** Returns the field management rules for an apply, whose result goes to `update` with `isApplied`. */
+  managedKind(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind;
 }
 
 /** The user for the server's own operations. */

@@ -1,4 +1,5 @@
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
+import type { ManagedKind } from '../../../apiserver/apply/managed-kind.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../../apiserver/cache/types.ts';
 import { EventRecorder } from '../../../apiserver/controllers/events.ts';
 import { SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
@@ -6,7 +7,9 @@ import { crdStrategy } from '../../../apiserver/crd/strategy.ts';
 import { alreadyExists, notFound } from '../../../apiserver/errors.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
+import { managedKind } from '../../../apiserver/registry/managed-fields.ts';
 import type { DeleteOptions, Registry, WriteOptions } from '../../../apiserver/registry/registry.ts';
+import type { Subresource } from '../../../apiserver/registry/subresource.ts';
 import { applySchemaDefaults } from '../../../apiserver/scheme/decode.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import type { Random } from '../../../base/random.ts';
@@ -105,6 +108,10 @@ export class FakeRegistry implements Registry {
     let cache = this.#caches.get(definition.storagePath);
     if (cache === undefined) this.#caches.set(definition.storagePath, (cache = new FakeCache()));
     return cache;
+  }
+
+  managedKind(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind {
+    return managedKind(definition, subresource, () => undefined);
   }
 
   async get(definition: ResourceDefinition, namespace: string, name: string): Promise<KubeObject> {
