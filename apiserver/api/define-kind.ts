@@ -59,6 +59,7 @@ export interface KindFacts<T> {
     | 'allowCreateOnUpdate'
     | 'allowUnconditionalUpdate'
     | 'validateName'
+    | 'countsDroppedFields'
     | 'dependents'
     | 'deletionWarning'
     | 'resetFields'
@@ -189,6 +190,7 @@ export function statusOf<T>(
     readonly keepMetadata?: readonly (keyof ObjectMeta)[];
     /** Fields for which an update through this endpoint records no manager. Default: the preserved fields. */
     readonly resetFields?: readonly string[];
+    readonly hasTable?: boolean;
     readonly prepare?: (object: T, old: T, nowMs: number) => void;
     readonly validate?: (object: T, old: T) => readonly FieldError[];
 
@@ -199,6 +201,7 @@ export function statusOf<T>(
   return {
     type: 'part',
     name: 'status',
+    hasTable: rules.hasTable ?? true,
     verbs: ['get', 'update', 'patch'],
     resetFields: rules.resetFields ?? [...keep, ...keepMetadata.map((part) => `metadata.${part}`)],
     prepareForUpdate: (next, old, nowMs) => {

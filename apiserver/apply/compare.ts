@@ -55,6 +55,16 @@ function wholeSet(schema: Schema, value: Json): FieldSet {
 
 const MAX_SHORTCUT_DEPTH = 8;
 
+/** Reports whether a null near the top of `value` was sent as `[]`, which a comparison of values does not show. */
+function hidesEmptyList(value: Json | undefined, levels = 3): boolean {
+  if (levels === 0 || !isObject(value)) return false;
+  for (const name in value) {
+    const inner = value[name];
+    if (inner === null ? emptyAt(value, name) !== undefined : hidesEmptyList(inner, levels - 1)) return true;
+  }
+  return false;
+}
+
 class Walk {
   readonly found: Comparison = { removed: fieldSet(), modified: fieldSet(), added: fieldSet() };
   readonly #path: PathElement[] = [];
@@ -96,7 +106,7 @@ class Walk {
   #field(schema: Schema, name: string, before: Json | undefined, after: Json | undefined): void {
     // Most fields are equal, which can be seen without their schema and without names for the items of lists.
     // Each level would compare the same values again, so this is done near the top only.
-    if (this.#path.length < MAX_SHORTCUT_DEPTH && sameJson(before, after)) return;
+    if (this.#path.length < MAX_SHORTCUT_DEPTH && sameJson(before, after) && !hidesEmptyList(after)) return;
     this.#below(fieldElement(name), fieldSchema(schema, name) ?? {}, before, after);
   }
 

@@ -31,7 +31,9 @@ export async function reviewToken(
   const result = await authenticator.authenticate(credentials, wanted.length === 0 ? apiAudiences : wanted);
   if (result.type !== 'user') {
     const error = result.type === 'rejected' ? result.why : 'invalid bearer token';
-    return { ...review, status: { user: {}, error } };
+    // kube-apiserver overwrites only the verdict; the rest of the status is returned as it was sent.
+    const { authenticated: _, ...sent } = review.status;
+    return { ...review, status: { ...sent, error } };
   }
   return {
     ...review,

@@ -26,7 +26,7 @@ export function approvalCondition({ spec, metadata }: CustomResourceDefinition):
 /** Validates the annotation. An update may leave it as missing or invalid as it was. */
 export function approvalErrors(crd: CustomResourceDefinition, old?: CustomResourceDefinition): readonly FieldError[] {
   const { reason, message = '' } = approvalCondition(crd) ?? {};
-  if (old !== undefined && approvalCondition(old)?.reason === reason) return [];
+  if (old !== undefined && approvalCondition({ ...crd, metadata: old.metadata })?.reason === reason) return [];
   const path = `metadata.annotations[${ANNOTATION}]`;
   if (reason === 'MissingAnnotation') return [fieldRequired(path, message)];
   return reason === 'InvalidAnnotation' ? [fieldInvalid(path, crd.metadata.annotations?.[ANNOTATION], message)] : [];

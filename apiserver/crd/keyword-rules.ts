@@ -1,5 +1,6 @@
 import type { JSONSchemaProps } from '../api/apiextensions/crd-schema.ts';
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported } from '../errors.ts';
+import { emptyAt } from '../scheme/empty-lists.ts';
 import { itemIdentityErrors, listTypeErrors, setItemErrors } from './list-rules.ts';
 import { ruleFormErrors } from './rule-errors.ts';
 import { type Child, childrenOf, hasProperties, isSet } from './schema-tree.ts';
@@ -78,6 +79,7 @@ function forbiddenKeywords(schema: JSONSchemaProps, place: Place): readonly Fiel
   if (isSet(schema, 'default') && place.noDefaults !== undefined)
     forbid('default', `must not be set ${place.noDefaults}`);
   for (const word of UNSUPPORTED) if (isSet(schema, word)) forbid(word, `${word} is not supported`);
+  if (emptyAt(schema, 'dependencies') !== undefined) forbid('dependencies', 'dependencies is not supported');
   if (schema.type === 'null') forbid('type', 'type cannot be set to null, use nullable as an alternative');
   if (Array.isArray(schema.items) && schema.items.length > 0)
     forbid('items', 'items must be a schema object and not an array');

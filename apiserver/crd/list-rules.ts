@@ -1,5 +1,6 @@
 import type { JSONSchemaProps } from '../api/apiextensions/crd-schema.ts';
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../errors.ts';
+import { emptyAt } from '../scheme/empty-lists.ts';
 import { itemsOf, propertyOf } from './schema-tree.ts';
 import { wrongType } from './structural.ts';
 
@@ -30,7 +31,8 @@ function mapListErrors(schema: JSONSchemaProps, keys: readonly string[], path: s
   const whenParent = `if parent array's ${LIST_TYPE} is map`;
   const items = itemsOf(schema);
   if (keys.length === 0) errors.push(fieldRequired(`${path}.${MAP_KEYS}`, `must not be empty ${when}`));
-  if (schema.items === undefined) return [...errors, fieldRequired(`${path}.items`, `must have a schema ${when}`)];
+  if ((schema.items ?? emptyAt(schema, 'items')) === undefined)
+    return [...errors, fieldRequired(`${path}.items`, `must have a schema ${when}`)];
   if (items === undefined)
     return [...errors, fieldInvalid(`${path}.items`, schema.items, `must only have a single schema ${when}`)];
   if (items.type !== 'object')

@@ -87,12 +87,23 @@ const names = ({ shortNames, categories }: ResourceDefinition): JsonObject => ({
 });
 
 /**
+ * Resources that kube-apiserver 1.36 stores as v1beta1 and Keelson as v1. Each reads both, and they report one hash:
+ * clients of a shared store would otherwise see a change of the storage version at every switch between servers.
+ */
+const HASHED_AS_BETA = new Set([
+  'admissionregistration.k8s.io/mutatingadmissionpolicies',
+  'admissionregistration.k8s.io/mutatingadmissionpolicybindings',
+  'apiextensions.k8s.io/customresourcedefinitions',
+]);
+
+/**
  * Returns the hash by which clients detect a change of the storage version: the first eight bytes of SHA-256. Source:
  * apiserver discovery.StorageVersionHash.
  */
 export function storageVersionHash(definition: ResourceDefinition): string {
   const group = definition.storageGroup ?? definition.group;
-  const hash = createHash('sha256').update(`${group}/${definition.storageVersion}/${definition.kind}`).digest();
+  const version = HASHED_AS_BETA.has(`${group}/${definition.plural}`) ? 'v1beta1' : definition.storageVersion;
+  const hash = createHash('sha256').update(`${group}/${version}/${definition.kind}`).digest();
   return hash.subarray(0, 8).toString('base64');
 }
 

@@ -71,7 +71,10 @@ export function placeOf({ definition, context }: ResourceCall): { readonly names
 
 /** Negotiates the response format. Errors: ApiError 406. */
 export function outputOf(call: ResourceCall, choice: Omit<OutputChoice, 'protobuf'>): OutputForm {
-  return negotiateOutput(call.headers.accept, { ...choice, protobuf: call.definition.builtIn });
+  const { definition, subresource, headers } = call;
+  const hasTable = subresource?.type !== 'part' || subresource.hasTable !== false;
+  const forms = hasTable ? choice.forms : choice.forms.filter((form) => form !== 'Table');
+  return negotiateOutput(headers.accept, { ...choice, forms, protobuf: definition.builtIn });
 }
 
 export function layoutOf(call: ResourceCall, output: Pick<OutputForm, 'mediaType' | 'as'>): Layout {

@@ -3,7 +3,8 @@ import { copyJson } from '../scheme/defaults.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { admitSubresourceBody } from './admit.ts';
 import type { ResourceDefinition } from './definition.ts';
-import { takeNamespace } from './object-meta.ts';
+import { dropRepeatedOwners, takeNamespace } from './object-meta.ts';
+import { recordManagers } from './record-managers.ts';
 import type { Registry, WriteOptions } from './registry.ts';
 import type { Action, ActionSubresource, Cluster } from './subresource.ts';
 import type { RegistryParts, WriteTarget } from './write-target.ts';
@@ -28,6 +29,11 @@ export async function createSubresource(
   const requested =
     postedTo === undefined ? { definition, subresource: subresource.name } : { definition: postedTo, subresource: '' };
   const target: WriteTarget = { ...requested, namespace, name, options };
+  subresource.defaults?.(object);
+  if (subresource.returnsBody === true) {
+    dropRepeatedOwners(object, options.context, 'before admission');
+    await recordManagers(parts, target, object, undefined);
+  }
   await admitSubresourceBody(parts, target, object, 'mutate');
   const parent = await registry.get(definition, namespace, name);
   subresource.prepare?.(object, parent);

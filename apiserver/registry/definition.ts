@@ -39,6 +39,8 @@ export interface Strategy {
   readonly generationOf?: (object: KubeObject) => Json | undefined;
   /** 0: a new object has no generation, its first change gives it one. Default 1. */
   readonly firstGeneration?: 0 | 1;
+  /** The generation also counts a change to fields that `prepareForUpdate` then drops. */
+  readonly countsDroppedFields?: boolean;
   /** Changes the new object before validation (drops status, fills in server-owned fields). Mutates. */
   readonly prepareForCreate?: (object: KubeObject, context: RequestContext | undefined, nowMs: number) => void;
   readonly prepareForUpdate?: (object: KubeObject, old: KubeObject, nowMs: number) => void;

@@ -23,7 +23,10 @@ export function managedKind(
   subresource: Subresource | undefined,
   versions: VersionLookup,
 ): ManagedKind {
-  const written = subresource?.type === 'view' ? { ...subresource.kind, builtIn: true } : definition;
+  const written =
+    subresource?.type === 'view' || subresource?.type === 'action'
+      ? { ...subresource.kind, builtIn: true }
+      : definition;
   const { schema, group, kind, builtIn } = written;
   const apiVersion = apiVersionOf(written);
   return {

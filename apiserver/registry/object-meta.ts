@@ -104,11 +104,15 @@ export function keepForUpdate(object: KubeObject, old: KubeObject): void {
 }
 
 /** Raises the generation when the desired state changed. */
-export function bumpGeneration(definition: ResourceDefinition, object: KubeObject, old: KubeObject): void {
+export function bumpGeneration(
+  definition: ResourceDefinition,
+  object: KubeObject,
+  { old, desired }: { readonly old: KubeObject; readonly desired: KubeObject },
+): void {
   const { generationOf, firstGeneration = 1 } = definition.strategy;
   if (generationOf === undefined) return;
   const before = metaOf(old).generation ?? 0;
-  const generation = sameJson(generationOf(object), generationOf(old)) ? before || firstGeneration : before + 1;
+  const generation = sameJson(generationOf(desired), generationOf(old)) ? before || firstGeneration : before + 1;
   if (generation > 0) metaOf(object).generation = generation;
 }
 

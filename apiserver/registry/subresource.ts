@@ -26,6 +26,8 @@ export interface SubresourceKind {
 export interface PartSubresource extends Named {
   readonly type: 'part';
   readonly kind?: never;
+  /** False for the endpoints at which kube-apiserver serves no Table. */
+  readonly hasTable?: boolean;
   /** Keeps in `next` the part that may change, and copies the rest from `old`. */
   readonly prepareForUpdate: (next: KubeObject, old: KubeObject, nowMs: number) => void;
   readonly validateUpdate?: (next: KubeObject, old: KubeObject) => readonly FieldError[];
@@ -52,6 +54,10 @@ export interface ViewSubresource extends Named {
 export interface ActionSubresource extends Named {
   readonly type: 'action';
   readonly kind: SubresourceKind;
+  /** The response is the body, so it gets managers like a created object. */
+  readonly returnsBody?: boolean;
+  /** Fills in the defaults that are part of decoding the body. */
+  readonly defaults?: (body: KubeObject) => void;
   /** Checks the body and fills in its defaults, between mutating and validating admission. Errors: ApiError. */
   readonly prepare?: (body: KubeObject, parent: KubeObject) => void;
   /** Returns the response. Errors: ApiError. */

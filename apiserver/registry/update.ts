@@ -218,10 +218,11 @@ async function prepareUpdate(
   await admitMutation(parts, target, { operation: 'UPDATE', object: next, old });
   dropRepeatedOwners(next, options.context, 'after admission');
   if (subresource === undefined) await claim.take(next, old);
+  const desired = definition.strategy.countsDroppedFields === true ? copyObject(next) : next;
   keepServerFields(parts, definition, subresource, { next, old });
 
   // A status does not change the desired state; its annotations may change all the same.
-  if (subresource?.name !== 'status') bumpGeneration(definition, next, old);
+  if (subresource?.name !== 'status') bumpGeneration(definition, next, { old, desired });
   validateChanged(definition, next, old, subresource);
   const { warnings } = subresource?.type === 'part' ? subresource : definition.strategy;
   for (const text of warnings?.(next, old) ?? []) options.context?.warn(text);

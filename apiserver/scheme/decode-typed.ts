@@ -44,9 +44,9 @@ class Walk {
       case 'json-schema-or-bool':
         return typeof value === 'boolean' ? value : this.#object(value, shapeOf(schema), owner);
       case 'json-schema-or-array':
-        return isArray(value)
-          ? value.map((item, i) => this.#below(i, item, shapeOf(schema), owner))
-          : this.#object(value, shapeOf(schema), owner);
+        if (isObject(value)) return this.#object(value, shapeOf(schema), owner);
+        // Kubernetes reads any other value, such as `items: true`, as no schema.
+        return isArray(value) ? value.map((item, i) => this.#below(i, item, shapeOf(schema), owner)) : [];
       case 'json-schema-or-strings':
         return isArray(value) ? value : this.#object(value, shapeOf(schema), owner);
       case 'int-or-string':
@@ -66,7 +66,7 @@ class Walk {
       case 'array':
         return this.#list(value, schema, owner);
       case 'string':
-        if (typeof value === 'string') return text(value, schema);
+        if (typeof value === 'string') return text(value, schema) ?? this.#zeroTime(value);
         if (schema.format === 'byte' && isArray(value)) return this.#bytes(value, owner);
         throw this.#mismatch(value, owner, schema.format === 'byte' ? '[]uint8' : 'string');
       case 'integer':
@@ -81,6 +81,12 @@ class Walk {
       default:
         return value;
     }
+  }
+
+  /** A zero time is absent, except as the object's deletionTimestamp, which a client may not set to any value. */
+  #zeroTime(value: string): string | null {
+    const [first, second] = this.#path;
+    return first === 'metadata' && second === 'deletionTimestamp' ? value : null;
   }
 
   /** Go also accepts bytes as a list of numbers. */
@@ -177,7 +183,7 @@ const pathText = (path: readonly Step[]): string =>
 export function isNothing(value: Json, property: Schema): boolean {
   // Raw JSON is opaque: `default: []` of a CRD's schema is a value.
   if (property.proto?.type === 'raw-json' && property.proto.repeated !== true) return false;
-  if (isArray(value)) return value.length === 0 && property.proto?.type !== 'json-schema-or-array';
+  if (isArray(value)) return value.length === 0;
   if (isObject(value)) return property.proto?.type === 'map' && Object.keys(value).length === 0;
   if (property.proto?.type === 'bytes') return value === '';
   if (property.proto?.always !== true) return false;

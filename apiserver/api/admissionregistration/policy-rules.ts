@@ -9,7 +9,7 @@ import {
 } from '../../errors.ts';
 import { groupBy, repeats } from '../../scheme/lists.ts';
 import { dns1035Label, dns1123Subdomain, pathSegment, qualifiedName, subdomainName } from '../../scheme/names.ts';
-import { selectorText, validateLabelSelector } from '../meta/label-selector.ts';
+import { validateLabelSelector } from '../meta/label-selector.ts';
 import { validateExpression, variableTypes } from './expression-rules.ts';
 import { expressionTypes, type ObjectTypes } from './expression-types.ts';
 import { validateMatchConditions } from './match-conditions.ts';
@@ -252,5 +252,17 @@ export function paramRefText(ref: ParamRef | undefined): string {
   if (ref === undefined) return '<unset>';
   const { name = '', namespace = '', selector } = ref;
   if (name !== '') return `${namespace === '' ? '*' : namespace}/${name}`;
-  return selector === undefined ? '<unset>' : selectorText(selector);
+  return selector === undefined ? '<unset>' : goSelectorText(selector);
+}
+
+/** kube-apiserver prints this selector as its Go struct. */
+function goSelectorText({ matchLabels = {}, matchExpressions = [] }: NonNullable<ParamRef['selector']>): string {
+  const labels = Object.keys(matchLabels)
+    .sort()
+    .map((key) => `${key}: ${matchLabels[key]},`);
+  const terms = matchExpressions.map(
+    ({ key, operator, values = [] }) =>
+      `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,
+  );
+  return `&LabelSelector{MatchLabels:map[string]string{${labels.join('')}},MatchExpressions:[]LabelSelectorRequirement{${terms.join('')}},}`;
 }

@@ -20,7 +20,7 @@ export function customResourceDefinitions(
     shortNames: ['crd', 'crds'],
     categories: ['api-extensions'],
     scope: 'Cluster',
-    subresources: [statusOf(customResourceDefinition, { validate: validateStatus })],
+    subresources: [statusOf(customResourceDefinition, { validate: validateStatus, hasTable: false })],
     generationOf: ({ spec }) => spec,
     defaults: setDefaults,
     ...rules,

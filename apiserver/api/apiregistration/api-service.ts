@@ -98,6 +98,7 @@ export const apiServices = defineKind(apiService, {
   subresources: [
     statusOf(apiService, {
       ...ONLY_STATUS,
+      hasTable: false,
       keepMetadata: ['labels', 'annotations', 'finalizers', 'ownerReferences'],
       validate: validateStatus,
     }),

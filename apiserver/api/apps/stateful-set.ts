@@ -11,8 +11,8 @@ import { dropDisabledTemplateFields } from '../core/pod-spec/disabled-fields.ts'
 import type { PodTemplateSpec } from '../core/pod-spec/pod-spec.ts';
 import { podTemplateSpec } from '../core/pod-spec/pod-spec.ts';
 import { containerColumns } from '../core/pod-spec/printing.ts';
-import { validatePodTemplate } from '../core/pod-spec/validation.ts';
-import { setClaimDefaults, validateClaimSpec } from '../core/volume-claim-rules.ts';
+import { validatePodTemplate, validateTemplateMetadata } from '../core/pod-spec/validation.ts';
+import { claimWarnings, setClaimDefaults, validateClaimSpec } from '../core/volume-claim-rules.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
 import { goForm, inKeyOrder } from '../meta/go-form.ts';
 import { selectorText, selects, validateLabelSelector } from '../meta/label-selector.ts';
@@ -225,6 +225,10 @@ export const statefulSets = defineKind(statefulSet, {
   validateUpdate: (next, old) => [...validateStatefulSet(next, false), ...validateChange(next.spec, old.spec)],
   warnings: ({ spec }, old) => [
     ...changedTemplateWarnings(spec, old?.spec),
+    // kube-apiserver names the field differently on create and on update.
+    ...(spec.volumeClaimTemplates ?? []).flatMap((claim, i) =>
+      claimWarnings(claim.spec, `spec.volumeClaimTemplates[${i}]${old === undefined ? '' : '.Spec'}`),
+    ),
     ...((spec.revisionHistoryLimit ?? 0) < 0
       ? ['spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended']
       : []),
@@ -286,7 +290,12 @@ function validateStatefulSet({ spec }: StatefulSet, isNew: boolean): readonly Fi
     const why = '`selector` does not match template `labels`';
     if (!selects(spec.selector, labels))
       errors.push(fieldInvalid('spec.template.metadata.labels', inKeyOrder(labels), why));
-    errors.push(...validatePodTemplate(withClaims(spec), 'spec.template'));
+    const template = withClaims(spec);
+    // kube-apiserver validates the template's metadata twice, and reports each cause twice.
+    errors.push(
+      ...validatePodTemplate(template, 'spec.template'),
+      ...validateTemplateMetadata(template, 'spec.template'),
+    );
   }
   return [...errors, ...validateRestarts(spec.template, 'StatefulSet')];
 }

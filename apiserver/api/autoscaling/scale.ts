@@ -101,7 +101,8 @@ function asScale<T extends Scalable>(object: T, { replicas, observed, selector }
 const withoutUndefined = (metadata: ObjectMeta): ObjectMeta =>
   Object.fromEntries(Object.entries(metadata).filter(([, value]) => value !== undefined));
 
-const validateScale = ({ metadata, spec }: Scale): readonly FieldError[] => [
+/** The managers that a client sends to a subresource are ignored. */
+const validateScale = ({ metadata: { managedFields: _, ...metadata }, spec }: Scale): readonly FieldError[] => [
   ...validateObjectMeta(metadata as JsonObject, { namespaced: true }),
   ...validateFinalizerNames(metadata),
   ...nonNegative(spec.replicas, 'spec.replicas'),

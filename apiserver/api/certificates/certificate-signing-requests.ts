@@ -36,6 +36,7 @@ export const certificateSigningRequests = defineKind(certificateSigningRequest, 
         resetFields: ['spec', 'status.certificate'],
       }),
       name: 'approval',
+      hasTable: false,
     },
     statusOf(certificateSigningRequest, {
       resetFields: ['spec', 'status.conditions'],

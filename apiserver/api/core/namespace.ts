@@ -69,6 +69,7 @@ const finalize: Subresource = {
     validate: (next) => validateFinalizers(next, (i) => `spec.finalizers[${i}]`),
   }),
   name: 'finalize',
+  hasTable: false,
   verbs: ['update'],
 };
 

@@ -25,6 +25,7 @@ const VERBS = ['get', 'update', 'patch'] as const;
 export const ephemeralContainersOf = (): Subresource => ({
   type: 'part',
   name: 'ephemeralcontainers',
+  hasTable: false,
   verbs: VERBS,
   prepareForUpdate: (next, old) => {
     const [pod, before] = [next as Pod, old as Pod];
@@ -40,7 +41,7 @@ export const ephemeralContainersOf = (): Subresource => ({
 
 function validateEphemeral(next: Pod, old: Pod): readonly FieldError[] {
   if (Object.hasOwn(old.metadata.annotations ?? {}, MIRROR))
-    return [fieldForbidden('', 'static pods do not support ephemeral containers')];
+    return [fieldForbidden('[]', 'static pods do not support ephemeral containers')];
   const errors = [...validateWholePod(next), ...validateAnnotationChange(next, old)];
   const field = 'spec.ephemeralContainers';
   const containers = byName(next.spec.ephemeralContainers);
@@ -60,6 +61,7 @@ function validateEphemeral(next: Pod, old: Pod): readonly FieldError[] {
 export const resizeOf = (): Subresource => ({
   type: 'part',
   name: 'resize',
+  hasTable: false,
   verbs: VERBS,
   prepareForUpdate: (next, old) => {
     const [pod, before] = [next as Pod, old as Pod];

@@ -63,11 +63,14 @@ export function serviceAccounts(createToken: CreateToken, apiAudiences: readonly
         name: 'token',
         verbs: ['create'],
         kind: { group: 'authentication.k8s.io', version: 'v1', kind: 'TokenRequest', schema: tokenRequest },
+        returnsBody: true,
+        defaults: (body) => {
+          (body as TokenRequest).spec.expirationSeconds ??= DEFAULT_TOKEN_SECONDS;
+        },
         prepare: (body, parent) => {
           const [{ metadata, spec }, { metadata: account }] = [body as TokenRequest, parent as ServiceAccount];
           checkAccount(metadata, account);
           Object.assign(metadata, { name: account.name, uid: account.uid });
-          spec.expirationSeconds ??= DEFAULT_TOKEN_SECONDS;
           if (!spec.audiences?.length) spec.audiences = [...apiAudiences];
         },
         create: (body, parent, { context }) => createToken(body as TokenRequest, parent as ServiceAccount, context),

@@ -20,6 +20,7 @@ const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 export const endpointSlices = defineKind(endpointSlice, {
   plural: 'endpointslices',
   scope: 'Namespaced',
+  strategy: { countsDroppedFields: true },
   generationOf: ({ addressType, endpoints, ports, metadata }) => [
     addressType,
     endpoints,

@@ -13,6 +13,7 @@ export const resourceClaims = defineKind(resourceClaim, {
   subresources: [
     statusOf(resourceClaim, {
       ...ONLY_STATUS,
+      hasTable: false,
       prepare: dropDeallocatedDevices,
       validate: validateClaimStatus,
     }),

@@ -14,7 +14,7 @@ export const resourceSlices = defineKind(resourceSlice, {
     unknownFieldSelector: (field) => `field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: ${field}`,
   },
   scope: 'Cluster',
-  strategy: { returnsDeleted: true },
+  strategy: { returnsDeleted: true, countsDroppedFields: true },
   generationOf: ({ spec }) => spec,
 
   prepareForCreate: (slice, _context, nowMs) => {

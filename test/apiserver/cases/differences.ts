@@ -7,7 +7,6 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, readonly string[]>> = {
   'apiextensions/custom-resource-definition': [
     'base',
     'create metadata.name="gadgets.case-new.io" spec.group="case-new.io" without spec.versions',
-    'create metadata.name="gadgets.case-new.io" spec.group="case-new.io" spec.versions[0].schema.openAPIV3Schema={"type":"object","properties":{"x":{"type":"string","unknownWord":1}}}',
     'create metadata.name="gadgets.case-new.io" spec.group="case-new.io" spec.versions[0].subresources={"status":{}} spec.versions[0].schema.openAPIV3Schema={"type":"object","maxProperties":5}',
   ],
   'apiextensions/definition-rules': ['base'],

@@ -311,6 +311,8 @@ describe('watches', { timeout: 20_000 }, () => {
     assert.deepEqual([row.object.columnDefinitions.length, (await table.next()).object.columnDefinitions], [3, null]);
     const partial = await meta.next();
     assert.equal(partial.object.kind, 'PartialObjectMetadata');
+    const accept = 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io';
+    assert.deepEqual(partial.object, (await api.call('GET', `${MAPS}/formed`, undefined, { accept })).json);
     assert.equal(partial.object.data, undefined);
     table.close();
     meta.close();

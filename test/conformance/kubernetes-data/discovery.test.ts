@@ -24,16 +24,9 @@ test('resource lists say what the real server says of the same resources', { ski
     const ours = get(discovery, path) as { resources: readonly Named[] };
     const real = kubernetesJson('openapi', 'discovery', file) as { resources: readonly Named[] };
     const expected = { ...real, resources: only(real.resources, ours.resources) };
-    assert.deepEqual(withoutCrdHash(ours), withoutCrdHash(expected), path);
+    assert.deepEqual(ours, expected, path);
   }
 });
-
-/** The real server stores CRDs as v1beta1 to this day, we as v1: the hash says so. */
-function withoutCrdHash(document: { readonly resources: readonly Named[] }): unknown {
-  const strip = (one: Named): Named =>
-    one.name === 'customresourcedefinitions' ? { ...one, storageVersionHash: '' } : one;
-  return { ...document, resources: document.resources.map(strip) };
-}
 
 test('aggregated discovery says what the real server says of the same resources', { skip: noKubernetesData }, () => {
   const { discovery } = served();

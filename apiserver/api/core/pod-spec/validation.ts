@@ -47,14 +47,18 @@ import { validateHostProcesses, validateOs } from './windows-rules.ts';
 export function validatePodTemplate({ metadata, spec }: PodTemplateSpec, field: string): readonly FieldError[] {
   const why = 'ephemeral containers not allowed in pod template';
   return [
-    ...validateLabels(metadata.labels, `${field}.labels`),
-    ...validateAnnotations(metadata.annotations, `${field}.annotations`),
-    ...validatePodAnnotations(metadata, spec, `${field}.annotations`),
+    ...validateTemplateMetadata({ metadata, spec }, field),
     ...validatePodSpec(spec, `${field}.spec`),
     ...validateProfilesMatch(metadata, spec, `${field}.spec`),
     ...((spec.ephemeralContainers ?? []).length > 0 ? [fieldForbidden(`${field}.spec.ephemeralContainers`, why)] : []),
   ];
 }
+
+export const validateTemplateMetadata = ({ metadata, spec }: PodTemplateSpec, field: string): readonly FieldError[] => [
+  ...validateLabels(metadata.labels, `${field}.labels`),
+  ...validateAnnotations(metadata.annotations, `${field}.annotations`),
+  ...validatePodAnnotations(metadata, spec, `${field}.annotations`),
+];
 
 /**
  * Validates the spec of a Pod or a template. `pod`: the metadata of a Pod; templates have none yet. Source: Kubernetes
@@ -134,7 +138,7 @@ function validateGates(gates: readonly PodSchedulingGate[], field: string): Erro
 
 function validateResourceClaims(claims: readonly PodResourceClaim[], field: string, pod?: ObjectMeta): Errors {
   const isStatic = Object.hasOwn(pod?.annotations ?? {}, 'kubernetes.io/config.mirror');
-  if (isStatic) return claims.map(() => fieldForbidden('', 'static pods do not support resource claims'));
+  if (isStatic) return claims.map(() => fieldForbidden('[]', 'static pods do not support resource claims'));
   const isRepeated = repeats(claims.map(({ name }) => name));
   return claims.flatMap((claim, i) => {
     const place = `${field}[${i}]`;
