@@ -6,7 +6,7 @@ import { kindsPage } from './kinds-page.ts';
 
 const PAGE = join(process.cwd(), 'docs', 'operating', 'api-kinds.md');
 
-test('the page of API kinds is what the server serves; after a change: KEELSON_REWRITE=1 npm test -- apiserver/kinds', () => {
+test('the page of API kinds matches the server; after a change: KEELSON_REWRITE=1 npm test -- apiserver/kinds', () => {
   if (process.env['KEELSON_REWRITE'] === '1') writeFileSync(PAGE, kindsPage());
   assert.equal(readFileSync(PAGE, 'utf8'), kindsPage());
 });

@@ -7,7 +7,7 @@ function recorder(): { readonly told: string[]; readonly listener: (name: string
   return { told, listener: (name) => () => told.push(name) };
 }
 
-test('every listener that is still there is told once, in the order in which they came', () => {
+test('every remaining listener is called once, in the order of registration', () => {
   const { told, listener } = recorder();
   const signal = new Cancellation();
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(listener) as [() => void, () => void, () => void, () => void];
@@ -25,7 +25,7 @@ test('every listener that is still there is told once, in the order in which the
   assert.deepEqual(told, ['b', 'd']);
 });
 
-test('a listener that is added or removed while others are told, or afterwards, is not told', () => {
+test('a listener that is added or removed while others are called, or afterwards, is not called', () => {
   const { told, listener } = recorder();
   const signal = new Cancellation();
   signal.addEventListener('abort', () => {

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { OrderedMap } from '../../base/ordered-map.ts';
 import { Prng } from '../../base/prng.ts';
 
-/** Compares everything a map can tell with a sorted array. */
+/** Compares the results of all map queries with a sorted array. */
 function assertSame(map: OrderedMap<number>, model: ReadonlyMap<string, number>, probes: readonly string[]): void {
   const keys = [...model.keys()].sort();
   assert.equal(map.size, keys.length);
@@ -31,7 +31,7 @@ function assertSame(map: OrderedMap<number>, model: ReadonlyMap<string, number>,
 
 const keyOf = (n: number): string => `k${n.toString(36)}`;
 
-test('a map does what a sorted array does', () => {
+test('a map behaves like a sorted array', () => {
   const change = fc.tuple(fc.boolean(), fc.integer({ min: 0, max: 400 }));
   fc.assert(
     fc.property(

@@ -36,7 +36,7 @@ for (const waitsFor of WAITS) {
   });
 }
 
-test('a keep-alive on a stream that stays open gets a lease that lives', { timeout: 30_000 }, async () => {
+test('a keep-alive on a stream that stays open gets a live lease', { timeout: 30_000 }, async () => {
   const { path: folder, remove } = await temporaryFolder();
   try {
     await withBareMembers({ folder, members: 1, waitsFor: 'leader' }, async (urls) => {

@@ -38,7 +38,7 @@ test('the report of etcd’s load program is read', () => {
   assert.throws(() => reportIn('Usage: benchmark'), /no report of etcd's benchmark: Usage/);
 });
 
-test('the program gets endpoints, sizes and a number of operations; its failure is told', async () => {
+test('the program gets endpoints, sizes and a number of operations; its failure is reported', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'keelson-tool-'));
   const program = join(folder, 'benchmark');
   const before = process.env[TOOL_VARIABLE];

@@ -27,7 +27,7 @@ test('a group is all names that begin with it, and no group is one that has none
   assert.throws(() => optionsOf(['growth'], known), /unknown load "growth" \(available: .*, fresh, tool\)/);
 });
 
-test('what has no other side is not saved', () => {
+test('a result without a counterpart is not saved', () => {
   assert.equal(optionsOf(['--against', 'none'], KNOWN)?.saveFolder, undefined);
   assert.equal(optionsOf(['--save', 'none'], KNOWN)?.saveFolder, undefined);
   assert.equal(optionsOf(['--save', 'there'], KNOWN)?.saveFolder, 'there');

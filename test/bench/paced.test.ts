@@ -54,7 +54,7 @@ test('a put that is refused at once has waited to the end all the same', async (
   );
 });
 
-test('a server that takes nothing is no measure', async () => {
+test('a server that accepts nothing yields no measurement', async () => {
   await served(
     async () => 14,
     async (url) => {

@@ -37,7 +37,7 @@ for (const [url, part] of PLACES)
     assert.equal(partOf(url), part);
   });
 
-test('what has no room counts to who called it', () => {
+test('time outside any module is attributed to its caller', () => {
   const profile = profileOf(
     { name: '(idle)', selfMs: 50 },
     { name: '(program)', selfMs: 3 },
@@ -79,7 +79,7 @@ test('threads beside the main one are the disk’s and the collector’s; member
   assert.equal(busiestThread, 0.5);
 });
 
-test('a flame graph shows calls in proportion, without what is idle, and escapes names', () => {
+test('a flame graph shows calls in proportion, omits idle time, and escapes names', () => {
   const profile = profileOf(
     { name: '(idle)', selfMs: 100 },
     {

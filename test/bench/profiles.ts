@@ -1,6 +1,6 @@
 import type { CpuProfile } from '../../bench/profile/cpu-profile.ts';
 
-/** A node of a made profile: what it is called, where it is, how many milliseconds it had itself, what it called. */
+/** A node of a synthetic profile: its name, location, self time in milliseconds, and callees. */
 export interface Made {
   readonly name: string;
   readonly url?: string;

@@ -45,7 +45,7 @@ test('every member writes every operation', () => {
   assert.equal(batchOf([run({ disk: { syncs: 300, seconds: 1 } })], { members: 3 }), 10);
 });
 
-test('where the time went, and what bare members reach beside etcd', () => {
+test('the time breakdown, and the results of bare members compared with etcd', () => {
   const bare = { perSecond: 5000, toEtcd: { min: 8, median: 9, max: 11 } };
   const parts = { serving: 0.5, network: 0.2, consensus: 0.1, apply: 0.1, disk: 0.05, collection: 0.05, other: 0 };
   const cpu = { parts, busiestThread: 0.9 };
@@ -60,7 +60,7 @@ test('where the time went, and what bare members reach beside etcd', () => {
   );
 });
 
-test('growth is told against the fewest keys', () => {
+test('growth is reported relative to the fewest keys', () => {
   const row = { name: 'put', unit: 'us CPU', etcd: [50, 50] } as const;
   const lines = growthTable([
     { ...row, keys: 10_000, keelson: [20, 20] },

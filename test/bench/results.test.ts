@@ -83,7 +83,7 @@ test('figures of two machines are not mixed', () => {
   assert.deepEqual(merged(undefined, newer), newer);
 });
 
-test('what was saved is found again and completed', () => {
+test('saved results are loaded and completed', () => {
   const folder = mkdtempSync(join(tmpdir(), 'keelson-bench-'));
   try {
     save(folder, results({ loads: [{ ...puts([3, 3], [1, 2]), ...stamp('old') }] }));

@@ -27,7 +27,7 @@ function log(): RevisionLog {
   return revisions;
 }
 
-/** Each line: what was planted, and a word of what the checker says; no word: all is well. */
+/** Each line has the planted fault and a word of the checker's report; without a word, the check must pass. */
 function expectAll(name: string, lines: readonly (readonly [string, readonly string[], string?])[]): void {
   for (const [planted, violations, word] of lines) {
     test(`${name}: ${planted}`, () => {
@@ -368,7 +368,7 @@ expectAll('raft', [
   ['applied beyond commit', raft({ applied: 5, appliedTerm: 3 }), 'applied 5'],
 ]);
 
-test('members that tell different histories', () => {
+test('members that report different histories', () => {
   const revisions = log();
   assert.equal(revisions.record(4, [{ key: 'a', value: '3', previous: '1' }]), undefined);
   assert.notEqual(revisions.record(4, [{ key: 'a', value: '4', previous: '1' }]), undefined);

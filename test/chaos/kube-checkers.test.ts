@@ -12,7 +12,7 @@ import {
   partitionByObject,
 } from '../../chaos/models/object.ts';
 
-/** Each line: what was planted, and a word of what the checker says; no word: all is well. */
+/** Each line has the planted fault and a word of the checker's report; without a word, the check must pass. */
 function expectAll(name: string, lines: readonly (readonly [string, readonly string[], string?])[]): void {
   for (const [planted, violations, word] of lines) {
     test(`${name}: ${planted}`, () => {

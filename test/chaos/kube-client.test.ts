@@ -30,7 +30,7 @@ const cut: Answer = (request) => void request.socket.destroy();
 let folder: string;
 let pki: Pki;
 let servers: readonly { readonly server: Server; readonly url: string; answer: Answer; calls: number }[];
-/** Nobody listens there. */
+/** An address with no listener. */
 let nowhere: string;
 
 before(async () => {
@@ -88,7 +88,7 @@ for (const [what, answers, type, expected] of ROWS) {
   });
 }
 
-test('a write that reached nobody goes to the next server, or is refused', { timeout: 10_000 }, async () => {
+test('a write that reached no server goes to the next one, or is rejected', { timeout: 10_000 }, async () => {
   const client = clientOf([nowhere, ...urls()], json(201, OBJECT));
   assert.equal((await client.create(PLACE, OBJECT, QUICK)).type, 'done');
   assert.deepEqual(calls(), [1, 0]);
@@ -99,7 +99,7 @@ test('a write that reached nobody goes to the next server, or is refused', { tim
   alone.close();
 });
 
-test('a read is tried elsewhere until somebody answers', { timeout: 10_000 }, async () => {
+test('a read is retried on other servers until one responds', { timeout: 10_000 }, async () => {
   const client = clientOf([nowhere, ...urls()], status(504, 'Timeout'), json(200, OBJECT));
   const found = await client.get(PLACE, QUICK);
   assert.equal(found.type === 'done' && found.value.resourceVersion, 7);
@@ -107,7 +107,7 @@ test('a read is tried elsewhere until somebody answers', { timeout: 10_000 }, as
   client.close();
 });
 
-test('a watch tells what it is told, and how it ended', { timeout: 10_000 }, async () => {
+test('a watch reports its events and how it ended', { timeout: 10_000 }, async () => {
   const bookmark = { metadata: { resourceVersion: '9', annotations: { 'k8s.io/initial-events-end': 'true' } } };
   const lines = [
     JSON.stringify({ type: 'ADDED', object: OBJECT }),

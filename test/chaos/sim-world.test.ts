@@ -52,7 +52,7 @@ test('many timers', async () => {
   assert.equal(await clock.runUntil(() => false, 50), false);
 });
 
-/** Hosts a and b, one connection from a to b, and what each end got. */
+/** Hosts a and b, one connection from a to b, and the data that each end received. */
 async function world(options: Partial<SimNetworkOptions> = {}) {
   const clock = new SimClock();
   const network = new SimNetwork({ clock, prng: new Prng(1), ...options });
@@ -97,7 +97,7 @@ test('a connection keeps its order; connections overtake each other', async () =
   );
 });
 
-test('over a cut way bytes wait until it is mended, or the connection is reset', async () => {
+test('bytes on a cut link wait until it is healed, or the connection is reset', async () => {
   const { clock, network, connect, log } = await world({ resetAfterMs: 500 });
   const connection = await connect();
   network.cut(['a'], ['b']);
@@ -172,7 +172,7 @@ test('the same seed gives the same world', async () => {
   assert.equal(await run(), await run());
 });
 
-test('a crash of the disk keeps what was synced, and of the rest whole sectors only', async () => {
+test('a disk crash keeps synced data, and only whole sectors of the rest', async () => {
   const outcomes = new Set<string>();
   for (let seed = 0; seed < 60; seed++) {
     const disk = new SimDisk({ prng: new Prng(seed) });
@@ -223,7 +223,7 @@ test('a full disk and injected failures', async () => {
   await file.sync();
 });
 
-test('what a process has asked for when it dies never happens, however short before', async () => {
+test('operations that are pending when a process dies never happen, however recent', async () => {
   for (let microtasks = 0; microtasks < 6; microtasks++) {
     const disk = new SimDisk({ prng: new Prng(1) });
     const process = disk.mount();

@@ -10,7 +10,7 @@ import { freePorts } from '../../io/node/free-ports.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const TIMEOUT = { timeout: 60_000 };
-/** A package in which there is nothing but what starts a bundle, and bundles: what runs there runs from them. */
+/** A package with only the bundles and their launcher, so that everything there runs from the bundles. */
 let folder = '';
 const main = (): string => join(folder, 'dist', 'cli', 'main.js');
 const caches = (): string => join(folder, 'dist', 'bundle', 'caches');
@@ -54,7 +54,7 @@ test('a replacement that finds nothing fails the build', async () => {
   assert.throws(() => replaced('a', 'b', 'c'), /found nothing to replace for b/);
 });
 
-test('a bundle says what the modules say', TIMEOUT, async () => {
+test('a bundle prints the same output as the modules', TIMEOUT, async () => {
   for (const args of [
     ['--help'],
     ['member', '--help'],

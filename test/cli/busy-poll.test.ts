@@ -39,7 +39,7 @@ test('with --busy-poll=0 it does not', OPTIONS, async () => {
   assert.equal(await polledSeconds('member', '--busy-poll=0'), 0);
 });
 
-test('a member that shares its thread with an API server polls only when it is told to', OPTIONS, async () => {
+test('a member that shares its thread with an API server polls only when configured to', OPTIONS, async () => {
   assert.equal(await polledSeconds('server'), 0);
   assert.ok((await polledSeconds('server', '--busy-poll=1s')) > 0);
 });

@@ -113,7 +113,7 @@ test('check-store rejects wrong arguments in one line', SLOW, async () => {
   }
 });
 
-test('status shows what an API server cannot read', SLOW, async (t) => {
+test('status shows the data that an API server cannot read', SLOW, async (t) => {
   const unreadable = () => [{ key: SECRET, reason: 'the value cannot be decrypted' }];
   const onFailure = (what: string): void => t.diagnostic(what);
   void keepReporting({ kv, clock: machineClock, identity: 'one', unreadable, signal: t.signal, onFailure });

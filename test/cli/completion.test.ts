@@ -15,7 +15,7 @@ before(async () => {
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
-/** A line up to the cursor, and what is offered there. */
+/** A line up to the cursor, and the completions offered there. */
 const ROWS: readonly (readonly [line: readonly string[], offered: readonly string[]])[] = [
   [['sna'], ['snapshot']],
   [

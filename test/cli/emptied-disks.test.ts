@@ -77,7 +77,7 @@ function put(node: Node, value: string): Promise<unknown> {
   });
 }
 
-/** Undefined: there is no such key. */
+/** Returns undefined if the key does not exist. */
 function read(node: Node, { serializable }: { readonly serializable: boolean }): Promise<string | undefined> {
   return withClient(node, async (kv) => {
     const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: KEY, serializable }, { timeoutMs: 3000 });
@@ -86,7 +86,7 @@ function read(node: Node, { serializable }: { readonly serializable: boolean }):
   });
 }
 
-/** Reads again and again, without a quorum, until the process ends: what was answered. */
+/** Reads repeatedly, without a quorum, until the process exits, and returns the responses. */
 async function answersUntilEnd(node: Node, process_: Running): Promise<readonly (string | undefined)[]> {
   const answers: (string | undefined)[] = [];
   const untilMs = Date.now() + 60_000;

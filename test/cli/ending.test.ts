@@ -37,7 +37,7 @@ const CASES: readonly (readonly [error: unknown, code: number, message: string |
   [noConnection('the server closed the connection'), 1, /use an https:/],
 ];
 
-test('the last line of a command names the cause and what to do, the exit code the kind', () => {
+test('the last line of a command names the cause and the remedy, and the exit code the kind of failure', () => {
   for (const [error, code, message] of CASES) {
     const ending = endingOf(error);
     assert.equal(ending.code, code, ending.message);

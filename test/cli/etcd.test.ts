@@ -76,7 +76,9 @@ suite('a program called etcd', { skip }, () => {
     }
   });
 
-  test('says its version, and what is wrong in one line before it writes anything', { timeout: 60_000 }, async () => {
+  test('prints its version, and reports an error in one line before it writes anything', {
+    timeout: 60_000,
+  }, async () => {
     const cwd = join(folder.path, 'empty');
     await mkdir(cwd);
     const say = (args: readonly string[], env: Readonly<Record<string, string>> = {}) => run(etcd, args, { cwd, env });

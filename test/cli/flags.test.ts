@@ -190,7 +190,7 @@ describe('an API server', () => {
     assert.deepEqual(controllers('namespace-furniture'), ['namespace-defaults']);
     assert.ok(!controllers('*,-namespace-furniture').includes('namespace-defaults'));
   });
-  it('speaks the TLS and compacts as often as it is told', () => {
+  it('uses the configured TLS settings and compaction interval', () => {
     const flags = { 'tls-min-version': 'VersionTLS13', 'etcd-compaction-interval': '0' };
     const settings = apiServerSettings(given({ ...flags, 'tls-cipher-suites': 'TLS_AES_128_GCM_SHA256' }));
     assert.deepEqual([settings.tlsVersion, settings.compactionIntervalMs], ['TLSv1.3', 0]);
@@ -198,7 +198,7 @@ describe('an API server', () => {
     refused(() => apiServerSettings(given({ 'tls-min-version': '1.3' })), /unknown tls version "1.3"/);
     refused(() => apiServerSettings(given({ 'tls-cipher-suites': 'NONE' })), /--tls-cipher-suites: /);
   });
-  it('takes what manifests of kube-apiserver say', () => {
+  it('accepts the flags in kube-apiserver manifests', () => {
     const settings = apiServerSettings(
       given({
         'service-cluster-ip-range': '10.0.0.0/24',

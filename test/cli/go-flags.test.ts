@@ -58,7 +58,7 @@ describe('settings have one source', () => {
         'conflicting environment variable ETCD_NAME is shadowed by corresponding command-line flag (either unset environment variable or disable flag)',
     }));
 
-  it('variables that are used, and those that nobody knows, are told', () => {
+  it('used and unknown variables are reported', () => {
     const { settings, notices } = settingsOf([], { ETCD_NAME: 'b', ETCD_NMAE: 'c', ETCD_DATA_DIR: '', OTHER: 'x' });
     assert.deepEqual(Object.fromEntries(settings), { name: 'b' });
     assert.deepEqual(
@@ -78,7 +78,7 @@ describe('settings have one source', () => {
     );
   });
 
-  it('what has no effect is told with the reason', () => {
+  it('a flag without effect is reported with the reason', () => {
     const gates = '--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=true,CompactHashCheck=false';
     const args = ['--enable-pprof', '--max-wals=9', gates];
     const { notices } = memberOptions(settingsOf(args).settings);

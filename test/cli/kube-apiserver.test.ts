@@ -19,7 +19,7 @@ suite('programs called etcd and kube-apiserver', () => {
   });
   after(() => folder.remove());
 
-  test('print what scripts read', { timeout: 60_000 }, async () => {
+  test('print the output that scripts parse', { timeout: 60_000 }, async () => {
     assert.match((await run(program('kube-apiserver'), ['--version'])).stdout, /^Kubernetes v1\.\d+\.\d+\S*\n$/);
     const { code, stdout } = await run(program('kube-apiserver'), ['--help']);
     assert.equal(code, 0);

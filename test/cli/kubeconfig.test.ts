@@ -30,7 +30,7 @@ describe('a kubeconfig', () => {
     return readKubeconfig(path);
   }
 
-  it('tells the server, its CA and the user of the current context', async () => {
+  it('returns the server, its CA and the user of the current context', async () => {
     const base64 = (text: string): string => Buffer.from(text).toString('base64');
     const { apiServers, identity } = await read({
       'client-certificate-data': base64(pair.certificatePem),
@@ -43,7 +43,7 @@ describe('a kubeconfig', () => {
     assert.deepEqual((await read({ tokenFile: 'token' })).identity, { token: 'secret' });
   });
 
-  it('is refused where it asks for what is not supported', async () => {
+  it('is rejected if it uses an unsupported feature', async () => {
     await assert.rejects(read({ exec: { command: 'login' } }), /users that sign in with "exec" are not supported/);
     await assert.rejects(read({}, { 'insecure-skip-tls-verify': true }), /insecure-skip-tls-verify is not supported/);
     await assert.rejects(read({}, { server: 'elsewhere' }), /the cluster has no server URL/);

@@ -40,7 +40,7 @@ function keelson(
   });
 }
 
-describe('what is wrong is one line, exit code 2, and nothing is written', () => {
+describe('an error is one line with exit code 2, and nothing is written', () => {
   const rows: readonly (readonly [readonly string[], RegExp])[] = [
     [['frobnicate'], /unknown command 'frobnicate'/],
     [['up', '--bogus'], /unknown option '--bogus'/],
@@ -132,7 +132,7 @@ it('--help has examples and --version is a version', async () => {
   assert.match((await keelson(['version'])).out, /^Keelson: .*\netcd API: \d.*\nKubernetes API: v1\./);
 });
 
-it('--help names flags without effect in a paragraph of their own, and no flag without saying what it does', async () => {
+it('--help lists flags without effect in a separate paragraph, and describes every flag', async () => {
   const { out } = await keelson(['apiserver', '--help']);
   assert.match(out, /for compatibility and ignored:\n(?: {2}--.*\n)*.*--profiling/);
   const [list = ''] = out.split('Accepted for compatibility');

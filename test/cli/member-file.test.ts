@@ -112,7 +112,7 @@ const WARNED: readonly (readonly [yaml: string, message: RegExp, fields: unknown
   ['', /is empty/, {}],
 ];
 for (const [yaml, message, fields] of WARNED)
-  test(`told, not refused: ${JSON.stringify(yaml)}`, () => {
+  test(`reported, not rejected: ${JSON.stringify(yaml)}`, () => {
     const [notice, ...others] = read(yaml).notices;
     assert.deepEqual([notice?.level, others], ['warn', []]);
     assert.match(notice?.message ?? '', message);
@@ -144,7 +144,7 @@ for (const [content, why] of REFUSED)
     );
   });
 
-test('limits that etcd takes are taken, and a lower one of our own is told', () => {
+test('limits that etcd accepts are accepted, and a lower limit of our own is reported', () => {
   const { config, notices } = memberOptions(
     new Map([
       ['max-request-bytes', '209715200'],

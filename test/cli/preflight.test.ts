@@ -14,7 +14,7 @@ const CHECK = `
   });
 `;
 
-test('members that start at the same moment find room below a parent that is still to be made', async () => {
+test('members that start concurrently find free space under a parent that does not exist yet', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'keelson-preflight-'));
   try {
     const ends = ['m0', 'm1', 'm2'].map(async (name) => {

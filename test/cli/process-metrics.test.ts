@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Registry } from 'prom-client';
 import { collectProcessMetrics } from '../../cli/run/process-metrics.ts';
 
-test('delays of the event loop are told as if it were looked at every 10 ms', async () => {
+test('event loop delays are reported as if sampled every 10 ms', async () => {
   const registry = new Registry();
   collectProcessMetrics(registry);
   const secondsOf = (text: string, name: string): number => Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]);
@@ -19,7 +19,7 @@ test('delays of the event loop are told as if it were looked at every 10 ms', as
   assert.ok(greatest > 0.1, `${greatest} s`);
 });
 
-test('all servers of a process share its metrics: what observes a process never ends', () => {
+test('all servers of a process share its metrics: process observers never stop', () => {
   const registries = [1, 2].map(() => {
     const registry = new Registry();
     collectProcessMetrics(registry);

@@ -26,7 +26,7 @@ const leafOf = (name: string): Leaf => ({
 const isIssued = async (leaf: Leaf, day: number): Promise<boolean> =>
   (await ensureLeaves([leaf], { nowMs: START_MS + day * DAY_MS })).issued.length > 0;
 
-it('a certificate is issued in the last tenth of its life and after the clock went back, but not beyond its CA', async () => {
+it('a certificate is issued in the last tenth of its lifetime and after the clock went back, but not beyond its CA', async () => {
   const rows = [
     [0, true],
     [328, false],

@@ -113,7 +113,7 @@ test('restore, with a switch before the file or after it', async () => {
   assert.deepEqual(await readdir(join(folder.path, 'second')), ['FORMAT', 'backend', 'wal']);
 });
 
-test('users and roles are restored unless they are to be left out; what is none is refused', async () => {
+test('users and roles are restored unless they are excluded; malformed ones are rejected', async () => {
   const user = encodeUser({ ...EMPTY_USER, name: utf8Bytes('root'), password: utf8Bytes('hash') });
   const file = (name: string, row: Uint8Array): Promise<string> =>
     fileBytes([
@@ -154,7 +154,7 @@ test('users and roles are restored unless they are to be left out; what is none 
   assert.deepEqual(await readdir(join(folder.path, 'bad')), []);
 });
 
-test('a file that is no whole snapshot is named as what it is, by both commands', async () => {
+test('both commands identify a file that is not a complete snapshot', async () => {
   const bytes = await readFile(backup);
   const files: readonly (readonly [string, Buffer, RegExp])[] = [
     ['empty.db', Buffer.alloc(0), /: the file is empty$/],
@@ -207,7 +207,7 @@ const REFUSALS: readonly (readonly [readonly string[], number, RegExp])[] = [
   [['rescue'], 2, /unknown command 'rescue'/],
 ];
 
-test('what is refused is one line and an exit code, and writes nothing', async () => {
+test('a rejection is one line and an exit code, and writes nothing', async () => {
   const before = await readdir(folder.path);
   for (const [args, code, message] of REFUSALS) {
     const result = await keelson('snapshot', ...args);

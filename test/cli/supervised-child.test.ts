@@ -55,7 +55,7 @@ test('a process has the settings that only its environment can give, unless the 
   }
 });
 
-test('why a process ended is what the last line of its log says', async (t) => {
+test('the exit reason of a process is taken from the last line of its log', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'keelson-child-'));
   t.after(() => rm(folder, { recursive: true, force: true }));
   const script = join(folder, 'ends.mjs');

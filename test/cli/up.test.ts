@@ -24,7 +24,7 @@ after(() => rm(folder, { recursive: true, force: true }));
 const dataDir = (): string => join(folder, 'data');
 const keelson = (...args: readonly string[]): ReturnType<typeof run> => run(process.execPath, [MAIN, ...args]);
 
-/** Its API server tells nothing to strangers, whom the command must not be then. */
+/** Its API server rejects anonymous requests, so the command must authenticate. */
 async function up(env: Readonly<Record<string, string>> = {}): Promise<Running> {
   const args = ['up', '--members', '1', '--port', '0', '--anonymous-auth=false', '--data-dir', dataDir()];
   const running = start(process.execPath, [MAIN, ...args], { env });
@@ -53,7 +53,7 @@ function isAlive(pid: number): boolean {
 }
 
 describe('keelson up: a cluster of one', { timeout: 240_000 }, () => {
-  it('is ready, says where, tells its status, and stops on Ctrl-C', async () => {
+  it('becomes ready, prints its addresses, reports its status, and stops on Ctrl-C', async () => {
     const running = await up({ ETCD_NAME: 'of-the-shell' });
     try {
       const found = await endpoints();
@@ -119,7 +119,7 @@ describe('keelson up: a cluster of one', { timeout: 240_000 }, () => {
     }
   });
 
-  it('ends when a process refuses what the environment says, and tells why', async () => {
+  it('exits when a process rejects an environment variable, and reports why', async () => {
     const scratch = join(folder, 'refused');
     const args = [MAIN, 'up', '--members', '1', '--port', '0', '--data-dir', scratch];
     const { code, stderr } = await run(process.execPath, args, { env: { ETCD_SNAPSHOT_COUNT: 'many' } });
@@ -155,7 +155,7 @@ it('ends by the signal, not by a crash, when its terminal is closed', { timeout:
   if (!existsSync('/usr/bin/script')) return t.skip('no program `script` makes a terminal here');
   const [scratch, ended] = [join(folder, 'terminal'), join(folder, 'ended')];
   const command = [MAIN, 'up', '--members', '1', '--port', '0', '--console=false', '--data-dir', scratch];
-  // The shell leads the session: it alone is told that the terminal is gone, as in a window that closes.
+  // The shell is the session leader: only it is signalled when the terminal closes, as when a window is closed.
   const program = [process.execPath, ...command].map(shellWord).join(' ');
   const inside = `trap 'kill -HUP $!' HUP; ${program} & wait $!; wait $!; echo $? > ${shellWord(ended)}`;
   const terminal = start('/usr/bin/script', ['-qc', inside, '/dev/null'], { env: { SHELL: '/bin/sh' } });
@@ -204,7 +204,7 @@ it('--detach and down; with --client-ca-file, over the quota, through the balanc
   assert.equal((await ask(found.kubeconfig, 'GET', '/api/v1/namespaces')).status, 200);
 });
 
-it('variables about what `up` decides do not reach its members; others do', () => {
+it('variables for settings that `up` controls do not reach its members; others do', () => {
   const { environment, ignored } = environmentOfChildren({ ETCD_NAME: 'x', ETCD_SNAPSHOT_COUNT: '5', HOME: '/root' });
   assert.deepEqual(environment, { ETCD_SNAPSHOT_COUNT: '5', HOME: '/root' });
   assert.deepEqual(ignored, ['ETCD_NAME']);

@@ -103,7 +103,7 @@ export function kvClientSuite(name: string, start: () => Promise<KvClientUnderTe
   });
 
   test(
-    `${name}: deletes count, give back what was there, and do not count as a revision when nothing was`,
+    `${name}: deletes return a count and previous values, and create no revision if nothing matched`,
     TIMEOUT,
     async () => {
       await kv().put(put('delete/a', '1'));
@@ -212,7 +212,7 @@ export function kvClientSuite(name: string, start: () => Promise<KvClientUnderTe
   });
 
   test(
-    `${name}: a watch says created, then tells puts and deletes in order with their previous values`,
+    `${name}: a watch reports its creation, then puts and deletes in order with their previous values`,
     TIMEOUT,
     async () => {
       const watch = reader(kv().watch({ requireLeader: true }));
@@ -276,7 +276,7 @@ export function kvClientSuite(name: string, start: () => Promise<KvClientUnderTe
     watch.stream.close();
   });
 
-  test(`${name}: progress can be asked for, and tells the current revision`, TIMEOUT, async () => {
+  test(`${name}: a progress request returns the current revision`, TIMEOUT, async () => {
     const watch = reader(kv().watch());
     watch.stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: 'progress/' });
     await watch.next();

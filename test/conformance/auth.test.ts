@@ -88,7 +88,7 @@ test('the same requests come to the same codes and texts as with etcd', { timeou
   }
 });
 
-test('users, roles, and who may do what', { timeout: 120_000 }, async () => {
+test('users, roles and permissions', { timeout: 120_000 }, async () => {
   assert.equal(await ok('user', 'add', 'root:root-PaSsWoRd'), 'User root created\n');
   assert.equal(await ok('user', 'add', 'alice:alice-PaSsWoRd'), 'User alice created\n');
   assert.equal(await ok('user', 'add', 'nopass', '--no-password'), 'User nopass created\n');
@@ -124,7 +124,7 @@ test('users, roles, and who may do what', { timeout: 120_000 }, async () => {
   assert.equal(health.code, 0, health.stderr);
 });
 
-test('a user and what they may do outlive the death of every member', { timeout: 120_000 }, async () => {
+test('a user and their permissions survive the death of every member', { timeout: 120_000 }, async () => {
   await stopMembers('SIGKILL');
   await startMembers();
   await eventually(

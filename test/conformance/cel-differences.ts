@@ -14,9 +14,9 @@ export const ABSENT_SUITES: readonly string[] = [
 ];
 
 /**
- * Expressions that kube-apiserver answers otherwise than the official data, as Keelson does: lists and maps that are
- * written out have one type, numbers of two types are not compared with `==`, `format` writes values as literals, names
- * that nobody declared are refused, fields are not quoted by backticks, and a duration's milliseconds are all of them.
+ * Expressions for which kube-apiserver, and so Keelson, differs from the official data: list and map literals have one
+ * type, numbers of two types are not compared with `==`, `format` writes values as literals, undeclared names are
+ * rejected, fields are not quoted by backticks, and a duration's milliseconds are its total milliseconds.
  */
 export const OTHERWISE: readonly string[] = [
   "!{'key':1, 1:42}.exists(k, k == 2)",

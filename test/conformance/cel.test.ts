@@ -11,8 +11,8 @@ import { clientAt } from '../kit/cluster.ts';
 import { ABSENT_SUITES, OTHERWISE } from './cel-differences.ts';
 
 /**
- * The official conformance data of CEL (npm: @bufbuild/cel-spec), as far as Kubernetes' dialect has what it is about:
- * `cel-differences.ts` lists the rest. Protocol buffers' messages are no part of the dialect.
+ * The official conformance data of CEL (npm: @bufbuild/cel-spec), for the features that Kubernetes' dialect has;
+ * `cel-differences.ts` lists the rest. Protocol buffer messages are not part of the dialect.
  */
 
 interface Suite {

@@ -7,7 +7,7 @@ import { edited } from '../../chaos/mutations/tree.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
 
-/** Chaos on processes can fail: a known bug is planted into a copy of what was compiled, and must be found. */
+/** Checks that chaos runs on processes can fail: a known bug is planted in a copy of the build, and must be found. */
 
 const COMPILED = join(import.meta.dirname, '..', '..');
 const BUG = 'applied-index-ahead';

@@ -24,7 +24,7 @@ const inTurn: ClusterFault = {
   })(),
 };
 
-test('kills, a pause and a partition under clients of the store: nothing that was told is wrong', async (t) => {
+test('kills, a pause and a partition under clients of the store: no response is wrong', async (t) => {
   const folder = await temporaryFolder();
   const report = await runChaos({
     directory: folder.path,

@@ -134,7 +134,7 @@ describe('the console in a browser', {
     assert.deepEqual(browser.problems, []);
   });
 
-  it('has what screen readers and keyboards need', async () => {
+  it('supports screen readers and keyboards', async () => {
     const notice = `getComputedStyle(document.getElementById('notice')).display`;
     await browser.evaluate(`location.hash = '#objects/default'`);
     await browser.waitFor(/Deployment web/);
@@ -221,7 +221,7 @@ describe('the console in a browser', {
     await browser.waitFor(/ConfigMap short-lived has been deleted[\s\S]*Last state\s+apiVersion: v1/);
   });
 
-  it('waits for a cluster that does not answer, and then shows what the address names', async () => {
+  it('waits for an unresponsive cluster, and then shows the page in the address', async () => {
     const source = `{
       const real = fetch;
       let isAway = true;
@@ -259,7 +259,7 @@ describe('the console in a browser', {
     assert.deepEqual(browser.problems, []);
   });
 
-  it('tells why a browser is signed out, or is not signed in', async () => {
+  it('explains why a browser is signed out, or is not signed in', async () => {
     await browser.evaluate(`localStorage.setItem('console-key', 'of another session')`);
     await browser.waitFor(/the session has ended\.\s+Sign in/);
     await browser.evaluate(`location.hash = '#sign-in=used'`);

@@ -63,7 +63,7 @@ describe('a course for beginners', { timeout: 240_000 }, () => {
     await folder?.remove();
   });
 
-  it('shows what its pages show', async () => {
+  it('prints the output that its pages show', async () => {
     let pod = '';
     for (const [command, output] of COURSE) {
       if (command.includes('POD'))

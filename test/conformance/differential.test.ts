@@ -126,7 +126,7 @@ test('members of three', { timeout: 120_000 }, async (chapter) => {
   }
 });
 
-test('every difference that is told was shown', () => {
+test('every documented difference was observed', () => {
   const unseen = DIFFERENCES.filter((difference) => !shown.has(difference)).map(({ id }) => id);
   assert.deepEqual(unseen, []);
 });

@@ -34,7 +34,7 @@ function stepsOf(page: string): readonly Step[] {
   );
 }
 
-/** Lines are compared without what differs from run to run: numbers, ids, spaces of columns. */
+/** Lines are compared without the parts that vary between runs: numbers, ids and column padding. */
 const comparable = (line: string): string =>
   line
     .replace(/\b(?=[0-9a-f]*\d)[0-9a-f]{6,16}\b/g, '#')
@@ -80,8 +80,7 @@ async function check(steps: readonly Step[]): Promise<void> {
   const { folder, cluster } = await startedFolder();
   try {
     const real = await withItsPorts(folder);
-    // One shell for the page, since its commands export variables. Each answer ends with a line that tells the exit
-    // code.
+    // One shell for the page, since its commands export variables. Each output ends with a line that has the exit code.
     const script = steps.map(({ command }) => `${real(command)}\necho "@@ $?"`).join('\n');
     const { PATH = '' } = process.env;
     const { stdout } = await run('bash', ['-c', `exec 2>&1\n${script}`], {

@@ -3,7 +3,7 @@ import { after, before, test } from 'node:test';
 import { Cluster, client, temporaryFolder } from '../kit/cluster.ts';
 import { run, start } from '../kit/process.ts';
 
-/** Debian's etcdctl on three members: what the README shows, and the texts that scripts compare. */
+/** Debian's etcdctl on three members: the README's examples, and the output that scripts compare. */
 
 let folder: { readonly path: string; remove(): Promise<void> };
 let cluster: Cluster;

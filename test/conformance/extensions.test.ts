@@ -30,7 +30,7 @@ const configMap = (name: string, data: string, more = ''): string =>
 const stdin = ['-f', '-'];
 
 describe('kubectl applies', () => {
-  it('on the server, and tells of conflicts', async () => {
+  it('on the server, and reports conflicts', async () => {
     const apply = ['apply', '--server-side', ...stdin];
     const first = configMap('shared', '{colour: red, size: "1"}');
     assert.equal(await kubectl.ok([...apply, '--field-manager=one'], first), 'configmap/shared serverside-applied\n');
@@ -40,7 +40,7 @@ describe('kubectl applies', () => {
     assert.match(refused.stderr, /^error: Apply failed with 1 conflict: conflict with "one": \.data\.colour\n/);
     await kubectl.ok([...apply, '--field-manager=two', '--force-conflicts'], second);
     assert.equal(await kubectl.ok(['get', 'cm', 'shared', '-o', 'jsonpath={.data}']), '{"colour":"blue","size":"1"}');
-    // What nobody states any more goes.
+    // A field that no manager applies any more is removed.
     await kubectl.ok([...apply, '--field-manager=one'], configMap('shared', '{}'));
     assert.equal(await kubectl.ok(['get', 'cm', 'shared', '-o', 'jsonpath={.data}']), '{"colour":"blue"}');
   });
@@ -59,7 +59,7 @@ describe('kubectl applies', () => {
     assert.equal((await kubectl.try(['diff', ...stdin], next)).code, 0);
   });
 
-  it('and prunes what is no longer there', async () => {
+  it('and prunes objects that were removed', async () => {
     const labels = ', labels: {set: pruned}';
     const both = `${configMap('kept', '{}', labels)}---\n${configMap('dropped', '{}', labels)}`;
     const prune = ['apply', '--prune', '-l', 'set=pruned', '--prune-allowlist=core/v1/ConfigMap', ...stdin];

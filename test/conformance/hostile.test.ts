@@ -156,7 +156,7 @@ function rest(
   });
 }
 
-test('REST: who is not known gets 401, who may not gets 403', async () => {
+test('REST: an unknown user gets 401, an unauthorized one 403', async () => {
   assert.equal((await rest('GET', '/api/v1/namespaces', { headers: { authorization: 'Bearer nonsense' } })).code, 401);
   const unsigned = `${Buffer.from('{"alg":"none"}').toString('base64url')}.${Buffer.from('{"sub":"system:serviceaccount:kube-system:admin"}').toString('base64url')}.`;
   const refused = await rest('GET', '/api/v1/namespaces', { headers: { authorization: `Bearer ${unsigned}` } });

@@ -119,7 +119,7 @@ test('etcd 3.4, whose database says less of how far it is', { timeout: 120_000 }
   await there.stop();
 });
 
-test('what only the log of a killed etcd has is not left out silently', { timeout: 120_000 }, async () => {
+test('data that is only in the log of a killed etcd is not silently omitted', { timeout: 120_000 }, async () => {
   const { store, etcd: own } = await etcd('killed');
   await fill(store);
   const files = join(folder.path, 'killed', 'm0', 'member');

@@ -79,7 +79,7 @@ async function killSome({ credentials }: ClusterUnderTest): Promise<number> {
   return kills;
 }
 
-/** The store forgets what was, again and again: watches and continued lists must be told so (410), and never a part. */
+/** Compacts the store repeatedly: watches and continued lists must get a 410, never a partial result. */
 async function compactNow(target: ClusterUnderTest, until: AbortSignal): Promise<void> {
   const kv = connectKvClient({ endpoints: target.members });
   while (!until.aborted) {

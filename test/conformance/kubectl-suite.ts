@@ -231,7 +231,7 @@ source: {component: suite}
       'jsonpath={.type}:{.object.data.n}{"\\n"}',
     ]);
     try {
-      // get -w prints nothing on an empty list: the first object tells when it listens.
+      // get -w prints nothing on an empty list: the first object shows that it is watching.
       await k('create', 'configmap', 'seen', '--from-literal=n=0');
       await k('label', 'cm', 'seen', 'watched=yes');
       await watch.waitFor(/ADDED:0\n/, 10_000);
@@ -305,7 +305,7 @@ source: {component: suite}
     await refused(['get', resource], /the server doesn't have a resource type|could not find the requested resource/);
   });
 
-  test(`${label}: who may do what`, async () => {
+  test(`${label}: authorization`, async () => {
     assert.equal(await k('auth', 'can-i', 'create', 'configmaps'), 'yes\n');
     assert.match(await kubectl().ok(['auth', 'whoami']), /Username +\S+/);
     const robot = `system:serviceaccount:${ns}:robot`;

@@ -84,7 +84,7 @@ export function kubectlWorkloadSuite(label: string, kubectl: () => Kubectl): voi
     assert.match(stdout + stderr, /Edit cancelled, no changes made/);
   });
 
-  test(`${label}: explain tells what every field is`, async () => {
+  test(`${label}: explain describes every field`, async () => {
     for (const [path, pattern] of [
       [
         'deployment.spec.strategy',
@@ -121,7 +121,7 @@ export function kubectlWorkloadSuite(label: string, kubectl: () => Kubectl): voi
     assert.match(await k('taint', 'node', node, `${label}-`), /untainted/);
   });
 
-  test(`${label}: who may do what`, async () => {
+  test(`${label}: authorization`, async () => {
     const robot = `--as=system:serviceaccount:${ns}:default`;
     assert.equal(await k('auth', 'can-i', 'create', 'pods'), 'yes\n');
     assert.match((await kubectl().try(['-n', ns, 'auth', 'can-i', 'create', 'pods', robot])).stdout, /^no/);

@@ -28,7 +28,7 @@ class Machine {
     this.dataDir = join(this.home, 'keelson-server');
   }
 
-  /** Starts the master and returns what it printed. */
+  /** Starts the master and returns its output. */
   async start(args = this.args): Promise<string> {
     this.args = args;
     this.server = this.host.start(process.execPath, [KEELSON, ...args], { cwd: this.home });

@@ -292,7 +292,7 @@ test('a leader that is alive is replaced: it hands over, and goes last', TIMEOUT
   }
 });
 
-test('with one member down nobody is added, and nobody removed who is needed', TIMEOUT, async () => {
+test('with one member down, no member can be added and no needed member removed', TIMEOUT, async () => {
   const names = (await list('m6')).map(({ name }) => name);
   const [down = ''] = names.filter((name) => name !== 'm6');
   await delay(5_500); // connections count when they have lasted

@@ -120,7 +120,7 @@ suite('metrics', () => {
     });
   }
 
-  test('methods that nobody has called are there with zeros, under the same names as in etcd', () => {
+  test('uncalled methods are exported with zeros, under the same names as in etcd', () => {
     const lines = (metrics: Metrics): readonly string[] =>
       [...(metrics.get('grpc_server_handled_total')?.lines ?? [])].filter((line) =>
         /etcdserverpb|grpc.health/.test(line),
@@ -157,7 +157,7 @@ interface Metric {
 
 type Metrics = ReadonlyMap<string, Metric>;
 
-/** Gives a cluster something to count, and reads what its leader has counted. */
+/** Generates some activity in a cluster, and reads the metrics of its leader. */
 async function metricsOfLeader(urls: readonly string[]): Promise<Metrics> {
   const post = async (url: string, path: string, body: object): Promise<void> => {
     await (await fetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })).text();

@@ -41,12 +41,12 @@ test('the package has the program and its licence, and no tests', () => {
   );
 });
 
-test('Node of this machine: what was acknowledged is there after a kill', { timeout: 120_000 }, () =>
+test('Node of this machine: acknowledged writes survive a kill', { timeout: 120_000 }, () =>
   survivesKill(process.execPath),
 );
 
 for (const version of NODES) {
-  test(`Node ${version}: what was acknowledged is there after a kill`, { timeout: 300_000 }, async () => {
+  test(`Node ${version}: acknowledged writes survive a kill`, { timeout: 300_000 }, async () => {
     const folder = join(scratch, `node${version}`);
     await mkdir(folder);
     await writeFile(join(folder, 'package.json'), '{}');
@@ -82,7 +82,7 @@ test('a member that npx started ends with npx', { timeout: 120_000 }, async () =
   const flags = await memberFlags('npx', client);
   const npx = spawn('npx', ['keelson', 'member', ...flags], { cwd: join(scratch, 'app'), stdio: 'ignore' });
   await until(() => isHealthy(client));
-  npx.kill('SIGKILL'); // its shell lives on
+  npx.kill('SIGKILL'); // its shell keeps running
   await until(async () => !(await isHealthy(client)));
 });
 

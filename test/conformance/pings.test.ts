@@ -7,8 +7,7 @@ import { type Store, startKeelson, startRealEtcd } from '../kit/etcd.ts';
 import { start } from '../kit/process.ts';
 
 /**
- * Go's gRPC pings after DATA, once a round trip, on both ends of a connection. Neither may cost a busy connection its
- * life.
+ * Go's gRPC pings after DATA, once per round trip, on both ends of a connection. Neither may close a busy connection.
  */
 
 const TIMEOUT = { timeout: 120_000 };
@@ -42,7 +41,7 @@ suite('the pings of Go', () => {
     await withStore(
       (folder) => startKeelson(folder, 1),
       async (store) => {
-        // With --debug it tells what becomes of its connection.
+        // With --debug it logs the state of its connection.
         const watch = start(program('ETCDCTL'), ['--endpoints', store.clientUrls.join(','), '--debug', 'watch', KEY]);
         try {
           await new Promise((resolve) => setTimeout(resolve, 1_000));

@@ -8,8 +8,8 @@ import { type Answer, startWholeServer, type WholeServer } from '../apiserver/ki
 import { eventually } from '../kit/process.ts';
 
 /**
- * CRDs of public projects with samples of their objects, and what a real kube-apiserver 1.36 said of each. The data is no
- * part of the project: the tests are skipped where it is not.
+ * CRDs of public projects with sample objects, and the response of a real kube-apiserver 1.36 to each. The data is not
+ * part of the project: the tests are skipped if it is missing.
  */
 const FOLDER = process.env['KEELSON_TEST_CRDS'] ?? resolve('..', 'shared', 'data', 'crds');
 const PROJECTS = ['cert-manager', 'gateway-api', 'kyverno'];

@@ -1,7 +1,7 @@
 import { client } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
 
-/** Users, roles and what they may, on their way through snapshot files. */
+/** Checks that users, roles and permissions survive snapshot files. */
 
 /** A store of one member, with an etcdctl that must succeed. */
 export interface Store {

@@ -49,7 +49,7 @@ async function freshEtcd(name: string): Promise<Store> {
   return storeAt(etcd.clientUrls[0] ?? '', () => etcd.stop());
 }
 
-/** Restores a file and starts what is to serve it. */
+/** Restores a file and starts a store on the result. */
 async function restored(
   what: 'etcd' | 'keelson',
   file: string,
@@ -160,7 +160,7 @@ async function hashByKeelson(
 test('etcd -> Keelson -> etcd: the same history, hash, leases and users each time', { timeout: 240_000 }, async () => {
   const open = await freshEtcd('origin');
   await fill(open);
-  await open.ctl('snapshot', 'save', path('origin.db')); // what the other tests go on from
+  await open.ctl('snapshot', 'save', path('origin.db')); // the starting point of the other tests
   assert.equal(await hashOfEverything(open), await hashOfFile(await readFile(path('origin.db'))), 'of a file of etcd');
   const origin = await guard(open);
   const [hash, keys, leases] = [await hashOf(origin), await everyKey(origin), await leasesOf(origin)];

@@ -8,8 +8,8 @@ import { Cluster, client, KEELSON, Kubectl, temporaryFolder } from '../kit/clust
 import { eventually, type RunResult, run, start } from '../kit/process.ts';
 
 /**
- * API servers on a store that asks who they are: that of `keelson up`, and a real etcd with client certificates and
- * authentication.
+ * API servers on a store that requires authentication: that of `keelson up`, and a real etcd with client certificates
+ * and authentication.
  */
 
 let folder: { readonly path: string; remove(): Promise<void> };

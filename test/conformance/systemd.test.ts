@@ -11,7 +11,7 @@ const isThere = (program: string): boolean => spawnSync(program, ['--version']).
 const skip = isThere('systemd-notify') && isThere('python3') ? false : 'systemd-notify and python3 are needed';
 
 for (const kind of ['in the file system', 'abstract']) {
-  test(`systemd is told when a member is ready, reloads and stops: a socket ${kind}`, {
+  test(`systemd is notified when a member is ready, reloads and stops: a socket ${kind}`, {
     skip,
     timeout: 90_000,
   }, async () => {

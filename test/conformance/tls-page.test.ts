@@ -7,8 +7,8 @@ import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
 
 /**
- * The commands of docs/operating/tls.md, pasted one after the other: from the first CA to an administrator who reads
- * through an API server.
+ * Runs the commands of docs/operating/tls.md in order, from the first CA to an administrator's read through an API
+ * server.
  */
 
 const PAGE = join('docs', 'operating', 'tls.md');

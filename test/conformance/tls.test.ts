@@ -112,14 +112,16 @@ const SERVERS: readonly { readonly flags: readonly string[]; readonly rows: read
     rows: [
       { knock: 'alice', with: { maxVersion: 'TLSv1.2', ciphers: 'ECDHE-ECDSA-CHACHA20-POLY1305' }, in: false },
       { knock: 'alice', with: { maxVersion: 'TLSv1.2', ciphers: 'ECDHE-ECDSA-AES256-GCM-SHA384' }, in: true },
-      // Suites of TLS 1.3 are no matter of this flag.
+      // This flag does not affect TLS 1.3 suites.
       { knock: 'alice', with: { minVersion: 'TLSv1.3', ciphers: 'TLS_CHACHA20_POLY1305_SHA256' }, in: true },
     ],
   },
 ];
 
 for (const { flags, rows } of SERVERS) {
-  test(`who gets in with ${flags.join(' ') || 'nothing but a certificate'}`, { timeout: 60_000 }, async () => {
+  test(`clients that are accepted with ${flags.join(' ') || 'nothing but a certificate'}`, {
+    timeout: 60_000,
+  }, async () => {
     const [one, other] = await Promise.all([startServer('keelson', flags), startServer('etcd', flags)]);
     const wrong: unknown[] = [];
     try {
@@ -216,7 +218,7 @@ async function startServer(kind: 'keelson' | 'etcd', flags: readonly string[]): 
   return { kind, process: running, port, http: isSplit ? http : undefined };
 }
 
-/** 'in', or what the client was told. */
+/** Returns 'in', or the error that the client received. */
 async function knock(port: number, by: 'grpc' | 'http', row: Row): Promise<string> {
   const identity = who.get(row.knock);
   const options: ConnectionOptions = {

@@ -77,7 +77,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it('serves its page to everybody on this machine, and allows it nothing from elsewhere', async () => {
+  it('serves its page to all local clients, and lets it load nothing from elsewhere', async () => {
     const { status, text, headers } = await ask(`${running.url}/`);
     assert.equal(status, 200);
     assert.match(text, /<title>Keelson<\/title>/);
@@ -139,7 +139,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     await assert.rejects(Page.signIn(running.url, { token: 'in two\nlines' }), /401 .*invalid token/);
   });
 
-  it('keeps the link when no API server can tell whom it signs in', async () => {
+  it('keeps the link when no API server can identify its user', async () => {
     const [port] = await freePorts(1);
     const away = await startConsole({ port: 0, apiServers: { urls: [`http://127.0.0.1:${port}`] }, identity: {} });
     try {
@@ -149,7 +149,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     }
   });
 
-  it('goes on to show the members while no API server answers, to a user who may see them', async () => {
+  it('keeps showing the members to an authorized user while no API server responds', async () => {
     let allowed = true;
     const server = createServer((_, response) => {
       response.end(JSON.stringify({ status: { allowed, userInfo: { username: 'jane' } } }));
@@ -178,7 +178,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     }
   });
 
-  it('tells which resources it could not read, and of which there are more', async () => {
+  it('reports which resources it could not read, and which lists are truncated', async () => {
     const answers: Readonly<Record<string, readonly [number, object]>> = {
       events: [200, { metadata: { continue: 'x' }, items: [] }],
       pods: [200, { metadata: { continue: 'x', remainingItemCount: 41 }, rows: [rowOf('a')] }],
@@ -273,7 +273,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     );
   });
 
-  it('tells who changed what, shows the difference, and restores a version', async () => {
+  it('shows the author and diff of a change, and restores a version', async () => {
     await cluster.apply(settings({ colour: 'red', size: '1' }));
     await cluster.apply(settings({ colour: 'blue', size: '1' }));
     const { body: history } = await page.get<History>('/api/history', { path: SETTINGS });
@@ -299,7 +299,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     assert.equal(after.versions[0]?.writers[0]?.manager, 'keelson-console');
   });
 
-  it('shows and does for each user what the API server allows', async () => {
+  it('limits each user to the permissions that the API server grants', async () => {
     await cluster.apply(RULES);
     const jane = await Page.signIn(running.url, { token: 'janes-token' });
     assert.deepEqual((await jane.get<SessionInfo>('/api/session')).body, { user: 'jane', members: false, kill: false });
@@ -323,7 +323,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
       assert.equal((await jane.get(path, { path: secret })).status, 403);
   });
 
-  it('kills a master and writes, for whom everything is allowed', async () => {
+  it('kills a master and writes, for a user with all permissions', async () => {
     assert.equal((await page.post('/api/members/nobody/kill')).status, 404);
     assert.equal((await page.post('/api/members/m1/kill')).status, 200);
     assert.deepEqual(killed, ['m1']);
@@ -342,7 +342,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     assert.equal((await page.get<History>('/api/history', { path })).body.end, 'created');
   });
 
-  it('refuses what is no object or no version', async () => {
+  it('rejects an invalid object or version', async () => {
     for (const path of [
       '',
       '/api/v1/namespaces/default/configmaps',

@@ -34,7 +34,7 @@ describe('the difference of two texts', () => {
     assert.equal(lines.filter(({ kind }) => kind === 'added').length, 2);
   });
 
-  it('leaves out what is far from a change', () => {
+  it('omits lines that are far from a change', () => {
     const old = Array.from({ length: 20 }, (_, i) => `line ${i}`);
     const lines = lineDiff(old.join('\n'), old.with(10, 'other').join('\n'));
     assert.deepEqual(
@@ -53,7 +53,7 @@ const object = (fields: object, resourceVersion: string, managedFields: object[]
   ...fields,
 });
 
-describe('what a version changed', () => {
+describe('the changes of a version', () => {
   it('names fields, and items by their names', () => {
     const containers = (image: string, ...more: object[]) => ({
       spec: { containers: [...more, { name: 'web', image }] },
@@ -83,7 +83,7 @@ it('a restored version has the identity of the object that is there', () => {
   });
 });
 
-it('marks what is not ready or has failed, and nothing that has done its work', () => {
+it('marks objects that are not ready or have failed, but not completed ones', () => {
   const node = (columns: Readonly<Record<string, string>>, ...owned: TreeNode[]): TreeNode => ({
     ...{ uid: '', kind: '', name: '', namespace: '', path: '', created: '', deleting: false, events: [], owned },
     columns: Object.entries(columns).map(([name, value]) => ({ name, value })),

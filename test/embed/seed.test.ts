@@ -28,7 +28,7 @@ spec:
     spec: { template: { spec: { restartPolicy: Never, containers: [{ name: tick, image: busybox }] } } }
 `;
 
-/** What holds the keys and the ports of this one cluster. */
+/** Matches the objects that hold the keys and ports of this particular cluster. */
 const OWN =
   /kube-root-ca\.crt|extension-apiserver-authentication|default\/kubernetes$|^\/keelson\/registry\/controllers/;
 

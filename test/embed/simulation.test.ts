@@ -13,7 +13,7 @@ const RULES = `
 - { exit-code: 4 }
 `;
 
-test('a file tells how Pods behave, and their own annotations count more', { timeout: 120_000 }, async (t) => {
+test('a file defines how Pods behave, and their own annotations take precedence', { timeout: 120_000 }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'keelson-simulation-'));
   t.after(() => rm(folder, { recursive: true }));
   const path = join(folder, 'simulation.yaml');
@@ -52,7 +52,7 @@ test('a file tells how Pods behave, and their own annotations count more', { tim
   assert.equal((await stateOf('broken')).terminated.exitCode, 3);
 });
 
-test('a mistake in the file is told', async (t) => {
+test('a mistake in the file is reported', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'keelson-simulation-'));
   t.after(() => rm(folder, { recursive: true }));
   const path = join(folder, 'simulation.yaml');

@@ -97,7 +97,7 @@ test('clusters beside each other share nothing', TIMEOUT, async (t) => {
   assert.equal((await ask(two.kubeconfig, 'GET', '/api/v1/namespaces/only-here')).status, 404);
 });
 
-test('one of three members goes down and comes back, with what was written meanwhile', TIMEOUT, async (t) => {
+test('one of three members goes down, returns, and has the writes that it missed', TIMEOUT, async (t) => {
   const cluster = await started(t, { members: 3, nodes: 0 });
   assert.equal(new Set(cluster.urls).size, 3);
   await cluster.stopMember(0);
@@ -148,7 +148,7 @@ test('manifests of a folder are applied in an order that works, however their fi
   await assert.rejects(cluster.apply('just text'), /a manifest must be an object, not string/);
 });
 
-test('a user of a cluster may do what roles say', TIMEOUT, async (t) => {
+test('a user of a cluster has the permissions that roles grant', TIMEOUT, async (t) => {
   const cluster = await started(t, { nodes: 0 });
   const kubeconfig = await cluster.kubeconfigOf({ name: 'ada', groups: ['crew'] });
   const path = '/api/v1/namespaces/default/configmaps';

@@ -81,7 +81,7 @@ export function data(streamId: number, payload: Uint8Array, flags = 0): Buffer {
   return frame(FrameType.DATA, flags, streamId, payload);
 }
 
-/** A client that sends the frames it is told to and keeps what comes back. */
+/** A client that sends the given frames and records those that it receives. */
 export class FrameClient {
   readonly frames: Frame[] = [];
   isClosed = false;
@@ -103,7 +103,7 @@ export class FrameClient {
     });
   }
 
-  /** Connects, and sends the preface and SETTINGS unless told to send something else. */
+  /** Connects, and sends the preface and SETTINGS, or `first` if given. */
   static async connect(url: string, first?: Uint8Array): Promise<FrameClient> {
     const { hostname, port } = new URL(url);
     const socket = connect(Number(port), hostname);

@@ -110,7 +110,7 @@ suite('HPACK: the examples of RFC 7541 Appendix C', () => {
   }
 });
 
-suite('HPACK: what is not right', () => {
+suite('HPACK: invalid input', () => {
   const rows: readonly (readonly [string, string])[] = [
     ['index 0', '80'],
     ['an index beyond the tables', 'be'],

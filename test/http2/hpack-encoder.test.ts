@@ -24,7 +24,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ tableBytes: fc.constantFrom(0, 60, 200, 1_000, 4_096, 65_536) }) },
 );
 
-test('a decoder reads what was encoded, whatever is kept, driven out or resized', () => {
+test('a decoder reads back the encoded headers across indexing, eviction and resizing', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const encoder = new HpackEncoder();
@@ -55,7 +55,7 @@ test('a decoder reads what was encoded, whatever is kept, driven out or resized'
   );
 });
 
-test('what comes again is one byte', () => {
+test('a repeated header takes one byte', () => {
   const encoder = new HpackEncoder();
   const sizes = [1, 2, 3].map(() => {
     encoder.begin();

@@ -159,7 +159,7 @@ suite('two sessions', () => {
     }
   };
 
-  /** Sends back what came when all of it is there. */
+  /** Echoes the request once it is complete. */
   const echo = (session: Session, stream: Stream, told: Told): void => {
     if (!told.ended || stream.isLocalEnding) return;
     session.headers(stream, (encoder) => encoder.keep(':status', '200'), false);
@@ -204,7 +204,7 @@ suite('two sessions', () => {
     session.destroy();
   });
 
-  test('who does not take what comes stops the sender, and lets it go on', TIMEOUT, async () => {
+  test('a receiver that does not read pauses the sender, and later resumes it', TIMEOUT, async () => {
     const body = Buffer.alloc(2_000_000, 'x');
     let accepted: boolean | undefined;
     serve = (session, stream, told) => {
@@ -391,7 +391,7 @@ suite('two sessions', () => {
     },
   );
 
-  test('a client that does not read is cut when what cannot wait has become too much', TIMEOUT, async () => {
+  test('a client that does not read is disconnected when too many urgent frames are queued', TIMEOUT, async () => {
     serve = () => undefined;
     const { session, state } = await client();
     assert.equal(state.isClosed, false);

@@ -78,7 +78,7 @@ test('a directory is made although another process removes its parent meanwhile'
       const making = nodeDisk.makeDirectory(join(parent, 'member')).finally(() => {
         isMade = true;
       });
-      // As the check of a data directory does, which leaves nothing behind. Not for ever: the number of tries is bounded.
+      // Mimics the check of a data directory, which leaves nothing behind. The number of attempts is bounded.
       for (let turn = 0; turn < 10 && !isMade; turn++) {
         if (i % 2 === 0) await mkdir(parent).catch(() => undefined);
         await rmdir(parent).catch(() => undefined);
@@ -97,7 +97,7 @@ test('a large write in many parts arrives whole', () =>
     await file.close();
   }));
 
-test('close waits for what is under way', () =>
+test('close waits for operations in progress', () =>
   inTemporaryDirectory(async (root) => {
     const file = await nodeDisk.open(join(root, 'f'), 'create');
     const writes = Array.from({ length: 8 }, (_, i) => file.write(i * 100_000, [Buffer.alloc(100_000, i)]));

@@ -11,7 +11,8 @@ import { lockDirectory } from '../../io/node/lock.ts';
 import { lockBySocket } from '../../io/node/lock-socket.ts';
 
 /**
- * The lock of a data directory among real processes; test/io/disk.test.ts has what it shares with the simulated disk.
+ * The data directory lock among real processes; test/io/disk.test.ts covers the behaviour shared with the simulated
+ * disk.
  */
 
 const LOCKER = fileURLToPath(new URL('./locker.js', import.meta.url));
@@ -32,7 +33,7 @@ async function directory(name: string): Promise<string> {
   return join(root, name);
 }
 
-/** A process that has taken the directory, or what it was told instead. */
+/** Starts a process that tries to lock the directory, and returns it with its result. */
 async function locker(dir: string): Promise<{ readonly child: ChildProcess; readonly said: string }> {
   const child = fork(LOCKER, [dir]);
   started.push(child);

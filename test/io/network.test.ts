@@ -74,7 +74,7 @@ test('a connection whose other side never reads is closed', { timeout: 10_000 },
   await stalling.listener.close();
 });
 
-test('silence is no stall once the bytes that waited have left', {
+test('silence is not a stall once the queued bytes have been sent', {
   timeout: 10_000,
 }, async () => {
   const writeStallMs = 300;

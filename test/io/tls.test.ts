@@ -21,7 +21,7 @@ import { eventually } from '../kit/process.ts';
 const TIMEOUT = { timeout: 20_000 };
 const skip = spawnSync('openssl', ['version']).status !== 0;
 
-suite('who gets through TLS', { skip }, () => {
+suite('which clients TLS accepts', { skip }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let authority: Authority;
   let stranger: Authority;
@@ -140,7 +140,7 @@ suite('who gets through TLS', { skip }, () => {
       [{ allowedNames: ['bob'] }, alice, false],
       [{ allowedHostnames: ['other', 'alice.example'] }, alice, true],
       [{ allowedHostnames: ['example'] }, alice, false],
-      // A common name is no host name.
+      // A common name is not a host name.
       [{ allowedHostnames: ['bob'] }, bob, false],
       [{ allowedHostnames: ['127.0.0.1'] }, server, true],
       [{ allowedHostnames: ['127.0.0.2'] }, server, false],
@@ -173,7 +173,7 @@ suite('who gets through TLS', { skip }, () => {
     door.close();
   });
 
-  test('what is revoked stays out from the next handshake on, by PEM or DER', TIMEOUT, async () => {
+  test('a revoked certificate is rejected from the next handshake on, by PEM or DER', TIMEOUT, async () => {
     const crlFile = join(folder.path, 'list.crl');
     await authority.writeCrl(crlFile);
     const door = await doorOf({ crlFile });
@@ -184,7 +184,7 @@ suite('who gets through TLS', { skip }, () => {
     assert.notEqual((await door.knock(carol)).greeting, 'hello');
     assert.match(door.rejected[0]?.reason ?? '', /^certificate serial [0-9a-f]+ revoked$/);
     assert.equal((await door.knock(alice)).greeting, 'hello');
-    // A session of before is none: every handshake is judged anew.
+    // Earlier sessions are not resumed: every handshake is verified again.
     const dave = await authority.issue('dave', { commonName: 'dave' });
     const { session } = await door.knock(dave, { maxVersion: 'TLSv1.2' });
     await authority.revoke(dave);
@@ -258,7 +258,7 @@ suite('who gets through TLS', { skip }, () => {
       { source: new TlsSource(settings), protocols: [], onRejected: () => undefined },
       talks,
     );
-    const others = createTlsServer(await pemOf(server), talks); // as Node does it unless told otherwise
+    const others = createTlsServer(await pemOf(server), talks); // with Node's defaults
     const outcomes: boolean[] = [];
     for (const listener of [ours, others]) {
       listener.listen(0, '127.0.0.1');
@@ -341,7 +341,7 @@ interface Knock {
   readonly session: Buffer | undefined;
 }
 
-/** A client that reads to the end of what it is told. */
+/** A client that reads until the server closes the connection. */
 function knock(options: ConnectionOptions): Promise<Knock> {
   return new Promise((resolve) => {
     let greeting: string | undefined;

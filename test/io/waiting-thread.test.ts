@@ -4,7 +4,7 @@ import { WAITING_LIMITS, WaitingThread } from '../../io/node/waiting-thread.ts';
 
 const { maxBytes, lookMs, slowMs, maxCreditMs, restTimes } = WAITING_LIMITS;
 
-/** A thread whose times are told. */
+/** A thread whose times the test sets. */
 function toldThread(): { readonly thread: WaitingThread; readonly now: { atMs: number; activeMs: number } } {
   const now = { atMs: 0, activeMs: 0 };
   return { thread: new WaitingThread(() => ({ ...now })), now };
@@ -25,7 +25,7 @@ test('a busy thread does not wait, and does again when it has time', () => {
   assert.equal(thread.mayWait(1, now.atMs), true);
 });
 
-test('what it waited does not count as work', () => {
+test('waiting time does not count as work', () => {
   const { thread, now } = toldThread();
   for (let atMs = 0; atMs < lookMs; atMs++) thread.waited(atMs, atMs + 0.9);
   now.atMs = lookMs;
@@ -33,7 +33,7 @@ test('what it waited does not count as work', () => {
   assert.equal(thread.mayWait(1, now.atMs), true);
 });
 
-test('after a write beyond its credit it rests', () => {
+test('it pauses after a write beyond its credit', () => {
   const { thread } = toldThread();
   const tookMs = 2 * maxCreditMs;
   thread.waited(0, tookMs);

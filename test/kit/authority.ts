@@ -9,17 +9,17 @@ export interface Identity {
 }
 
 export interface IssueOptions {
-  /** Common name; none when ''. */
+  /** Common name; omitted if empty. */
   readonly commonName: string;
-  /** `DNS:name`, `IP:address`; none unless given. */
+  /** `DNS:name`, `IP:address`. Defaults to none. */
   readonly names?: readonly string[];
-  /** `clientAuth`, `serverAuth`; both unless given, no extension at all when empty. */
+  /** `clientAuth`, `serverAuth`. Defaults to both; an empty list omits the extension. */
   readonly usages?: readonly string[];
-  /** Its last second, as `YYYYMMDDHHMMSSZ`; a year from now unless given. */
+  /** Expiry time, as `YYYYMMDDHHMMSSZ`. Defaults to a year from now. */
   readonly notAfter?: string;
 }
 
-/** A certificate authority made by OpenSSL, so that certificates and revocations are not of our own making. */
+/** A certificate authority backed by OpenSSL, so that certificates and revocations do not come from our own code. */
 export class Authority {
   readonly #folder: string;
 
@@ -27,7 +27,7 @@ export class Authority {
     this.#folder = folder;
   }
 
-  /** Makes one in a folder of its own inside `parent`. */
+  /** Creates an authority in its own folder inside `parent`. */
   static async create(parent: string, name: string): Promise<Authority> {
     const authority = await Authority.#prepare(parent, name);
     await authority.#openssl(
@@ -38,7 +38,7 @@ export class Authority {
     return authority;
   }
 
-  /** Makes one whose certificate this one has signed. */
+  /** Creates an intermediate authority signed by this one. */
   async intermediate(parent: string, name: string): Promise<Authority> {
     const authority = await Authority.#prepare(parent, name);
     const csr = authority.#path('ca.csr');
@@ -110,7 +110,7 @@ export class Authority {
     await this.#openssl('ca', '-config', this.#path('ca.cnf'), '-revoke', cert);
   }
 
-  /** Writes the list of what is revoked so far, DER or PEM. */
+  /** Writes the current certificate revocation list as DER or PEM. */
   async writeCrl(path: string, form: 'DER' | 'PEM' = 'DER'): Promise<void> {
     const pem = this.#path('list.pem');
     await this.#openssl('ca', '-gencrl', '-config', this.#path('ca.cnf'), '-crldays', '20', '-out', pem);
@@ -128,7 +128,7 @@ export class Authority {
   }
 }
 
-/** A moment so many seconds from now, as `notAfter` has it. */
+/** Returns the time `seconds` from now, in the format of `notAfter`. */
 export function inSeconds(seconds: number): string {
   return `${new Date(Date.now() + seconds * 1_000).toISOString().replace(/\D/g, '').slice(0, 14)}Z`;
 }

@@ -17,7 +17,7 @@ interface Answer {
   readonly error?: { readonly message: string };
 }
 
-/** Debian's Chromium as it lies in the folder of clients; undefined where it is not, or does not run. */
+/** Returns Debian's Chromium from the clients folder, or undefined if it is missing or does not run. */
 export function chromium(): { readonly path: string; readonly env: NodeJS.ProcessEnv } | undefined {
   const root = join(process.env['KEELSON_TEST_CLIENTS'] ?? '', 'chromium');
   const path = join(root, 'usr', 'lib', 'chromium', 'chromium-headless-shell');
@@ -29,7 +29,7 @@ export function chromium(): { readonly path: string; readonly env: NodeJS.Proces
   return blank.status === 0 ? { path, env } : undefined;
 }
 
-/** Chromium refuses its sandbox to root; it opens pages of this machine only. */
+/** Chromium's sandbox does not run as root. The browser only opens local pages. */
 const FLAGS = ['--no-sandbox', '--disable-gpu'];
 
 /** A headless Chromium with one page, driven through its DevTools protocol over pipes. */

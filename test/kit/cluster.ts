@@ -18,7 +18,7 @@ export interface Endpoints {
   readonly kubeconfig: string;
 }
 
-/** A program of the real clients; `npm run acceptance` names them. */
+/** Returns the path of a real client program, as set by `npm run acceptance`. */
 export function client(name: 'ETCD' | 'ETCDCTL' | 'KUBECTL' | 'KUBECTL_NEW'): string {
   const path = process.env[`KEELSON_TEST_${name}`];
   if (path === undefined)
@@ -26,7 +26,10 @@ export function client(name: 'ETCD' | 'ETCDCTL' | 'KUBECTL' | 'KUBECTL_NEW'): st
   return path;
 }
 
-/** A program of the folder of clients (test/conformance/clients.sh), for instance `etcd-3.4/usr/bin/etcdctl`. */
+/**
+ * Returns the path of a program in the clients folder (test/conformance/clients.sh), such as
+ * `etcd-3.4/usr/bin/etcdctl`.
+ */
 export function clientAt(path: string): string {
   const folder = process.env['KEELSON_TEST_CLIENTS'];
   if (folder === undefined)
@@ -43,7 +46,7 @@ export async function temporaryFolder(): Promise<{ readonly path: string; remove
   return { path, remove: () => rm(path, { recursive: true, force: true, maxRetries: 5 }) };
 }
 
-/** A `keelson up` that runs. */
+/** A running `keelson up`. */
 export class Cluster {
   readonly dataDir: string;
   #up: Running;
@@ -79,7 +82,7 @@ export class Cluster {
     return this.#endpoints.members.map((member) => member.client);
   }
 
-  /** Reads endpoints.json again: pids change when the supervisor starts a member again. */
+  /** Rereads endpoints.json, because pids change when the supervisor restarts a member. */
   async refresh(): Promise<Endpoints> {
     this.#endpoints = JSON.parse(await readFile(join(this.dataDir, 'endpoints.json'), 'utf8')) as Endpoints;
     return this.#endpoints;
@@ -100,7 +103,7 @@ export class Cluster {
       async () => {
         const result = await this.etcdctl(['endpoint', 'status', '-w', 'json'], { timeoutMs: 10_000 });
         const [first] = JSON.parse(result.stdout) as { Status: { leader: number } }[];
-        // etcdctl's JSON numbers lose the low bits of a 64-bit id, and are rounded: so is what they are compared with.
+        // etcdctl's JSON numbers lose the low bits of a 64-bit id, so round the other side of the comparison too.
         const leader = members.find((m) => Number(BigInt(`0x${m.id}`)) === first?.Status.leader);
         return leader === undefined ? undefined : { pid: leader.pid, id: leader.id };
       },
@@ -109,7 +112,7 @@ export class Cluster {
   }
 
   /**
-   * SIGKILL to everything at once, the supervisor first so that it starts nothing again; then a new `up` on the same
+   * Sends SIGKILL to all processes, the supervisor first so that it restarts nothing, then runs `up` again on the same
    * folder.
    */
   async killAllAndRestart(): Promise<void> {
@@ -130,7 +133,7 @@ function killIfAlive(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
-    // gone already
+    // already exited
   }
 }
 
@@ -138,7 +141,7 @@ function spawnUp(dataDir: string, args: readonly string[]): Running {
   return start(process.execPath, [KEELSON, 'up', '--data-dir', dataDir, '--port', '0', ...args]);
 }
 
-/** endpoints.json is written when everything is ready; one that names dead processes is of the run before. */
+/** endpoints.json is written when everything is ready; a file that lists dead processes is from the previous run. */
 async function readyEndpoints(dataDir: string, up: Running): Promise<Endpoints> {
   const started = Date.now();
   return eventually(
@@ -176,7 +179,7 @@ export class Kubectl {
     return run(this.#binary, this.#arguments(args), { env, ...(input === undefined ? {} : { input }) });
   }
 
-  /** Standard output of a call that must succeed. */
+  /** Returns the standard output of a call that must succeed. */
   async ok(args: readonly string[], input?: string): Promise<string> {
     const result = await this.try(args, input);
     if (result.code !== 0)

@@ -3,12 +3,12 @@ import { freePorts } from '../../io/node/free-ports.ts';
 import { client, KEELSON } from './cluster.ts';
 import { eventually, type Running, start } from './process.ts';
 
-/** A store that runs: one member, or several that know each other. */
+/** A running store: one member or a cluster. */
 export interface Store {
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
   readonly processes: readonly Running[];
-  /** Starts a member again that has died, on the data it had. */
+  /** Restarts a dead member on its existing data. */
   restart(index: number): Promise<void>;
   stop(): Promise<void>;
 }
@@ -26,7 +26,7 @@ export function startRealEtcd(
   );
 }
 
-/** Members of Keelson alone, without API servers, on ports of their own. `nodeArgs` go to Node itself. */
+/** Starts Keelson members without API servers, on their own ports. `nodeArgs` are passed to Node. */
 export function startKeelson(
   folder: string,
   members: number,
@@ -87,7 +87,7 @@ function logOf(process: Running | undefined): string {
   return `exit code ${process?.child.exitCode}\n${process?.output().slice(-2000)}\n${process?.errors().slice(-2000)}`;
 }
 
-/** Which member leads, by its place among the store's; asks them all. */
+/** Queries all members and returns the index of the leader. */
 export async function leaderOf(store: Store): Promise<number> {
   return eventually(
     'a leader',

@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 
 type Native = (f: unknown) => number;
 
-/** Has V8 optimise `f` for what `use` does with it. Returns whether that code is still there. */
+/** Makes V8 optimise `f` for the calls in `use`. Returns a function that reports whether `f` is still optimised. */
 export function optimised(f: unknown, use: () => void): () => boolean {
   setFlagsFromString('--allow-natives-syntax');
   const native = (name: string): Native => new Function('f', `return %${name}(f)`) as Native;

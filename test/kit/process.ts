@@ -11,16 +11,16 @@ export interface RunResult {
 export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly input?: string;
-  /** Default 60 s; the process is killed then and the result says so in `stderr`. */
+  /** Default 60 s. On timeout the process is killed, and `stderr` in the result reports it. */
   readonly timeoutMs?: number;
   readonly cwd?: string;
-  /** Whom it runs as; only root may say. */
+  /** The user and group to run as; requires root. */
   readonly as?: { readonly uid: number; readonly gid: number };
   /** The encoding of the program's output; `latin1` keeps bytes as they are. Default UTF-8. */
   readonly encoding?: 'utf8' | 'latin1';
 }
 
-/** Runs a program to its end. */
+/** Runs a program to completion. */
 export async function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
   const child = spawn(command, args, {
     env: { ...process.env, ...options.env },
@@ -49,19 +49,19 @@ export async function run(command: string, args: readonly string[], options: Run
   }
 }
 
-/** A program that goes on: its output so far, and a wait for what it will print. */
+/** A running program: its output so far, and a way to wait for more. */
 export interface Running {
   readonly child: ChildProcess;
   readonly pid: number;
   output(): string;
   errors(): string;
-  /** Resolves when standard output (or the errors, too) matches. */
+  /** Resolves when standard output or standard error matches. */
   waitFor(pattern: RegExp, timeoutMs: number): Promise<void>;
   /** SIGTERM, then SIGKILL after 15 s; resolves with the exit code. */
   stop(signal?: NodeJS.Signals): Promise<number | null>;
 }
 
-/** Starts a program that goes on. The caller stops it. */
+/** Starts a long-running program. The caller must stop it. */
 export function start(command: string, args: readonly string[], options: RunOptions = {}): Running {
   const child = spawn(command, args, {
     env: { ...process.env, ...options.env },
@@ -80,7 +80,7 @@ export function start(command: string, args: readonly string[], options: RunOpti
   });
   child.stdin.on('error', () => {});
   const exit = new Promise<number | null>((resolve) => {
-    // Not 'close': what the program itself started may keep the pipes open.
+    // Not 'close': the program's own children may keep the pipes open.
     child.on('exit', (code) => {
       ended = true;
       setTimeout(() => {

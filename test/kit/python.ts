@@ -1,9 +1,6 @@
 import { clientAt } from './cluster.ts';
 
-/**
- * Debian's Python with its libraries, as it lies in the folder of clients: the command, and the environment that it
- * needs.
- */
+/** Returns the command and environment for Debian's Python and its libraries in the clients folder. */
 export function python(): { readonly command: string; readonly env: Readonly<Record<string, string>> } {
   const root = clientAt('python');
   const libraries = ['usr/lib', 'lib'].map((folder) => `${root}/${folder}/${TRIPLET}`);

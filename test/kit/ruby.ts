@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { clientAt } from './cluster.ts';
 import { TRIPLET } from './python.ts';
 
-/** Debian's Ruby with its libraries, as it lies in the folder of clients: the command, its arguments and environment. */
+/** Returns the command, arguments and environment for Debian's Ruby and its libraries in the clients folder. */
 export function ruby(): {
   readonly command: string;
   readonly args: readonly string[];
@@ -14,7 +14,7 @@ export function ruby(): {
   const gems = join(machines, 'rubygems-integration/3.1.0');
   return {
     command: join(root, 'usr/bin/ruby3.1'),
-    // It would look for gems where the system has them.
+    // Otherwise Ruby would look for gems in the system folders.
     args: ['--disable-gems'],
     env: {
       RUBYLIB: [

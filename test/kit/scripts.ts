@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-/** The object that runs the lines of a script. A new one is made for each file. */
+/** Runs the lines of a script. A new one is created for each file. */
 export interface Scripted {
-  /** Carries out the steps of one paragraph, one a line, and returns what they print. */
+  /** Runs the steps of one paragraph, one per line, and returns their output. */
   run(steps: readonly string[]): string | Promise<string>;
   /** Asserts invariants; called after every paragraph. */
   check?(): void;
@@ -14,9 +14,9 @@ export interface Scripted {
 const IS_REWRITING = process.env['KEELSON_REWRITE'] === '1';
 
 /**
- * Makes a test of every `*.txt` in `folder`, a path from the project's root. Paragraphs stand between blank lines:
- * comments with `#`, steps, a line `----` and what the steps print. A paragraph that prints nothing ends with its
- * steps, or with `ok`. With KEELSON_REWRITE=1 the printed part is written anew: review the diff.
+ * Creates a test for every `*.txt` in `folder`, a path relative to the project root. Blank lines separate paragraphs.
+ * Each has `#` comments, steps, a `----` line and the expected output. A paragraph without output ends with its steps,
+ * or with `ok`. KEELSON_REWRITE=1 regenerates the expected output: review the diff.
  */
 export function testScripts(folder: string, open: () => Scripted): void {
   for (const name of readdirSync(folder).filter((file) => file.endsWith('.txt'))) {
@@ -30,7 +30,7 @@ export function testScripts(folder: string, open: () => Scripted): void {
   }
 }
 
-/** The script with what its steps print this time. */
+/** Runs the script and returns its text with the actual output. */
 async function replay(text: string, scripted: Scripted): Promise<string> {
   const paragraphs: string[] = [];
   for (const paragraph of text.split(/\n\n+/)) {

@@ -29,7 +29,7 @@ export const rangeOf = (key: string, rangeEnd = ''): RangeRequest => ({
   maxCreateRevision: 0,
 });
 
-/** An acknowledged write: from then on it must be there. */
+/** An acknowledged write, which must never be lost. */
 export interface Acknowledged {
   readonly key: string;
   readonly value: string;
@@ -38,8 +38,8 @@ export interface Acknowledged {
 }
 
 /**
- * Writers that put one new key after the other over gRPC, each through one member, until stopped. A write that fails is
- * of unknown outcome: it is not tried again and not counted; the next one goes to the next member.
+ * Writers that put new keys one after another over gRPC, each through one member, until stopped. A failed write has an
+ * unknown outcome: it is neither retried nor counted, and the next write goes to the next member.
  */
 export class Writers {
   readonly acknowledged: Acknowledged[] = [];
@@ -91,7 +91,7 @@ export class Writers {
   }
 }
 
-/** Key -> value of everything under `prefix`, read through one member without consensus (what that member holds). */
+/** Returns the keys and values under `prefix` from one member's local state, without consensus. */
 export async function contentOf(url: string, prefix: string): Promise<ReadonlyMap<string, string>> {
   const { decodeKeyValue } = await import('../../proto/gen/etcd.ts');
   const { byteString, prefixEnd, utf8Text } = await import('../../base/bytes.ts');

@@ -5,18 +5,18 @@ import type { MemberAuthConfig } from '../../member/config.ts';
 import { EMPTY_PUT_REQUEST, PermissionType } from '../../proto/gen/etcd.ts';
 import type { RealCluster } from './kit.ts';
 
-/** As cheap as bcrypt can be. */
+/** The lowest cost that bcrypt allows. */
 export const CHEAP_AUTH: MemberAuthConfig = { tokens: { type: 'simple', ttlMs: 300_000 }, bcryptCost: 4 };
 
-/** Passwords that are easy to look for. */
+/** Passwords that are easy to search for. */
 export const PASSWORDS = { root: 'root-PaSsWoRd-1', alice: 'alice-PaSsWoRd-2', bob: 'bob-PaSsWoRd-3' } as const;
 export type UserName = keyof typeof PASSWORDS;
 
 const { READ, WRITE, READWRITE } = PermissionType;
 
 /**
- * Users root; alice, who reads and writes a*, only reads r, only writes w; bob, who has no role. Keys a1, b1, r, w, and
- * b2 on lease 77, which also holds a2. Authentication is on.
+ * Enables authentication with the users root, alice (reads and writes a*, only reads r, only writes w) and bob (no
+ * role). Creates the keys a1, b1, r and w, and attaches b2 and a2 to lease 77.
  */
 export async function guard(cluster: RealCluster, name: string): Promise<void> {
   const auth = cluster.auth(name);
@@ -48,7 +48,7 @@ export async function login(auth: AuthClient, user: UserName): Promise<CallOptio
   return { credentials: { token } };
 }
 
-/** The result of a call: `ok`, or the code of its error. */
+/** Returns `ok`, or the error code of the call. */
 export async function comesTo(call: Promise<unknown>): Promise<string> {
   try {
     await call;
@@ -59,7 +59,7 @@ export async function comesTo(call: Promise<unknown>): Promise<string> {
   }
 }
 
-/** Creates a watcher; resolves with the reason why not, or `ok`. */
+/** Creates a watcher; resolves with `ok` or the reason for its rejection. */
 export async function watchComesTo(
   kv: KvClient,
   request: { readonly key: string; readonly rangeEnd: string; readonly startRevision?: number },

@@ -221,7 +221,7 @@ test('tokens that are none', async () => {
   assert.equal(await comesTo(kv.range(key('a1'), who['alice'])), 'ok');
 });
 
-test('lists of leases are for who may read all of their keys', async () => {
+test('listing leases requires permission to read all of their keys', async () => {
   assert.equal(await comesTo(kv.leaseLeases(who['alice'])), NO);
   assert.equal((await kv.leaseLeases(who['root'])).leases.length > 1, true);
   assert.equal(await comesTo(kv.leaseTimeToLive({ ID: 77n, keys: true }, who['alice'])), NO);

@@ -66,7 +66,7 @@ test('a token ends with the password, with the user, and with authentication', T
   }),
 );
 
-test('a token lives as long as it is used', TIMEOUT, () =>
+test('a token stays valid as long as it is used', TIMEOUT, () =>
   withCluster(1, { ...CHEAP_AUTH, tokens: { type: 'simple', ttlMs: 400 } }, async (cluster, name) => {
     const kv = cluster.public(name);
     const alice = await login(cluster.auth(name), 'alice');
@@ -84,7 +84,7 @@ test('every member knows a token and every change, also when the leader is gone'
     const followers = cluster.names.filter((name) => name !== leader);
     const [here = '', there = ''] = followers;
     const root = await login(cluster.auth(here), 'root');
-    // At once, wherever: what one member was told, another one must know.
+    // A change made through one member must be visible on another immediately.
     for (let i = 0; i < 20; i++) {
       const alice = await login(cluster.auth(cluster.names[i % 3] ?? ''), 'alice');
       const elsewhere = cluster.public(cluster.names[(i + 1) % 3] ?? '');
@@ -138,7 +138,7 @@ test('a member that was away so long that it gets a snapshot knows users, roles,
   }
 });
 
-test('neither passwords nor tokens are in what is on disk or logged', TIMEOUT, () =>
+test('neither passwords nor tokens appear on disk or in the log', TIMEOUT, () =>
   withCluster(1, CHEAP_AUTH, async (cluster, name) => {
     const auth = cluster.auth(name);
     const { credentials } = await login(auth, 'alice');

@@ -22,7 +22,7 @@ function compactions(
 }
 
 suite('periodic', () => {
-  test('ten minutes: every ten minutes, at what was at least ten minutes ago', () => {
+  test('ten minutes: every ten minutes, at a revision that is at least ten minutes old', () => {
     assert.deepEqual(compactions(new PeriodicCompactor(10 * MINUTE_MS), { hours: 0.5 }), [
       '1 at 10m',
       '10 at 20m',
@@ -36,12 +36,12 @@ suite('periodic', () => {
       '115 at 300m',
     ]);
   });
-  test('a new leader has noted what it needs', () => {
+  test('a new leader has already recorded the revisions that it needs', () => {
     assert.deepEqual(compactions(new PeriodicCompactor(HOUR_MS), { hours: 2.2, leadsFromMs: 125 * MINUTE_MS }), [
       '61 at 126m',
     ]);
   });
-  test('what failed is tried again after a tenth', () => {
+  test('a failed compaction is retried after a tenth of the period', () => {
     assert.deepEqual(compactions(new PeriodicCompactor(HOUR_MS), { hours: 1.2, failsUntilMs: 66 * MINUTE_MS }), [
       '1 at 60m',
       '1 at 66m',

@@ -18,7 +18,7 @@ class World {
   readonly machine = createMachine();
   /** Operations of each batch that was begun. */
   readonly batches: number[] = [];
-  /** `writtenIndex` as each batch was told of. */
+  /** `writtenIndex` at the time when each batch was reported. */
   readonly toldAt: number[] = [];
   readonly writer: BackendWriter;
   #release: (() => void) | undefined;
@@ -79,7 +79,7 @@ const settled = (): Promise<void> => new Promise((resolve) => setImmediate(() =>
 const deletes = (count: number): BackendOp[] =>
   Array.from({ length: count }, (): BackendOp => ({ op: 'delete', space: 'revision', key: new Uint8Array(16) }));
 
-test('when a batch is told of, it counts as written: the log is shortened by what the last one brought, too', async () => {
+test('a reported batch counts as written, so the log is shortened by the last batch too', async () => {
   const world = await World.open();
   await world.put(3);
   world.clock.pass(backendPauseMs);
@@ -113,14 +113,14 @@ test('many gather for the least pause, writes and deletes alike', async () => {
   assert.equal(world.batches.length, 3);
 });
 
-test('who waits for a write is not kept waiting', async () => {
+test('a caller that waits for a write is not delayed', async () => {
   const world = await World.open();
   await world.put(1);
   await world.writer.reached(world.machine.applied);
   assert.equal(world.batches.length, 2);
 });
 
-test('there is no room while too many deletes wait, and again when they are written', async () => {
+test('the writer is full while too many deletes are pending, and accepts more once they are written', async () => {
   const world = await World.open();
   world.hold();
   await world.put(1);

@@ -60,7 +60,7 @@ class One {
   }
 }
 
-test('what a clean stop keeps, the next start takes: once, and it is the same state', TIMEOUT, async () => {
+test('the next start loads the checkpoint of a clean stop once, and gets the same state', TIMEOUT, async () => {
   const one = await One.running();
   await one.write(50);
   await one.write(20);

@@ -15,7 +15,7 @@ import { type RealCluster, runningCluster, until } from './kit.ts';
 
 const TIMEOUT = { timeout: 40_000 };
 
-test('nobody waits when nothing was asked for a while and there are no watchers but patient ones', () => {
+test('a member is idle after a period without requests if it has only patient watchers', () => {
   let watchers = 0;
   const clientActivity = new ClientActivity({ watchers: () => watchers, patientWatchers: 1 });
   const ticks = (count: number): boolean[] => Array.from({ length: count }, () => clientActivity.tick());
@@ -74,7 +74,7 @@ function heldBack(cluster: RealCluster, leader: string): string | undefined {
   return cluster.names.find((name) => progressOf(cluster, leader, name)?.deferred === true);
 }
 
-test('a follower where nobody waits gets everything a little later, many entries at a time', TIMEOUT, async () => {
+test('a follower without waiting clients gets everything a little later, many entries at a time', TIMEOUT, async () => {
   const { cluster, leader, late, put } = await oneHeldBack();
   const appends = (name: string): number => cluster.member(name).raftStatus().lastIndex;
   let isBehind = false;
@@ -87,12 +87,12 @@ test('a follower where nobody waits gets everything a little later, many entries
   await until(() => cluster.member(late).machine.revision === revision);
 });
 
-test('a member that compares its state with the others is no client', TIMEOUT, async () => {
+test('a member that compares its state with the others does not count as a client', TIMEOUT, async () => {
   const { cluster, leader } = await oneHeldBack({ limits: { stateHashMs: 100 } });
   assert.notEqual(cluster.member(leader).machine.stateHash.mark, 0);
 });
 
-test('the leader tells who is held back, and how far behind everybody is', TIMEOUT, async () => {
+test('the leader reports which followers are held back, and the lag of each', TIMEOUT, async () => {
   const { cluster, leader, late, put } = await oneHeldBack();
   const told = async (at: string, metric: string): Promise<ReadonlyMap<string, number>> => {
     const samples = (await cluster.member(at).metrics()).filter(({ name }) => name === metric);
@@ -112,7 +112,7 @@ test('the leader tells who is held back, and how far behind everybody is', TIMEO
   }
 });
 
-test('who reads there sees every write, and who watches there is told at once', TIMEOUT, async () => {
+test('a read there sees every write, and a watcher there is notified immediately', TIMEOUT, async () => {
   const { cluster, leader, late, put } = await oneHeldBack();
   for (let i = 0; i < 20; i++) {
     await put(`v${i}`);

@@ -33,7 +33,7 @@ test(
   },
 );
 
-test('who understands less than the cluster writes is refused by the others', TIMEOUT, async (t) => {
+test('a member that does not support the format of the cluster is rejected by the others', TIMEOUT, async (t) => {
   const cluster = await RealCluster.create(3);
   t.after(() => cluster.destroy());
   await cluster.start();

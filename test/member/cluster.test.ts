@@ -37,7 +37,7 @@ function othersThan(cluster: RealCluster, name: string): readonly string[] {
   return cluster.names.filter((other) => other !== name);
 }
 
-test('three members replicate; a killed leader is replaced; who comes back has everything', TIMEOUT, async () => {
+test('three members replicate; a killed leader is replaced; a restarted member catches up', TIMEOUT, async () => {
   const cluster = await runningCluster(3);
   const first = await cluster.leader();
   for (const name of cluster.names) await put(cluster, name, `from/${name}`, name);
@@ -239,7 +239,7 @@ test('history is compacted by itself', TIMEOUT, async () => {
 });
 
 test(
-  'a member joins a running cluster: it is told who it is, gets a snapshot, and is promoted; then it is removed',
+  'a member joins a running cluster: it learns its identity, gets a snapshot, and is promoted; then it is removed',
   TIMEOUT,
   async () => {
     const cluster = await runningCluster(1);
@@ -337,26 +337,30 @@ test(
   },
 );
 
-test('a member that was removed while it was away is told so when it comes back, and stays out', TIMEOUT, async () => {
-  const cluster = await runningCluster(3);
-  const leader = await cluster.leader();
-  const [away = '', other = ''] = othersThan(cluster, leader);
-  const ID = cluster.member(away).id;
-  await cluster.kill(away);
-  const removed = await until(() =>
-    cluster
-      .client(other)
-      .memberRemove({ ID })
-      .catch(() => undefined),
-  );
-  assert.deepEqual(removed.members.map(({ name }) => name).sort(), [leader, other].sort());
-  assert.equal(removed.header?.revision, 0);
-  await cluster.start(away);
-  assert.deepEqual(await cluster.member(away).ended, { type: 'removed' });
-  cluster.members.delete(away);
-  await assert.rejects(startMember(cluster.config(away), realIo()), MemberRemovedError);
-  await put(cluster, other, 'a', 'b');
-});
+test(
+  'a member that was removed while it was down learns that when it returns, and cannot rejoin',
+  TIMEOUT,
+  async () => {
+    const cluster = await runningCluster(3);
+    const leader = await cluster.leader();
+    const [away = '', other = ''] = othersThan(cluster, leader);
+    const ID = cluster.member(away).id;
+    await cluster.kill(away);
+    const removed = await until(() =>
+      cluster
+        .client(other)
+        .memberRemove({ ID })
+        .catch(() => undefined),
+    );
+    assert.deepEqual(removed.members.map(({ name }) => name).sort(), [leader, other].sort());
+    assert.equal(removed.header?.revision, 0);
+    await cluster.start(away);
+    assert.deepEqual(await cluster.member(away).ended, { type: 'removed' });
+    cluster.members.delete(away);
+    await assert.rejects(startMember(cluster.config(away), realIo()), MemberRemovedError);
+    await put(cluster, other, 'a', 'b');
+  },
+);
 
 test(
   'a leader that joined while a member was away brings it up to date, though it has never heard of that leader',

@@ -62,7 +62,7 @@ test('a notice has its own time, whatever the timer was set for; one that takes 
   assert.equal(clock.timers, 0);
 });
 
-test('a follower where somebody waits for the commit is told at once, until nobody does', () => {
+test('a follower is notified of commits immediately for as long as a client waits there', () => {
   const { notices, sent } = noticing();
   notices.awaits(member(2), at(6));
   notices.awaits(member(2), at(8));
@@ -76,7 +76,7 @@ test('a follower where somebody waits for the commit is told at once, until nobo
   assert.equal(sent.length, 2);
 });
 
-test('the answer to a read takes what is held along, before it', () => {
+test('held messages are sent ahead of the response to a read', () => {
   const { notices, sent } = noticing();
   notices.send([append(2, 5), append(3, 5)]);
   notices.send([readAnswer]);

@@ -18,7 +18,7 @@ const KEYS = 30;
 
 type Verdict = 'outvoted' | 'split' | 'nothing';
 
-test('who is right, by the hashes that were told', () => {
+test('the reported hashes decide which members are correct', () => {
   // The first is this member's own; `-`: it did not answer, `A'`: it has compacted at another revision.
   const cases: readonly (readonly [hashes: string, verdict: Verdict])[] = [
     ['A', 'nothing'],
@@ -38,7 +38,7 @@ test('who is right, by the hashes that were told', () => {
   for (const [text, verdict] of cases) assert.equal(verdictOf(text.split(' ')), verdict, text);
 });
 
-test('a learner is judged by the voters, and judges nobody', () => {
+test('a learner is checked against the voters, and its own hash does not count', () => {
   const [own, ...others] = [1, 2, 3, 4].map((id): MemberHash => hashOf(id, id === 4 ? 'A' : 'B'));
   const voters = [1n, 2n, 3n] as MemberId[];
   const learner = hashOf(4, 'A');
@@ -66,26 +66,30 @@ test(
   },
 );
 
-test('the initial check of two that differ: nobody knows who is right, so it does not start', TIMEOUT, async (t) => {
-  const cluster = await running(t, 3, { ...NEVER, initial: true });
-  const [damaged = '', absent = ''] = cluster.names;
-  await alter(cluster, damaged, withoutRow);
-  await cluster.kill(absent);
-  await assert.rejects(
-    cluster.start(damaged),
-    (error) => error instanceof StoreError && error.code === 'CORRUPT' && /data inconsistency/.test(error.message),
-  );
-  await cluster.start(absent);
-  await cluster.start(damaged);
-  await assertTakesPart(cluster, damaged);
-});
+test(
+  'the initial check of two members that differ is undecidable, so the member does not start',
+  TIMEOUT,
+  async (t) => {
+    const cluster = await running(t, 3, { ...NEVER, initial: true });
+    const [damaged = '', absent = ''] = cluster.names;
+    await alter(cluster, damaged, withoutRow);
+    await cluster.kill(absent);
+    await assert.rejects(
+      cluster.start(damaged),
+      (error) => error instanceof StoreError && error.code === 'CORRUPT' && /data inconsistency/.test(error.message),
+    );
+    await cluster.start(absent);
+    await cluster.start(damaged);
+    await assertTakesPart(cluster, damaged);
+  },
+);
 
 for (const [what, change] of [
   ['lost', withoutRow],
   ['changed', withAnotherValue],
 ] as const)
   test(
-    `a row that was ${what} at rest: the periodic check fences that member, its next start mends it`,
+    `a row that was ${what} at rest: the periodic check fences that member, and its next start repairs it`,
     TIMEOUT,
     async (t) => {
       const cluster = await running(t, 3, { ...NEVER, everyMs: 300 });
@@ -106,7 +110,7 @@ for (const [what, change] of [
     },
   );
 
-test('a row that was lost at rest is found after a compaction, while everybody writes', TIMEOUT, async (t) => {
+test('a row that was lost at rest is detected after a compaction, under concurrent writes', TIMEOUT, async (t) => {
   const cluster = await running(t, 3, { ...NEVER, compactedEveryMs: 100 });
   const [damaged = '', ...healthy] = cluster.names;
   await alter(cluster, damaged, withoutRow);
@@ -124,19 +128,23 @@ test('a row that was lost at rest is found after a compaction, while everybody w
   await writing;
 });
 
-test('two members that differ: nobody is right, nothing is written until somebody says so', TIMEOUT, async (t) => {
-  const cluster = await running(t, 2, { ...NEVER, everyMs: 300 });
-  const [damaged = '', other = ''] = cluster.names;
-  await alter(cluster, damaged, withoutRow);
-  await cluster.start(damaged);
-  await until(() => cluster.names.every((name) => accused(cluster, name).includes(0n)));
-  await assert.rejects(
-    cluster.client(other).put({ ...EMPTY_PUT_REQUEST, key: 'a' }),
-    (error) => error instanceof StoreError && error.code === 'CORRUPT',
-  );
-  assert.equal(cluster.member(damaged).fenced, undefined);
-  await cluster.client(other).alarm({ action: AlarmAction.DEACTIVATE, memberID: 0n, alarm: AlarmType.CORRUPT });
-});
+test(
+  'two members that differ: neither is trusted, and writes are blocked until an operator intervenes',
+  TIMEOUT,
+  async (t) => {
+    const cluster = await running(t, 2, { ...NEVER, everyMs: 300 });
+    const [damaged = '', other = ''] = cluster.names;
+    await alter(cluster, damaged, withoutRow);
+    await cluster.start(damaged);
+    await until(() => cluster.names.every((name) => accused(cluster, name).includes(0n)));
+    await assert.rejects(
+      cluster.client(other).put({ ...EMPTY_PUT_REQUEST, key: 'a' }),
+      (error) => error instanceof StoreError && error.code === 'CORRUPT',
+    );
+    assert.equal(cluster.member(damaged).fenced, undefined);
+    await cluster.client(other).alarm({ action: AlarmAction.DEACTIVATE, memberID: 0n, alarm: AlarmType.CORRUPT });
+  },
+);
 
 test('members that are well are compared again and again, and nothing follows', TIMEOUT, async (t) => {
   const cluster = await running(t, 3, { initial: true, everyMs: 200, compactedEveryMs: 100 });

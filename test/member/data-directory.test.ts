@@ -34,7 +34,10 @@ async function directory(name: string, files: readonly string[]): Promise<Member
   return { ...cluster.config('m1'), dataDir };
 }
 
-/** Names in the directory, what it is, and how a member refuses it; none: it would begin there. */
+/**
+ * The names in the directory, its classification, and the error with which a member rejects it (undefined if it
+ * starts).
+ */
 const DIRECTORIES: readonly (readonly [readonly string[], string, RegExp | undefined])[] = [
   [['lost+found/x', '.snapshot/x', 'fixtures/peer/cert.pem'], 'empty', undefined],
   [['member/snap/db'], 'etcd', /is an etcd data directory.*keelson snapshot import --from .* --name m1 /],
@@ -67,7 +70,7 @@ test('a path that cannot be a directory is named, also where the system says tha
   }
 });
 
-test('a database whose log is lost is not begun anew', async () => {
+test('a database whose log is lost is not reinitialized', async () => {
   await cluster.start();
   await cluster.client('m1').put(putOf('key', 'value'));
   await cluster.members.get('m1')?.stop();

@@ -11,7 +11,7 @@ const SELF = 1n as MemberId;
 const START = { term: 0 as Term, index: 0 as Index };
 const CONF = { voters: [SELF], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
-/** A member that is alone, and what its loop does; turns come when a test says so. */
+/** A single member and a record of its loop's actions; the test triggers each turn. */
 class Loop {
   readonly done: string[] = [];
   readonly driver: Driver;
@@ -64,7 +64,7 @@ class Loop {
   }
 }
 
-test('entries that are committed are applied once the log has what is new to write', async () => {
+test('committed entries are applied once new entries have been handed to the log', async () => {
   const loop = new Loop();
   await loop.settle();
   loop.propose('a');
@@ -75,7 +75,7 @@ test('entries that are committed are applied once the log has what is new to wri
   await loop.driver.stop();
 });
 
-test('what has no consequence asks for no turn', async () => {
+test('an event without effect schedules no turn', async () => {
   const loop = new Loop();
   await loop.settle();
   loop.propose('a');

@@ -65,7 +65,7 @@ test('after it was stopped nothing fires, and a new wait is watched again', () =
   assert.deepEqual(ended, [200]);
 });
 
-test('a clock that reads a little less when the timer fires delays a wait by a moment, and not for ever', () => {
+test('a clock that is slightly behind when the timer fires delays a wait only briefly', () => {
   const hand = new HandClock();
   let timers = 0;
   // A timer measures the delay, the reading goes by a quartz of its own, that is slow.

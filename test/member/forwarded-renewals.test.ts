@@ -13,7 +13,7 @@ const LEADER = 2n as MemberId;
 /** A lease that has run out; asked for alone, the leader waits until it is gone. */
 const RUN_OUT = 7n;
 
-/** Renewals with a leader that answers the id as the time to live, and what it was asked. */
+/** Returns renewals with a leader that returns the id as the TTL, and the requests that the leader received. */
 function renewals(options: { readonly takesMany: boolean; readonly fails?: boolean }) {
   const asked: PeerQuestion[] = [];
   const timeouts: number[] = [];

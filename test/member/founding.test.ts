@@ -37,7 +37,7 @@ test('founders wait for the last one, whose disk could hold an older cluster', T
   await until(() => has(cluster, 'm3', 'a'));
 });
 
-test('a founder that is emptied while the cluster lives ends, and the others go on', TIMEOUT, async () => {
+test('a founder that is emptied while the cluster runs exits, and the others continue', TIMEOUT, async () => {
   const cluster = await RealCluster.create(3);
   await cluster.start();
   await put(cluster, 'm1', 'a');
@@ -52,7 +52,7 @@ test('a founder that is emptied while the cluster lives ends, and the others go 
 });
 
 test(
-  'an emptied founder that was started, removed and added again joins with what that start has left',
+  'an emptied founder that was started, removed and added again joins with the files left by that start',
   TIMEOUT,
   async () => {
     const cluster = await RealCluster.create(3);
@@ -86,7 +86,7 @@ test(
 );
 
 test(
-  'a member that was started as a founder joins when it is told to, with what that start has left',
+  'a member that was started as a founder joins when configured to, with the files left by that start',
   TIMEOUT,
   async () => {
     const cluster = await RealCluster.create(1);

@@ -28,7 +28,7 @@ export class HandClock implements Clock {
     };
   }
 
-  /** Lets time pass, and fires what is due, in order. */
+  /** Advances time, and fires due timers in order. */
   pass(durationMs: number): void {
     const untilMs = this.#nowMs + durationMs;
     for (;;) {

@@ -23,7 +23,7 @@ import { rocksStore } from '../../storage/backend/rocks.ts';
 
 const passwords = createNodePasswords();
 
-/** The real world's I/O interfaces; facts go to `facts`. */
+/** Returns the real I/O interfaces; facts are appended to `facts`. */
 export function realIo(facts: MemberFact[] = []): MemberIo {
   return {
     clock: nodeClock,
@@ -37,7 +37,7 @@ export function realIo(facts: MemberFact[] = []): MemberIo {
   };
 }
 
-/** Every cluster is gone when the tests of the file are over. */
+/** All clusters are removed after the last test of the file. */
 const created: RealCluster[] = [];
 after(() => Promise.all(created.map((cluster) => cluster.destroy())));
 
@@ -45,14 +45,11 @@ after(() => Promise.all(created.map((cluster) => cluster.destroy())));
 export class RealCluster {
   readonly members = new Map<string, Member>();
   readonly facts = new Map<string, MemberFact[]>();
-  /**
-   * Members that run as an older version would: its format of data directories, and the one of commands that came with
-   * it.
-   */
+  /** Members that run as an older version would, with its data directory format and the matching command format. */
   readonly formats = new Map<string, number>();
-  /** Members with a disk of their own kind; `nodeDisk` unless given. */
+  /** Per-member disk overrides; the default is `nodeDisk`. */
   readonly disks = new Map<string, Disk>();
-  /** Members with backends of their own kind; RocksDB unless given. */
+  /** Per-member backend overrides; the default is RocksDB. */
   readonly backends = new Map<string, BackendStore>();
   readonly #dir: string;
   readonly #joined = new Set<string>();
@@ -78,7 +75,7 @@ export class RealCluster {
     return this.initial.map((member) => member.name);
   }
 
-  /** A member that joins the running cluster when it is started. */
+  /** Adds a member that joins the running cluster when it is started. */
   add(member: InitialMember): void {
     this.initial.push(member);
     this.#joined.add(member.name);
@@ -128,7 +125,7 @@ export class RealCluster {
     return localClient(this.member(name));
   }
 
-  /** The member as clients from outside reach it. */
+  /** Returns a client that reaches the member as external clients do. */
   public(name: string): KvClient {
     return publicClient(this.member(name));
   }
@@ -137,7 +134,7 @@ export class RealCluster {
     return localAuth(this.member(name));
   }
 
-  /** Ends a member without warning: data that it had not written is lost, and its clients get no notice. */
+  /** Kills a member: unwritten data is lost, and its clients are not notified. */
   async kill(name: string): Promise<void> {
     const member = this.member(name);
     this.members.delete(name);
@@ -162,7 +159,7 @@ export class RealCluster {
   }
 }
 
-/** A cluster that runs and has a leader. */
+/** Starts a cluster and waits for a leader. */
 export async function runningCluster(size: number, config: Partial<MemberConfig> = {}): Promise<RealCluster> {
   const cluster = await RealCluster.create(size, config);
   await cluster.start();
@@ -170,7 +167,7 @@ export async function runningCluster(size: number, config: Partial<MemberConfig>
   return cluster;
 }
 
-/** Asks again and again until there is an answer, for 15 seconds. */
+/** Polls `ask` for up to 15 seconds until it returns a value. */
 export async function until<T>(ask: () => T | undefined | Promise<T | undefined>): Promise<T> {
   for (let i = 0; i < 1500; i++) {
     const answer = await ask();

@@ -13,62 +13,52 @@ import { RealCluster, until } from './kit.ts';
 const TIMEOUT = { timeout: 60_000 };
 const MIB = 1024 * 1024;
 
-test(
-  'proposals that nobody can commit are refused beyond the bound; the others are answered when somebody can',
-  TIMEOUT,
-  () =>
-    withCluster(3, { limits: { maxPendingProposals: 100, requestTimeoutMs: 30_000 } }, async (cluster) => {
-      const { survivor, back } = await loseMajority(cluster);
-      const outcomes = Promise.all(
-        Array.from({ length: 150 }, (_, i) => outcomeOf(put(cluster.client(survivor), `k${i}`, 'v'))),
-      );
-      await back();
-      const codes = await outcomes;
-      assert.deepEqual(codes, [...new Array(100).fill('ok'), ...new Array(50).fill('TOO_MANY_REQUESTS')]);
-      await assertKept(cluster.client(survivor), codes);
-      await put(cluster.client(survivor), 'later', 'v');
-    }),
+test('without a quorum, proposals beyond the bound are rejected; the others complete when it returns', TIMEOUT, () =>
+  withCluster(3, { limits: { maxPendingProposals: 100, requestTimeoutMs: 30_000 } }, async (cluster) => {
+    const { survivor, back } = await loseMajority(cluster);
+    const outcomes = Promise.all(
+      Array.from({ length: 150 }, (_, i) => outcomeOf(put(cluster.client(survivor), `k${i}`, 'v'))),
+    );
+    await back();
+    const codes = await outcomes;
+    assert.deepEqual(codes, [...new Array(100).fill('ok'), ...new Array(50).fill('TOO_MANY_REQUESTS')]);
+    await assertKept(cluster.client(survivor), codes);
+    await put(cluster.client(survivor), 'later', 'v');
+  }),
 );
 
-test(
-  'reads that nobody can confirm are refused beyond the bound; the others are answered when somebody can',
-  TIMEOUT,
-  () =>
-    withCluster(3, { limits: { maxWaitingReads: 100, requestTimeoutMs: 30_000 } }, async (cluster) => {
-      await put(cluster.client('m1'), 'k', 'v');
-      const { survivor, back } = await loseMajority(cluster);
-      const read = () => outcomeOf(cluster.client(survivor).range({ ...EMPTY_RANGE_REQUEST, key: 'k' }));
-      const outcomes = Promise.all(Array.from({ length: 150 }, read));
-      await back();
-      const codes = await outcomes;
-      // One of them may be asked about while the others wait.
-      const refused = codes.filter((code) => code === 'TOO_MANY_REQUESTS').length;
-      assert.ok(refused === 49 || refused === 50, `${refused} refused`);
-      assert.equal(codes.filter((code) => code === 'ok').length, 150 - refused);
-      assert.equal(await read(), 'ok');
-    }),
+test('without a quorum, reads beyond the bound are rejected; the others complete when it returns', TIMEOUT, () =>
+  withCluster(3, { limits: { maxWaitingReads: 100, requestTimeoutMs: 30_000 } }, async (cluster) => {
+    await put(cluster.client('m1'), 'k', 'v');
+    const { survivor, back } = await loseMajority(cluster);
+    const read = () => outcomeOf(cluster.client(survivor).range({ ...EMPTY_RANGE_REQUEST, key: 'k' }));
+    const outcomes = Promise.all(Array.from({ length: 150 }, read));
+    await back();
+    const codes = await outcomes;
+    // One of them may be asked about while the others wait.
+    const refused = codes.filter((code) => code === 'TOO_MANY_REQUESTS').length;
+    assert.ok(refused === 49 || refused === 50, `${refused} refused`);
+    assert.equal(codes.filter((code) => code === 'ok').length, 150 - refused);
+    assert.equal(await read(), 'ok');
+  }),
 );
 
-test(
-  'when applying is far behind, what would come on top is refused, and nothing that was taken is lost',
-  TIMEOUT,
-  async () => {
-    const held = new HeldBackends();
-    const limits = { maxApplyGap: 200, requestTimeoutMs: 30_000 };
-    const setUp = (cluster: RealCluster): unknown => cluster.backends.set('m1', held);
-    const body = async (cluster: RealCluster): Promise<void> => {
-      const client = cluster.client('m1');
-      held.hold();
-      const { large, small } = await overwhelm(cluster).finally(() => held.release());
-      const codes = await Promise.all(small);
-      assert.ok(codes.indexOf('TOO_MANY_REQUESTS') >= 200, 'only beyond the bound');
-      await assertKept(client, codes);
-      assert.deepEqual(new Set(await Promise.all(large)), new Set(['ok']));
-      await put(client, 'later', 'v');
-    };
-    await withCluster(1, { limits }, body, setUp);
-  },
-);
+test('when applying is far behind, new proposals are rejected, and no accepted one is lost', TIMEOUT, async () => {
+  const held = new HeldBackends();
+  const limits = { maxApplyGap: 200, requestTimeoutMs: 30_000 };
+  const setUp = (cluster: RealCluster): unknown => cluster.backends.set('m1', held);
+  const body = async (cluster: RealCluster): Promise<void> => {
+    const client = cluster.client('m1');
+    held.hold();
+    const { large, small } = await overwhelm(cluster).finally(() => held.release());
+    const codes = await Promise.all(small);
+    assert.ok(codes.indexOf('TOO_MANY_REQUESTS') >= 200, 'only beyond the bound');
+    await assertKept(client, codes);
+    assert.deepEqual(new Set(await Promise.all(large)), new Set(['ok']));
+    await put(client, 'later', 'v');
+  };
+  await withCluster(1, { limits }, body, setUp);
+});
 
 /** More than the backend may lag behind, then small puts until one is refused. */
 async function overwhelm(

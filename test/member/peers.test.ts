@@ -109,7 +109,7 @@ function plain(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, plain(inner)]));
 }
 
-test('entries for several followers are encoded once; what differs is each oneâ€™s own', () => {
+test('entries for several followers are encoded once; only the differing fields are encoded for each', () => {
   const encoder = new AppendEncoder();
   const appendTo = (to: bigint, entries: readonly Entry[], quiet = false) => ({
     ...{ from: 1n as MemberId, to: to as MemberId, term: 3 as Term, type: 'append' as const, entries, quiet },
@@ -132,7 +132,7 @@ test('entries for several followers are encoded once; what differs is each oneâ€
   }
 });
 
-test('entries keep what they came in alive only when they are a sixteenth of it or more', () => {
+test('entries retain their receive buffer only when they are at least a sixteenth of it', () => {
   const received = Uint8Array.from({ length: 64 * 1024 }, (_, i) => i % 251);
   for (const [sizeBytes, isKeptAlive] of [
     [2048, true],

@@ -84,7 +84,7 @@ test('pending commands are found by id and by index as in two maps, however many
   );
 });
 
-test('one that waits for ever is passed by, and the others are told in the order in which they came', () => {
+test('a request that never completes is skipped, and the others are notified in arrival order', () => {
   const commands = new PendingCommands(FIRST_ID);
   const patient = pending(commands.nextId());
   commands.add(patient);
@@ -108,7 +108,7 @@ test('one that waits for ever is passed by, and the others are told in the order
   assert.deepEqual([...commands.values()], several);
 });
 
-test('ids of other members and of other lives are nobody here', () => {
+test('ids of other members and of other runs match no request', () => {
   const commands = new PendingCommands(FIRST_ID);
   const own = pending(commands.nextId());
   commands.add(own);

@@ -26,7 +26,7 @@ function identity(memberId: bigint, commandFormat: number): PeerIdentity {
   };
 }
 
-/** A connection whose other end is the test: what was written, frame by frame, and a way to say something. */
+/** A connection whose other end is the test: the frames written to it, and a way to send more. */
 function end() {
   const frames: Uint8Array[] = [];
   let say: (chunk: Uint8Array) => void = () => undefined;

@@ -44,8 +44,8 @@ const accused = (cluster: RealCluster, name: string): readonly bigint[] =>
 const isCorrupt = (error: unknown): boolean => error instanceof StoreError && error.code === 'CORRUPT';
 
 /**
- * Resolves when the member's log begins behind most of what its backend holds: what is lost there is not in the log any
- * more.
+ * Resolves when the member's log starts after most of its backend's data, so that rows lost there are no longer in the
+ * log.
  */
 async function shortened(cluster: RealCluster, name: string): Promise<void> {
   await until(() => cluster.facts.get(name)?.some((fact) => fact.type === 'logCompacted' && fact.index > 140));
@@ -95,7 +95,7 @@ test(
     await putAll(cluster, 5, other);
 
     const { machine, replica } = cluster.member(wrong);
-    await replica.writer.reached(machine.applied); // what it found out is not in the log alone
+    await replica.writer.reached(machine.applied); // its finding is in the backend as well as the log
     await cluster.kill(wrong);
     await cluster.start(wrong);
     assert.ok(cluster.facts.get(wrong)?.some(({ type }) => type === 'rebuilt'));
@@ -124,7 +124,7 @@ test('a leader that diverged leaves office and fences itself, not the healthy ma
 });
 
 test(
-  'a backend that is damaged on the disk is rebuilt from another member at the start; the member stays who it is',
+  'a backend that is damaged on disk is rebuilt from another member at startup; the member keeps its identity',
   TIMEOUT,
   async (t) => {
     const cluster = await running(t);
@@ -173,7 +173,7 @@ test('a row that rots under a running member is not served: the member fences it
 });
 
 test(
-  'nobody can help a damaged member while all others are down: it says so, and starts when one is back',
+  'a damaged member cannot be repaired while all others are down: it reports that, and starts when one returns',
   TIMEOUT,
   async (t) => {
     const cluster = await running(t);

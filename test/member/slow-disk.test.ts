@@ -76,7 +76,7 @@ test('a leader whose disk hangs leaves office, and writes go on through another 
     return found?.[0];
   });
   await put('after');
-  // Half an election timeout (250 ms) until it is seen, an election, and room for a busy machine.
+  // Half an election timeout (250 ms) for detection, an election, and slack for a busy machine.
   assert.ok(performance.now() - startMs < 5000);
   const samples = await cluster.member(leader).metrics();
   const value = (name: string) => samples.find((sample) => sample.name === name)?.value;

@@ -63,7 +63,7 @@ async function memberWith(puts: number) {
 
 type TestMember = Awaited<ReturnType<typeof memberWith>>;
 
-/** Sends a snapshot, up to its last chunk or only so many; returns what the receiver says of it. */
+/** Sends a snapshot, in full or only `chunks` chunks, and returns the receiver's result. */
 async function send(from: TestMember, to: TestMember, chunks = Number.POSITIVE_INFINITY, damage = -1) {
   let wanted = FROM_START;
   for (let i = 0; i < chunks; i++) {
@@ -88,7 +88,7 @@ test('a snapshot is installed with its machine as it was', async () => {
   assert.deepEqual(here.lease(7n), there.lease(7n));
 });
 
-test('the file of a snapshot goes when nobody has read it for a while', async () => {
+test('a snapshot file is removed when it has not been read for a while', async () => {
   const leader = await memberWith(100);
   const part = await leader.transfer.readFor(FROM_START);
   assert.equal((await leader.disk.list(SNAPSHOTS)).length, 1);
@@ -112,7 +112,7 @@ test('a snapshot that the log has overtaken is forgotten, whole or not', async (
   for (const chunks of [3, Number.POSITIVE_INFINITY]) {
     await send(leader, follower, chunks);
     follower.transfer.applied(meta.index);
-    await follower.transfer.keep([]); // behind what was asked for
+    await follower.transfer.keep([]); // runs after the earlier requests
     await assert.rejects(follower.transfer.install(meta), /no snapshot at index 101 has arrived/);
     const next: Parameters<SnapshotTransfer['keep']>[0][number] = {
       meta,
@@ -125,7 +125,7 @@ test('a snapshot that the log has overtaken is forgotten, whole or not', async (
   }
 });
 
-test('of a damaged snapshot the first fault is told, once', async () => {
+test('only the first fault of a damaged snapshot is reported, once', async () => {
   const [leader, follower] = [await memberWith(100), await memberWith(0)];
   assert.equal((await send(leader, follower, undefined, 1))?.isWhole, false);
   assert.equal(follower.refused.length, 1);

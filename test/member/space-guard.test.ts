@@ -50,7 +50,7 @@ class Fake {
   }
 }
 
-test('the quota was exceeded: told once, cleared after a while well below it', async () => {
+test('an exceeded quota is reported once, and cleared after a while well below it', async () => {
   const fake = new Fake();
   fake.usedBytes = 990;
   await Promise.all([fake.guard.exceeded(), fake.guard.exceeded()]);
@@ -96,7 +96,7 @@ test('a disk that is nearly full counts as full, until there is twice as much', 
   assert.deepEqual(fake.changes, ['raise 1 at 100', 'clear 1 at 5100']);
 });
 
-test('the leader clears for who was removed, and nobody else', async () => {
+test('the leader clears the alarms of removed members only', async () => {
   const fake = new Fake();
   const alarm = AlarmType.NOSPACE;
   fake.isLeader = false;

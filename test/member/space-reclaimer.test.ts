@@ -16,7 +16,7 @@ import { RealCluster, realIo, until } from './kit.ts';
 const MIB = 1024 * 1024;
 const ALL_ROWS = { limit: 1e6, maxBytes: 1e9 };
 
-test('what was deleted and compacted leaves the disk by itself, and what stays is there', {
+test('deleted and compacted data is removed from disk automatically, and live data is kept', {
   timeout: 60_000,
 }, async () => {
   const cluster = await RealCluster.create(1, { limits: { compactEveryBytes: 8 * MIB } });
@@ -134,7 +134,7 @@ async function compactPhysically(copyFromBytes: number): Promise<void> {
   }
 }
 
-test('who reads a former backend holds up neither the next compaction nor a stop', { timeout: 30_000 }, async () => {
+test('a reader of a former backend blocks neither the next compaction nor a stop', { timeout: 30_000 }, async () => {
   const cluster = await RealCluster.create(1, { limits: { copyFromBytes: 0 } });
   try {
     await cluster.start();
@@ -153,7 +153,7 @@ test('who reads a former backend holds up neither the next compaction nor a stop
   }
 });
 
-test('without room for a copy useless rows are deleted where they are', { timeout: 30_000 }, async () => {
+test('without space for a copy, dead rows are deleted in place', { timeout: 30_000 }, async () => {
   const cluster = await RealCluster.create(1, { limits: { copyFromBytes: 0, minFreeDiskBytes: 1000 } });
   const freeDiskBytes = async (): Promise<number> => 2000; // enough to write, and no more than twice the least
   const config = cluster.config('m1');
@@ -217,7 +217,7 @@ function withoutRoom(failing: 'open' | 'write' | 'sync'): BackendStore {
   };
 }
 
-/** RocksDB; what is given back in one piece goes to `pieces`. */
+/** RocksDB, with the ranges that are released as a whole recorded in `pieces`. */
 function noting(pieces: BackendRange[]): BackendStore {
   const store = rocksStore(nodeDisk);
   return {
@@ -234,7 +234,7 @@ function noting(pieces: BackendRange[]): BackendStore {
   };
 }
 
-/** Rows of revisions that lie in the backend of m1. */
+/** Returns the number of revision rows in the backend of m1. */
 async function rowsIn(cluster: RealCluster): Promise<number> {
   const { writer, machine } = cluster.member('m1').replica;
   await writer.reached(machine.applied);

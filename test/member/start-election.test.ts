@@ -73,7 +73,7 @@ test('the others give each one before them a tick; a leader that may be there ge
   }
 });
 
-test('nobody stands early any more once somebody has, or when it took too long', () => {
+test('early campaigning stops once a member has campaigned, or after a timeout', () => {
   for (const change of [{ leader: id(2) }, { term: 2 }, { role: 'candidate' }]) {
     const { election, connect, campaigns, raft } = starting(1);
     connect(2);

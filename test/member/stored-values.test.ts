@@ -55,7 +55,7 @@ async function closed(file: DiskFile): Promise<void> {
   assert.fail('the file is still open');
 }
 
-test('who asks for values has them at once, and again the same ones', async () => {
+test('requested values are returned immediately, and are the same the next time', async () => {
   const { pieces, contents, values } = await stored(3);
   assert.ok(Buffer.from(pieces[1]?.bytes ?? []).equals(contents[1] as Uint8Array));
   assert.equal(pieces[1]?.bytes, pieces[1]?.bytes);
@@ -63,7 +63,7 @@ test('who asks for values has them at once, and again the same ones', async () =
   await values.close();
 });
 
-test('all that nobody asks for is read, and the file is closed', async () => {
+test('all unrequested values are read, and the file is closed', async () => {
   const { disk, file, pieces, contents, values } = await stored(5);
   const early = pieces[3]?.bytes;
   pieces[4]?.drop();
@@ -96,7 +96,7 @@ test('values that were whole and are not any more are never given: the member he
   }
 });
 
-test('a member that stops meanwhile is not told of a failure', async () => {
+test('a member that stops in the meantime is not notified of a failure', async () => {
   const { file, values, pieces } = await stored(20);
   const failures: unknown[] = [];
   values.readAll(CLOCK, (error) => failures.push(error));

@@ -19,10 +19,10 @@ function working(clock: HandClock, workMs: () => number): { readonly view: Backe
   return { view: { scan, close: async () => undefined }, scans: () => scans };
 }
 
-/** Lets what can go on without time passing do so. */
+/** Runs everything that can proceed without advancing time. */
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('a long read rests while somebody waits, in proportion to its work, and not for long', async () => {
+test('a long read pauses while a client waits, in proportion to its work, and not for long', async () => {
   const clock = new HandClock();
   let workMs: number = MEMBER_LIMITS.longReadTurnMs;
   const { view, scans } = working(clock, () => workMs);
@@ -47,7 +47,7 @@ test('a long read rests while somebody waits, in proportion to its work, and not
   assert.equal(clock.timers, 0);
 });
 
-test('a long read does not rest when nobody waits, or when it has hardly worked', async () => {
+test('a long read does not pause when no client waits, or when it has done little work', async () => {
   const clock = new HandClock();
   let isBusy = false;
   let workMs = 10_000;
@@ -62,7 +62,7 @@ test('a long read does not rest when nobody waits, or when it has hardly worked'
   assert.equal(clock.timers, 0);
 });
 
-test('what nobody waits for any more is not read on', async () => {
+test('an abandoned read stops', async () => {
   const clock = new HandClock();
   const { view, scans } = working(clock, () => 0);
   let isWanted = true;

@@ -50,7 +50,7 @@ export function arbitraryMessage(type: protobuf.Type, depth = 0): fc.Arbitrary<P
   return fc.tuple(plain, ...oneofs).map((parts) => Object.assign({}, ...parts) as Plain);
 }
 
-/** Undefined for messages that lie too deep. */
+/** Returns undefined for messages that are nested too deeply. */
 function arbitraryValue(field: protobuf.Field, depth: number): fc.Arbitrary<unknown> | undefined {
   const type = field.resolve().resolvedType;
   if (type instanceof protobuf.Type) return depth < MAX_DEPTH ? arbitraryMessage(type, depth + 1) : undefined;

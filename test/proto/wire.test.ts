@@ -34,7 +34,7 @@ suite('the wire format', () => {
     ['a short fixed32', [0x7d, 1, 2], 'TRUNCATED'],
   ];
   for (const [what, bytes, code] of refused) {
-    test(`refuses ${what}: ${code}`, () => {
+    test(`rejects ${what}: ${code}`, () => {
       assert.throws(() => decodeRangeRequest(Uint8Array.from(bytes)), { name: 'WireError', code });
     });
   }
@@ -78,7 +78,7 @@ suite('the wire format', () => {
     }
   });
 
-  test('what was encoded before is not touched by what is encoded next', () => {
+  test('encoding a message does not modify earlier results', () => {
     const first = encodePutRequest({ ...EMPTY_PUT_REQUEST, key: 'aaaa' });
     const copy = Uint8Array.from(first);
     encodePutRequest({ ...EMPTY_PUT_REQUEST, key: 'bbbb' });

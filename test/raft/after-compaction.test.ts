@@ -4,7 +4,7 @@ import type { Index, Term } from '../../base/brand.ts';
 import { RaftLog } from '../../raft/log.ts';
 import { optimised } from '../kit/optimised.ts';
 
-test('the first compaction of a log leaves the optimised code that appends to it', () => {
+test('the first compaction of a log does not deoptimise the append code', () => {
   const start = { index: 0 as Index, term: 0 as Term };
   const log = new RaftLog(start, [], { commit: start.index, applied: start.index });
   const isOptimised = optimised(log.append, () => log.append(1 as Term, 'normal', new Uint8Array(1)));

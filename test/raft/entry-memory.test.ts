@@ -8,7 +8,7 @@ interface Kept {
   readonly data: Uint8Array;
 }
 
-test('data are read as they were added, whatever was released and used again', () => {
+test('data reads back unchanged after memory is released and reused', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = new Prng(seed);
     const memory = new EntryMemory();
@@ -31,7 +31,7 @@ test('data are read as they were added, whatever was released and used again', (
   }
 });
 
-test('small data between large ones lie together', () => {
+test('small entries between large ones are stored together', () => {
   const memory = new EntryMemory();
   const addresses: number[] = [];
   for (let i = 0; i < 200; i++) {

@@ -12,7 +12,7 @@ function entry(index: number, ofTerm: number, bytes = 0): Entry {
   return { index: at(index), term: term(ofTerm), type: 'normal', data: new Uint8Array(bytes) };
 }
 
-/** A log behind snapshot 10/2 whose entries have the given terms, all on disk. */
+/** Returns a log after snapshot 10/2 whose entries have the given terms and are all on disk. */
 function logOf(...terms: number[]): RaftLog {
   const entries = terms.map((value, i) => entry(11 + i, value));
   return new RaftLog({ index: at(10), term: term(2) }, entries, { commit: at(10), applied: at(10) });
@@ -20,7 +20,7 @@ function logOf(...terms: number[]): RaftLog {
 
 const indices = (entries: readonly Entry[]): number[] => entries.map(({ index }) => index);
 
-test('where two logs can agree at most', () => {
+test('finds the last index at which two logs can match', () => {
   const log = logOf(2, 3, 3, 5, 5, 7); // 11 .. 16
   // hint index, hint term, last index with that term or less
   const table: [number, number, number][] = [
@@ -39,7 +39,7 @@ test('where two logs can agree at most', () => {
   }
 });
 
-test('applied entries are read as they were, by a follower that is behind', () => {
+test('a lagging follower reads applied entries unchanged', () => {
   const count = 1000;
   const entries = Array.from({ length: count }, (_, i): Entry => {
     const data = new Uint8Array([255, i, i >> 8, 255]).subarray(1, 3);
@@ -69,7 +69,7 @@ test('applied entries are read as they were, by a follower that is behind', () =
   assert.deepEqual([log.lastIndex, log.lastTerm], [count + 1, 9]);
 });
 
-test('a slice weighs at most so much, but holds one entry at least', () => {
+test('a slice respects its byte limit but holds at least one entry', () => {
   const entries = [10, 20, 30, 40].map((bytes, i) => entry(i + 1, 1, bytes));
   const log = new RaftLog({ index: at(0), term: term(0) }, entries, { commit: at(0), applied: at(0) });
   const weight = (bytes: number, count: number): number => bytes + count * ENTRY_OVERHEAD_BYTES;
@@ -88,8 +88,8 @@ test('a slice weighs at most so much, but holds one entry at least', () => {
   assert.equal(log.bytesBetween(at(1), at(3)), weight(50, 2));
 });
 
-test('a leader’s entries replace a tail that conflicts, and nothing else', () => {
-  // entries taken (index/term), terms of the log after
+test('a leader’s entries replace only a conflicting tail', () => {
+  // entries appended (index/term), resulting terms of the log
   const table: [[number, number][], number[]][] = [
     [[], [2, 3, 3]],
     [[[11, 2]], [2, 3, 3]], // known
@@ -122,14 +122,13 @@ test('a leader’s entries replace a tail that conflicts, and nothing else', () 
   assert.throws(() => committed.take([entry(12, 4)]), /committed and cannot be replaced/);
 });
 
-test('a write that was overtaken by another tail makes only what lies before the cut stable', () => {
+test('a write superseded by another tail makes only the entries before the truncation stable', () => {
   const log = logOf(2);
   log.take([entry(12, 3), entry(13, 3)]);
   assert.deepEqual(indices(log.takeForDisk(1)), [12, 13]);
   log.take([entry(12, 4)]);
   assert.deepEqual(indices(log.takeForDisk(2)), [12]);
-  // The very entries of the first write come back: they are on their way for the second time, and not on the disk as
-  // yet.
+  // The entries of the first write return: they are being written a second time and are not on disk yet.
   log.take([entry(12, 3), entry(13, 3)]);
   assert.deepEqual(indices(log.takeForDisk(3)), [12, 13]);
   log.commitTo(at(13));
@@ -142,7 +141,7 @@ test('a write that was overtaken by another tail makes only what lies before the
   assert.deepEqual(indices(log.takeCommitted(1_000)), [11, 12, 13]);
 });
 
-test('committed entries are handed out once they are on this disk, in portions', () => {
+test('committed entries are returned in batches once they are on the local disk', () => {
   const log = logOf();
   for (let i = 0; i < 4; i++) log.append(term(3), 'normal', new Uint8Array(10));
   log.commitTo(at(14)); // a majority of others is faster
@@ -157,7 +156,7 @@ test('committed entries are handed out once they are on this disk, in portions',
   assert.equal(log.applyingBytes(), 0);
 });
 
-test('compaction forgets, and remembers the term of the last entry forgotten', () => {
+test('compaction discards entries and keeps the term of the last one', () => {
   const log = logOf(2, 3, 3, 5);
   log.commitTo(at(14));
   log.takeCommitted(1_000);
@@ -165,12 +164,12 @@ test('compaction forgets, and remembers the term of the last entry forgotten', (
   assert.throws(() => log.compact(at(14)), /only applied/);
   log.compact(at(12));
   assert.deepEqual([log.firstIndex, log.termOf(at(12)), log.termOf(at(11)), log.termOf(at(14))], [13, 3, undefined, 5]);
-  log.compact(at(11)); // already gone
+  log.compact(at(11)); // already compacted
   assert.equal(log.firstIndex, 13);
   assert.equal(log.bytesBetween(at(12), at(14)), 2 * ENTRY_OVERHEAD_BYTES);
 });
 
-test('a snapshot replaces everything, writes on their way included', () => {
+test('a snapshot replaces everything, including writes in flight', () => {
   const log = logOf(2, 3);
   log.append(term(4), 'normal', new Uint8Array(1));
   log.takeForDisk(1);
@@ -182,7 +181,7 @@ test('a snapshot replaces everything, writes on their way included', () => {
   assert.throws(() => log.restore(at(19), term(5)), /ahead of the commit index/);
 });
 
-test('what was found on disk must make sense', () => {
+test('state loaded from disk is validated', () => {
   const snapshot = { index: at(10), term: term(2) };
   assert.throws(() => new RaftLog(snapshot, [entry(12, 2)], { commit: at(10), applied: at(10) }), /gap/);
   assert.throws(() => new RaftLog(snapshot, [], { commit: at(10), applied: at(9) }), /behind the snapshot/);

@@ -17,7 +17,7 @@ import type {
   SoftState,
 } from '../../raft/types.ts';
 
-/** Events of a member's driver, for its test. */
+/** Driver events that the test observes. */
 export interface MemberEvents {
   send(message: Message): void;
   soft(member: Member, state: SoftState): void;
@@ -35,10 +35,7 @@ export interface AppliedEntry {
   readonly conf: ConfState;
 }
 
-/**
- * A consensus core with a driver around it: a disk that keeps what was persisted, a state machine that remembers
- * everything.
- */
+/** A consensus core with a driver, a disk that keeps persisted state, and a state machine that records every entry. */
 export class Member {
   readonly id: MemberId;
   readonly #options: RaftOptions;
@@ -54,10 +51,10 @@ export class Member {
   /** Everything ever applied; the state machine is its last element's index. */
   history: AppliedEntry[] = [];
   #incoming: Uint8Array[] = [];
-  /** So many snapshots will be found damaged when they have come. */
+  /** Number of upcoming snapshots that will be found damaged on arrival. */
   damagedSnapshots = 0;
   readonly #snapshots = new Map<Index, { readonly meta: SnapshotMeta; readonly bytes: Uint8Array }>();
-  /** A snapshot on its way to the disk: from this Ready on nothing is applied before it is written. */
+  /** The Ready of a snapshot that is being written: nothing from it onward is applied until the write completes. */
   #laterFrom: number | undefined;
   #waitingReads: { readonly context: bigint; readonly index: Index }[] = [];
   #initialConf: ConfState;
@@ -81,15 +78,15 @@ export class Member {
     return this.history.at(-1)?.conf ?? this.#initialConf;
   }
 
-  /** Starts the core on what the disk holds. */
+  /** Starts the core from the state on disk. */
   restart(): void {
     const { hardState, marker, entries, applied, conf } = this;
     this.raft = createRaft(this.#options, { hardState, snapshot: marker, entries: [...entries], applied, conf });
   }
 
   /**
-   * Loses everything that is not on disk. `written`: how many of the writes on their way still get there.
-   * `appliedBack`: how many applied entries the state machine loses, as its own store is not synced.
+   * Loses everything that is not on disk. `written` is the number of in-flight writes that still complete.
+   * `appliedBack` is the number of applied entries that the state machine loses, as its own store is not synced.
    */
   crash({ written = 0, appliedBack = 0 }: { readonly written?: number; readonly appliedBack?: number } = {}): void {
     for (const ready of this.unpersisted.slice(0, written)) this.#write(ready);
@@ -102,7 +99,7 @@ export class Member {
     while (appliedBack-- > 0 && this.applied > this.marker.index) this.history.pop();
   }
 
-  /** Takes Readys as long as there are any, and persists them unless the disk is stalled. */
+  /** Drains all Readys, and persists them unless the disk is stalled. */
   settle(): void {
     let ready: Ready | undefined;
     while ((ready = this.#next()) !== undefined) {

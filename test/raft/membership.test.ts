@@ -39,7 +39,7 @@ function change(text: string, transition: ConfChange['transition'] = 'auto'): Co
   return { transition, changes, context: NO_CONTEXT };
 }
 
-test('a configuration and what a change makes of it', () => {
+test('applies changes to a configuration', () => {
   const table: [string, ConfChange, string | undefined][] = [
     ['', change('v1'), '1'],
     ['1', change('v2'), '1 2'],
@@ -86,7 +86,7 @@ const anyChange: fc.Arbitrary<ConfChange> = fc.record({
   context: fc.constant(NO_CONTEXT),
 });
 
-test('whatever the changes: somebody votes, voters do not learn, one step changes one vote', () => {
+test('after any changes there is a voter, no voter is a learner, and one step changes one vote', () => {
   fc.assert(
     fc.property(fc.array(anyChange, { maxLength: 12 }), (changes) => {
       let configuration = configurationOf({ ...EMPTY_CONF_STATE, voters: ids('1 2 3') });
@@ -110,7 +110,7 @@ test('whatever the changes: somebody votes, voters do not learn, one step change
   );
 });
 
-test('a change survives its encoding', () => {
+test('a change round-trips through its encoding', () => {
   const changeWithContext = fc.tuple(anyChange, fc.uint8Array({ maxLength: 20 }));
   fc.assert(
     fc.property(changeWithContext, ([what, context]) => {
@@ -121,7 +121,7 @@ test('a change survives its encoding', () => {
   );
 });
 
-test('bytes that are no change are told from one', () => {
+test('bytes that do not encode a change are rejected', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       const decoded = decodeConfChange(bytes);

@@ -16,7 +16,7 @@ function options(member: number, overrides: Partial<RaftOptions> = {}): RaftOpti
   return { ...RAFT_DEFAULTS, id: id(member), seed: 1, ...overrides };
 }
 
-/** A state behind snapshot 1/1 of a cluster of the given voters. */
+/** Returns the state after snapshot 1/1 of a cluster with the given voters. */
 function stateOf(voters: number[], ...entries: Entry[]): RaftState {
   const conf = { voters: voters.map(id), votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   return {
@@ -49,7 +49,7 @@ function append(prevIndex: number, prevTerm: number, entries: Entry[], commit = 
   return { ...head, prevIndex: at(prevIndex), prevTerm: term(prevTerm), entries, commit: at(commit), quiet: false };
 }
 
-test('a single voter commits what its own disk has, several Readys ahead', () => {
+test('a single voter commits the entries on its own disk, several Readys ahead', () => {
   const raft = createRaft(options(1), stateOf([1]));
   raft.campaign();
   settle(raft);
@@ -64,7 +64,7 @@ test('a single voter commits what its own disk has, several Readys ahead', () =>
     'an entry goes to the disk once',
   );
   assert.deepEqual([first?.committed.length, second?.committed.length, raft.ready()], [0, 0, undefined]);
-  raft.persisted(second?.sequence ?? 0); // stands for the first as well
+  raft.persisted(second?.sequence ?? 0); // covers the first as well
   assert.deepEqual(
     raft.ready()?.committed.map(({ index }) => index),
     [3, 4],
@@ -82,7 +82,7 @@ test('a read of a single voter is answered by the next Ready', () => {
   assert.deepEqual(raft.ready()?.reads, [{ context: 2n, index: 2 }]);
 });
 
-test('a commit index that moved is stored without a sync; entries and votes with one', () => {
+test('a new commit index is stored without a sync, entries and votes with one', () => {
   const raft = createRaft(options(1), stateOf([1, 2, 3]));
   raft.step(append(1, 1, [entry(2, 2), entry(3, 2)], 1));
   const [first] = settle(raft);
@@ -92,7 +92,7 @@ test('a commit index that moved is stored without a sync; entries and votes with
   assert.deepEqual([second?.mustSync, second?.hardState?.commit, second?.entries.length], [false, 3, 0]);
 });
 
-test('what a follower acknowledges waits for the disk, what it refuses does not', () => {
+test('a follower’s acknowledgement waits for the disk, but its rejection does not', () => {
   const raft = createRaft(options(1), stateOf([1, 2, 3]));
   raft.step(append(1, 1, [entry(2, 2)]));
   raft.step(append(2, 2, [entry(3, 2)]));
@@ -107,7 +107,7 @@ test('what a follower acknowledges waits for the disk, what it refuses does not'
   assert.equal(answers[0]?.type === 'append-response' && answers[0].index, 3);
 });
 
-test('a message that makes no sense is passed over', () => {
+test('an invalid message is ignored', () => {
   const raft = createRaft(options(1), stateOf([1, 2, 3]));
   settle(raft);
   raft.step({ ...append(1, 1, [entry(2, 2)]), to: id(7) });
@@ -145,7 +145,7 @@ test('a snapshot whose last entry is in the log is not needed', () => {
   assert.equal(ready?.messagesAfterPersist[0]?.type, 'append-response');
 });
 
-test('a snapshot that is installed brings its configuration, and one that is not keeps from campaigning', () => {
+test('an installed snapshot sets the configuration, and a pending one prevents campaigning', () => {
   const raft = createRaft(options(1), stateOf([1, 2, 3]));
   const conf = { ...raft.status().conf, voters: [id(1), id(2)] };
   const head = { type: 'snapshot-chunk', from: id(2), to: id(1), term: term(2) } as const;
@@ -164,7 +164,7 @@ test('a snapshot that is installed brings its configuration, and one that is not
   assert.deepEqual([raft.status().firstIndex, raft.termOf(at(9))], [10, 2]);
 });
 
-test('the configuration after a restart is that of what was applied', () => {
+test('a restart restores the applied configuration', () => {
   const add = (index: number, member: number): Entry => {
     const changes = [{ type: 'add-learner', member: id(member) }] as const;
     const data = encodeConfChange({ transition: 'auto', changes, context: EMPTY_BYTES });
@@ -180,7 +180,7 @@ test('the configuration after a restart is that of what was applied', () => {
   );
 });
 
-test('the first members of a cluster know each other once they have applied what they start with', () => {
+test('initial members know each other once they have applied the bootstrap entries', () => {
   const members = [2, 1].map((member) => ({ id: id(member), context: utf8Bytes(`m${member}`) }));
   const state = bootstrapState(members);
   assert.deepEqual(state, bootstrapState([...members].reverse()), 'the same on all of them');
@@ -197,13 +197,13 @@ test('the first members of a cluster know each other once they have applied what
   );
 });
 
-test('a member that joins waits to be told', () => {
+test('a joining member waits to be contacted', () => {
   const raft = createRaft(options(4), JOINING_STATE);
   for (let i = 0; i < 100; i++) raft.tick();
   assert.equal(raft.ready(), undefined);
 });
 
-test('limits that contradict each other are refused', () => {
+test('contradictory limits are rejected', () => {
   for (const wrong of [
     { electionTicks: 1, heartbeatTicks: 1 },
     { heartbeatTicks: 0 },
@@ -216,7 +216,7 @@ test('limits that contradict each other are refused', () => {
   }
 });
 
-test('a snapshot that cannot be read now is asked for again later', () => {
+test('an unreadable snapshot is requested again later', () => {
   const raft = createRaft(options(1, { electionTicks: 10, preVote: false }), stateOf([1, 2], entry(2, 1), entry(3, 1)));
   const answer = (type: 'vote-response' | 'heartbeat-response'): Message =>
     type === 'vote-response'
@@ -230,7 +230,7 @@ test('a snapshot that cannot be read now is asked for again later', () => {
   raft.step({ type: 'append-response', from: id(2), to: id(1), term: term(2), index: at(4), rejected: false, ...hint });
   settle(raft);
   raft.compact(at(4), { usualBytes: 0, afterSnapshotBytes: 0 });
-  // A new follower has nothing of what is gone.
+  // A new follower has none of the compacted entries.
   raft.applyConfChange({ transition: 'auto', changes: [{ type: 'add-learner', member: id(3) }], context: EMPTY_BYTES });
   settle(raft);
   const refusal = { index: at(4), rejected: true, ...hint };

@@ -16,17 +16,17 @@ function progress(state: 'probe' | 'replicate' | 'snapshot', match: number, next
   return made;
 }
 
-test('a refusal moves next back, unless it is stale', () => {
-  // state, match, next, refused, hint, is news, next after
+test('a rejection moves next back, unless it is stale', () => {
+  // state, match, next, rejected, hint, is not stale, resulting next
   const table: ['probe' | 'replicate' | 'snapshot', number, number, number, number, boolean, number][] = [
-    ['replicate', 5, 10, 4, 4, false, 10], // older than what is known to match
+    ['replicate', 5, 10, 4, 4, false, 10], // older than the match index
     ['replicate', 5, 10, 5, 5, false, 10],
-    ['replicate', 5, 10, 9, 9, true, 6], // the pipeline starts over behind match
-    ['probe', 0, 10, 5, 5, false, 10], // answers another probe than the last
+    ['replicate', 5, 10, 9, 9, true, 6], // the pipeline restarts after match
+    ['probe', 0, 10, 5, 5, false, 10], // responds to an earlier probe
     ['probe', 0, 10, 9, 8, true, 9],
     ['probe', 0, 10, 9, 2, true, 3],
     ['probe', 0, 10, 9, 99, true, 9], // never forward
-    ['probe', 5, 10, 9, 2, true, 6], // never to what is known to match
+    ['probe', 5, 10, 9, 2, true, 6], // never back to the match index
     ['probe', 0, 2, 1, 0, true, 1],
     ['snapshot', 5, 10, 9, 2, false, 10],
   ];
@@ -38,7 +38,7 @@ test('a refusal moves next back, unless it is stale', () => {
 });
 
 test('an acknowledgement moves match and next forward only', () => {
-  // match, next, acknowledged, is news, match after, next after
+  // match, next, acknowledged, is not stale, resulting match, resulting next
   const table: [number, number, number, boolean, number, number][] = [
     [3, 5, 2, false, 3, 5],
     [3, 5, 3, false, 3, 5],
@@ -66,7 +66,7 @@ test('each state starts clean', () => {
   );
 });
 
-test('what is in flight is bounded in messages and in bytes', () => {
+test('appends in flight are bounded by count and by bytes', () => {
   const inflights = new Inflights(3, 100);
   for (const last of [10, 12, 15]) inflights.add(at(last), 10);
   assert(inflights.full);
@@ -78,14 +78,14 @@ test('what is in flight is bounded in messages and in bytes', () => {
   assert(inflights.full);
   inflights.freeUpTo(at(15));
   assert.deepEqual([inflights.full, inflights.count], [false, 1]);
-  for (const last of [21, 22]) inflights.add(at(last), 1); // round the ring
+  for (const last of [21, 22]) inflights.add(at(last), 1); // wraps around the ring
   inflights.freeUpTo(at(21));
   assert.equal(inflights.count, 1);
   inflights.freeUpTo(at(22));
   assert.equal(inflights.count, 0);
 });
 
-test('a snapshot goes out in a window that acknowledgements move', () => {
+test('a snapshot is sent in a window that acknowledgements advance', () => {
   const meta = { index: at(9), term: 2 as never, conf: {} as never };
   const sender = new SnapshotSender({ chunkBytes: 10, timeoutTicks: 3 });
   const chunk = (offset: number, length: number, done = false) => ({
@@ -140,7 +140,7 @@ test('a follower may install a snapshot for as long as it takes', () => {
   sender.takeReads();
   assert.ok(sender.provide({ meta, offset: 0, data: new Uint8Array(10), done: false }));
   assert.ok(sender.provide({ meta, offset: 10, data: new Uint8Array(5), done: true }));
-  sender.acknowledge(10); // the last chunk is acknowledged once the whole has been checked
+  sender.acknowledge(10); // the last chunk is acknowledged once the whole snapshot is verified
   for (let i = 0; i < 1000; i++) sender.tick();
   assert.equal(sender.meta, meta);
   sender.refuse(0);

@@ -100,7 +100,7 @@ const options = fc.record({
   maxMessageBytes: fc.constantFrom(30, 60, 300),
 });
 
-test('whatever the network, the disks and the operators do, Raft keeps its promises', () => {
+test('Raft keeps its guarantees under any network, disk and operator behaviour', () => {
   let chosen = 0;
   let reads = 0;
   fc.assert(

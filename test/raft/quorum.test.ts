@@ -6,7 +6,7 @@ import { quorumValue, voteResult } from '../../raft/quorum.ts';
 const members = (...ids: number[]): Set<MemberId> => new Set(ids.map((id) => BigInt(id) as MemberId));
 
 test('the value that a quorum has reached', () => {
-  // voters, outgoing, what members 1, 2, 3 ... have reached, expected
+  // voters, outgoing, the values of members 1, 2, 3 ..., expected
   const table: [number[], number[], number[], number][] = [
     [[], [], [], Number.POSITIVE_INFINITY],
     [[1], [], [12], 12],
@@ -31,7 +31,7 @@ test('the value that a quorum has reached', () => {
   }
 });
 
-test('how a vote stands', () => {
+test('the result of a vote', () => {
   // voters, outgoing, the votes of 1, 2, 3 ... (y, n, _ for none), expected
   const table: [number[], number[], string, string][] = [
     [[], [], '', 'won'],
@@ -48,9 +48,9 @@ test('how a vote stands', () => {
     [[1, 2, 3, 4], [], 'yyn_', 'pending'],
     [[1, 2, 3, 4], [], 'yynn', 'lost'],
     [[1, 2, 3, 4, 5], [], 'yyynn', 'won'],
-    // Votes of members that are no voters do not count.
+    // Votes of non-voters do not count.
     [[1, 2, 3], [], 'y__yyy', 'pending'],
-    // Joint: both halves must agree, one can refuse.
+    // Joint: both halves must agree, and either can reject.
     [[1, 2, 3], [4, 5, 6], 'yy_yy_', 'won'],
     [[1, 2, 3], [4, 5, 6], 'yyy___', 'pending'],
     [[1, 2, 3], [4, 5, 6], 'yyynn_', 'lost'],

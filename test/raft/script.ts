@@ -12,28 +12,28 @@ const MAX_DELIVERIES = 10_000;
 type Words = readonly string[];
 
 /**
- * A cluster that is told line by line what happens, and answers with what its members do. A member handles its Readys
+ * A cluster driven by a script, line by line, that prints the actions of its members. A member handles its Readys
  * after each line that touches it; messages wait until they are delivered. Members are numbers, a link is `1->2` (`*`
  * for any member).
  *
- * | line | does |
+ * | line | effect |
  * |---|---|
  * | `cluster 3 [option=value]` | starts members 1..3, with `election heartbeat prevote checkquorum messagebytes inflight inflightbytes uncommitted chunk` |
- * | `join 4` | starts a member that knows nothing |
- * | `tick 1 [n]`, `tick all [n]` | time passes |
+ * | `join 4` | starts a member with empty state |
+ * | `tick 1 [n]`, `tick all [n]` | advances time |
  * | `play n` | n times: the clocks of all members tick, and all messages are delivered |
  * | `campaign 1`, `propose 1 a b`, `read 1 7`, `transfer 1 2`, `stepdown 1`, `compact 1 5 [bytes kept]`, `unreachable 1 2`, `gone 2 1` | calls of RaftNode |
  * | `unattended 3`, `attended 3` | no client waits there, or one does again |
- * | `flush 1` | what is held back leaves |
+ * | `flush 1` | sends the messages that are held back |
  * | `conf 1 [joint\|explicit] add=4 learner=5 remove=2`, `conf 1 leave` | proposes a membership change |
- * | `deliver [link [n]]` | delivers until all is quiet; with a link only what is queued on it now |
- * | `trace [link [n]]` | the same, with every message |
- * | `drop link [type]`, `duplicate link`, `reverse link`, `queue` | the messages on their way |
- * | `cut link`, `isolate 1`, `heal` | links that lose everything |
- * | `damage 3` | the next snapshot that comes there will be found damaged |
- * | `stall 1`, `persist 1 [n]`, `resume 1` | a disk that takes its time |
- * | `crash 1 [written=n] [back=n]`, `restart 1` | loses what is not on disk |
- * | `status [1]`, `log 1` | shows |
+ * | `deliver [link [n]]` | delivers until no message is left; with a link, only the messages queued on it now |
+ * | `trace [link [n]]` | the same, and prints every message |
+ * | `drop link [type]`, `duplicate link`, `reverse link`, `queue` | changes or prints the messages in flight |
+ * | `cut link`, `isolate 1`, `heal` | makes links drop all messages, or restores them |
+ * | `damage 3` | the next snapshot that arrives there will be found damaged |
+ * | `stall 1`, `persist 1 [n]`, `resume 1` | simulates a slow disk |
+ * | `crash 1 [written=n] [back=n]`, `restart 1` | loses the state that is not on disk |
+ * | `status [1]`, `log 1` | prints the status or the log |
  */
 export class Script implements Scripted {
   readonly #members = new Map<number, Member>();
@@ -43,7 +43,7 @@ export class Script implements Scripted {
   #options: Omit<RaftOptions, 'id'> = { ...RAFT_DEFAULTS, seed: 1 };
   #silent = false;
 
-  /** Runs the lines of one paragraph and returns what they print. */
+  /** Runs the lines of one paragraph and returns their output. */
   run(lines: readonly string[]): string {
     this.#output = [];
     for (const line of lines) {
@@ -329,7 +329,7 @@ function shortened(text: string): string {
   return text.length > 12 ? `${text.slice(0, 4)}..${text.length}` : text;
 }
 
-/** One message as one line: link, term, type and what matters of the rest. */
+/** Formats a message as one line: link, term, type and the other relevant fields. */
 function describe(message: Message): string {
   return `${message.from}->${message.to} t${message.term} ${message.type}${detailOf(message)}`;
 }

@@ -11,7 +11,7 @@ export interface WorldOptions {
   readonly seed: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
-  /** Small ones make many messages of one batch. */
+  /** Small values split one batch into many messages. */
   readonly maxMessageBytes: number;
 }
 
@@ -35,14 +35,14 @@ const CALM: Weather = { loss: 0, duplication: 0, disorder: 0, delay: 0, slowDisk
 const RELEASE_PER_STEP = 0.03;
 const MAX_QUEUED = 2_000;
 
-/** Members, a network and disks that misbehave on request, and a watch over everything that Raft promises. */
+/** Members, a network and disks that misbehave on request, with checks of all of Raft's guarantees. */
 export class World {
   readonly members = new Map<number, Member>();
   readonly #options: WorldOptions;
   readonly #prng: Prng;
   #queue: Message[] = [];
   #heldBack: Message[] = [];
-  /** Members in different groups do not hear each other. */
+  /** Members in different groups cannot reach each other. */
   #groupOf: (member: MemberId) => number = () => 0;
   #proposals = 0;
   #reads = 0n;
@@ -50,7 +50,7 @@ export class World {
   readonly #leaders = new Map<Term, MemberId>();
   /** The entry that was applied first at each index; `within`: the term of the member that applied it. */
   readonly #chosen: { readonly index: Index; readonly term: Term; readonly text: string; readonly within: Term }[] = [];
-  /** Pending reads, with the newest applied index of any member at the moment when they were asked. */
+  /** Pending reads, with the highest applied index of any member at the time of the request. */
   readonly #readFloors = new Map<string, Index>();
   answeredReads = 0;
 
@@ -62,7 +62,7 @@ export class World {
       context: new Uint8Array(0),
     }));
     for (const { id } of first) this.#start(id, bootstrapState(first));
-    // Two more who may be added to the cluster later.
+    // Two more members that may be added to the cluster later.
     this.#start(BigInt(options.members + 1) as MemberId, JOINING_STATE);
     this.#start(BigInt(options.members + 2) as MemberId, JOINING_STATE);
   }
@@ -71,7 +71,7 @@ export class World {
     return this.#chosen.length;
   }
 
-  /** Time passes: each step delivers some messages, and every few a clock ticks. */
+  /** Advances time: each step delivers some messages, and a clock ticks every few steps. */
   run(steps: number, weather: Weather): void {
     const prng = this.#prng;
     for (let step = 0; step < steps; step++) {
@@ -187,7 +187,7 @@ export class World {
     };
     const member = new Member(options, state, {
       send: (message) => {
-        // A mouthful of a copy: what is on the wire must not change under its sender.
+        // Copy the message, so that one in flight cannot change with its sender's state.
         if (this.#queue.length < MAX_QUEUED) this.#queue.push({ ...message });
       },
       soft: (who, soft) => {
@@ -232,7 +232,7 @@ export class World {
     member?.settle();
   }
 
-  /** The faults and the load of one step. */
+  /** Injects the faults and the load of one step. */
   #strike({ faults, load }: Weather): void {
     const prng = this.#prng;
     const who = prng.between(1, this.members.size);
@@ -245,7 +245,7 @@ export class World {
     if (prng.chance(faults / 2)) this.partition(prng.chance(0.3) ? 0 : prng.between(0, 31));
     if (prng.chance(faults)) {
       this.campaign(prng.between(1, this.members.size));
-      if (prng.chance(0.5)) this.campaign(prng.between(1, this.members.size)); // rivals
+      if (prng.chance(0.5)) this.campaign(prng.between(1, this.members.size)); // competing candidates
     }
     if (prng.chance(faults / 4)) this.proposeConf(who, this.#randomChange());
   }
@@ -282,7 +282,7 @@ export class World {
   }
 
   /**
-   * Election safety, and leader completeness: at most one leader in a term, and it has all that was committed before.
+   * Election safety and leader completeness: a term has at most one leader, which has every entry committed earlier.
    */
   #checkLeader(member: Member, term: Term): void {
     const other = this.#leaders.get(term) ?? member.id;

@@ -119,7 +119,7 @@ const METHODS: readonly AnyMethod[] = [
 const OPEN = new Set([MaintenanceService.Hash.path, AuthService.AuthStatus.path, AuthService.Authenticate.path]);
 
 for (const transport of ['own', 'grpc-js'] satisfies readonly TransportName[]) {
-  test(`${transport}: no method of any service serves who has no name`, TIMEOUT, async () => {
+  test(`${transport}: no method of any service serves an anonymous client`, TIMEOUT, async () => {
     const server = await serve({ transport });
     const raw = rawClient(server);
     for (const { path } of METHODS) {
@@ -127,7 +127,7 @@ for (const transport of ['own', 'grpc-js'] satisfies readonly TransportName[]) {
       const stream = raw.open(path);
       const result = resultOf(stream);
       stream.end(framed(REQUESTS.get(path) ?? new Uint8Array(0)));
-      // A watch goes on when the client has no more to say: its first answer is what counts.
+      // A watch continues after the client half-closes, so only its first response counts.
       if (path === WatchService.Watch.path) stream.once('data', () => setImmediate(() => stream.close()));
       assert.equal(refusalIn(path, await result), NAMELESS, path);
     }
@@ -161,7 +161,7 @@ function refusalIn(path: string, { text, messages }: RawResult): string {
   return response?.canceled === true ? response.cancelReason.replace(/^rpc error: .* desc = /, '') : text;
 }
 
-test('a stream is in the name of who opened it, a key kept alive and a watch alike', TIMEOUT, async () => {
+test('keep-alive and watch streams act as the user that opened them', TIMEOUT, async () => {
   const { token = '' } = (await login(auth, 'alice')).credentials;
   const server = await serve();
   const raw = rawClient(server);
@@ -207,7 +207,7 @@ test('a client passes on the token that comes with a call, and leaves it as it i
   assert.match(await watchComesTo(kv, { key: 'b1', rangeEnd: '' }, alice), /permission denied/);
 });
 
-test('health checks ask nobody who they are, and the JSON gateway does', TIMEOUT, async () => {
+test('health checks require no authentication, but the JSON gateway does', TIMEOUT, async () => {
   const server = await serve();
   const url = server.urls[0] ?? '';
   for (const path of ['/health', '/livez', '/readyz', '/version', '/metrics'])

@@ -65,7 +65,7 @@ eachTransport('locks and elections on three members', {}, (_, transport) => {
     assert.deepEqual(await keysUnder('mutex/'), []);
   });
 
-  test('the key is named by the lease, and who has the lock is given it again', TIMEOUT, async () => {
+  test('the key is named after the lease, and the holder can acquire the lock again', TIMEOUT, async () => {
     const id = await lease();
     const first = await at(0).call(LockService.Lock, { name: 'named', lease: id });
     const again = await at(1).call(LockService.Lock, { name: 'named', lease: id });
@@ -88,7 +88,7 @@ eachTransport('locks and elections on three members', {}, (_, transport) => {
     assert.ok(Date.now() - started > 500, 'the lock was still held');
   });
 
-  test('who stops waiting leaves the queue, and those behind move up', TIMEOUT, async () => {
+  test('a waiter that cancels leaves the queue, and those behind it move up', TIMEOUT, async () => {
     const { key } = await at(0).call(LockService.Lock, { name: 'left', lease: await lease() });
     const second = at(1).start(LockService.Lock, { name: 'left', lease: await lease() });
     await untilWaiting('left/', 2);
@@ -100,7 +100,7 @@ eachTransport('locks and elections on three members', {}, (_, transport) => {
     await third.answer;
   });
 
-  test('who waited longer than their lease lived has not got the lock', TIMEOUT, async () => {
+  test('a waiter whose lease has expired does not get the lock', TIMEOUT, async () => {
     const { key } = await at(0).call(LockService.Lock, { name: 'late', lease: await lease() });
     const id = await lease();
     const waiting = at(1).start(LockService.Lock, { name: 'late', lease: id });
@@ -155,7 +155,7 @@ eachTransport('locks and elections on three members', {}, (_, transport) => {
     stop();
   });
 
-  test('a candidate who left, and one whose lease ended, never lead', TIMEOUT, async () => {
+  test('a candidate that left, and one whose lease ended, never lead', TIMEOUT, async () => {
     const name = 'gone';
     const leads = await at(0).call(ElectionService.Campaign, { name, lease: await lease(), value: utf8Bytes('a') });
     const leaves = at(1).start(ElectionService.Campaign, { name, lease: await lease(), value: utf8Bytes('b') });

@@ -6,7 +6,7 @@ import { differencesPage } from '../conformance/differential/page.ts';
 
 const PAGE = join(process.cwd(), 'docs', 'internals', 'differences.md');
 
-test('the page of differences from etcd is what the comparison with etcd holds', () => {
+test('the page of differences from etcd matches the comparison with etcd', () => {
   if (process.env['KEELSON_REWRITE'] === '1') writeFileSync(PAGE, differencesPage());
   assert.equal(readFileSync(PAGE, 'utf8'), differencesPage());
 });

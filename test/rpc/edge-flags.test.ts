@@ -23,7 +23,7 @@ function serve(more: Partial<EtcdServerOptions>): ReturnType<typeof serveEtcd> {
   });
 }
 
-suite('what flags say about the edge', () => {
+suite('flags that configure the edge', () => {
   test('names that are not ours are not answered to: DNS rebinding', TIMEOUT, async () => {
     const server = await serve({ hostWhitelist: ['127.0.0.1', 'store.example'] });
     const [url = '', metrics = ''] = [...server.urls, ...server.metricsUrls];
@@ -46,7 +46,7 @@ suite('what flags say about the edge', () => {
     const socket = { method: 'GET', headers: { host: 'evil.example', 'sec-websocket-version': '13', ...upgrade } };
     assert.equal((await exchange(`${url}/v3/watch`, socket)).status, 421);
     assert.equal((await exchange(`${url}/version`, { method: 'GET' })).status, 200);
-    // Only metrics and health are there, which tell nothing of the store.
+    // Only metrics and health are served there, and they reveal nothing of the store.
     assert.equal((await exchange(`${metrics}/health`, { method: 'GET', headers: { host: 'x' } })).status, 200);
     await server.close();
   });
@@ -76,7 +76,7 @@ suite('what flags say about the edge', () => {
     });
   }
 
-  test('who is silent is pinged, or not', TIMEOUT, async () => {
+  test('keepalive pings to idle clients', TIMEOUT, async () => {
     for (const [keepaliveTimeMs, isPinged] of [
       [500, true],
       [0, false],

@@ -8,7 +8,7 @@ import { TRANSPORT_NAMES } from '../../rpc/connection-options.ts';
 import type { MemberView } from '../../rpc/member-view.ts';
 import { type EtcdServer, serveEtcd } from '../../rpc/server.ts';
 
-/** A healthy store without content; what a test needs otherwise it overrides. */
+/** Returns a healthy, empty store, with the test's overrides. */
 export function fakeKv(overrides: Partial<KvClient> = {}): KvClient {
   const none = (): Promise<never> => Promise.reject(new StoreError('UNIMPLEMENTED', 'not in this test'));
   const header = { ...EMPTY_RESPONSE_HEADER, clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 };

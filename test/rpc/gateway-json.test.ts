@@ -52,7 +52,7 @@ suite('JSON values in a stream of bytes', () => {
     );
   });
 
-  test('whatever else comes is refused, and what passes can be parsed', () => {
+  test('any other input is rejected, and accepted input can be parsed', () => {
     const noise = fc.array(fc.constantFrom(...'{}[]",:\\u0e-+.12tfnrul \n\u00e9'), { maxLength: 30 });
     fc.assert(
       fc.property(noise, (characters) => {

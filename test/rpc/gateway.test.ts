@@ -110,7 +110,7 @@ suite('the JSON gateway', () => {
     );
   }
 
-  test('a defect tells nothing and is logged', TIMEOUT, async () => {
+  test('an internal error reveals nothing and is logged', TIMEOUT, async () => {
     const served = await serveFake(fakeKv({ range: () => Promise.reject(new TypeError('secret')) }));
     const { status, body } = await exchange(`${served.url}/v3/kv/range`, { body: '{}' });
     assert.deepEqual([status, body], [500, '{"code":13,"message":"internal error"}']);
@@ -118,7 +118,7 @@ suite('the JSON gateway', () => {
     await served.server.close();
   });
 
-  test('headers are metadata: what a caller may insist on', TIMEOUT, async () => {
+  test('headers are metadata: the requirements of the caller', TIMEOUT, async () => {
     const member = { hasLeader: () => false, isLearner: () => false };
     const served = await serveFake(fakeKv(), member);
     const headers = { 'Grpc-Metadata-hasleader': 'true' };
@@ -128,7 +128,7 @@ suite('the JSON gateway', () => {
     await served.server.close();
   });
 
-  test('headers are metadata: who calls', TIMEOUT, async () => {
+  test('headers are metadata: the identity of the caller', TIMEOUT, async () => {
     const seen: (string | undefined)[] = [];
     const range: KvClient['range'] = (_request, options) => {
       const { metadata } = options as CallContext;

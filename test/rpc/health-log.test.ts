@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HealthLog } from '../../rpc/health-log.ts';
 
-test('a line when the answer changes, a warning only for who was well before', () => {
+test('logs a line when the result changes, and a warning only if it was healthy before', () => {
   const lines: string[] = [];
   const to = (level: string) => (fields: object, message: string) =>
     void lines.push(`${level} ${message} ${'reason' in fields ? fields.reason : ''}`.trim());

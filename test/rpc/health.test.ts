@@ -25,7 +25,7 @@ eachTransport('the health service of gRPC', {}, (serveFake) => {
     });
   }
 
-  test('a watcher is told that the server stops', { timeout: 20_000 }, async () => {
+  test('a watcher is notified that the server is stopping', { timeout: 20_000 }, async () => {
     const fake = await serveFake(fakeKv());
     const raw = new RawGrpc(fake.url);
     const stream = raw.open(WATCH);

@@ -120,7 +120,7 @@ eachTransport('requests that are not what they should be', {}, (serveFake) => {
     await stillServes();
   });
 
-  test('what is not gRPC is refused as HTTP', TIMEOUT, async () => {
+  test('a request that is not gRPC is rejected with an HTTP error', TIMEOUT, async () => {
     const result = await raw.call(RANGE, new Uint8Array(), { 'content-type': 'text/html' });
     assert.equal(result.httpStatus, 415);
     await stillServes();

@@ -64,7 +64,7 @@ suite('HTTP on the client port', () => {
     });
   }
 
-  test('metrics are told whatever the method, without a body for HEAD', TIMEOUT, async () => {
+  test('metrics are served for any method, without a body for HEAD', TIMEOUT, async () => {
     const fake = await serveFake(fakeKv());
     const { headers } = await exchange(`${fake.url}/metrics`, { method: 'GET' });
     for (const method of ['HEAD', 'POST', 'PUT', 'DELETE']) {
@@ -77,7 +77,7 @@ suite('HTTP on the client port', () => {
     await fake.server.close();
   });
 
-  test('other methods are refused, and what was asked is counted', TIMEOUT, async () => {
+  test('other methods are rejected, and requests are counted', TIMEOUT, async () => {
     const fake = await serveFake(fakeKv());
     const refused = await fetch(`${fake.url}/health`, { method: 'POST', body: 'x' });
     assert.deepEqual([refused.status, refused.headers.get('allow')], [405, 'GET']);

@@ -11,8 +11,8 @@ export interface Members {
 }
 
 /**
- * Starts a cluster and waits until each member serves. `more`: further flags of each; `healthUrl`: where a member tells
- * its health.
+ * Starts a cluster and waits until each member serves. `more`: extra flags for each; `healthUrl`: a member's health
+ * endpoint.
  */
 export async function startMembers(
   count: number,

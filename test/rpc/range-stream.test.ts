@@ -79,14 +79,14 @@ for (const where of ['here', ...TRANSPORT_NAMES] as const) {
       });
     }
 
-    test('pieces grow with what is found, and stay near the greatest request', TIMEOUT, async () => {
+    test('chunks grow with the results, and stay near the maximum request size', TIMEOUT, async () => {
       const sizes = (await piecesOf(kv.rangeStream(ALL))).map(({ kvs }) => kvs.length);
       assert.deepEqual(sizes, [10, 20, 40, 80, 150]);
       const bytes = (await piecesOf(kv.rangeStream(BIG))).map(({ kvs }) => Buffer.concat(kvs).length);
       assert.ok(Math.max(...bytes.slice(1)) < 3_500_000, String(bytes));
     });
 
-    test('what is written meanwhile is not in it', TIMEOUT, async () => {
+    test('concurrent writes are not included', TIMEOUT, async () => {
       const before = await kv.range(ALL);
       const stream = kv.rangeStream(ALL)[Symbol.asyncIterator]();
       const pieces = [(await stream.next()).value as RangeResponse];

@@ -118,7 +118,7 @@ eachTransport('TLS on the client port', { skip }, (_, transport) => {
     await server.close();
   });
 
-  test('whoever does not speak TLS is dropped', TIMEOUT, async () => {
+  test('a client that does not speak TLS is dropped', TIMEOUT, async () => {
     const server = await serve(false);
     const socket = connect(Number(new URL(server.urls[0] ?? '').port), '127.0.0.1');
     socket.on('error', () => undefined);

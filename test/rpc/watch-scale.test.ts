@@ -42,7 +42,7 @@ eachTransport('many watchers on a member', {}, (_, transport) => {
     for (const stream of streams) stream.close();
   });
 
-  test('streams that nobody reads cost a bounded memory; what was not read is there when it is', {
+  test('unread streams use bounded memory, and lose no events', {
     ...TIMEOUT,
     skip: process.platform !== 'linux',
   }, async (t) => {

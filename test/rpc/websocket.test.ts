@@ -112,7 +112,7 @@ suite('the gateway over WebSockets', () => {
     });
   }
 
-  test('what offers another protocol is served as it is, its body too', TIMEOUT, async () => {
+  test('a request that offers another protocol is served normally, including its body', TIMEOUT, async () => {
     for (const upgrade of ['h2c', 'websocket']) {
       const headers = { connection: 'Upgrade, HTTP2-Settings', upgrade, 'http2-settings': 'AAMAAABk' };
       const health = await exchange(`${server.url}/health`, { method: 'GET', headers });
@@ -135,7 +135,7 @@ suite('the gateway over WebSockets', () => {
   test('nothing of this was a defect', () => assert.deepEqual(server.defects, []));
 });
 
-test('who the client is', () => {
+test('the identity of the client', () => {
   for (const [headers, wanted] of [
     [{}, undefined],
     [{ 'sec-websocket-protocol': 'Bearer, abc.1' }, 'Bearer abc.1'],

@@ -12,7 +12,7 @@ import { withoutPrevious } from './script.ts';
 
 const KEYS = ['a', 'aa', 'ab', 'b', 'ba', 'c'];
 
-test('the range index covers what a plain list of ranges covers', () => {
+test('the range index covers the same keys as a plain list of ranges', () => {
   const prng = new Prng(7);
   const index = new RangeIndex<string>();
   const plain = new Map<string, { start: string; end: string }>();
@@ -41,7 +41,7 @@ function randomKey(prng: Prng): string {
   return Array.from({ length: prng.between(1, 3) }, () => prng.pick(['a', 'b', '\0', '\xff', 'c'])).join('');
 }
 
-/** A watcher as the test knows it: what it asked for, what it was told. */
+/** The test's view of a watcher: its request and the events that it received. */
 interface Subject {
   readonly start: string;
   readonly end: string;
@@ -163,7 +163,7 @@ class Model {
     });
   }
 
-  /** Nobody comes and nothing is written any more. */
+  /** No more watchers are created and nothing more is written. */
   isOver = false;
 
   serveOnce(): boolean {
@@ -251,7 +251,7 @@ class Model {
   }
 }
 
-test('every watcher gets what a plain reading of the history says it gets', () => {
+test('every watcher gets the events that a plain reading of the history predicts', () => {
   for (let seed = 1; seed <= 150; seed++) {
     const model = new Model(seed);
     try {

@@ -18,7 +18,7 @@ function eventsOf(prng: Prng): readonly WatchEvent[] {
   });
 }
 
-test('what is kept is what was published, as far as the bounds reach', () => {
+test('published events are kept, within the bounds', () => {
   const prng = new Prng(5);
   const limits = { recentRevisions: 3000, recentBytes: 400_000 };
   const recent = new RecentEvents(41, limits);

@@ -13,13 +13,13 @@ export function withoutPrevious({ revision, events }: RevisionEvents): RevisionE
 }
 
 /**
- * A store of text, its history and a hub, driven by lines of a story:
+ * A store of text, its history and a hub, driven by the lines of a script:
  *   limits outboxResponses=2 …       before anything else
  *   put a=1 | delete a | txn a=1 b=2 -c | empty | compact 3 | reset
  *   stream s | watch s [id=] key= [end=] [from=] [prev] [noput] [nodelete] [fragment] [notify] | cancel s 0 | progress s | close s
  *   tick 100 | serve | ask | supply | read s | ready
  * `serve` catches up until idle, as the driver does; `ask` and `supply` are its two halves, between which the backend
- * is read; `read s` prints what the stream has for its client.
+ * is read; `read s` prints the stream's pending responses.
  */
 export class WatchWorld implements Scripted {
   #limits: WatchLimits = { ...WATCH_LIMITS };
@@ -121,7 +121,7 @@ export class WatchWorld implements Scripted {
     return stream;
   }
 
-  /** Catches up until idle; says what was read from the "backend". */
+  /** Catches up until idle, and returns the reads from the "backend". */
   serve(): string {
     const said: string[] = [];
     for (let step: CatchUp = this.hub.catchUp(); step.type !== 'idle'; step = this.hub.catchUp()) {

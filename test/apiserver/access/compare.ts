@@ -1,4 +1,6 @@
-/** `npm run compare -- access [--show N] [--step N]`: runs the access matrix and prints what differs. See README.md. */
+/**
+ * `npm run compare -- access [--show N] [--step N]`: runs the access matrix and prints the differences. See README.md.
+ */
 import { parseArgs } from 'node:util';
 import { KUBE_APISERVER } from '../../conformance/kube-apiserver/kit.ts';
 import { type Cell, describeCell, isHole, runMatrix } from './matrix.ts';

@@ -42,5 +42,5 @@ describe('an apply configuration of a policy', () => {
     ],
     ['an unknown field', { spec: { colour: 'red' } }, /\.spec\.colour: field not declared in schema/],
   ] as const)
-    it(`is refused with ${what}`, () => assert.throws(() => apply(configuration as unknown as JsonObject), why));
+    it(`is rejected with ${what}`, () => assert.throws(() => apply(configuration as unknown as JsonObject), why));
 });

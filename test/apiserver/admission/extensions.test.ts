@@ -103,7 +103,7 @@ describe('webhooks and policies', () => {
   }
   const create = (object: JsonObject, query = '?dryRun=All') => api.send('POST', `${MAPS}${query}`, object);
 
-  it('a mutating webhook changes what is stored, and is told of the request', () =>
+  it('a mutating webhook receives the request and changes the stored object', () =>
     withHook('Mutating', { path: '/patch' }, async () => {
       const { code, body } = await create(map('changed', { a: 'b' }));
       assert.equal(code, 201);
@@ -114,7 +114,7 @@ describe('webhooks and policies', () => {
       assert.deepEqual(request?.['resource'], { group: '', version: 'v1', resource: 'configmaps' });
     }));
 
-  it('a webhook is told the options of the request', async () => {
+  it('a webhook receives the options of the request', async () => {
     const rules = [{ ...RULE, operations: ['CREATE', 'DELETE'] }];
     await withHook('Validating', { rules }, async () => {
       const optionsOf = () => asked.at(-1)?.['options'];
@@ -131,7 +131,7 @@ describe('webhooks and policies', () => {
     });
   });
 
-  it('what a webhook adds is seen by the plug-ins before it, and then by the webhook again', async () => {
+  it('a webhook’s additions are seen by the plug-ins before it, and then by the webhook again', async () => {
     const limits = [{ type: 'Container', defaultRequest: { cpu: '100m' }, default: { cpu: '200m' } }];
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'limited' } });
     const limitRange = { metadata: { name: 'l' }, spec: { limits } };
@@ -167,7 +167,7 @@ describe('webhooks and policies', () => {
     ['sends elsewhere', '/away', /answered with a redirect \(302\), which is not followed/],
     ['says nothing', '/silent', /context deadline exceeded/],
   ] as const)
-    it(`a webhook that ${what} fails closed, or open where it is told to`, async () => {
+    it(`a webhook that ${what} fails closed, or open if configured to`, async () => {
       const closed = await withHook('Validating', { path, timeoutSeconds: 1 }, () => create(map('failed')));
       assert.equal(closed.code, 500);
       assert.match(String(closed.body.message), why);

@@ -4,7 +4,7 @@ import { machineClock } from '../../../cli/run/machine.ts';
 import { fakeCluster } from '../controllers/fake-registry.ts';
 import { seededRandom } from '../kit/seeded-random.ts';
 
-/** Services of a cluster that has nothing and allows everything, but for what a test gives. */
+/** Returns the services of an empty cluster that allows everything, with the test's overrides. */
 export const fakeServices = (own: Partial<AdmissionServices>): AdmissionServices => ({
   objects: { find: async () => undefined, list: async () => [] },
   namespaces: {

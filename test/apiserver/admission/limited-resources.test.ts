@@ -61,7 +61,7 @@ describe('plugins with the configuration of kube-apiserver', { timeout: 60_000 }
     assert.equal((await server.send('PATCH', path, { status: { hard: spec.hard, used } }, type)).code, 200);
   };
 
-  it('refuse what is limited and has no quota', async () => {
+  it('reject a limited resource that has no quota', async () => {
     const claim = (storageClassName: string) => ({
       ...{ accessModes: ['ReadWriteOnce'], storageClassName },
       resources: { requests: { storage: '1Gi' } },

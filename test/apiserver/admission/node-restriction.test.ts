@@ -180,7 +180,7 @@ function requestOf([what, object, old]: Row, user: string): AdmissionRequest {
   };
 }
 
-describe('a node is held to what is its own', () => {
+describe('a node is restricted to its own objects', () => {
   for (const row of rows) {
     const [what, object, , why] = row;
     it(`${what} ${JSON.stringify(object)}: ${why ?? 'allowed'}`, async () => {

@@ -77,7 +77,7 @@ export function pluginSuite(send: Send): void {
       assert.match((await send('POST', `${path}/pods`, pod)).body.message, /a mirror pod may not reference secrets/);
     });
 
-    it('NodeRestriction checks what a kubelet sends', async () => {
+    it('NodeRestriction checks the requests of a kubelet', async () => {
       const path = await namespace('kubelet');
       const as = { 'impersonate-user': 'system:node:n1', 'impersonate-group': 'system:nodes' };
       const patch = (object: string, body: JsonObject) =>

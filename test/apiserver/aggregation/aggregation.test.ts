@@ -148,7 +148,7 @@ describe('an aggregated API server', () => {
     assert.equal(body.items[0].metadata.name, 'node-1');
   });
 
-  it('knows who asks, and believes it because of the certificate', async () => {
+  it('learns the requesting user, and trusts it because of the certificate', async () => {
     asked.length = 0;
     const forged = { 'X-Remote-User': 'mallory', 'X-Remote-Group': 'system:masters', 'X-Remote-Extra-Scopes': 'all' };
     await api.send('GET', `${METRICS}/nodes`, undefined, { ...forged, 'x-own': 'kept' });
@@ -202,7 +202,7 @@ describe('an aggregated API server', () => {
     assert.equal(answer, 'ping');
   });
 
-  it('learns from a ConfigMap whom to believe', async () => {
+  it('learns from a ConfigMap which proxies to trust', async () => {
     const place = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
     const { data } = (await api.send('GET', place)).body;
     assert.deepEqual(data, {
@@ -315,7 +315,7 @@ describe('a front proxy', () => {
       sent.end('{}');
     });
 
-  it('says whom a request is from', async () => {
+  it('identifies the user of a request', async () => {
     const { status } = await whoAmI(issueClient(front, { commonName: 'front' }, Date.now()));
     assert.deepEqual((status as JsonObject)['userInfo'], {
       username: 'ada',
@@ -328,7 +328,7 @@ describe('a front proxy', () => {
     ['another name', issueClient(front, { commonName: 'other' }, Date.now())],
     ['another CA', issueClient(createCa('front-proxy-ca', Date.now()), { commonName: 'front' }, Date.now())],
   ] as const)
-    it(`is not believed with a certificate of ${what}`, async () => {
+    it(`is not trusted with a certificate of ${what}`, async () => {
       assert.equal((await whoAmI(certificate))['code'], 401);
     });
 });

@@ -104,7 +104,7 @@ test('a namespace waits while an aggregated server is not available, and names i
   await untilCode(api, `${NAMESPACES}/c`, 404);
 });
 
-test('without deletecollection objects are deleted one by one, and a refusal is told and tried again', async (t) => {
+test('without deletecollection objects are deleted one by one, and a rejection is reported and retried', async (t) => {
   const boats = '/apis/small.io/v1/namespaces/d/boats';
   const names = new Set(['x', 'y']);
   let isRefusing = true;

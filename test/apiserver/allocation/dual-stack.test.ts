@@ -30,7 +30,7 @@ describe('Services with two families, given by two API servers on one store', { 
     return (body.items as { metadata: { name: string } }[]).map(({ metadata }) => metadata.name).sort();
   };
 
-  it('get different addresses, and those for whom there are none get nothing', async () => {
+  it('get different addresses, or none once the range is exhausted', async () => {
     const wanted = { ipFamilyPolicy: 'RequireDualStack' };
     const created = await Promise.all(
       Array.from({ length: 30 }, (_, i) => send(i, 'POST', SERVICES, serviceOf(`double-${i}`, wanted))),

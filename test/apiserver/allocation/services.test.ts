@@ -63,7 +63,7 @@ describe('addresses and ports of Services, given by two API servers on one store
     await one().send('DELETE', `${SERVICES}/second`);
   });
 
-  it('a change of type gives back what the Service needs no more', async () => {
+  it('a change of type releases allocations that the Service no longer needs', async () => {
     const spec = { type: 'NodePort', clusterIP: '10.96.4.4', ports: [{ port: 80, nodePort: 30_444 }] };
     await one().send('POST', SERVICES, serviceOf('changing', spec));
     const type = { 'content-type': 'application/merge-patch+json' };
@@ -82,7 +82,7 @@ describe('addresses and ports of Services, given by two API servers on one store
     assert.deepEqual(await addresses(), ['10.96.0.1']);
   });
 
-  it('the proxies of Services and Nodes tell what is missing', async () => {
+  it('the proxies of Services and Nodes report what is missing', async () => {
     const rows: readonly (readonly [path: string, code: number, message: string])[] = [
       [`${SERVICES}/none/proxy/`, 404, 'services "none" not found'],
       [`${SERVICES}/kubernetes:9/proxy/`, 503, 'no service port 9 found for service "kubernetes"'],

@@ -10,7 +10,7 @@ const configOf = (flag: string) => {
 };
 
 describe('--runtime-config', () => {
-  it('refuses what it cannot read', () => {
+  it('rejects invalid values', () => {
     for (const flag of ['batch/v1beta1=maybe', 'a b=true', 'api/all=false'])
       assert.equal(typeof parseRuntimeConfig(flag), 'string', flag);
     assert.deepEqual(
@@ -64,7 +64,7 @@ describe('--runtime-config', () => {
       }
     });
 
-    it('keep what an empty selector of a budget meant', async () => {
+    it('preserve the meaning of a budget’s empty selector', async () => {
       const at = (version: string): string => `/apis/policy/${version}/namespaces/default/poddisruptionbudgets`;
       const budget = (name: string) => ({ metadata: { name }, spec: { minAvailable: 1, selector: {} } });
       await server.send('POST', at('v1beta1'), budget('nothing'));

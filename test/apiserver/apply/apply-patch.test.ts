@@ -75,7 +75,7 @@ describe('server-side apply', () => {
     );
   });
 
-  it('takes away what an applier alone had set and no longer states', () => {
+  it('removes fields that only the applier had set and now omits', () => {
     fc.assert(
       fc.property(content, content, (first, second) => {
         const live = applyPatch(kind, undefined, thing(first), by('a'));
@@ -88,7 +88,7 @@ describe('server-side apply', () => {
     );
   });
 
-  it('lets two appliers who agree share their fields, and keeps them when one goes', () => {
+  it('lets two appliers that agree share their fields, and keeps them when one leaves', () => {
     fc.assert(
       fc.property(content, (wanted) => {
         const first = applyPatch(kind, undefined, thing(wanted), by('a'));
@@ -101,7 +101,7 @@ describe('server-side apply', () => {
     );
   });
 
-  it('never leaves a field to two managers who disagree', () => {
+  it('never leaves a field to two managers that disagree', () => {
     fc.assert(
       fc.property(content, content, (first, second) => {
         const live = applyPatch(kind, undefined, thing(first), by('a'));
@@ -128,7 +128,7 @@ describe('server-side apply', () => {
     assert.equal(applyPatch(kind, live, patch, by('b'))['size'], 2);
   });
 
-  it('gives what nobody managed to a manager of its own', () => {
+  it('assigns unmanaged fields to a separate manager', () => {
     const patch = thing({ metadata: { name: 'x' }, tags: ['a'] });
     const next = applyPatch(kind, thing({ metadata: { name: 'x' }, size: 1 }), patch, by('b'));
     assert.deepEqual(
@@ -140,7 +140,7 @@ describe('server-side apply', () => {
     );
   });
 
-  it('lets kubectl take what client-side apply has set', () => {
+  it('lets kubectl take over fields set by client-side apply', () => {
     const applied = thing({ metadata: { name: 'x' }, size: 1 });
     const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(applied) };
     const annotated: Schema = {

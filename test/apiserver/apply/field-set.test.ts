@@ -49,7 +49,7 @@ describe('sets of fields', () => {
     );
   });
 
-  it('are what they were after they were written and read', () => {
+  it('round-trip through their encoding', () => {
     fc.assert(
       fc.property(paths, (given) => {
         const set = fieldSet(...given);
@@ -73,7 +73,7 @@ describe('sets of fields', () => {
     );
   });
 
-  it('lose what lies below a field that is taken whole', () => {
+  it('lose the fields below an atomic field', () => {
     const set = fieldSet(['f:status'], ['f:status', 'f:phase'], ['f:spec', 'f:size']);
     assert.deepEqual(difference(set, fieldSet(['f:status']), { whole: true }), fieldSet(['f:spec', 'f:size']));
     assert.deepEqual(difference(set, fieldSet(['f:status'])), fieldSet(['f:status', 'f:phase'], ['f:spec', 'f:size']));

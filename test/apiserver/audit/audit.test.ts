@@ -108,7 +108,7 @@ describe('the audit log', { timeout: 60_000 }, () => {
     );
   });
 
-  it('tells who was refused, and whom a request acts as', async () => {
+  it('records rejected and impersonated users', async () => {
     const { code, events: found } = await recorded('GET', MAPS, undefined, {
       'impersonate-user': 'bob',
       'x-forwarded-for': '10.0.0.1, nonsense',
@@ -122,7 +122,7 @@ describe('the audit log', { timeout: 60_000 }, () => {
     assert.deepEqual(found[1].sourceIPs, ['10.0.0.1', '10.0.0.2', '127.0.0.1']);
   });
 
-  it('has one event of a request by nobody', async () => {
+  it('has one event for an unauthenticated request', async () => {
     const before = events.length;
     const response = await fetchWithoutCertificate(`${server.url}${MAPS}`, server.tls.ca);
     assert.equal(response, 401);
@@ -133,11 +133,11 @@ describe('the audit log', { timeout: 60_000 }, () => {
     );
   });
 
-  it('has nothing of what the policy leaves out', async () => {
+  it('omits everything that the policy excludes', async () => {
     assert.deepEqual((await recorded('GET', '/version')).events, []);
   });
 
-  it('has what admission has noted', async () => {
+  it('has the annotations from admission', async () => {
     const labels = {
       'pod-security.kubernetes.io/audit': 'restricted',
       'pod-security.kubernetes.io/enforce': 'baseline',
@@ -174,7 +174,7 @@ describe('the audit log', { timeout: 60_000 }, () => {
     ]);
   });
 
-  it('refuses what it cannot record, when the sink says so', async () => {
+  it('rejects a request that it cannot record, if the sink requires that', async () => {
     isFull = true;
     try {
       const { code, events: found } = await recorded('POST', MAPS, { metadata: { name: 'unseen' } });

@@ -38,7 +38,7 @@ describe('the rules of an audit policy', () => {
     });
   }
 
-  it('the first one counts, with what the policy says for all', () => {
+  it('the first match applies, together with the policy-wide settings', () => {
     const more = 'omitStages: [RequestReceived], omitManagedFields: true,';
     const text = '{level: Metadata, omitStages: [Panic], omitManagedFields: false}, {level: Request}';
     const rule = auditRules(of(text, more))(parseRequest('GET', '/version', new URLSearchParams()).info, undefined);
@@ -83,7 +83,7 @@ describe('the rules of an audit policy', () => {
           (typeof why === 'string' ? error.message === why : why.test(error.message)),
       ));
 
-  it('unknown fields have no effect and are told', () => {
+  it('unknown fields have no effect and are reported', () => {
     const faults: string[] = [];
     auditRules(of('{level: None, stage: x}'), (fault) => faults.push(fault));
     assert.deepEqual(faults, ['unknown field "rules[0].stage"']);

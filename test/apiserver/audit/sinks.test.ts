@@ -82,7 +82,7 @@ describe('the file of the audit log', { timeout: 30_000 }, () => {
   });
 
   it('stays where it is when it is a device', { skip: !existsSync('/dev/null') }, async () => {
-    // By a link: what is set aside by mistake is the link then.
+    // Use a symlink, so that a mistaken rotation renames only the link.
     await symlink('/dev/null', join(folder, 'device.log'));
     const file = await open('device.log', { maxBytes: 10 });
     for (let i = 0; i < 5; i++) await file.append(Buffer.from('a line\n'));
@@ -136,7 +136,7 @@ describe('batches of events', { timeout: 30_000 }, () => {
     assert.deepEqual(batches.at(-1), ['6']);
   });
 
-  it('hold nobody up when the sink hangs; what does not fit is lost and counted', async () => {
+  it('block no request when the sink hangs; overflowing events are dropped and counted', async () => {
     const { batches, sink } = collecting(() => new Promise(() => undefined));
     let lost = 0;
     const throttle = { perSecond: 0.001, burst: 1 };

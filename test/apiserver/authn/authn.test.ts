@@ -74,7 +74,7 @@ describe('a client certificate', () => {
   };
   const extra = { 'authentication.kubernetes.io/credential-id': ['X509SHA256=c0ffee'] };
 
-  it('tells its fingerprint and the UID that it names', async () => {
+  it('reports its fingerprint and the UID that it names', async () => {
     assert.deepEqual(await userOf([]), { name: 'jane', uid: '', groups: [], extra });
     assert.deepEqual(await userOf(['1042']), { name: 'jane', uid: '1042', groups: [], extra });
   });
@@ -112,7 +112,7 @@ describe('a token file', () => {
     assert.equal((await by.authenticate(bearer('t'), ['vault'])).type, 'none');
     assert.equal((await by.authenticate(bearer('t'), ['vault', 'api'])).type, 'user');
   });
-  it('keeps what is quoted', async () => {
+  it('preserves quoted values', async () => {
     const result = await tokenFileAuthenticator('t,"Doe, ""J""",1', 'f').authenticate(bearer('t'), []);
     assert.equal(result.type === 'user' && result.user.name, 'Doe, "J"');
   });
@@ -153,7 +153,7 @@ describe('TokenRequest', () => {
     assert.deepEqual(payload(answer)['aud'], ['api']);
     assert.equal(payload(answer)['sub'], 'system:serviceaccount:ns:robot');
   });
-  it('cuts a life that is too long, and tells so', async () => {
+  it('shortens a lifetime that is too long, and reports it', async () => {
     const { spec, status } = await ask({ expirationSeconds: 99_999 });
     assert.equal(status.expirationTimestamp, '2026-01-01T02:00:00Z');
     assert.equal(spec.expirationSeconds, 7200);
@@ -240,7 +240,7 @@ describe('TokenRequest', () => {
 
 describe('TokenReview', () => {
   const chain = authenticatorChain([TOKENS], { anonymous: () => false });
-  it('tells the user', async () => {
+  it('reports the user', async () => {
     const answer = await reviewToken(decoded(tokenReview, { spec: { token: 's3cret' } }), chain, ['api']);
     assert.deepEqual(answer.status, {
       authenticated: true,
@@ -248,7 +248,7 @@ describe('TokenReview', () => {
       audiences: ['api'],
     });
   });
-  it('tells that a token is bad', async () => {
+  it('reports an invalid token', async () => {
     const answer = await reviewToken(decoded(tokenReview, { spec: { token: 'x' } }), chain, ['api']);
     assert.deepEqual(answer.status, { user: {}, error: 'invalid bearer token' });
   });
@@ -259,7 +259,7 @@ describe('TokenReview', () => {
     ));
 });
 
-it('the discovery documents tell the public keys and nothing private', () => {
+it('the discovery documents publish the public keys and nothing private', () => {
   for (const kind of ['ec', 'rsa'] as const) {
     const { publicKey } =
       kind === 'ec'

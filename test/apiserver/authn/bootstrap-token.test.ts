@@ -47,7 +47,7 @@ test('a bootstrap token stands for a user of the bootstrappers', async () => {
   assert.equal(await userOf(TOKEN, plain), 'system:bootstrap:abcdef system:bootstrappers');
 });
 
-test('what does not fit lets nobody in', async () => {
+test('a mismatch authenticates no user', async () => {
   const rows: readonly (readonly [string, Parameters<typeof userOf>])[] = [
     ['no such Secret', ['aaaaaa.0123456789abcdef', GOOD]],
     ['another secret', ['abcdef.0123456789abcdee', GOOD]],

@@ -1,7 +1,7 @@
 import type { ObjectLookup } from '../../../apiserver/authn/service-account.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 
-/** A cluster of a few objects by `resource namespace/name`, for what looks them up. */
+/** A few objects keyed by `resource namespace/name`, for code that looks them up. */
 export class FewObjects implements ObjectLookup {
   readonly objects = new Map<string, KubeObject>();
 

@@ -69,7 +69,7 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
     assert.deepEqual(single.user.groups, ['g:a']);
   });
 
-  it('stand for what expressions make of them', async () => {
+  it('map to the user that the expressions compute', async () => {
     const made = await authenticator(
       `username: { expression: '"x:" + claims.sub' }, groups: { expression: 'claims.roles.map(r, r.upperAscii())' },
        uid: { expression: 'string(claims.n)' }, extra: [{ key: example.org/team, valueExpression: 'claims.?team.orValue("")' }]`,

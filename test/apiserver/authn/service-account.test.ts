@@ -83,7 +83,7 @@ describe('a good service-account token', () => {
     });
   }
 
-  it('tells the pod and the node it is bound to', async () => {
+  it('reports the pod and the node it is bound to', async () => {
     cluster.put('pods', 'default', 'p', 'pu').put('nodes', '', 'n', 'nu');
     const result = await authenticate(await issue({ pod: { name: 'p', uid: 'pu' }, node: { name: 'n', uid: 'nu' } }));
     assert.equal(result.type, 'user');
@@ -185,7 +185,7 @@ describe('a bad service-account token', () => {
     assert.deepEqual(await authenticate(token, [], by), { type: 'rejected', why: 'service account token has expired' });
   });
 
-  it('is refused as soon as what it is bound to goes, also right after it was good', async () => {
+  it('is rejected as soon as its bound object is deleted, even right after it was accepted', async () => {
     cluster.put('pods', 'default', 'p', 'pu');
     const by = authenticator();
     const token = await issue({ pod: { name: 'p', uid: 'pu' } });
@@ -216,7 +216,7 @@ describe('a legacy token', () => {
       .sign(RSA.sign.key);
   const secretWith = (token: string) => ({ data: { token: Buffer.from(token).toString('base64') } });
 
-  it('is good while it lies in its secret', async () => {
+  it('is valid while it is stored in its secret', async () => {
     const token = await legacy();
     cluster.put('secrets', 'default', 'robot-token', 'su', secretWith(token));
     assert.equal((await authenticate(token)).type, 'user');

@@ -82,7 +82,7 @@ describe('the authentication webhook', { timeout: 30_000 }, () => {
     ['has too much to do', (_, r) => sendJson(r, {}, 429), /status 429$/, 5],
   ];
   for (const [what, answer, why, times] of failures)
-    it(`that ${what} lets nobody in`, () =>
+    it(`that ${what} authenticates no user`, () =>
       ask(answer, async (webhook, hook) => {
         const result = await webhook.authenticate(credentials('secret-token'), AUDIENCES);
         assert.ok(result.type === 'rejected' && why.test(result.why), JSON.stringify(result));
@@ -198,7 +198,7 @@ describe('the authorization webhook', { timeout: 30_000 }, () => {
     // A false condition decides, even when others fail.
     [["request.extra['x'][0] == ''", 'has(request.nonResourceAttributes)'], 'no-opinion', 0],
     [["request.extra['x'][0] == ''"], 'deny', 0],
-    // What is empty can be compared.
+    // Empty fields can be compared.
     [["request.resourceAttributes.name == ''", "request.uid == ''", "!('x' in request.extra)"], 'allow', 1],
   ];
   for (const [matchConditions, decision, asked] of conditions)
@@ -282,14 +282,14 @@ describe('an API server whose users and rules are elsewhere', { timeout: 60_000 
       sent.on('error', reject).end();
     });
 
-  it('lets in whom the webhooks let in', async () => {
+  it('admits the users that the webhooks admit', async () => {
     const maps = '/api/v1/namespaces/default/configmaps';
     assert.equal(await status(maps, 'janes'), 200);
     assert.equal(await status(`${maps}/x`, 'janes', 'DELETE'), 403);
     assert.equal(await status(maps, 'nobodys'), 401);
   });
 
-  it('asks others when it is told so, and refuses what needs a restart', async () => {
+  it('calls other webhooks when reconfigured, and rejects changes that need a restart', async () => {
     const maps = '/api/v1/namespaces/default/configmaps';
     server.useAuthorizers(['RBAC']);
     assert.equal(await status(maps, 'janes'), 403);

@@ -74,7 +74,7 @@ describe('one rule', () => {
   }
 });
 
-describe('what is covered', () => {
+describe('rule coverage', () => {
   const rows: readonly (readonly [string, readonly string[], string, readonly string[]])[] = [
     ['all of it', ['* | * | *'], 'get list | core apps | pods', []],
     [
@@ -356,7 +356,8 @@ describe('escalation', () => {
     );
   const role = (...lines: string[]): KubeObject => ({ metadata: { name: 'n' }, ...rules(...lines) });
 
-  it('a role may hold what its writer holds', () => write(user('ara'), 'roles', role('get list | core | pods')));
+  it('a role may grant the permissions that its writer holds', () =>
+    write(user('ara'), 'roles', role('get list | core | pods')));
   it('and nothing more', () =>
     refused(
       write(user('ara', 'g'), 'roles', role('get list delete | core | pods secrets')),
@@ -372,7 +373,7 @@ describe('escalation', () => {
       }),
       /must have cluster-admin privileges to use the aggregationRule/,
     ));
-  it('a binding may hand out what its writer holds', () =>
+  it('a binding may grant the permissions that its writer holds', () =>
     write(user('ara'), 'clusterrolebindings', binding('ClusterRoleBinding', 'n', '', 'reader', 'User z')));
   it('and nothing more, not even through a role that exists', () =>
     refused(
@@ -416,7 +417,7 @@ describe('the default policy', () => {
     );
   });
 
-  it('escalates nobody who is not named', () => {
+  it('binds only the basic roles to the groups of all users', () => {
     const everybody = ['system:authenticated', 'system:unauthenticated', 'system:serviceaccounts'];
     const names = clusterRoleBindings
       .filter((each) => JSON.stringify(each['subjects'] ?? []).match(new RegExp(everybody.join('|'))))

@@ -48,7 +48,7 @@ const pod = decoded(podShape, {
   },
 });
 
-describe('what a node may do', () => {
+describe('the permissions of a node', () => {
   const caches = {
     pods: new FakeCache(),
     persistentVolumes: new FakeCache(),

@@ -29,7 +29,7 @@ describe('flags that restrict access', () => {
     assert.equal(await anonymously(), 403);
   });
 
-  it('neither serves nor lists what --runtime-config turns off', async () => {
+  it('neither serves nor lists APIs that --runtime-config turns off', async () => {
     for (const path of [
       '/apis/autoscaling/v2/horizontalpodautoscalers',
       '/apis/coordination.k8s.io/v1/leases',

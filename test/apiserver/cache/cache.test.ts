@@ -45,7 +45,7 @@ describe('the order index', () => {
       { numRuns: 30 },
     );
   });
-  it('tells a page from any key on, and how many come after it', () => {
+  it('returns a page from any key, and the number of remaining items', () => {
     const names = fc.uniqueArray(fc.stringMatching(/^[ab]\/[a-c]{0,4}$/), { maxLength: 60 });
     fc.assert(
       fc.property(
@@ -101,7 +101,7 @@ describe('the history', () => {
     );
     assert.deepEqual(history.since(25), []);
   });
-  it('forgets what is old, but keeps a minimum', () => {
+  it('drops old entries, but keeps a minimum', () => {
     const history = new History(0);
     const many = CACHE_LIMITS.minHistoryEvents * 4;
     for (let revision = 1; revision <= many; revision++) history.push(event(revision), revision);
@@ -113,7 +113,7 @@ describe('the history', () => {
 });
 
 describe('fresh revisions', () => {
-  it('are read anew for whoever asks while a read runs, once for all of them', async () => {
+  it('are read again, once, for all callers that arrive during a read', async () => {
     let reads = 0;
     const answers: ((revision: number) => void)[] = [];
     const fresh = new FreshRevision(() => new Promise((resolve) => answers.push(resolve) && reads++));
@@ -140,7 +140,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     return registry.cache(configMaps);
   }
 
-  it('holds what the store holds, as of a linearizable point', async () => {
+  it('matches the store as of a linearizable point', async () => {
     const kv = new MemoryKv();
     kv.put1(key('b'), stored('b'));
     const cache = start(kv);
@@ -192,7 +192,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     }
   });
 
-  it('does not take the word of an etcd that tells progress before the events', async () => {
+  it('does not trust an etcd that reports progress before the events', async () => {
     for (const version of ['3.4.30', '3.5.12']) {
       const kv = new MemoryKv();
       kv.version = version;
@@ -213,7 +213,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     }
   });
 
-  it('knows which versions of etcd tell progress in order', () => {
+  it('knows which versions of etcd report progress in order', () => {
     const ordered = ['3.4.31', '3.5.13', '3.5.16', '3.6.0', '3.7.1', '4.0.0', '3.6.0-rc.1'];
     for (const version of ordered) assert.equal(answersInOrder(version), true, version);
     for (const version of ['3.3.27', '3.4.23', '3.4.30', '3.5.0', '3.5.12'])
@@ -356,7 +356,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     });
   }
 
-  it('tells once why it is cut off, and is back within the wait of a read', async () => {
+  it('reports a disconnection once, and recovers within the wait of a read', async () => {
     const [kv, clock, catalog] = [new MemoryKv(), new ManualClock(0), new Catalog()];
     catalog.replace([], [configMaps]);
     const failures: string[] = [];

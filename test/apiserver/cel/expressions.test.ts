@@ -131,7 +131,7 @@ test('nothing hostile takes long or gets through', () => {
   assert.ok(performance.now() - started < 10_000);
 });
 
-test('what an expression costs is taken from the budget, and estimated from the declared sizes', () => {
+test('the cost of an expression is charged to the budget, and estimated from the declared sizes', () => {
   const program = compileExpression("self.name.contains('x') && self.replicas > 1", { variables: { self: TYPE } });
   const budget = new Budget(100);
   program.run({ self: valueFrom(DATA, TYPE) }, budget);

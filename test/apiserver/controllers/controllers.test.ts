@@ -57,7 +57,7 @@ describe('a new cluster', () => {
     assert.equal(cluster.registry.writes.length, before);
   });
 
-  it('has its policy mended, but not what says so', async () => {
+  it('has its policy repaired, unless it opts out', async () => {
     const cluster = fakeCluster();
     await reconcilePolicy(cluster);
     const roles = cluster.registry.cache(cluster.definition(RBAC, 'clusterroles'));
@@ -173,7 +173,7 @@ describe('a new cluster', () => {
 });
 
 describe('a namespace that is deleted', () => {
-  it('loses its content, then itself; what holds it is told', async () => {
+  it('loses its content and is then deleted; anything that blocks it is reported', async () => {
     const cluster = fakeCluster();
     const namespaces = cluster.definition('', 'namespaces');
     const maps = cluster.definition('', 'configmaps');
@@ -303,7 +303,7 @@ describe('the work queue', () => {
     assert.deepEqual(worked, ['a']);
     await queue.close();
   });
-  it('works once per key at a time, again for what came meanwhile, and retries', async () => {
+  it('processes a key serially, again if it was added in the meantime, and retries', async () => {
     const seen: string[] = [];
     let active = 0;
     let failures = 2;

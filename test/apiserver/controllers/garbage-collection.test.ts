@@ -164,7 +164,7 @@ describe('the garbage collector', () => {
     assert.deepEqual(cluster.errors, []);
   });
 
-  it('rests while a kube-controller-manager renews its lease', async () => {
+  it('pauses while a kube-controller-manager renews its lease', async () => {
     cluster = testCluster();
     const leases = cluster.definition('leases.coordination.k8s.io');
     const lease = (holderIdentity: string, renewTime: string): KubeObject => ({

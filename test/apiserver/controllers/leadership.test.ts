@@ -17,7 +17,7 @@ function oneServer() {
   return { kv, clock, errors, leadership: new Leadership({ kv, clock, key: '/k', identity: 'a', onError }) };
 }
 
-test('a leader whose work takes long to begin stays the leader, and ends what it began', async () => {
+test('a leader whose work is slow to start remains the leader, and stops that work', async () => {
   const { kv, clock, errors, leadership } = oneServer();
   let hasBegun = (): void => undefined;
   const begun = new Promise<void>((resolve) => {
@@ -73,7 +73,7 @@ test('a leader stays the leader while one member of the store stands still', asy
   await leadership.close();
 });
 
-test('an outage of the store is told once, and the leadership is asked for until it is over', async () => {
+test('a store outage is reported once, and the election is retried until it ends', async () => {
   const { kv, clock, errors, leadership } = oneServer();
   await leadership.start(async () => async () => undefined);
   for (let outage = 1; outage <= 2; outage++) {

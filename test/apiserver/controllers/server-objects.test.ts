@@ -47,7 +47,7 @@ describe('the objects that the API server keeps about itself', () => {
     assert.deepEqual(cluster.errors, []);
   });
 
-  it('are FlowSchemas and priority levels, which are mended unless they are kept by hand', async () => {
+  it('are FlowSchemas and priority levels, which are repaired unless they are managed manually', async () => {
     const cluster = fakeCluster();
     const { registry } = cluster;
     const [schemas, levels] = ['flowschemas', 'prioritylevelconfigurations'].map((plural) =>

@@ -108,10 +108,10 @@ describe('a CRD with a conversion webhook', () => {
     }
   }
 
-  /** A list holds every change before it, and what is served follows the same cache. */
+  /** A list reflects every earlier change, and the served resources follow the same cache. */
   const settled = () => api.send('GET', CRDS);
 
-  /** Sends the conversion settings anew and waits until they hold. */
+  /** Updates the conversion settings and waits until they take effect. */
   async function configure(clientConfig: JsonObject, versions = ['v1']): Promise<void> {
     const webhook = { conversionReviewVersions: versions, clientConfig: { url: null, service: null, ...clientConfig } };
     const changed = await api.send('PATCH', `${CRDS}/shops.acme.io`, { spec: { conversion: { webhook } } }, MERGE);
@@ -185,7 +185,7 @@ describe('a CRD with a conversion webhook', () => {
     assert.equal(reviews.length, 1);
   });
 
-  it('tells watchers of a version what happens in another one', async () => {
+  it('notifies watchers of one version about changes in another', async () => {
     const { resourceVersion } = (await api.send('GET', SHOPS('v2'))).body.metadata;
     const watch = api.send('GET', `${SHOPS('v2')}?watch=1&timeoutSeconds=1&resourceVersion=${resourceVersion}`);
     await api.send('POST', SHOPS('v1'), shop('v1', 'watched', { address: 'w:1' }));
@@ -250,7 +250,7 @@ describe('a CRD with a conversion webhook', () => {
     ],
   ];
   for (const [what, how, message] of cases)
-    it(`tells of ${what}`, async () => {
+    it(`reports ${what}`, async () => {
       const { code, body } = await spoiled(how, () => api.send('GET', SHOPS('v2', '/one')));
       assert.equal(body.message, message);
       assert.equal(code, 500);

@@ -6,9 +6,7 @@ import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { decoded } from '../kit/decoded.ts';
 
-/**
- * A CRD of widgets.acme.example as it lies in the store after its creation; `schema` is v1's, `spec` replaces parts.
- */
+/** Returns a CRD of widgets.acme.example as stored after its creation; `schema` is v1's, `spec` replaces parts. */
 export function widgetCrd(
   schema: JsonObject = { type: 'object' },
   spec: JsonObject = {},
@@ -39,7 +37,7 @@ export const object = (properties: JsonObject, more: JsonObject = {}): JsonObjec
 /** The schema of an object whose `spec` has this one. */
 export const spec = (schema: JsonObject): JsonObject => object({ spec: schema });
 
-/** What is wrong with a CRD, a line each. */
+/** Returns the validation errors of a CRD, one line each. */
 export const told = (crd: CustomResourceDefinition): readonly string[] =>
   validateCrd(crd).map(({ field, message }) => `${field}: ${message}`);
 

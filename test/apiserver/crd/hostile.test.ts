@@ -65,7 +65,7 @@ describe('a hostile CustomResourceDefinition', () => {
       /compilation failed|too long|recursion|nest/i,
     ],
   ] as const)
-    it(`is refused soon for ${what}`, async () => {
+    it(`is rejected quickly for ${what}`, async () => {
       const { code, body } = await soon(crd('bads', spec as unknown as JsonObject));
       assert.ok(code === 422 || code === 400, `${code} ${JSON.stringify(body).slice(0, 500)}`);
       assert.match(body.message, why);

@@ -28,7 +28,7 @@ function published(schema: JsonObject, version: JsonObject = {}) {
   };
 }
 
-test('v3 shows a schema as it is, and v2 without what kubectl cannot use', () => {
+test('v3 shows a schema unchanged, and v2 without the parts that kubectl cannot use', () => {
   const nullable = { ...text, nullable: true, enum: ['a'] };
   const rows: readonly (readonly [declared: JsonObject, v2: JsonObject, v3?: JsonObject])[] = [
     [{ type: 'array', items: text, ...free }, free],

@@ -6,7 +6,7 @@ import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { object, SCHEMA, spec, told, widgetCrd } from './crds.ts';
 
-test('rules in CEL judge objects, and only what has changed', () => {
+test('CEL rules validate objects, and only their changed parts', () => {
   const rules = [
     { rule: 'self.a > 1', messageExpression: "self.a == 1 ? 'a is 1' : 'a is small'", fieldPath: '.a' },
     { rule: 'self.b == oldSelf.b', message: 'b cannot change', reason: 'FieldValueForbidden' },

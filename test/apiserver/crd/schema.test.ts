@@ -160,7 +160,7 @@ describe('a schema is refused', () => {
   });
 });
 
-test('what is judged below anyOf must be described by the schema itself', () => {
+test('fields validated under anyOf must be described by the schema itself', () => {
   const a: JsonObject = { type: 'string' };
   const rows: readonly (readonly [schema: JsonObject, wrong: readonly string[]])[] = [
     [object({ a }, { anyOf: [{ required: ['a'], properties: { a: { minLength: 1 } } }] }), []],

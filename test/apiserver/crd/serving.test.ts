@@ -10,7 +10,7 @@ import { prune } from '../../../apiserver/scheme/prune.ts';
 import { valueErrors } from '../../../apiserver/scheme/validate.ts';
 import { object, widgetCrd } from './crds.ts';
 
-describe('what a CRD serves', () => {
+describe('the API that a CRD serves', () => {
   const crd = widgetCrd(
     object({
       spec: object(

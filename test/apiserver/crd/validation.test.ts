@@ -114,7 +114,7 @@ describe('a CRD is refused', () => {
     );
   });
 
-  it('a change of what may not change', () => {
+  it('a change to an immutable field', () => {
     const old = widgetCrd();
     settleNames(old, [], 'now');
     const next = widgetCrd(undefined, { scope: 'Cluster' });

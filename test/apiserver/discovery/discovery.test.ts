@@ -66,7 +66,7 @@ test('a custom resource appears, in a group after our own, best version first, a
   assert.equal(get(discovery, '/apis/acme.io'), undefined);
 });
 
-test('what is no discovery path is not answered', () => {
+test('other paths than discovery paths are not handled', () => {
   const { discovery } = served();
   for (const path of [
     '/',

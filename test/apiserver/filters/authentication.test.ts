@@ -7,7 +7,7 @@ import type { Exchange } from '../../../apiserver/filters/exchange.ts';
 import type { RequestMetrics } from '../../../apiserver/filters/metrics.ts';
 import { machineClock } from '../../../cli/run/machine.ts';
 
-it('the log tells why a client certificate was refused', async () => {
+it('the log reports why a client certificate was rejected', async () => {
   const lines: unknown[] = [];
   const filter = authentication({
     authenticator: authenticatorChain([], { anonymous: () => true }),

@@ -60,7 +60,7 @@ describe('a server with priority and fairness', { timeout: 60_000 }, () => {
     await server.close();
   });
 
-  it('tells where a request was sorted, refused ones too', async () => {
+  it('reports how a request was classified, even a rejected one', async () => {
     const { body } = await server.send('GET', '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/global-default');
     const levels = '/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/global-default';
     const level = (await server.send('GET', levels)).body;

@@ -83,7 +83,7 @@ describe('priority and fairness sorts requests', () => {
   });
 });
 
-/** A level of its own for everyone who is no administrator. */
+/** A separate priority level for all non-administrators. */
 function small(limited: PriorityLevelConfigurationSpec['limited'], seats: number, now?: () => number): Fairness {
   const fairness = new Fairness({ seats, clock: { ...nodeClock, ...(now && { nowMs: now }) } });
   const all = { verbs: ['*'], apiGroups: ['*'], resources: ['*'], namespaces: ['*'], clusterScope: true };
@@ -123,7 +123,7 @@ const leave = (turn: Turn): void => {
 };
 
 describe('priority and fairness lets requests in', () => {
-  it('at once while there are seats, and tells where they were sorted', () => {
+  it('immediately while there are seats, and reports how they were classified', () => {
     const turn = ask(small(queue(8, 2, 5), 2), 'alice');
     assert.ok(!(turn instanceof Promise) && turn.type === 'served');
     assert.deepEqual(turn.headers, {
@@ -156,7 +156,7 @@ describe('priority and fairness lets requests in', () => {
     assert.ok([...fairness.levels].every(({ seats, executing, waiting }) => seats + executing + waiting === 0));
   });
 
-  it('and refuses those whose queue is full, who wait too long, or who find no queue', async () => {
+  it('and rejects requests whose queue is full, that wait too long, or that find no queue', async () => {
     const reasons: string[] = [];
     const watch = (fairness: Fairness): Fairness => {
       fairness.observer = {
@@ -203,7 +203,7 @@ describe('priority and fairness lets requests in', () => {
     assert.equal(people?.executing, 0);
   });
 
-  it('and keeps those who wait when the configuration changes', async () => {
+  it('and keeps waiting requests when the configuration changes', async () => {
     const fairness = small(queue(8, 2, 5), 1);
     const first = await ask(fairness, 'alice');
     const second = ask(fairness, 'alice');
@@ -216,7 +216,7 @@ describe('priority and fairness lets requests in', () => {
 });
 
 describe('priority levels', () => {
-  it('have their share of the seats, lend what they do not need and get it back', async () => {
+  it('have their share of the seats, lend unused seats and get them back', async () => {
     const fairness = new Fairness({ seats: 600, clock: nodeClock });
     fairness.configure(SCHEMAS, LEVELS);
     const limits = Object.fromEntries([...fairness.levels].map(({ name, limits: found }) => [name, found]));
@@ -241,7 +241,7 @@ describe('priority levels', () => {
     leave(await next);
   });
 
-  it('tells refused clients to stay away for longer when many come', () => {
+  it('asks rejected clients to back off for longer under heavy load', () => {
     const retry = new RetryAfter();
     assert.equal(retry.next(100), 1);
     for (let i = 0; i < 9; i++) retry.next(100);

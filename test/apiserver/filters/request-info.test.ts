@@ -105,7 +105,7 @@ describe('request info', () => {
     '/apis/apps/v1/',
     '/version',
   ]) {
-    it(`${path} is no resource`, () => {
+    it(`${path} is not a resource`, () => {
       const info = parseRequest('GET', path, new URLSearchParams()).info;
       assert.equal(info.isResourceRequest, false);
       assert.equal(info.verb, 'get');
@@ -128,7 +128,7 @@ describe('filters', () => {
   for (const [text, ms] of durations)
     it(`reads the duration ${JSON.stringify(text)}`, () => assert.equal(goDurationMs(text), ms));
 
-  it('counts requests under way and turns away what is too much', () => {
+  it('counts requests in flight and rejects the excess', () => {
     const inFlight = new InFlight({ maxReads: 1, maxWrites: 1 });
     const leave = inFlight.enter('get');
     assert.throws(() => inFlight.enter('list'), { code: 429 });

@@ -93,7 +93,7 @@ type Candidates = Partial<Record<ValueType | 'any', (place: Place) => readonly (
 const firstOf = ({ link, current, samples, random }: Place): Json =>
   valueAt(current, [0]) ?? valueAt(samples.plausible(link, random, 0.01), [0]) ?? null;
 
-/** A copy of an item with a name of its own, so that it is no duplicate. */
+/** Returns a copy of an item with a unique name, so that it is not a duplicate. */
 function numbered(item: Json, number: number): Json {
   if (typeof item === 'string') return `${item}${number}`;
   return isObject(item) && typeof item['name'] === 'string' ? { ...item, name: `${item['name']}${number}` } : item;

@@ -10,7 +10,7 @@ import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 
-/** A kubelet that tells what it was asked, and speaks back what it hears after an upgrade. */
+/** Starts a kubelet that reports the request it received, and echoes its input after an upgrade. */
 async function startKubelet(): Promise<{ readonly server: Server; readonly port: number }> {
   const { certificatePem: cert, keyPem: key } = issueServing(
     createCa('kubelets', Date.now()),
@@ -152,7 +152,7 @@ describe('requests that a kubelet answers', () => {
   });
 });
 
-/** Asks for SPDY, says something in it, and answers what came back. */
+/** Upgrades to SPDY, sends `text`, and returns the reply. */
 async function upgraded({ url, tls }: WholeServer, path: string, text: string): Promise<string> {
   const { hostname, port } = new URL(url);
   const socket = connectTls({ host: hostname, port: Number(port), ...tls });

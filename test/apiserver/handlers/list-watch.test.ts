@@ -85,7 +85,7 @@ describe('lists', { timeout: 20_000 }, () => {
     await api.call('DELETE', path);
   });
 
-  it('fill filtered pages and do not count what remains', async () => {
+  it('fill filtered pages and do not count the remaining items', async () => {
     const first = await api.call('GET', `${MAPS}?limit=2&labelSelector=odd%3Dtrue`);
     assert.deepEqual(names(first.json), ['a', 'c']);
     assert.equal(first.json.metadata.remainingItemCount, undefined);
@@ -141,7 +141,7 @@ describe('lists', { timeout: 20_000 }, () => {
     await second.close();
   });
 
-  it('tell an expired token how to go on', async () => {
+  it('return a way to continue for an expired token', async () => {
     const first = await api.call('GET', `${MAPS}?limit=2`);
     await api.call('POST', MAPS, map('bz'));
     await kv.compact({ revision: kv.revision });
@@ -218,7 +218,7 @@ describe('watches', { timeout: 20_000 }, () => {
     await second.close();
   });
 
-  it('tell in the stream that a version is too old', async () => {
+  it('report in the stream that a version is too old', async () => {
     await api.call('POST', MAPS, map('old'));
     await kv.compact({ revision: kv.revision });
     const second = await startApi(kv);
@@ -231,13 +231,13 @@ describe('watches', { timeout: 20_000 }, () => {
     await second.close();
   });
 
-  it('end when the store has forgotten what happened, instead of telling a part of it', async () => {
+  it('end when the store has compacted the history, instead of sending part of it', async () => {
     const own = new MemoryKv();
     const server = await startApi(own);
     await server.call('POST', MAPS, map('kept'));
     const watch = await server.watch(`${MAPS}?watch=true&resourceVersion=0`);
     const { object } = await watch.next();
-    // Deleted and created anew while no watch was open: the cache can only see that the state differs.
+    // Deleted and recreated while no watch was open: the cache can only see that the state differs.
     const key = `/registry/configmaps/${object.metadata.namespace}/kept`;
     own.breakWatches();
     own.delete1(key);
@@ -274,7 +274,7 @@ describe('watches', { timeout: 20_000 }, () => {
     assert.equal(await watch.next(), undefined);
   });
 
-  it('add what comes to match a selector and delete what ceases to', async () => {
+  it('add objects that start to match a selector and delete those that stop', async () => {
     const watch = await api.watch(`${MAPS}?watch=true&labelSelector=team%3Dred&resourceVersion=${kv.revision}`);
     await api.call('POST', MAPS, map('sel', { team: 'blue' }));
     const label = (team: string) =>

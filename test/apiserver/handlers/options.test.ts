@@ -121,7 +121,7 @@ describe('content negotiation', () => {
       assert.deepEqual([found.mediaType, found.as], [mediaType, as]);
     });
   }
-  it('refuses what cannot be given', () => {
+  it('rejects unsupported media types', () => {
     assert.throws(() => negotiateOutput('application/json;as=Table;v=v1;g=meta.k8s.io', { forms: [] }), { code: 406 });
     assert.throws(() => negotiateOutput('application/yaml', { forms, stream: true }), { code: 406 });
     assert.throws(() => negotiateOutput(PROTOBUF, { forms }), { code: 406 });

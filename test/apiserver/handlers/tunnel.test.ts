@@ -23,7 +23,7 @@ function endpoint(): { readonly stream: Duplex; readonly received: () => string;
 }
 
 for (const closing of ['server', 'client'] as const) {
-  it(`a tunnel delivers what the ${closing} sent before it closed, however slow the other side is`, async () => {
+  it(`a tunnel delivers the data that the ${closing} sent before it closed, however slow the other side is`, async () => {
     const ends = { client: endpoint(), server: endpoint() };
     const [from, to] = [ends[closing], ends[closing === 'server' ? 'client' : 'server']];
     const response = { rawHeaders: [], statusMessage: 'Switching Protocols' } as unknown as IncomingMessage;

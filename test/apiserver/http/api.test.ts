@@ -204,7 +204,7 @@ describe('the request path over a socket', { timeout: 20_000 }, () => {
     ],
   ];
   for (const [what, method, path, body, headers, status, message] of refusals) {
-    it(`refuses ${what}`, async () => {
+    it(`rejects ${what}`, async () => {
       await api.call('POST', MAPS, map('kept'));
       const answer = await api.call(method, path, body, headers);
       assert.equal(answer.status, status, answer.text);
@@ -226,7 +226,7 @@ describe('the request path over a socket', { timeout: 20_000 }, () => {
     assert.equal((await api.call('HEAD', '/version')).status, 200);
   });
 
-  it('tells of unknown fields in a Warning', async () => {
+  it('reports unknown fields in a Warning', async () => {
     const answer = await api.call('POST', `${MAPS}?dryRun=All`, { ...map('w'), datum: 1 });
     assert.equal(answer.headers.get('warning'), '299 - "unknown field \\"datum\\""');
   });

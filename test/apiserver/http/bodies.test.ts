@@ -69,7 +69,7 @@ describe('options of a deletion', () => {
     ['cut off', PROTOBUF, encodeEnvelope({ dryRun: ['All'] }, deleteOptions).subarray(0, 9), /./],
   ];
   for (const [what, type, body, message] of refusals) {
-    it(`refuses ${what} in ${type}`, async () => {
+    it(`rejects ${what} in ${type}`, async () => {
       const { status, json } = await send('DELETE', `${MAPS}/a`, type, body);
       assert.equal(status, 400);
       assert.match(String(json['message']), message);
@@ -80,7 +80,7 @@ describe('options of a deletion', () => {
 describe('bodies in protobuf', () => {
   const map = (name: string, typeMeta: JsonObject = { apiVersion: 'v1', kind: 'ConfigMap' }): Uint8Array =>
     encodeEnvelope({ ...typeMeta, metadata: { name }, data: { a: 'b' } }, configMap);
-  it('need not say what they are', async () => {
+  it('need not declare their type', async () => {
     const { status, json } = await send('POST', MAPS, PROTOBUF, map('untyped', {}));
     assert.equal(status, 201, JSON.stringify(json));
     assert.equal(json['kind'], 'ConfigMap');

@@ -69,7 +69,7 @@ describe('client certificates of an API server', { skip, timeout: 30_000 }, () =
     brief.close();
   });
 
-  it('are judged anew at each connection: no session is resumed', async () => {
+  it('are verified again on each connection: no session is resumed', async () => {
     const own = await pemOf(await authority.issue('again', { commonName: 'again' }));
     const ca = await readFile(authority.ca);
     for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {

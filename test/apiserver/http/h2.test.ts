@@ -216,7 +216,7 @@ suite('the HTTP/2 of the API server', () => {
     client.send(headers(3, fieldsOf('/echo')));
     for (let sent = 0; sent <= HTTP_LIMITS.maxBodyBytes; sent += 16_384) {
       client.send(data(3, Buffer.alloc(16_384)));
-      // Only as much as the server gives room for.
+      // Send no more than the server's window allows.
       if (sent % (256 * 1024) === 0) await client.settle();
     }
     assert.match(await answer(client, 3), /limit is/);

@@ -75,7 +75,7 @@ describe('clients that take nothing but protobuf', () => {
     });
   }
 
-  it('get what they have written', async () => {
+  it('read back the objects that they wrote', async () => {
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'new' }, data: { a: 'b' } };
     const answer = await ask('POST', MAPS, PROTOBUF, body);
     assert.equal(answer.status, 201);
@@ -108,7 +108,7 @@ describe('clients that take nothing but protobuf', () => {
     assert.deepEqual(decoded(frames.subarray(start), configMap)['data'], { k: 'a' });
   });
 
-  it('are told errors in the stream', async () => {
+  it('receive errors in the stream', async () => {
     const { resourceVersion } = (await api.call('GET', MAPS)).json.metadata;
     await api.call('PATCH', `${MAPS}/b`, { data: { k: 'c' } }, { 'content-type': 'application/merge-patch+json' });
     await kv.compact({ revision: kv.revision });

@@ -23,7 +23,7 @@ describe('TLS', { timeout: 15_000 }, () => {
   const stopping = new AbortController();
   let server: ApiServer;
 
-  /** Says who came and how; /watch stays open until the server stops. */
+  /** Reports the client's identity and protocol; /watch stays open until the server stops. */
   const handler = async (came: ApiRequest): Promise<Reply> => {
     if (came.url === '/watch') {
       const run = () => new Promise<void>((resolve) => stopping.signal.addEventListener('abort', () => resolve()));
@@ -95,11 +95,11 @@ describe('TLS', { timeout: 15_000 }, () => {
     assert.equal(name, 'TLS_AES_128_GCM_SHA256');
   });
 
-  it('tells certificates of another CA apart', async () => {
+  it('distinguishes certificates of another CA', async () => {
     assert.deepEqual(await overHttp1(mallory), { bad: true, body: '' });
   });
 
-  it('does not wait for ever for the headers of a request', async () => {
+  it('times out waiting for the headers of a request', async () => {
     const socket = connectTls({ host: '127.0.0.1', port: server.port, ca: ca.certificatePem });
     let text = '';
     socket.on('data', (bytes: Buffer) => {

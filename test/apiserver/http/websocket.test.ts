@@ -205,7 +205,7 @@ describe('a watch over a WebSocket', () => {
   });
 });
 
-describe('what a client sends', () => {
+describe('client messages', () => {
   const pieces = [masked(0x80 | PING, Buffer.from('hello')), masked(0x80 | TEXT, Buffer.from('ignored'))];
   it('pings are answered, also byte by byte', async () => {
     const client = await open(`${WATCH}&fieldSelector=metadata.name=none`);

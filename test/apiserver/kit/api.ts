@@ -26,7 +26,7 @@ import { machineClock, machineRandom as random } from '../../../cli/run/machine.
 import type { KvClient } from '../../../client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 
-/** Waits keep the process of a test alive. */
+/** Timers keep the test process alive. */
 const clock = { ...nodeClock, turn: machineClock.turn };
 
 /** A custom resource with a status subresource, a generation and two versions of which v1 is stored. */
@@ -88,7 +88,7 @@ const widgetBase = defineResource({
 
 export const widgets: readonly ResourceDefinition[] = [widgetBase, { ...widgetBase, version: 'v1beta1' }];
 
-/** The users of the tokens. */
+/** The user that each token authenticates as. */
 export const TOKENS: Readonly<Record<string, UserInfo>> = {
   admin: { name: 'admin', uid: '1', groups: ['system:masters', 'system:authenticated'], extra: {} },
   bob: { name: 'bob', uid: '2', groups: ['system:authenticated'], extra: {} },
@@ -119,9 +119,9 @@ export interface TestApi {
   readonly url: string;
   readonly registry: StoreRegistry;
   readonly catalog: Catalog;
-  /** Answers of the server to JSON requests; `body` may be text. */
+  /** Sends a JSON request and returns the response; `body` may be a string. */
   call(method: string, path: string, body?: unknown, headers?: Record<string, string>): Promise<TestAnswer>;
-  /** Begins a watch; `next` waits for one event. */
+  /** Starts a watch; `next` waits for one event. */
   watch(path: string, headers?: Record<string, string>): Promise<TestWatch>;
   close(): Promise<void>;
 }
@@ -140,7 +140,7 @@ export interface TestWatch {
   close(): void;
 }
 
-/** A registry over a store, with the test kinds. */
+/** Creates a registry over a store, with the test kinds. */
 export function makeRegistry(kv: KvClient, admission: Admission = noAdmission, transformerOf?: TransformerOf) {
   const catalog = new Catalog();
   catalog.replace([], [configMaps, namespaces, ...widgets]);
@@ -150,7 +150,7 @@ export function makeRegistry(kv: KvClient, admission: Admission = noAdmission, t
   return { catalog, store, caches, registry };
 }
 
-/** A whole API server on a free port: plain HTTP, tokens, the test kinds. */
+/** Starts a complete API server on a free port, with plain HTTP, tokens and the test kinds. */
 export async function startApi(
   kv: KvClient,
   options: {
@@ -243,7 +243,7 @@ async function call(
   try {
     json = JSON.parse(text);
   } catch {
-    // Some answers are plain text.
+    // Some responses are plain text.
   }
   return { status: response.status, headers: response.headers, text, json };
 }

@@ -12,7 +12,7 @@ import {
   utf8String,
 } from '../../../apiserver/pki/der.ts';
 
-/** A certificate signing request (PKCS#10) as a client makes it, with an ECDSA key. PEM. */
+/** Returns a PEM certificate signing request (PKCS#10) with an ECDSA key, as a client would create it. */
 export function certificateRequest(
   keys: { readonly publicKey: KeyObject; readonly privateKey: KeyObject },
   subject: {

@@ -57,7 +57,7 @@ export function testCluster(kv: MemoryKv = new MemoryKv()): TestCluster {
   };
 }
 
-/** Waits until `holds`, for some seconds. */
+/** Waits up to a few seconds until `holds` returns true. */
 export async function eventually(holds: () => boolean | Promise<boolean>, what: string): Promise<void> {
   for (let i = 0; i < 500; i++) {
     if (await holds()) return;

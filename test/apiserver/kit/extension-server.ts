@@ -3,17 +3,17 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { createCa, issueServing } from '../../../apiserver/pki/certificate.ts';
 
-/** A server beside the API server: a webhook, or an aggregated API. */
+/** A server that extends the API server: a webhook or an aggregated API. */
 export interface ExtensionServer {
   readonly port: number;
   readonly url: string;
   readonly server: Server;
-  /** The CA of its certificate, as configurations carry it. */
+  /** The CA of its certificate, encoded for use in a configuration. */
   readonly caBundle: string;
   close(): Promise<void>;
 }
 
-/** Listens on a free port of 127.0.0.1; its certificate is also good for `names`. */
+/** Listens on a free port of 127.0.0.1; its certificate is also valid for `names`. */
 export async function startExtension(
   answer: (request: IncomingMessage, body: string, response: ServerResponse) => void,
   names: readonly string[] = [],

@@ -9,9 +9,9 @@ export interface Issuer {
   readonly received: readonly Received[];
   /** Signs with another key from now on; the old one is no longer published. */
   rotate(): Promise<void>;
-  /** A token for the audience `api`, good for an hour, unless `claims` say otherwise. */
+  /** Returns a token for the audience `api`, valid for an hour, unless `claims` override that. */
   token(claims?: JWTPayload, header?: { readonly alg?: string; readonly kid?: string }): Promise<string>;
-  /** Answers in place of the issuer; true: it has. */
+  /** Responds in place of the issuer; returns true if it handled the request. */
   interfere: (request: Received, response: ServerResponse) => boolean;
   close(): Promise<void>;
 }

@@ -1,12 +1,12 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Clock } from '../../../io/interfaces.ts';
 
-/** A clock that stands still until it is told to go on. */
+/** A clock that advances only when the test advances it. */
 export class ManualClock implements Clock {
   #nowMs: number;
   readonly #timers = new Set<{ readonly dueMs: number; readonly fire: () => void }>();
 
-  /** How far the wall clock has been set forward, or back when below zero; timers do not notice. */
+  /** Offset of the wall clock, negative if it was set back. Timers are unaffected. */
   wallSetMs = 0;
 
   constructor(nowMs: number) {
@@ -31,7 +31,7 @@ export class ManualClock implements Clock {
     return () => this.#timers.delete(timer);
   }
 
-  /** Fires all timers that are due until then, in their order, and lets the work that they begin end. */
+  /** Fires all timers due within `ms`, in order, and waits for the work that they start. */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     for (;;) {

@@ -39,9 +39,9 @@ export class MemoryKv implements KvClient {
   readonly #streams = new Set<MemoryWatch>();
   /** While true every call fails. */
   down = false;
-  /** The etcd that it is. */
+  /** The etcd version that it reports. */
   version = '3.6.0';
-  /** How long events are under way; progress is told at once, as old versions of etcd may. */
+  /** Delay before events are delivered. Progress is reported immediately, as old versions of etcd may do. */
   eventDelayMs = 0;
   /** Number of Range calls so far. */
   ranges = 0;
@@ -85,7 +85,7 @@ export class MemoryKv implements KvClient {
     return { header: this.#header(), succeeded: holds, responses };
   }
 
-  /** Writes one key at once. */
+  /** Writes one key synchronously. */
   put1(key: string, value: Uint8Array, lease = 0n): number {
     const before = this.#live.get(key);
     const revision = ++this.#revision;
@@ -133,12 +133,12 @@ export class MemoryKv implements KvClient {
     return this.#live.get(key)?.lease ?? 0n;
   }
 
-  /** Ends all watches; with an error, as a member that goes away does. */
+  /** Ends all watches; with an error, as when a member fails. */
   breakWatches(error?: StoreError): void {
     for (const stream of [...this.#streams]) stream.close(error);
   }
 
-  /** Those that watch now hear nothing any more, as of a member that is stopped: the connection stays. */
+  /** Stops delivery to the current watches but keeps them connected, as a paused member does. */
   stallWatches(): void {
     for (const stream of this.#streams) stream.stall();
   }
@@ -150,7 +150,7 @@ export class MemoryKv implements KvClient {
     return stream;
   }
 
-  /** Changes of a prefix from a revision on; undefined when they are compacted. */
+  /** Returns the changes under a prefix from a revision onward, or undefined if they are compacted. */
   changes(request: WatchCreateRequest): readonly Change[] | undefined {
     if (request.startRevision > 0 && request.startRevision <= this.#compacted) return undefined;
     return this.#history.filter(
@@ -167,7 +167,7 @@ export class MemoryKv implements KvClient {
     return { header: this.header(), ID: ++this.#lease, TTL: request.TTL, error: '' };
   }
 
-  /** How often leases were renewed; they never run out here. */
+  /** Number of lease renewals. Leases never expire here. */
   renewals = 0;
 
   async leaseKeepAlive(id: bigint, _options?: CallOptions) {

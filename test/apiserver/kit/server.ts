@@ -10,19 +10,19 @@ import { machineClock, machineRandom } from '../../../cli/run/machine.ts';
 import { workloads } from '../../../workloads/workloads.ts';
 import { MemoryKv } from './memory-kv.ts';
 
-/** An answer of an API server; `body` is what its JSON says, of a watch the list of its events. */
+/** An API server response. `body` is the parsed JSON or, for a watch, the list of events. */
 export interface Answer {
   readonly code: number;
   // biome-ignore lint/suspicious/noExplicitAny: tests look into answers freely.
   readonly body: any;
-  /** What the server warns of. */
+  /** The warnings that the server returned. */
   readonly warnings?: readonly string[];
 }
 
-/** Sends one request. A body that is no text is sent as JSON. */
+/** Sends one request. A body that is not a string is sent as JSON. */
 export type Send = (method: string, path: string, body?: unknown, headers?: Record<string, string>) => Promise<Answer>;
 
-/** A whole API server, as `keelson apiserver` runs it, on a store in memory. */
+/** A complete API server, as `keelson apiserver` runs it, on an in-memory store. */
 export interface WholeServer {
   readonly url: string;
   /** The administrator's certificate, for clients that a test opens itself. */
@@ -33,9 +33,9 @@ export interface WholeServer {
 }
 
 /**
- * `controllers`: those that run, by name; `simulatedNodes`: where their Pods can go; `kv`: a store that other servers
- * use too. Without its controller the service accounts that the plugin ServiceAccount requires for Pods do not exist,
- * so the plugin is off unless `admission` says otherwise.
+ * `controllers` names the controllers to run, `simulatedNodes` gives their Pods nodes to run on, and `kv` is a store
+ * shared with other servers. The ServiceAccount plugin requires service accounts that exist only if their controller
+ * runs, so the plugin is off unless `admission` enables it.
  */
 export async function startWholeServer(
   wanted: Partial<
@@ -143,7 +143,7 @@ export const sendTo = (url: string, agent: Agent, { method, path, body, headers 
       agent,
       timeout: 30_000,
       headers: {
-        // Node tells no length of a DELETE's body by itself.
+        // Node does not set Content-Length for the body of a DELETE.
         ...(text === ''
           ? {}
           : { 'content-type': 'application/json', 'content-length': String(Buffer.byteLength(text)) }),
@@ -167,7 +167,7 @@ export const sendTo = (url: string, agent: Agent, { method, path, body, headers 
     sent.end(text);
   });
 
-/** The texts of a `Warning` header: `299 - "…", 299 - "…"`. */
+/** Returns the messages in a `Warning` header: `299 - "…", 299 - "…"`. */
 export const warningTexts = (header: string): readonly string[] =>
   [...header.matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) => text.replace(/\\(.)/g, '$1'));
 

@@ -8,7 +8,7 @@ export interface Received {
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
-  /** The common name in the certificate that the client has shown. */
+  /** The common name in the certificate that the client presented. */
   readonly client: string;
 }
 
@@ -17,14 +17,14 @@ export interface Webhook {
   readonly url: string;
   readonly caPem: string;
   readonly received: Received[];
-  /** How it is told to an API server: with a client certificate. */
+  /** The kubeconfig that points an API server at the webhook, with a client certificate. */
   readonly kubeconfig: string;
   close(): Promise<void>;
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** `answer` is called with each request; a function that does not end the response is a webhook that hangs. */
+/** Calls `answer` for each request. If it does not end the response, the webhook hangs. */
 export async function startWebhook(
   answer: (request: Received, response: ServerResponse) => void,
   path = '/hook',

@@ -6,7 +6,7 @@ import { type Answer, startWholeServer, type WholeServer } from './server.ts';
 
 type Body = Answer['body'];
 
-/** A server in memory with every controller and simulated nodes: what `keelson up` runs, in one process. */
+/** An in-memory server with every controller and simulated nodes: the equivalent of `keelson up` in one process. */
 export class Workloads {
   readonly #server: WholeServer;
 
@@ -35,7 +35,7 @@ export class Workloads {
     return body;
   }
 
-  /** A merge patch. */
+  /** Applies a merge patch. */
   async patch(path: string, change: object): Promise<Body> {
     const headers = { 'content-type': 'application/merge-patch+json' };
     const { code, body } = await this.#server.send('PATCH', path, change, headers);
@@ -50,8 +50,8 @@ export class Workloads {
   }
 
   /**
-   * Reads `path` until `holds`; its last state is in the error when that takes longer than 20 seconds. An object that
-   * is not there is undefined.
+   * Polls `path` until `holds` returns true. Fails after 20 seconds, with the last state in the error. A missing object
+   * is undefined.
    */
   async until(path: string, holds: (body: Body) => boolean, what: string): Promise<Body> {
     let last: Body;

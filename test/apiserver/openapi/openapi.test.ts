@@ -13,7 +13,7 @@ test('every reference leads somewhere', () => {
   }
 });
 
-test('the index leads to every document by its hash, which may be kept for ever', () => {
+test('the index links to every document by its hash, which may be cached forever', () => {
   const { openApi } = served();
   const paths = json(openApi, '/openapi/v3')['paths'] as unknown as Readonly<
     Record<string, { serverRelativeURL: string }>

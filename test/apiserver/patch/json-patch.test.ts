@@ -68,7 +68,7 @@ describe('JSON patch', () => {
   for (const [what, document, patch, expected] of rows)
     it(what, () => assert.deepEqual(applyJsonPatch(document, patch), expected));
   for (const [what, document, patch, code] of refusals) {
-    it(`refuses ${what}`, () =>
+    it(`rejects ${what}`, () =>
       assert.throws(
         () => applyJsonPatch(document, patch),
         (e: ApiError) => e.code === code,

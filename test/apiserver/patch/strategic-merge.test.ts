@@ -235,7 +235,7 @@ describe('strategic merge', () => {
     });
   }
   for (const [what, original, patch, code] of refusals) {
-    it(`refuses ${what}`, () => {
+    it(`rejects ${what}`, () => {
       assert.throws(
         () => applyStrategicMerge(original, patch, schema),
         (error: ApiError) => error.code === code,

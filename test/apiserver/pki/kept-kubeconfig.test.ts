@@ -21,7 +21,7 @@ describe('a kubeconfig that is written again', () => {
   after(() => rm(join(path, '..'), { recursive: true, force: true }));
 
   const fresh = (): Config => parse(kubeconfig(here, ca.certificatePem, client));
-  /** What becomes of this text when the cluster is at `server`. */
+  /** Returns this text as rewritten for a cluster at `server`. */
   const written = async (text: string, server: string): Promise<string> => {
     await writeFile(path, text);
     await writeKubeconfig(path, server, ca.certificatePem, client);

@@ -119,7 +119,7 @@ describe('the PKI directory', () => {
   });
   after(() => rm(root, { recursive: true, force: true }));
 
-  it('is one set for all who start at once, and stays', async () => {
+  it('is one set for all servers that start concurrently, and persists', async () => {
     const directory = join(root, 'pki');
     const sets = await Promise.all([1, 2, 3, 4].map(() => ensurePki(directory)));
     assert.equal(new Set(sets.map((pki) => JSON.stringify(pki))).size, 1);
@@ -136,7 +136,7 @@ describe('the PKI directory', () => {
     );
   });
 
-  it('issues the administrator anew before the certificate ends', async () => {
+  it('reissues the administrator certificate before it expires', async () => {
     const directory = join(root, 'renewed');
     const first = await ensurePki(directory);
     const later = await ensurePki(directory, Date.now() + 350 * 86_400_000);

@@ -23,7 +23,7 @@ describe('linearizable reads of single objects', { timeout: 20_000 }, () => {
     kv.down = false;
   });
 
-  it('share a read of the revision when they are many, and see what was written before they began', async () => {
+  it('share a read of the revision when there are many, and see all writes from before they began', async () => {
     await registry.create(configMaps, 'ns', named('a', 0));
     await registry.cache(configMaps).ready();
     for (let round = 1; round <= 30; round++) {
@@ -35,7 +35,7 @@ describe('linearizable reads of single objects', { timeout: 20_000 }, () => {
     }
   });
 
-  it('find out what is gone, one at a time or many at once', async () => {
+  it('detect deleted objects, one at a time or many at once', async () => {
     await registry.create(configMaps, 'ns', named('b', 0));
     await registry.delete(configMaps, 'ns', 'b');
     for (const count of [1, 20]) {
@@ -46,7 +46,7 @@ describe('linearizable reads of single objects', { timeout: 20_000 }, () => {
     }
   });
 
-  it('do not come out of a cache that cannot be told to be fresh', async () => {
+  it('are not served from a cache whose freshness cannot be confirmed', async () => {
     kv.down = true;
     const outcomes = await Promise.allSettled(Array.from({ length: 10 }, () => read('a')));
     assert.ok(outcomes.every(({ status }) => status === 'rejected'));

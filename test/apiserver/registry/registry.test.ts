@@ -177,7 +177,7 @@ describe('the registry', { timeout: 10_000 }, () => {
     data,
   });
 
-  it('takes a change up again when somebody else was faster', async () => {
+  it('retries an update that lost a race with another writer', async () => {
     const { registry } = makeRegistry(new MemoryKv());
     await registry.create(configMaps, 'ns', map('x', { n: '0' }));
     const add = () =>
@@ -189,7 +189,7 @@ describe('the registry', { timeout: 10_000 }, () => {
     assert.deepEqual((await registry.get(configMaps, 'ns', 'x'))['data'], { n: '8' });
   });
 
-  it('keeps what the server owns', async () => {
+  it('preserves the fields that the server owns', async () => {
     const { registry } = makeRegistry(new MemoryKv());
     const created = await registry.create(configMaps, 'ns', {
       ...map('x'),

@@ -9,7 +9,7 @@ import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
-/** What a whole server does with values that other programs have stored. */
+/** Tests how a complete server handles values that other programs have stored. */
 
 const MERGE = { 'content-type': 'application/merge-patch+json' };
 const LABEL = { metadata: { labels: { seen: 'yes' } } };

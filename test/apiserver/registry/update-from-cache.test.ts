@@ -36,7 +36,7 @@ it('an update takes the object from the watch cache and does not read the store'
   close();
 });
 
-it('an update is computed anew when the cache is behind, whatever came of the old object', async () => {
+it('an update is recomputed when the cache is stale, whatever the outcome for the old object', async () => {
   const { kv, ours, theirs, close } = await twoServers();
   kv.stallWatches();
   await theirs.update(configMaps, 'ns', 'a', () => round(1));

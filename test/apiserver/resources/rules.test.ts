@@ -262,7 +262,7 @@ test('events are one thing in two groups', () => {
   assert.equal(modern.storagePath, core.storagePath);
 });
 
-test('the newer events must say who reports, and only their series changes', () => {
+test('the newer events must name their reporter, and only their series changes', () => {
   const core = named('events');
   const modern = named('events', 'events.k8s.io');
   const good = {

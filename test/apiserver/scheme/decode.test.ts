@@ -32,12 +32,12 @@ function refusal(run: () => unknown): string {
   return 'taken';
 }
 
-test('a body without apiVersion and kind is what the URL says', () => {
+test('a body without apiVersion and kind takes them from the URL', () => {
   const { object } = decodeBody(utf8({ metadata: { name: 'a' } }), 'json', configMap);
   assert.deepEqual(object, { metadata: { name: 'a' }, apiVersion: 'v1', kind: 'ConfigMap' });
 });
 
-test('unknown and duplicate fields are dropped and told of', () => {
+test('unknown and duplicate fields are dropped and reported', () => {
   const text =
     '{"data":{"a":"1","a":"2"},"spec":{"x":1},"metadata":{"name":"n","nmae":"m","ownerReferences":[{"uuid":"1"}]}}';
   const decoded = decodeBody(utf8(text), 'json', configMap);
@@ -89,7 +89,7 @@ test('a value of another type is refused in the words of the real server', () =>
     );
 });
 
-test('another kind or version, and what is no object at all, is refused', () => {
+test('another kind or version, or a value that is not an object, is rejected', () => {
   const rows: readonly (readonly [body: unknown, text: RegExp])[] = [
     [{ kind: 'Secret' }, /^Secret in version "v1" cannot be handled as a ConfigMap: /],
     [
@@ -114,7 +114,7 @@ test('another kind or version, and what is no object at all, is refused', () => 
   }
 });
 
-test('null, zero and empty are what Kubernetes takes them for', () => {
+test('null, zero and empty are interpreted as in Kubernetes', () => {
   const rows: readonly (readonly [body: Json, object: Json])[] = [
     [{ data: null, metadata: { creationTimestamp: null, labels: {} } }, { metadata: {} }],
     [

@@ -37,7 +37,7 @@ test('names of each form', () => {
   assert.deepEqual(subdomainName('a-', true), []);
 });
 
-test('what is wrong is said in the words of the real server', () => {
+test('errors use the messages of the real server', () => {
   assert.deepEqual(dns1123Subdomain('A'), [
     "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')",
   ]);

@@ -17,7 +17,7 @@ const object = (properties: Record<string, Schema>, rest: Schema = {}): Schema =
   ...rest,
 });
 
-test('pruning drops what the schema does not know', () => {
+test('pruning drops fields that are not in the schema', () => {
   const schema = object({
     a: object({ b: { type: 'string' } }),
     list: { type: 'array', items: object({ x: {} }) },
@@ -58,7 +58,7 @@ test('pruning drops what the schema does not know', () => {
   });
 });
 
-test('defaults fill what is absent, from the outside in', () => {
+test('defaults fill absent fields, from the outside in', () => {
   const schema = object({
     a: object({ b: { type: 'integer', default: 1 } }, { default: {} }),
     n: { type: 'string', default: 'x' },
@@ -114,7 +114,7 @@ test('null is dropped where it may not be and nothing takes its place', () => {
 
 const spec = (value: Schema): Schema => object({ spec: object({ x: value }) });
 
-test('validation says what is wrong as the real server does', () => {
+test('validation reports errors as the real server does', () => {
   const text: Schema = { type: 'string' };
   const rows: readonly (readonly [schema: Schema, value: Json, errors: readonly string[]])[] = [
     [
@@ -232,7 +232,7 @@ test('recursive schemas are walked as deep as the value goes', () => {
   assert.equal(JSON.stringify(value), '{"children":[{"children":[{"name":"n"}],"name":"n"}],"name":"n"}');
 });
 
-test('what was wrong before a schema got stricter may stay, and nothing else', () => {
+test('only values that were invalid before a schema got stricter may stay', () => {
   const text: Schema = { type: 'string', enum: ['S'] };
   const item = object({ name: { type: 'string' }, size: text });
   const schema = object({
@@ -271,7 +271,7 @@ test('what was wrong before a schema got stricter may stay, and nothing else', (
   }
 });
 
-test('an object inside of an object says what it is, and its metadata is judged', () => {
+test('an embedded object declares its type, and its metadata is validated', () => {
   const schema = object({ template: { type: 'object', embeddedResource: true, preserveUnknownFields: true } });
   const rows: readonly (readonly [template: Json, wrong: readonly string[]])[] = [
     [{ apiVersion: 'v1', kind: 'Pod', metadata: { labels: { a: 'b' } } }, []],

@@ -54,7 +54,7 @@ describe('label selectors', () => {
   }
 });
 
-describe('what is wrong with a label selector', () => {
+describe('errors in a label selector', () => {
   const rows: [selector: string, message: string][] = [
     ['==', "found '==', expected: !, identifier, or 'end of string'"],
     ['a=b,=', "found '=', expected: identifier after ','"],

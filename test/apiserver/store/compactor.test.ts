@@ -11,7 +11,7 @@ const until = async (what: string, is: () => boolean): Promise<void> => {
   }
 };
 
-test('several API servers on one store compact it once an interval, and never what is younger than one', {
+test('several API servers on one store compact it once per interval, and keep at least one interval of history', {
   timeout: 20_000,
 }, async () => {
   const kv = new MemoryKv();
@@ -51,7 +51,7 @@ test('several API servers on one store compact it once an interval, and never wh
   assert.ok(compacted.length <= 2 + lastedMs / (intervalMs * 0.9), `${compacted.length} in ${lastedMs} ms`);
 });
 
-test('a failure is told and the next turn comes', { timeout: 20_000 }, async () => {
+test('a failure is reported and the next round still runs', { timeout: 20_000 }, async () => {
   const kv = new MemoryKv();
   kv.put1('/registry/x', Buffer.of(1));
   const stop = new AbortController();

@@ -66,7 +66,7 @@ describe('keys', () => {
     [['aesgcm one:a'], ['secretbox two:b', 'aesgcm one:a'], true],
     [['secretbox one:a'], ['identity', 'secretbox one:a'], true],
     [['identity'], ['secretbox one:a', 'identity'], true],
-    // Two entries of a provider with a key of the same name: what the first cannot read is for the second.
+    // Two entries of a provider with a key of the same name: the second reads values that the first cannot.
     [['aesgcm one:a'], ['aesgcm one:b', 'aesgcm one:a'], true],
   ];
   for (const [written, now, isStale] of changes) {
@@ -170,7 +170,7 @@ describe('an EncryptionConfiguration', () => {
     );
   });
 
-  it('leaves what a kube-apiserver leaves', () => {
+  it('leaves the same resources unencrypted as a kube-apiserver', () => {
     const transformerOf = encryptionOf(CONFIGURATION);
     const prefixOf = (group: string, resource: string): string =>
       transformerOf({ group, resource }).toStorage(Buffer.from('{}'), '').toString('latin1').slice(0, 15);
@@ -185,7 +185,7 @@ describe('an API server with encrypted ConfigMaps', { timeout: 30_000 }, () => {
   const map = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { word: 'keel' } });
   const one = configOf('aesgcm one:a');
 
-  it('serves them as any other, and no word of them lies in the store', async () => {
+  it('serves them like any other, and stores none of their plaintext', async () => {
     const kv = new MemoryKv();
     const api = await startApi(kv, { transformerOf: encryptionOf(one) });
     try {
@@ -214,7 +214,7 @@ describe('an API server with encrypted ConfigMaps', { timeout: 30_000 }, () => {
     }
   });
 
-  it('writes anew what has an old key, though nothing else changes', async () => {
+  it('rewrites an object that has an old key, even if nothing else changes', async () => {
     const kv = new MemoryKv();
     let transformerOf: TransformerOf = encryptionOf(configOf('identity'));
     const api = await startApi(kv, { transformerOf: (resource) => transformerOf(resource) });
@@ -231,7 +231,7 @@ describe('an API server with encrypted ConfigMaps', { timeout: 30_000 }, () => {
     }
   });
 
-  it('tells that a key is missing, shows no list without the objects, and goes on when the key is there', async () => {
+  it('reports a missing key, returns no partial list, and recovers when the key is added', async () => {
     const kv = new MemoryKv();
     const writer = await startApi(kv, { transformerOf: encryptionOf(one) });
     let transformerOf: TransformerOf = encryptionOf(configOf('aesgcm two:b'));

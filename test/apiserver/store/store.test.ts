@@ -17,7 +17,7 @@ import { ManualClock } from '../kit/manual-clock.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 
 describe('continue tokens', () => {
-  it('are what kube-apiserver makes', () => {
+  it('match those of kube-apiserver', () => {
     const token = encodeContinue({ start: 'ns/name\0', revision: 42 });
     assert.equal(Buffer.from(token, 'base64url').toString(), '{"v":"meta.k8s.io/v1","rv":42,"start":"ns/name\\u0000"}');
     assert.deepEqual(decodeContinue(token), { start: 'ns/name\0', revision: 42 });
@@ -34,13 +34,13 @@ describe('continue tokens', () => {
     ['a way out in the middle', token({ v: 'meta.k8s.io/v1', rv: 1, start: 'a/../../secrets' })],
     ['too long', token({ v: 'meta.k8s.io/v1', rv: 1, start: 'a'.repeat(5000) })],
   ];
-  for (const [what, text] of bad) it(`refuse ${what}`, () => assert.throws(() => decodeContinue(text), { code: 400 }));
+  for (const [what, text] of bad) it(`reject ${what}`, () => assert.throws(() => decodeContinue(text), { code: 400 }));
 });
 
 describe('keys', () => {
   const maps = { storagePath: 'configmaps', scope: 'Namespaced' } as const;
   const roles = { storagePath: 'clusterroles', scope: 'Cluster' } as const;
-  it('lie below prefix, resource and namespace', () => {
+  it('are stored under prefix, resource and namespace', () => {
     assert.equal(objectKey('/registry', maps, 'default', 'a'), '/registry/configmaps/default/a');
     assert.equal(objectKey('/registry', roles, '', 'system:node'), '/registry/clusterroles/system:node');
     assert.equal(resourcePrefix('/registry', maps, 'ns'), '/registry/configmaps/ns/');

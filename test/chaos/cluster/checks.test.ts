@@ -47,7 +47,7 @@ test('a write that was applied twice is found', () => {
   assert.match(checkCalls(calls, logOf('a', 'b', 'c', 'c'), 'r/')[0] ?? '', /c was applied more than once/);
 });
 
-test('a read of what was overwritten before is found', () => {
+test('a read of an already overwritten value is detected', () => {
   const calls = [...CALLS, get({ client: 2, start: 7, value: 'a', revision: 3 })];
   assert.match(checkCalls(calls, logOf('a', 'b'), 'r/')[0] ?? '', /no order of 3 operations before it allows/);
 });

@@ -10,7 +10,7 @@ import { helloTo } from '../../../member/peers/hello.ts';
 import { encodePeerFrame } from '../../../proto/gen/peer.ts';
 import { eventually } from '../../kit/process.ts';
 
-/** A listener in the place of a member: it remembers what it is told, and says what it is asked to. */
+/** A listener in place of a member: it records the data that it receives, and sends data on request. */
 class Listener {
   readonly sockets: Socket[] = [];
   heard = Buffer.alloc(0);
@@ -76,7 +76,7 @@ test('bytes pass both ways', async () => {
   await untilIs(told, 'pong');
 });
 
-test('a partition holds bytes back in both directions, and lets them go in order when it is mended', async () => {
+test('a partition holds bytes back in both directions, and delivers them in order when it heals', async () => {
   const { network, a, b, told, heard } = await scene();
   const mend = network.part(['a'], ['b']);
   a.write('one');
@@ -100,7 +100,7 @@ test('a cut in one direction leaves the other one open, and members that it does
   assert.equal(heard(), '');
 });
 
-test('two cuts must both be mended', async () => {
+test('two cuts must both be healed', async () => {
   const { network, a, heard } = await scene();
   const first = network.impair({ from: ['a'], to: ['b'], isCut: true });
   const second = network.part(['a'], ['b']);
@@ -121,7 +121,7 @@ test('delayed bytes come late and in order', async () => {
   assert.ok(performance.now() - startMs >= 149);
 });
 
-test('lost pieces are sent again, and what follows waits for them', async () => {
+test('lost segments are retransmitted, and later data waits for them', async () => {
   const { network, a, heard } = await scene();
   const mend = network.impair({ from: ['a'], to: ['b'], loss: 0.99 });
   const startMs = performance.now();
@@ -132,7 +132,7 @@ test('lost pieces are sent again, and what follows waits for them', async () => 
   assert.ok(performance.now() - startMs >= 199, 'the first wait of TCP');
 });
 
-test('the end of a connection does not pass a cut before it is mended', async () => {
+test('the close of a connection does not cross a cut before it is healed', async () => {
   const { network, a, b } = await scene();
   const mend = network.part(['a'], ['b']);
   a.destroy();

@@ -10,7 +10,7 @@ test('the line that does it again does the same', () => {
   assert.deepEqual([options.members, options.durationMs, options.seed], [5, 120_000, 7]);
 });
 
-test('what cannot be understood is said in a line', async (t) => {
+test('invalid options are reported in one line', async (t) => {
   const rows: readonly (readonly [readonly string[], RegExp])[] = [
     [['--fault', 'kil'], /^--fault kil: there are kill, /],
     [['--workload', 'registers,'], /^--workload : there are registers, /],
@@ -28,7 +28,7 @@ test('what cannot be understood is said in a line', async (t) => {
     });
 });
 
-test('help tells every flag', () => {
+test('help lists every flag', () => {
   assert.equal(optionsOf(['--help']), undefined);
   for (const flag of ['fault', 'workload', 'minutes', 'every', 'members', 'clients', 'think', 'seed', 'json', 'keep'])
     assert.match(USAGE, new RegExp(`--${flag} `));

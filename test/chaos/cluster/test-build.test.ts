@@ -11,7 +11,7 @@ import { temporaryFolder } from '../../kit/cluster.ts';
 
 const isIoError = (error: unknown): boolean => error instanceof DiskError && error.code === 'IO';
 
-test('a sync that fails has lost what was written since, and nothing else', async () => {
+test('a failed sync loses only the writes since the last sync', async () => {
   const folder = await temporaryFolder();
   const disk = new FaultyDisk(nodeDisk);
   const file = await disk.open(join(folder.path, 'file'), 'create');

@@ -17,8 +17,8 @@ const INNER: ReadonlySet<string> = new Set(['raftTerm', 'raftIndex', 'raftApplie
 const CHOSEN = 1n << 32n;
 
 /**
- * Makes the answers of two servers comparable: ids that a server chose are named by the order in which they came up,
- * URLs by what they are, and numbers of the inside only by their sign. Everything else stays as it came.
+ * Makes the responses of two servers comparable: ids that a server chose are named in order of appearance, URLs by
+ * their role, and internal numbers are reduced to their sign. Everything else is unchanged.
  */
 export class Names {
   readonly #ids = new Map<bigint, string>();
@@ -58,7 +58,7 @@ export class Names {
     return plain.replace(/\b[0-9a-f]{16}\b/g, (hex) => this.#idName(BigInt(`0x${hex}`)));
   }
 
-  /** A decoded message, or a part of it that lies in the field `field`. */
+  /** Normalizes a decoded message, or the part of it in the field `field`. */
   plain(value: unknown, field = ''): unknown {
     if (Array.isArray(value)) {
       const items = value.map((item) => this.plain(item, field));

@@ -15,7 +15,7 @@ import { TXN_ERRORS } from './differences.ts';
 import { bytes, del, doDel, doGet, doPut, doTxn, get, put, txn, when } from './requests.ts';
 import { type Ask, ask } from './step.ts';
 
-/** Few keys, so that what is done to them meets. */
+/** Few keys, so that operations collide. */
 const KEYS = ['r/', 'r/a', 'r/a\0', 'r/b', 'r/b/1', 'r/c', 'r/\xff', 's'];
 const ENDS = ['', '', '', 'r/b', 'r/c', 'r0', 's', '\0', 'a'];
 const VALUES = ['', '1', '2', '\xff\0'];

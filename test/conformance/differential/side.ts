@@ -26,7 +26,7 @@ export class Side {
     this.#names = names;
   }
 
-  /** Connects, and learns the names of what the cluster chose by itself. Member 0 is the one that leads now. */
+  /** Connects, and names the values that the cluster chose itself. Member 0 is the current leader. */
   static async connect(clientUrls: readonly string[]): Promise<Side> {
     const { leader, members, clusterId } = await clusterAt(clientUrls[0] ?? '');
     const listed = clientUrls.map((url) => ({

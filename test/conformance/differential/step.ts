@@ -10,7 +10,7 @@ interface Common {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly show: Show;
-  /** Set where the two are meant to differ: ours is then compared with what it makes of theirs. */
+  /** Set where the two are meant to differ: our response is then compared with its transformation of etcd's. */
   readonly differs: Difference | undefined;
   /** Set where they may differ, and need not. */
   readonly mayDiffer: Difference | undefined;

@@ -14,7 +14,7 @@ async function memberIds(ctl: Ctl): Promise<readonly string[]> {
   return ['m0', 'm1', 'm2'].map(idOf);
 }
 
-/** The first member leads, so that both clusters tell the same of it. */
+/** Makes the first member the leader, so that both clusters report the same status for it. */
 async function firstLeads(ctl: Ctl): Promise<void> {
   const [first = ''] = await memberIds(ctl);
   for (const endpoint of [0, 1, 2]) {
@@ -26,7 +26,7 @@ async function firstLeads(ctl: Ctl): Promise<void> {
 export const adminScenarios: Readonly<Record<string, Scenario>> = {
   'endpoints and their state': async (ctl) => {
     await firstLeads(ctl);
-    // Ids of leases are each store's own and part of what is hashed: they go with the history.
+    // Lease ids differ between stores and are part of the hash; they are removed with the history.
     const put = await ctl.run(['put', 'e/a', '1', '-w', 'json']);
     await ctl.run(['compaction', /"revision":(\d+)/.exec(put)?.[1] ?? '', '--physical']);
     await ctl.run(['put', 'e/a', '2']);
@@ -105,7 +105,7 @@ export const adminScenarios: Readonly<Record<string, Scenario>> = {
     const quiet = async (args: readonly string[]): Promise<void> => {
       const command = ctl.start(args);
       const code = await new Promise((resolve) => command.child.once('close', resolve));
-      // The lines of its log name files and times; what counts is that it went well.
+      // Its log lines contain file names and times; only its success matters.
       ctl.note(args.slice(0, 2).join(' '), `exit ${code}`);
     };
     for (let i = 0; i < 5; i++) await ctl.run(['put', `s/${i}`, 'x'.repeat(1000)]);

@@ -1,6 +1,6 @@
 import type { Scenario } from './scenario.ts';
 
-/** put, get, del, txn, compaction: every flag, every format, and what is refused. */
+/** put, get, del, txn, compaction: every flag, every format, and the errors. */
 
 const FORMATS = ['simple', 'json', 'fields', 'protobuf', 'table'] as const;
 

@@ -89,7 +89,7 @@ export const sessionScenarios: Readonly<Record<string, Scenario>> = {
     for (const [count, args] of WATCHES) {
       const watch = ctl.start(args);
       await lines(watch, count);
-      // A store may put more events into one message or fewer: what matters is which, in which order.
+      // A store may batch events into messages differently: only the events and their order matter.
       await ctl.ended(watch, args.join(' '));
     }
     for (const args of [['watch', 'w/', '-w', 'nonsense'], ['watch'], ['watch', 'w/a', '--prefix', '--from-key'], ['watch', 'b', 'a']]) // biome-ignore format: a line

@@ -1,7 +1,7 @@
 import type { Store } from '../../kit/etcd.ts';
 import { type Running, run, start } from '../../kit/process.ts';
 
-/** One command and what it said, in words that do not depend on whose ids, ports, times and sizes they are. */
+/** One command and its output, with ids, ports, times and sizes normalized. */
 export interface Entry {
   readonly command: string;
   readonly output: string;
@@ -13,11 +13,11 @@ export interface CommandOptions {
   readonly sorted?: boolean;
   /** Sizes, hashes of whole files, raft's indexes: numbers that each store has its own of. */
   readonly ownNumbers?: boolean;
-  /** Only the first endpoint, for what prints a row an endpoint or must reach a certain member. */
+  /** Only the first endpoint, for commands that print a row per endpoint or must reach a specific member. */
   readonly endpoints?: readonly number[];
 }
 
-/** An etcdctl that speaks to one store and writes down what both of them said. */
+/** An etcdctl that talks to one store and records the commands and their output. */
 export class Transcript {
   readonly entries: Entry[] = [];
   readonly store: Store;
@@ -30,7 +30,7 @@ export class Transcript {
     this.#etcdctl = etcdctl;
   }
 
-  /** Runs a command to its end; gives what it printed as it is, and notes it in comparable words. */
+  /** Runs a command to completion, returns its raw output, and records the normalized output. */
   async run(args: readonly string[], options: CommandOptions = {}): Promise<string> {
     const binary = args.includes('protobuf');
     const result = await run(this.#etcdctl, [...this.#endpoints(options), ...args], {
@@ -51,7 +51,7 @@ export class Transcript {
     return running;
   }
 
-  /** Stops what was started, as a user does with Ctrl-C, and notes what it printed. */
+  /** Stops a started command, as a user does with Ctrl-C, and records its output. */
   async ended(running: Running, command: string, options: CommandOptions & { code?: boolean } = {}): Promise<void> {
     const code = await running.stop('SIGINT');
     this.#running.delete(running);
@@ -66,7 +66,7 @@ export class Transcript {
     this.entries.push({ command: this.#comparable(command), output: this.#comparable(output, options) });
   }
 
-  /** Ends what a failed scenario left running. */
+  /** Stops the commands that a failed scenario left running. */
   async close(): Promise<void> {
     await Promise.all([...this.#running].map((running) => running.stop('SIGKILL')));
   }
@@ -122,7 +122,7 @@ const VOLATILE: readonly Rule[] = [
   [/(?:"Key" : "[^"]*"\n)+/g, (keys) => `${keys.trim().split('\n').sort().join('\n')}\n`],
   // Where a Go program was when it gave up, with the addresses of its run.
   [/\ngoroutine [\s\S]*?(?=exit \d)/g, '\ngoroutines\n'],
-  // Tables are as wide as what stands in them.
+  // The width of a table depends on its content.
   [/-{2,}/g, '--'],
   [/─{2,}/g, '──'],
   [/ {2,}/g, ' '],

@@ -10,8 +10,8 @@ import { eventually, type Running, start } from '../../kit/process.ts';
 import { KUBE_APISERVER, KubeApi, type KubeApiserver, startKubeApiserver, TOKEN } from './kit.ts';
 
 /**
- * A kube-apiserver and an API server of Keelson on one store, with the same file of keys: each reads what the other has
- * encrypted.
+ * A kube-apiserver and a Keelson API server on one store, with the same key file: each reads the other's encrypted
+ * data.
  */
 
 const key = (): string => `{ keys: [{ name: one, secret: ${randomBytes(32).toString('base64')} }] }`;

@@ -12,7 +12,7 @@ export const TOKEN = 'a-token-of-the-test';
 /** The path of the kube-apiserver to test with, when this machine has one. */
 export const KUBE_APISERVER = process.env['KEELSON_TEST_KUBE_APISERVER'];
 
-/** A kube-apiserver that runs on some store, and a kubectl that knows it. */
+/** A kube-apiserver that runs on some store, and a kubectl configured for it. */
 export interface KubeApiserver {
   readonly api: KubeApi;
   readonly kubectl: Kubectl;
@@ -20,10 +20,7 @@ export interface KubeApiserver {
   stop(): Promise<void>;
 }
 
-/**
- * Starts an unmodified kube-apiserver with everything at its defaults but where it listens, how long events live, and
- * `flags`.
- */
+/** Starts an unmodified kube-apiserver with default settings, except for its address, the event TTL and `flags`. */
 export async function startKubeApiserver(
   folder: string,
   etcdServers: readonly string[],
@@ -42,7 +39,7 @@ export async function startKubeApiserver(
     ...['--advertise-address=192.0.2.10', '--service-cluster-ip-range=10.0.0.0/24', `--token-auth-file=${tokenFile}`],
     ...['--service-account-issuer=https://kubernetes.default.svc', `--service-account-signing-key-file=${keyFile}`],
     ...[`--service-account-key-file=${keyFile}`, '--authorization-mode=RBAC', '--event-ttl=15s'],
-    // No controller fills in service accounts here; pods are to be created all the same.
+    // No controller creates service accounts here, but pods must still be admitted.
     ...['--disable-admission-plugins=ServiceAccount', '--etcd-compaction-interval=20s'],
     ...flags,
   ]);
@@ -76,7 +73,7 @@ export interface Answer {
   readonly body: KubeObject;
 }
 
-/** As much of an object as is looked at here. */
+/** The fields of an object that these tests read. */
 export interface KubeObject {
   readonly kind?: string;
   readonly message?: string;
@@ -89,7 +86,7 @@ export interface KubeObject {
   readonly items?: readonly KubeObject[];
 }
 
-/** The Kubernetes API without a client's retries: every answer is seen as it is. */
+/** A Kubernetes API client without retries, so that tests see every response. */
 export class KubeApi {
   readonly port: number;
   readonly #agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
@@ -106,7 +103,7 @@ export class KubeApi {
     return { status: response.statusCode ?? 0, body: isJson ? (JSON.parse(text) as KubeObject) : {} };
   }
 
-  /** The lines of a watch until `signal`, or until the server ends it. */
+  /** Yields the lines of a watch until `signal` aborts or the server ends it. */
   async *watch(path: string, signal: AbortSignal): AsyncGenerator<{ type: string; object: KubeObject }> {
     const response = await this.#open('GET', path, undefined, 0);
     signal.addEventListener('abort', () => response.destroy());

@@ -9,8 +9,8 @@ import { KUBE_APISERVER, type KubeApiserver, startKubeApiserver } from './kit.ts
 import { Load } from './load.ts';
 
 /**
- * An unmodified kube-apiserver on three members, with kubectl, through the SIGKILL of the leader. The same on three
- * members of the real etcd, so that what is expected here is what Kubernetes sees there.
+ * An unmodified kube-apiserver on three members, with kubectl, through a SIGKILL of the leader. The same tests run on
+ * three members of the real etcd, which shows that the expectations match Kubernetes' behaviour there.
  */
 
 const SKIP =

@@ -25,7 +25,7 @@ const DISABLED = [
 const MERGE = { 'content-type': 'application/merge-patch+json' };
 const SLOW = { timeout: 600_000 };
 
-/** What a user declared: neither metadata nor status, which controllers change. */
+/** Returns the fields that a user declared, without metadata and status, which controllers change. */
 const declared = ({ metadata: _, status: __, ...rest }: KubeObject): JsonObject => rest;
 
 /** Servers differ in which unset fields they show as null, and in whether they show the empty name of a reference. */

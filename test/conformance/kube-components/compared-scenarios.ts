@@ -1,4 +1,4 @@
-/** Work of users, told once and done on two clusters. */
+/** A user workflow that is defined once and run on two clusters. */
 export interface Scenario {
   readonly name: string;
   /** A manifest to apply, the arguments of a kubectl, or something to wait for. */

@@ -7,8 +7,8 @@ import { SCENARIOS, type Scenario } from './compared-scenarios.ts';
 import { leaderOf, SKIP, startControllerManager, startScheduler } from './kit.ts';
 
 /**
- * The same work on two clusters: one with Keelson's own controllers and scheduler, one with the unmodified
- * kube-controller-manager and kube-scheduler. What users see at the end must be the same: objects, conditions, events.
+ * The same workflows on two clusters: one with Keelson's own controllers and scheduler, one with the unmodified
+ * kube-controller-manager and kube-scheduler. The final objects, conditions and events must be the same.
  */
 describe('workloads with our own controllers and with the real ones', { skip: SKIP, timeout: 400_000 }, () => {
   let folder: { readonly path: string; remove(): Promise<void> };
@@ -47,7 +47,7 @@ describe('workloads with our own controllers and with the real ones', { skip: SK
     });
 });
 
-/** Everything that a scenario left behind, without what differs from run to run. */
+/** Runs a scenario and returns its final state, without the parts that vary between runs. */
 async function play(kubectl: Kubectl | undefined, { name, steps, kinds }: Scenario): Promise<readonly string[]> {
   if (kubectl === undefined) return assert.fail('no cluster');
   const namespace = name
@@ -84,7 +84,7 @@ async function play(kubectl: Kubectl | undefined, { name, steps, kinds }: Scenar
 const PER_RUN = ['uid', 'resourceVersion', 'generation', 'observedGeneration', 'annotations', 'creationTimestamp'];
 const withoutRevisions = (name: string, value: unknown): unknown => (PER_RUN.includes(name) ? undefined : value);
 
-/** Times, identities and the random parts of names are told apart by their form. */
+/** Times, identities and the random parts of names are recognized by their form. */
 const comparable = (text: string): string =>
   text
     .replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'UID')

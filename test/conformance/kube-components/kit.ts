@@ -10,18 +10,18 @@ import { eventually, type Running, start } from '../../kit/process.ts';
 export const CONTROLLER_MANAGER = process.env['KEELSON_TEST_KUBE_CONTROLLER_MANAGER'];
 export const SCHEDULER = process.env['KEELSON_TEST_KUBE_SCHEDULER'];
 
-/** Why tests of these programs are skipped; false: they are not. */
+/** The reason to skip the tests of these programs, or false to run them. */
 export const SKIP =
   CONTROLLER_MANAGER === undefined || SCHEDULER === undefined
     ? 'KEELSON_TEST_KUBE_CONTROLLER_MANAGER and KEELSON_TEST_KUBE_SCHEDULER name no programs'
     : false;
 
-/** How the programs speak with the API server. */
+/** The content type that the programs use with the API server. */
 export type ContentType = 'application/json' | 'application/vnd.kubernetes.protobuf';
 
 export interface ComponentOptions {
   readonly contentType: ContentType;
-  /** The API server that it uses, by its place in the cluster; the first one by default. */
+  /** Index of the API server to use. Defaults to the first. */
   readonly apiserver?: number;
 }
 
@@ -43,12 +43,12 @@ export async function startControllerManager(
       '--use-service-account-credentials',
       // Enabled by default in Kubernetes 1.36, which Keelson follows, but not in 1.34.
       '--feature-gates=DeploymentReplicaSetTerminatingReplicas=true',
-      // It makes this folder.
+      // The program creates this folder.
       `--flex-volume-plugin-dir=${join(folder, 'plugins')}`,
       `--service-account-private-key-file=${pki('sa.key')}`,
       `--root-ca-file=${pki('ca.crt')}`,
       ...[`--cluster-signing-cert-file=${pki('ca.crt')}`, `--cluster-signing-key-file=${pki('ca.key')}`],
-      // Autoscalers look more often than every 15 s, and at Pods that have just started.
+      // Autoscalers sync more often than every 15 s and include Pods that have just started.
       ...['--horizontal-pod-autoscaler-sync-period=3s', '--horizontal-pod-autoscaler-cpu-initialization-period=1s'],
       '--horizontal-pod-autoscaler-initial-readiness-delay=1s',
     ],
@@ -78,13 +78,13 @@ async function startComponent(
     ...['kubeconfig', 'authentication-kubeconfig', 'authorization-kubeconfig'].map((flag) => `--${flag}=${config}`),
     ...['--bind-address=127.0.0.1', `--secure-port=${port}`, `--cert-dir=${join(folder, 'certs')}`],
     `--kube-api-content-type=${contentType}`,
-    // One that died is replaced sooner than after the usual 15 s.
+    // Replace a dead leader sooner than the default 15 s.
     ...['--leader-elect-lease-duration=6s', '--leader-elect-renew-deadline=4s', '--leader-elect-retry-period=1s'],
     ...flags,
   ]);
 }
 
-/** Waits until a program holds its lease, so that one that starts later stands by. Answers who holds it. */
+/** Waits until a program holds its lease, so that one started later is on standby. Returns the holder. */
 export const leaderOf = (
   kubectl: Kubectl,
   lease: 'kube-controller-manager' | 'kube-scheduler',

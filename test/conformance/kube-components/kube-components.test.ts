@@ -135,7 +135,7 @@ function componentsSuite(contentType: ContentType): void {
     await becomes('-n small secret robot-token', '.data.token', /^\S{100,}$/);
   });
 
-  test('a quota bounds a namespace, and what goes is counted', { timeout: 120_000 }, async () => {
+  test('a quota bounds a namespace, and deletions are counted', { timeout: 120_000 }, async () => {
     await ok('create', 'namespace', 'bounded');
     await ok('-n', 'bounded', 'create', 'quota', 'few', '--hard=pods=2');
     await becomes('-n bounded quota few', '.status.used.pods', '0');

@@ -33,7 +33,7 @@ export async function startJoinable(folder: string): Promise<Cluster> {
 
 export interface Kubelet {
   readonly program: Running;
-  /** What it uses once it has its own certificate. */
+  /** The kubeconfig that it uses once it has its own certificate. */
   readonly kubeconfig: string;
   /** Its files, as it sees them. */
   readonly root: string;
@@ -84,7 +84,7 @@ export async function startKubelet(cluster: Cluster, folder: string): Promise<Ku
   };
 }
 
-/** What a kubelet needs to run where it may not manage cgroups, swap or iptables. */
+/** The settings that a kubelet needs to run without permission to manage cgroups, swap or iptables. */
 const configuration = ({ folder, port }: { readonly folder: string; readonly port: number }): string =>
   JSON.stringify({
     ...{ apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration' },

@@ -71,7 +71,7 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
     };
     await isThere();
 
-    // The master comes back and knows what happened without it.
+    // The master returns and catches up on the changes that it missed.
     await master.release();
     const first = `--server=${cluster.endpoints.apiservers[0]?.url}`;
     const count = async (): Promise<true | undefined> => {

@@ -62,7 +62,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: system:c
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: Group, name: system:bootstrappers:workers}]
 `;
 
-/** A Deployment whose Pods mount what only the API server can give them. */
+/** A Deployment whose Pods mount data that only the API server can provide. */
 export const MOUNTING = `
 apiVersion: v1
 kind: ConfigMap

@@ -37,7 +37,7 @@ test("Python's client", { timeout: 120_000 }, async () => {
   const libraries = `${clientAt('python-kubernetes')}/usr/lib/python3/dist-packages:${env['PYTHONPATH']}`;
   const args = [join(SCRIPTS, 'steps.py'), cluster.endpoints.kubeconfig];
   const { stdout, stderr } = await run(command, args, { env: { ...env, PYTHONPATH: libraries }, timeoutMs: 110_000 });
-  // It tells the phrase of the HTTP status.
+  // It reports the HTTP reason phrase.
   assert.equal(stdout, EXPECTED.replace('AlreadyExists', 'Conflict').replaceAll('NotFound', 'Not Found'), stderr);
 });
 

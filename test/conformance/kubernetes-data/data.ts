@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 /**
- * Documents and encodings of a real Kubernetes 1.36 (its discovery and OpenAPI answers, golden encodings of every
- * kind), to compare with. They are no part of the project: tests that need them are skipped where they are not.
+ * Documents and encodings of a real Kubernetes 1.36 (its discovery and OpenAPI responses, golden encodings of every
+ * kind), for comparison. They are not part of the project: tests that need them are skipped if they are missing.
  */
 const FOLDER = process.env['KEELSON_TEST_KUBERNETES_DATA'] ?? resolve('..', 'shared', 'data', 'kubernetes-1.36');
 

@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { AGGREGATED, type GroupDiscovery, get, type Named, served } from '../../apiserver/discovery/kit.ts';
 import { kubernetesJson, noKubernetesData } from './data.ts';
 
-/** The real document, with nothing but what we serve. */
+/** Returns the real document, reduced to the entries that we serve. */
 function only<T extends Named>(real: readonly T[], ours: readonly Named[]): readonly T[] {
   const known = new Set(ours.map((one) => one.name ?? one.resource));
   return real.filter((one) => known.has(one.name ?? one.resource));
 }
 
-test('resource lists say what the real server says of the same resources', { skip: noKubernetesData }, () => {
+test('resource lists match the real server for the same resources', { skip: noKubernetesData }, () => {
   const { discovery } = served();
   const files: Readonly<Record<string, string>> = {
     '/api/v1': 'api__v1.json',
@@ -28,7 +28,7 @@ test('resource lists say what the real server says of the same resources', { ski
   }
 });
 
-test('aggregated discovery says what the real server says of the same resources', { skip: noKubernetesData }, () => {
+test('aggregated discovery matches the real server for the same resources', { skip: noKubernetesData }, () => {
   const { discovery } = served();
   for (const path of ['api', 'apis']) {
     const ours = get(discovery, `/${path}`, AGGREGATED) as { items: readonly GroupDiscovery[] };
@@ -50,7 +50,7 @@ test('aggregated discovery says what the real server says of the same resources'
   }
 });
 
-test('group lists say what the real server says of the same groups', { skip: noKubernetesData }, () => {
+test('group lists match the real server for the same groups', { skip: noKubernetesData }, () => {
   const { discovery } = served();
   assert.deepEqual(get(discovery, '/api'), kubernetesJson('openapi', 'api-legacy.json'));
   const ours = get(discovery, '/apis') as { groups: readonly Named[] };

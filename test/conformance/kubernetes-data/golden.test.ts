@@ -52,7 +52,7 @@ for (const kind of kinds) {
   });
 }
 
-/** Options have the group and version of what they are used with. */
+/** Options have the group and version of the resource that they are used with. */
 function groupOf(object: KubeObject): { readonly group: string; readonly version: string } {
   const [group, version] = `/${object.apiVersion}`.split('/').slice(-2) as [string, string];
   return { group, version };

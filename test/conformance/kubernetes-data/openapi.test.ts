@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { DOCUMENTS, json, type Node, served } from '../../apiserver/openapi/kit.ts';
 import { kubernetesJson, noKubernetesData } from './data.ts';
 
-/** Sentences are our own, and so are the parts we do not serve: what remains are the facts. */
+/** Removes the descriptions, which are our own, and the parts that we do not serve, leaving only the facts. */
 function facts(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(facts);
   if (typeof value !== 'object' || value === null) return value;
@@ -11,7 +11,7 @@ function facts(value: unknown): unknown {
     ([name, inner]) => !(name === 'description' && typeof inner === 'string'),
   );
   const rest = Object.fromEntries(entries.map(([name, inner]) => [name, facts(inner)]));
-  // With a sentence of its own a reference is wrapped in allOf; whether there is one is no fact.
+  // A reference with its own description is wrapped in allOf; that wrapping is not compared.
   const only = rest['allOf'];
   if (Array.isArray(only) && only.length === 1 && rest['default'] === undefined && Object.keys(rest).length === 1)
     return only[0];

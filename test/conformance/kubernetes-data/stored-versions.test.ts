@@ -32,7 +32,7 @@ describe('an update keeps every field of the current version', { skip: noKuberne
   for (const storage of KINDS.filter(
     (one) => one.stored && one.version === one.storageVersion && one.storageGroup === undefined,
   )) {
-    // There is no sample of the first. The second is no LoadBalancer, so an update clears that part of its status.
+    // There is no sample of the first. The second is not a LoadBalancer, so an update clears that part of its status.
     if (storage.kind === 'APIService' || storage.kind === 'Service') continue;
     it(storage.kind, () => {
       const sample = kubernetesBytes('golden', `${storage.group || 'core'}.${storage.version}.${storage.kind}.pb`);

@@ -29,7 +29,7 @@ describe('on a real etcd', { timeout: 30_000 }, () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it('creates, refuses what is stale, lists and deletes', async () => {
+  it('creates, rejects stale updates, lists and deletes', async () => {
     const created = await api.call('POST', MAPS, map('one'));
     assert.equal(created.status, 201, created.text);
     assert.equal((await api.call('POST', MAPS, map('one'))).status, 409);
@@ -42,7 +42,7 @@ describe('on a real etcd', { timeout: 30_000 }, () => {
     assert.equal((await api.call('GET', MAPS)).json.items.length, 0);
   });
 
-  it('reads its own writes from the cache, whoever else writes', async () => {
+  it('reads its own writes from the cache, despite other writers', async () => {
     for (let i = 0; i < 20; i++) {
       await api.call('POST', MAPS, map(`w${i}`));
       // Another resource moves the store's revision on without the cache seeing an event of its own.
@@ -77,7 +77,7 @@ describe('on a real etcd', { timeout: 30_000 }, () => {
     await second.close();
   });
 
-  it('tells of compacted history', async () => {
+  it('reports compacted history', async () => {
     const list = await api.call('GET', `${MAPS}?limit=2`);
     await api.call('POST', MAPS, map('more'));
     const { header } = await kv.compact({ revision: Number(list.json.metadata.resourceVersion) + 1, physical: true });

@@ -100,7 +100,7 @@ const ROWS: readonly Row[] = [
   ['/v3/maintenance/alarm', '{}'],
   ['/v3/maintenance/alarm', '{"action":"GET","alarm":"NOSPACE"}'],
   ['/v3/maintenance/hashkv', '{"revision":"9999"}'],
-  // Text that is not JSON, and JSON that is no message.
+  // Text that is not JSON, and JSON that is not a message.
   ['/v3/kv/range', '{"key":"Z'],
   ['/v3/kv/range', '{,}'],
   ['/v3/kv/range', '{"key" "x"}'],
@@ -271,10 +271,7 @@ const HEADERS = [
   'grpc-metadata-content-type',
 ];
 
-/**
- * Without what differs from store to store, and without the spaces that protojson adds in some builds and not in
- * others.
- */
+/** Removes the parts that differ between stores, and the spaces that protojson adds in some builds only. */
 function comparable({ status, headers, body }: RawAnswer): object {
   return {
     status,

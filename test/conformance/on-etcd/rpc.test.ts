@@ -11,7 +11,7 @@ import { eachTransport, type FakeServer, serveFake } from '../../rpc/fake-kv.ts'
 
 const TIMEOUT = { timeout: 30_000 };
 
-/** A server of ours before a real etcd: what etcdctl sees has gone through both of our sides. */
+/** Our server in front of a real etcd: etcdctl's traffic passes through both our server and our client. */
 interface Proxy {
   readonly served: FakeServer;
   stop(): Promise<void>;
@@ -96,7 +96,7 @@ eachTransport('etcdctl through our server to a real etcd', {}, (_, transport) =>
     }
   });
 
-  test('compaction, and reading what it forgot', TIMEOUT, async () => {
+  test('compaction, and reading a compacted revision', TIMEOUT, async () => {
     await etcdctl('put', 'compact/a', '1');
     const revision = Number(/"revision":(\d+)/.exec(await etcdctl('put', 'compact/a', '2', '-w', 'json'))?.[1]);
     assert.match(await etcdctl('compaction', String(revision)), /compacted revision/);
@@ -112,7 +112,7 @@ eachTransport('etcdctl through our server to a real etcd', {}, (_, transport) =>
     assert.equal(await etcdctl('alarm', 'list'), '');
   });
 
-  test('what is not served says so', TIMEOUT, async () => {
+  test('an unimplemented method is reported as such', TIMEOUT, async () => {
     const result = await run(program('ETCDCTL'), ['--endpoints', proxy.served.url, 'user', 'list']);
     assert.match(result.stderr, /Unimplemented/);
   });

@@ -9,10 +9,10 @@ import { python, TRIPLET } from '../../kit/python.ts';
 const NOBODY = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 const PASSWORD = 'of-the-test';
 
-/** How a cluster of Patroni behaves in time, in seconds; `ttl` is the least it takes. */
+/** Patroni's timing settings, in seconds; `ttl` is the minimum that it accepts. */
 export const TIMING = { ttl: 20, loop_wait: 2, retry_timeout: 5 };
 
-/** One member in the answer to `GET /cluster`. */
+/** One member in the response to `GET /cluster`. */
 export interface PatroniMember {
   readonly name: string;
   readonly role: string;
@@ -20,7 +20,7 @@ export interface PatroniMember {
   readonly timeline?: number;
 }
 
-/** A Patroni with its PostgreSQL, Debian's, whose cluster state is in the store. */
+/** A Patroni and its PostgreSQL, both from Debian, with their cluster state in the store. */
 export class PatroniNode {
   readonly name: string;
   readonly #folder: string;
@@ -40,7 +40,7 @@ export class PatroniNode {
     await chmod(parent, 0o755);
     if (NOBODY !== undefined) await chown(folder, NOBODY.uid, NOBODY.gid);
     const node = new PatroniNode(name, folder, { rest, sql });
-    // YAML is what Patroni reads, and JSON is YAML.
+    // Patroni reads YAML, and JSON is valid YAML.
     await writeFile(join(folder, 'patroni.yml'), JSON.stringify(node.#configuration(etcdHosts)));
     return node;
   }
@@ -54,12 +54,12 @@ export class PatroniNode {
     });
   }
 
-  /** The status of a question about its role: `/primary` and `/replica` answer 200 or 503. */
+  /** Reports whether the node has the role: `/primary` and `/replica` return 200 or 503. */
   async is(role: 'primary' | 'replica'): Promise<boolean> {
     return (await this.#ask(`/${role}`))?.status === 200;
   }
 
-  /** The cluster as this node sees it; undefined while it does not answer. */
+  /** Returns the cluster as this node sees it, or undefined while the node does not respond. */
   async cluster(): Promise<readonly PatroniMember[] | undefined> {
     const answer = await this.#ask('/cluster');
     return ((await answer?.json()) as { members?: PatroniMember[] } | undefined)?.members;
@@ -80,7 +80,7 @@ export class PatroniNode {
     return `${this.#process?.output() ?? ''}${this.#process?.errors() ?? ''}`;
   }
 
-  /** Power is cut: Patroni and its PostgreSQL die at once. */
+  /** Simulates a power failure: kills Patroni and its PostgreSQL together. */
   async kill(): Promise<void> {
     const postmaster = await this.sql("select pg_read_file('postmaster.pid')");
     this.#process?.child.kill('SIGKILL');
@@ -132,7 +132,7 @@ export class PatroniNode {
   }
 }
 
-/** Python with its libraries, and PostgreSQL's besides. */
+/** Returns the Python command and an environment with the libraries of both Python and PostgreSQL. */
 function environment(): { readonly command: string; readonly env: Readonly<Record<string, string>> } {
   const { command, env } = python();
   const libraries = ['usr/lib', 'lib'].map((folder) => join(clientAt('postgres'), folder, TRIPLET));

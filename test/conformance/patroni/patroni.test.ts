@@ -8,8 +8,8 @@ import { eventually } from '../../kit/process.ts';
 import { PatroniNode, TIMING } from './kit.ts';
 
 /**
- * Patroni keeps two PostgreSQL in order by what is in three members of Keelson: leases, compare-and-swap and watches
- * over the JSON gateway. The death of Keelson's leader is none of its business; the death of its own primary is.
+ * Patroni manages two PostgreSQL servers through three Keelson members, using leases, compare-and-swap and watches over
+ * the JSON gateway. The death of Keelson's leader must not affect it; the death of its own primary must.
  */
 
 let folder: { readonly path: string; remove(): Promise<void> };

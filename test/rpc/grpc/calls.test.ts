@@ -33,7 +33,7 @@ const flagged = (flag: number, message: Uint8Array): Buffer => {
 };
 const gzip = { 'grpc-encoding': 'gzip' };
 
-/** The rows are what etcd 3.5 answers to the same bytes; grpc-js has texts of its own. */
+/** The rows are etcd 3.5's responses to the same bytes; grpc-js has its own messages. */
 eachTransport('gRPC: calls as grpc-go answers them', {}, (serveFake, transport) => {
   const large = flagged(
     1,

@@ -167,7 +167,7 @@ suite('HTTP/2: floods', () => {
     client.close();
   });
 
-  test('whoever reads nothing at all is cut off', { timeout: 60_000 }, async () => {
+  test('a client that never reads is disconnected', { timeout: 60_000 }, async () => {
     const client = await FrameClient.connect(fake.url);
     client.pause();
     let id = 1;

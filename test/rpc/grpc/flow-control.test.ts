@@ -109,7 +109,7 @@ suite('HTTP/2 flow control', () => {
     assert.equal(await client.reset(3), ErrorCode.FLOW_CONTROL_ERROR);
   });
 
-  test('what a stream has read is credited: it goes on for ever', TIMEOUT, async (t) => {
+  test('data that a stream has read is credited, so it never stalls', TIMEOUT, async (t) => {
     const fake = await served(t, fakeKv());
     const client = await connected(t, fake.url);
     client.send(headers(1, callFields(KEEP_ALIVE)), frame(WINDOW_UPDATE, 0, 1, uint32(0x10000000)));

@@ -29,7 +29,7 @@ const done = (streamId: number): Buffer =>
 const call = (fields: readonly (readonly [string, string])[]): Buffer =>
   Buffer.concat([headers(1, fields), data(1, range, Flag.END_STREAM)]);
 
-suite('HTTP/2: what a client must not do', () => {
+suite('HTTP/2: forbidden client behaviour', () => {
   let fake: FakeServer;
   let good: RawGrpc;
   before(async () => {
@@ -195,7 +195,7 @@ suite('HTTP/2: what a client must not do', () => {
   }
 });
 
-suite('HTTP/2: what a client may do', () => {
+suite('HTTP/2: permitted client behaviour', () => {
   let fake: FakeServer;
   let client: FrameClient;
   let nextId = 1;

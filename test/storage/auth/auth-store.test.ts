@@ -72,7 +72,7 @@ for (const [name, step, expected] of TABLE) {
   });
 }
 
-test('nobody is asked who they are before there is a root', () => {
+test('authentication cannot be enabled before there is a root', () => {
   const auth = new AuthStore();
   assert.equal(auth.revision, 1);
   assert.equal(outcome(auth.enable()), 'AUTH_ROOT_USER_MISSING');
@@ -85,7 +85,7 @@ test('nobody is asked who they are before there is a root', () => {
   assert.equal(auth.revision, revision, 'who may do what is as it was');
 });
 
-test('while everybody is asked, root stays root', () => {
+test('while authentication is enabled, root stays root', () => {
   const auth = familiar();
   auth.addRole('root');
   auth.enable();
@@ -97,7 +97,7 @@ test('while everybody is asked, root stays root', () => {
   assert.equal(auth.revision, revision + 1);
 });
 
-test('a role that goes is taken from all who had it', () => {
+test('a deleted role is revoked from all users', () => {
   const auth = familiar();
   auth.grantRole('alice', 'empty');
   const effect = auth.deleteRole('reader');
@@ -118,7 +118,7 @@ test('a permission on the same range replaces the one before, and all are in ord
   assert.equal(auth.permissionsOf('alice').permits('write', 'b', ''), true);
 });
 
-test('who has no password keeps none', () => {
+test('a user without a password keeps none', () => {
   const auth = familiar();
   auth.addUser('carl', HASH, true);
   auth.changePassword('carl', HASH);

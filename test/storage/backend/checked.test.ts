@@ -26,7 +26,7 @@ backendSuite({
   },
 });
 
-test('whatever bit of a row rots, it is never given out, and the damage is told', async () => {
+test('a row with any flipped bit is never returned, and the damage is reported', async () => {
   for (let seed = 1; seed <= 200; seed++) {
     const stores = new MemoryBackends();
     const told: DiskError[] = [];

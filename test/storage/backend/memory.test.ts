@@ -35,7 +35,7 @@ test('a crash takes a suffix of the batches since the last sync, never half a ba
   assert.deepEqual([...lengths].sort(), [2, 3, 4, 5]);
 });
 
-test('a crash without luck keeps what was synced and nothing else', async () => {
+test('a worst-case crash keeps only synced data', async () => {
   const store = new MemoryBackends();
   const first = await store.open('/db', 'revisionsFirst');
   await first.write([put('meta', 'a', '1')]);

@@ -122,7 +122,7 @@ test('rows that many deletes leave over are laid together again', async () => {
   assert.ok((await rowsOf(await stores.open('/db', 'revisionsFirst'), ALL)).length <= 2);
 });
 
-test('writes that come while packs are written anew keep their order', async () => {
+test('writes that arrive while packs are rewritten keep their order', async () => {
   const backend = await packedOver(new MemoryBackends({ pause: () => new Promise((done) => setImmediate(done)) })).open(
     '/db',
     'revisionsFirst',
@@ -143,7 +143,7 @@ test('writes that come while packs are written anew keep their order', async () 
   assert.equal(utf8Text((await backend.get('meta', utf8Bytes('n'))) ?? new Uint8Array(0)), '4');
 });
 
-test('what waits behind packs that are written anew has a bound', async () => {
+test('the queue behind packs that are being rewritten is bounded', async () => {
   const backend = await packedOver(new MemoryBackends()).open('/db', 'revisionsFirst');
   await backend.write([put('000001', 'a'), put('000002', 'b')]);
   const rewriting = backend.write([{ op: 'delete', space: 'revision', key: utf8Bytes('000001') }]);
@@ -171,7 +171,7 @@ test('when packs around a change cannot be read, neither it nor anything later i
   assert.equal(told.length, 3);
 });
 
-test('bytes that are no pack are none, whatever is missing or too much', async () => {
+test('a pack with missing or extra bytes is rejected', async () => {
   const [pack] = packed([
     { key: utf8Bytes('a'), value: utf8Bytes('one') },
     { key: utf8Bytes('b'), value: utf8Bytes('') },
@@ -215,7 +215,7 @@ function changes(chance: Prng, next: () => number, model: Map<string, string>): 
   return ops;
 }
 
-/** Packs lie in the order of their rows, none reaches into the next. */
+/** Asserts that packs are stored in the order of their rows and do not overlap. */
 async function assertInOrder(stores: MemoryBackends, backend: Backend): Promise<void> {
   await backend.close();
   const inner = await stores.open('/db', 'revisionsFirst');

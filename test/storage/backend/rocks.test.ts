@@ -61,7 +61,7 @@ test('a database that ordered its keyspaces in another way is not opened as if i
   await rm(directory, { recursive: true });
 });
 
-test('who reads scan after scan leaves turns to others', async () => {
+test('back-to-back scans yield to other work', async () => {
   const directory = await temporaryDirectory();
   const backend = await openRocksBackend(nodeDisk, join(directory, 'db'), 'revisionsApart');
   await backend.write([{ op: 'put', space: 'revision', key: key('a'), value: key('1') }]);
@@ -77,7 +77,7 @@ test('who reads scan after scan leaves turns to others', async () => {
   await rm(directory, { recursive: true });
 });
 
-test('what a version before this one left in the log of its database is there', async () => {
+test('data that an earlier version left in the log of its database is recovered', async () => {
   const directory = await temporaryDirectory();
   const [left, killed] = ['left', 'killed'].map((name) => join(directory, name)) as [string, string];
   const older = new RocksDatabase(left, { keyEncoding: 'binary', encoding: false, pessimistic: true }).open();
@@ -97,7 +97,7 @@ test('what a version before this one left in the log of its database is there', 
   await rm(directory, { recursive: true });
 });
 
-test('what was written once is not written again because more is written', async () => {
+test('data that was written once is not rewritten by later writes', async () => {
   const directory = await temporaryDirectory();
   const store = rocksStore(nodeDisk, { writeBufferBytes: 128 * 1024 });
   const path = join(directory, 'db');
@@ -197,7 +197,7 @@ function temporaryDirectory(): Promise<string> {
   return mkdtemp(join(tmpdir(), 'keelson-rocks-'));
 }
 
-test('a database whose damage a compaction has met too makes room for another in the same process', async () => {
+test('a database whose damage a compaction has also hit can be replaced in the same process', async () => {
   const directory = await temporaryDirectory();
   const store = rocksStore(nodeDisk);
   const open = (): Promise<BackendDirectory> => BackendDirectory.open(nodeDisk, directory, store, { form: 'apart' });
@@ -229,7 +229,7 @@ test('a database whose damage a compaction has met too makes room for another in
   await rm(directory, { recursive: true });
 });
 
-test('a byte that rots in a table file, wherever it lies, is told as damage by the call that meets it', async () => {
+test('a corrupt byte anywhere in a table file is reported as damage by the call that reads it', async () => {
   const directory = await temporaryDirectory();
   const store = rocksStore(nodeDisk);
   const path = join(directory, 'db');
@@ -252,7 +252,7 @@ test('a byte that rots in a table file, wherever it lies, is told as damage by t
   assert.deepEqual([...new Set(outcomes)], ['CORRUPT']);
   await rm(directory, { recursive: true });
 
-  /** The code of the first call that fails; an error that is no DiskError fails the test. */
+  /** Returns the code of the first call that fails; any error other than a DiskError fails the test. */
   async function readAll(at: string): Promise<string> {
     let opened: Awaited<ReturnType<typeof store.open>> | undefined;
     try {

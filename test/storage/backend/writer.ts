@@ -2,7 +2,7 @@ import { nodeDisk } from '../../../io/node/disk.ts';
 import { openRocksBackend } from '../../../storage/backend/rocks.ts';
 import { put } from './suite.ts';
 
-/** A process that writes numbered batches, syncs some, and tells its parent of those, until it is killed. */
+/** A process that writes numbered batches, syncs some, and reports those to its parent, until it is killed. */
 const [path = '', from = '1'] = process.argv.slice(2);
 const backend = await openRocksBackend(nodeDisk, path, 'revisionsApart');
 for (let n = Number(from); ; n++) {

@@ -47,7 +47,7 @@ function revisions(count: number, valueBytes: (i: number) => number): readonly B
   });
 }
 
-test('what is written is read back, every page in use once', async () => {
+test('written data is read back, with every page in use once', async () => {
   await fc.assert(
     fc.asyncProperty(content, fc.integer({ min: 1, max: 70 }), async (buckets, batch) => {
       const bytes = await fileBytes(buckets, batch);
@@ -81,7 +81,7 @@ test('long values overflow and stay whole', async () => {
   assert.deepEqual(asText(await contentOf(await fileBytes([bucket], 7))), asText([bucket]));
 });
 
-test('a damaged file is an EtcdFileError, or nobody can see the damage', async () => {
+test('a damaged file causes an EtcdFileError, unless the damage has no visible effect', async () => {
   const buckets: Content = [
     { name: 'key', rows: revisions(700, (i) => i % 90) },
     { name: 'meta', rows: [] },

@@ -87,7 +87,7 @@ test('a member’s rows as etcd’s buckets', async () => {
   assert.deepEqual(meta.get('scheduledCompactRev'), Buffer.from(encodeEtcdRevision(4, 0)));
 });
 
-test('what is restored is what was saved: revisions, leases, users and roles', async () => {
+test('a restore reproduces the saved revisions, leases, users and roles', async () => {
   const tombstone = Buffer.concat([encodeEtcdRevision(3, 0), utf8Bytes('t')]);
   const lease = Buffer.from('08fbffffffffffffffff01103c', 'hex');
   const leaseKey = Buffer.alloc(8);
@@ -172,7 +172,7 @@ const REFUSED: readonly (readonly [string, string, Uint8Array, Uint8Array])[] = 
   ['a role that is none', 'authRoles', utf8Bytes('r'), Buffer.of(0x0a, 9)],
 ];
 
-test('what etcd never writes is refused, naming the row', async () => {
+test('data that etcd never writes is rejected, naming the row', async () => {
   for (const [what, name, key, value] of REFUSED) {
     const buckets = [...(name === 'key' ? [] : [{ name: 'key', rows: [] }]), { name, rows: [{ key, value }] }];
     const sorted = buckets.sort((a, b) => (a.name < b.name ? -1 : 1));

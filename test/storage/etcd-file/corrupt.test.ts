@@ -116,7 +116,7 @@ test('a file that was cut says at which page', async () => {
   });
 });
 
-test('one damaged meta page is what the other is for', async () => {
+test('if one meta page is damaged, the other is used', async () => {
   for (const id of [0, 1]) {
     const bytes = Buffer.from(sound);
     bytes.fill(0, page(id), page(id + 1));
@@ -125,7 +125,7 @@ test('one damaged meta page is what the other is for', async () => {
   }
 });
 
-test('what lies behind the last page counts for nothing', async () => {
+test('bytes after the last page are ignored', async () => {
   const [bucket] = await contentOf(Buffer.concat([sound, Buffer.alloc(5 * PAGE_BYTES, 0xaa)]));
   assert.equal(bucket?.rows.length, 150);
 });
@@ -151,7 +151,7 @@ function fnv1a64(bytes: Uint8Array): bigint {
   return hash;
 }
 
-test('a freelist must agree with what is in use', async () => {
+test('a freelist must agree with the pages in use', async () => {
   await contentOf(withFreelist([7]));
   await contentOf(withFreelist([7], 0xffff));
   const table: readonly (readonly [Buffer, RegExp])[] = [

@@ -57,7 +57,7 @@ async function log(name: string, ...files: readonly (readonly [number, Buffer])[
   return dir;
 }
 
-test('entries behind an index, over several files, each with what it changes', async () => {
+test('entries after an index, across several files, each with its changes', async () => {
   const first = file(
     0,
     [1, 2, 3].map((index) => ({ index, data: PUT })),

@@ -11,7 +11,7 @@ import { databaseBytes } from '../../../storage/etcd-file/digest.ts';
 /** Rows by bucket, both sorted. */
 export type Content = readonly { readonly name: string; readonly rows: readonly BoltRow[] }[];
 
-/** Buckets whose rows come in batches of `batch`. */
+/** Returns buckets that yield their rows in batches of `batch`. */
 export function bucketsOf(content: Content, batch = 50): readonly BoltBucket[] {
   return content.map(({ name, rows }) => ({
     name: Buffer.from(name, 'latin1'),
@@ -31,7 +31,7 @@ export async function fileBytes(content: Content, batch?: number): Promise<Buffe
   return bytes;
 }
 
-/** The Hash call's answer, of the database in a snapshot file. */
+/** Returns the result of the Hash call for the database in a snapshot file. */
 export async function hashOfFile(bytes: Buffer): Promise<number> {
   const { sizeBytes } = databaseBytes(bytes.length);
   const reader = await BoltReader.open(memoryFile(bytes), sizeBytes, { audit: false });
@@ -56,7 +56,7 @@ export function memoryFile(bytes: Buffer): DiskFile {
   };
 }
 
-/** Everything that is in a database, every page accounted for. */
+/** Returns the whole content of a database, and checks that every page is accounted for. */
 export async function contentOf(bytes: Buffer): Promise<Content> {
   const reader = await BoltReader.open(memoryFile(bytes), bytes.length, { audit: true });
   const content: { name: string; rows: BoltRow[] }[] = [];
@@ -69,7 +69,7 @@ export async function contentOf(bytes: Buffer): Promise<Content> {
   return content;
 }
 
-/** Comparable: hexadecimal texts. */
+/** Returns the content as hexadecimal strings, for comparison. */
 export function asText(content: Content): readonly string[] {
   const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
   return content.flatMap(({ name, rows }) => [

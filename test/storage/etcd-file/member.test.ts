@@ -18,7 +18,7 @@ import { putOf, rangeOf } from '../../kit/writers.ts';
 import { RealCluster, realIo, until } from '../../member/kit.ts';
 import { hashOfFile, memoryFile, temporaryDirectory } from './kit.ts';
 
-/** A member with a history, its snapshot, and what comes of it. */
+/** A member with a history, its snapshot, and the result of restoring it. */
 
 const LEASE = 0x7fff_0000_0000_0001n;
 const COMPACTED = 6;
@@ -122,7 +122,7 @@ test('a snapshot is of one moment, whatever is written while it is read; other c
   assert.equal(status.revision, before.hashRevision);
 });
 
-test('no more than a few at a time; one that is left makes room', async () => {
+test('only a few run at a time; an abandoned one frees its slot', async () => {
   const open = await Promise.all(
     Array.from({ length: MEMBER_LIMITS.maxEtcdSnapshots }, async () => {
       const iterator = kv.snapshot()[Symbol.asyncIterator]();
@@ -166,7 +166,7 @@ test('restored as it was: every revision, leases with their keys, the compact re
   });
 });
 
-test('restored with a raised revision: what came before is compacted, what is there stays', async () => {
+test('restored with a raised revision: earlier history is compacted, and current data is kept', async () => {
   await restored({ bumpRevision: 1000 }, async (store) => {
     const raised = hash.hashRevision + 1000;
     const all = await store.range(rangeOf('\0', '\0'));
@@ -231,7 +231,7 @@ test('nothing is left of a restore that failed, and nothing is written into a di
   );
 });
 
-test('a restore that was interrupted is begun anew, and no member starts in its place', async () => {
+test('an interrupted restore starts over, and no member starts on its remains', async () => {
   const dataDir = join(folder.path, 'interrupted');
   await mkdir(join(dataDir, 'restoring', 'wal'), { recursive: true });
   await writeFile(join(dataDir, 'restoring', 'wal', 'something'), utf8Bytes('half'));

@@ -66,7 +66,7 @@ test('many that end at once are revoked at the pace of the limit', () => {
   assert.deepEqual(perSecond, [1000, 1000, 500, 0]);
 });
 
-test('who does not lead knows no deadlines', () => {
+test('only the leader tracks deadlines', () => {
   const deadlines = leading([[1n, 1]]);
   deadlines.demote();
   deadlines.granted(2n, 1, 0);
@@ -74,7 +74,7 @@ test('who does not lead knows no deadlines', () => {
   assert.deepEqual(deadlines.expired(100_000, 10), []);
 });
 
-test('the queue does what a sorted list does', () => {
+test('the queue behaves like a sorted list', () => {
   const step = fc.record({
     what: fc.constantFrom('grant', 'revoke', 'renew', 'expired'),
     id: fc.bigInt({ min: 1n, max: 12n }),

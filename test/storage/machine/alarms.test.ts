@@ -66,7 +66,7 @@ suite('while an alarm is active', () => {
 });
 
 suite('alarms', () => {
-  test('a member that has fenced itself keeps nobody from writing, one of which nobody knows whose it is does', () => {
+  test('the alarm of a member that has fenced itself blocks no writes, but an unattributed alarm does', () => {
     const world = new World();
     apply(world, alarm(true, { type: AlarmType.CORRUPT, automatic: true }));
     assert.equal(codeOf(apply(world, PUT)), 'put');
@@ -74,7 +74,7 @@ suite('alarms', () => {
     assert.equal(codeOf(apply(world, PUT)), 'CORRUPT');
   });
 
-  test('raising twice changes nothing, clearing gives what was', () => {
+  test('raising twice changes nothing, and clearing returns the previous alarm', () => {
     const world = new World();
     const raised = { memberID: 7n, alarm: AlarmType.NOSPACE, automatic: true };
     assert.deepEqual(apply(world, alarm(true)), { type: 'alarm', alarms: [raised] });
@@ -113,7 +113,7 @@ suite('alarms', () => {
 });
 
 suite('the quota of the proposer', () => {
-  test('is what the live bytes and the cost of the request stay below', () => {
+  test('bounds the live bytes plus the cost of the request', () => {
     const world = new World();
     const big: CommandBody = { case: 'put', put: put('big', 'x'.repeat(1000)) };
     assert.equal(codeOf(apply(world, big, 1256)), 'NO_SPACE'); // 256 + 3 + 1000 >= 1256

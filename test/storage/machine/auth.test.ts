@@ -19,7 +19,7 @@ const applyAs = (world: World, identity: Identity | undefined, body: CommandBody
   world.applyEntry({ type: 'normal', data: sealCommand(++id, body, { identity }) });
 const outcome = ({ outcome: of }: Applied): string => (of.type === 'error' ? of.error.code : of.type);
 
-/** root, and alice who may write w; authentication is on. */
+/** Enables authentication with root, and alice, who may write w. */
 function guarded(): World {
   const world = new World();
   const perm = { permType: PermissionType.WRITE, key: 'w', rangeEnd: '' };

@@ -8,7 +8,7 @@ import { Columns, packColumns } from '../../../storage/mvcc/columns.ts';
 import { MVCC_LIMITS } from '../../../storage/mvcc/limits.ts';
 import { entries, range, stored, World } from './world.ts';
 
-/** Everything that a machine tells of its keys and of what they were. */
+/** Returns everything that a machine reports about its keys and their history. */
 function told(world: World, machine: Machine): unknown {
   const before = world.machine;
   world.machine = machine;
@@ -164,7 +164,7 @@ test('a block that cannot be is CORRUPT', () => {
   whole.finish();
 });
 
-test('a machine whose values nobody has asked for goes on as if they had been there', () => {
+test('a machine whose values are not loaded yet behaves as if they were', () => {
   const world = lived();
   const made = world.restoredFromCheckpoint();
   assert.ok(made !== undefined);

@@ -165,7 +165,7 @@ test('leaves a joint configuration without a record', () => {
   assert.deepEqual(world.machine.conf().voters, [1n, 4n]);
 });
 
-test('what a new cluster starts with is written first', () => {
+test('the initial state of a new cluster is written first', () => {
   const members = [member(1n)];
   const state = { voters: [1n as MemberId], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const world = new World({ bootstrap: { members, conf: state } });

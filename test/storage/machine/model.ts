@@ -170,7 +170,7 @@ export class Model {
     return { succeeded, ops };
   }
 
-  /** The order of etcd's checkTxn: the first operation that is wrong. `deletes`: what was deleted before it. */
+  /** Follows the order of etcd's checkTxn: the first invalid operation wins. `deletes` holds the deletes before it. */
   #txnError({ ops }: Decided, deletes: DeleteRangeRequest[]): Plain | undefined {
     for (const op of ops) {
       const error = this.#opError(op, deletes);

@@ -46,7 +46,7 @@ suite('the hash of the state', () => {
     assert.deepEqual(two.restored().stateHash.value, two.machine.stateHash.value);
   });
 
-  test('tells apart what differs in a value, and never forgets it', () => {
+  test('detects a difference in a value, and never forgets it', () => {
     const [one, two] = [founded(), founded()];
     one.apply(PUT);
     two.apply({ case: 'put', put: put('k', 'w') });
@@ -91,7 +91,7 @@ suite('votes at a mark', () => {
     assert.deepEqual(accused(world.machine), [1n]);
   });
 
-  test('a split that nobody can decide is an alarm for all when its round ends', () => {
+  test('an undecidable split raises an alarm for all members when its round ends', () => {
     const world = founded();
     world.apply(MARK);
     for (const id of IDS) vote(world, id, Number(id));

@@ -30,7 +30,7 @@ import {
 import { beginRestore } from '../../../storage/machine/restore.ts';
 import { encodeRevisionKey } from '../../../storage/mvcc/revision-key.ts';
 
-/** A machine, and a backend in memory that has what the machine has written. */
+/** A machine, and an in-memory backend that holds its writes. */
 export class World {
   machine: Machine;
   /** Row keys and values as byte strings, so that whole backends can be compared. */

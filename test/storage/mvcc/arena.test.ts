@@ -24,7 +24,7 @@ function assertFilled(arena: Arena, { block, units, fill: word }: Held): void {
   assert.ok(words.every((found) => found === word));
 }
 
-test('blocks of all sizes keep what is theirs, whatever others come and go', () => {
+test('blocks of all sizes keep their content while others are allocated and freed', () => {
   const random = new Prng(5);
   const arena = new Arena(UNIT_BYTES);
   const held: Held[] = [];
@@ -69,7 +69,7 @@ test('the numbers of a block in their three shapes are the same memory', () => {
   assert.deepEqual([...arena.bytes(block).subarray(at * 4 + 6, at * 4 + 8)], [0xf0, 0x3f]);
 });
 
-test('an arena that was taken from an image has the same blocks and the same room', () => {
+test('an arena loaded from an image has the same blocks and the same free space', () => {
   const arena = new Arena(UNIT_BYTES);
   const held: Held[] = [5, 300, 70_000, 1, 90_000, 64].map((units, i) => ({
     block: arena.take(units),

@@ -11,7 +11,7 @@ const COLUMNS = [
   BigInt64Array.of(-1n, 2n ** 62n),
 ];
 
-test('columns come back, wherever the piece lies', () => {
+test('columns round-trip at any offset', () => {
   const packed = packColumns(COLUMNS);
   for (const shift of [0, 1, 4, 7]) {
     const memory = new Uint8Array(packed.length + shift);
@@ -26,7 +26,7 @@ test('columns come back, wherever the piece lies', () => {
   }
 });
 
-test('what is no piece of columns is none, and never more than was given', () => {
+test('invalid columns are rejected, and reads never exceed the input', () => {
   const packed = packColumns(COLUMNS);
   for (let length = 0; length < packed.length; length++)
     assert.equal(Columns.open(packed.subarray(0, length)), undefined, `${length} bytes of ${packed.length}`);

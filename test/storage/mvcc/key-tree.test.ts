@@ -32,7 +32,7 @@ class Both {
     this.records.drop(this.records.create('\xff'.repeat(name.length)));
   }
 
-  /** Compares everything a tree can tell with a sorted array. */
+  /** Compares the results of all tree queries with a sorted array. */
   assertSame(probes: readonly string[]): void {
     const { tree, records, model } = this;
     const names = [...model.keys()].sort();
@@ -62,7 +62,7 @@ class Both {
 
 const nameOf = (n: number): string => `k${n.toString(36)}`;
 
-test('a tree does what a sorted array does', () => {
+test('a tree behaves like a sorted array', () => {
   const change = fc.tuple(fc.boolean(), fc.integer({ min: 0, max: 400 }));
   fc.assert(
     fc.property(

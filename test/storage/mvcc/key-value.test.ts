@@ -44,7 +44,7 @@ test('a KeyValue has the bytes that the generated codec writes, and is read back
   );
 });
 
-test('bytes that are no KeyValue are told from one', () => {
+test('bytes that do not encode a KeyValue are rejected', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 30 }), (bytes) => {
       const fields = parseKeyValue(bytes);
@@ -73,6 +73,6 @@ for (const { main, sub, tombstone, etcd } of keys) {
   });
 }
 
-test('other lengths are no row keys', () => {
+test('other lengths are not row keys', () => {
   for (const length of [0, 15, 17, 18]) assert.equal(decodeRevisionKey(new Uint8Array(length)), undefined);
 });

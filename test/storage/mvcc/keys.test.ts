@@ -40,7 +40,7 @@ test('keys come, die, come back and are forgotten, and each is found as it is no
   assert.equal(keys.dead.size, dead.size);
 });
 
-/** Names of one hash: its low bits say where a key lies, so that these would all lie in one place. */
+/** Returns colliding names: the low bits of the hash select a key's slot, so these would all share one. */
 function namesOfOnePlace(count: number): string[] {
   const names: string[] = [];
   for (let n = 0; names.length < count; n++) if (hashOf(`k${n}`) % 4096 === 5) names.push(`k${n}`);
@@ -72,7 +72,7 @@ test('keys that were chosen for their hashes are found all the same', () => {
   );
 });
 
-test('a record holds what it was given', () => {
+test('a record keeps the values that it was given', () => {
   const records = new KeyRecords();
   const big = Number.MAX_SAFE_INTEGER;
   for (const name of ['', 'a', '\0\xff', 'x'.repeat(100), 'y'.repeat(600_000)]) {

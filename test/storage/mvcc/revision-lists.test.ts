@@ -21,7 +21,7 @@ function assertIs(lists: RevisionLists, list: RevisionList, model: readonly Revi
   assert.equal(lists.lastAt(list, (model[0]?.main ?? 1) - 1), -1);
 }
 
-test('lists that grow at their ends and lose their begins do what arrays do', () => {
+test('lists that grow at the end and shrink at the start behave like arrays', () => {
   const random = new Prng(3);
   const lists = new RevisionLists();
   const all = Array.from({ length: 200 }, () => ({ list: NO_REVISIONS, model: [] as Revision[] }));

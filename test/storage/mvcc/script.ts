@@ -20,18 +20,18 @@ const SORT_TARGETS = ['key', 'version', 'create', 'mod', 'value'];
 const COMPARES: Readonly<Record<string, number>> = { '=': 0, '>': 1, '<': 2, '!': 3 };
 
 /**
- * A store that is told what to do, one paragraph at a time; steps stand on lines of their own or between `|`.
+ * A store driven by a script, one paragraph at a time; steps are separated by newlines or by `|`.
  *
- * | step | does |
+ * | step | effect |
  * |---|---|
  * | `put a=1 [lease=5] [prev] [ignore-value] [ignore-lease]` | writes |
  * | `delete a [to=c] [prev]` | deletes; `to=*` means from the key on |
  * | `get a [to=c] [rev=4] [limit=2] [sort=mod] [order=descend] [keys] [count] [minmod=3] …` | reads |
  * | `txn if mod(a)=3 value(b)!x [to=c] then put a=1; get a else delete b` | all or nothing; `txn` nests in braces: `{ … }` |
- * | `compact 4`, `sweep [n]` | forgets the past; deletes its rows, n at a time |
+ * | `compact 4`, `sweep [n]` | compacts history; deletes its rows, n at a time |
  * | `grant 5 [ttl=60]`, `revoke 5`, `lease 5` | leases |
- * | `restart` | the state is made again from the rows |
- * | `rows`, `history 2 [to 9]`, `hash [rev]` | shows the backend, what a watcher would catch up with, HashKV |
+ * | `restart` | rebuilds the state from the rows |
+ * | `rows`, `history 2 [to 9]`, `hash [rev]` | shows the backend, the events that a watcher would catch up with, HashKV |
  */
 export class Script implements Scripted {
   readonly #world = new World();

@@ -48,7 +48,7 @@ function assertFilled(bytes: Uint8Array, length: number, fill: number): void {
   assert.ok(bytes.every((byte) => byte === fill));
 }
 
-test('what is placed stays what it is, whatever else comes and goes; dead bytes stay few', () => {
+test('stored values stay intact while others are added and removed; dead bytes stay few', () => {
   const random = new Prng(11);
   const { slabs, place } = begin();
   const owners: { owner: number; length: number; fill: number }[] = [];

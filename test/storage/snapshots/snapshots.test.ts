@@ -175,7 +175,7 @@ test('closing a snapshot ends the reads that wait for it', async () => {
   await closed;
 });
 
-test('the sender never gives out a byte of its file that is not what it wrote', async () => {
+test('the sender never sends a byte of its file that differs from what it wrote', async () => {
   const disk = new SimDisk({ prng: new Prng(1) });
   const backend = await backendWith(rowsOf(5000, 50));
   const header = { clusterId: CLUSTER, meta: metaAt(9) };
@@ -192,7 +192,7 @@ test('the sender never gives out a byte of its file that is not what it wrote', 
   assert.equal((await again.read(at - 10, 20)).data.length, 20, 'the next one is a new file');
 });
 
-test('chunks must continue each other; offset 0 starts anew', async () => {
+test('chunks must be contiguous; offset 0 starts over', async () => {
   const source = await sourceOf(rowsOf(50, 50));
   const { sink, targets } = sinkFor();
   const { data } = await source.read(0, 100);
@@ -213,7 +213,7 @@ test('chunks must continue each other; offset 0 starts anew', async () => {
   );
 });
 
-test('a changed byte, a missing end, another cluster or another index is refused, and what came is removed', async () => {
+test('a changed byte, a missing end, another cluster or another index is rejected, and the received data is removed', async () => {
   const source = await sourceOf(rowsOf(300, 40));
   const all = await bytesOf(source);
   const prng = new Prng(5);
@@ -263,7 +263,7 @@ test('snapshots that a process has left behind are removed', async () => {
   assert.deepEqual(await disk.list(SNAPSHOTS), ['notes.txt']);
 });
 
-test('no space for the file: who reads it is told, and it is not left half there', async () => {
+test('no space for the file: its reader gets an error, and no partial file remains', async () => {
   const disk = new SimDisk({ prng: new Prng(1), capacityBytes: 10_000 });
   const view = (await backendWith(rowsOf(500, 50))).view();
   const source = await openSnapshotSource(disk, SNAPSHOTS, view, { clusterId: CLUSTER, meta: metaAt(9) });

@@ -5,13 +5,13 @@ export function index(value: number): Index {
   return value as Index;
 }
 
-/** An entry whose data says which it is, so that a mix-up shows. */
+/** Returns an entry whose data identifies it, so that a mix-up is detected. */
 export function entry(at: number, term: number, type: Entry['type'] = 'normal', extraBytes = 0): Entry {
   const data = new Uint8Array(Buffer.from(`entry ${at} of term ${term} ${'x'.repeat(extraBytes)}`));
   return { index: at as Index, term: term as Term, type, data };
 }
 
-/** Entries as `entry` makes them: what was read back may be views of a Buffer. */
+/** Normalizes entries to the form that `entry` returns: entries that were read back may be views of a Buffer. */
 export function plain(entries: readonly Entry[]): readonly Entry[] {
   return entries.map((each) => ({ ...each, data: new Uint8Array(each.data) }));
 }

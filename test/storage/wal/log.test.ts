@@ -49,7 +49,7 @@ test('appends resolve in call order, whether they wait for the sync or not', asy
   await wal.close();
 });
 
-test('what is refused leaves the log as it was', async () => {
+test('a rejected append leaves the log unchanged', async () => {
   const disk = new SimDisk({ prng: new Prng(1) });
   const wal = await createWal(disk, DIRECTORY, METADATA);
   const huge = { ...entry(1, 1), data: new Uint8Array(WAL_LIMITS.maxAppendBytes) };
@@ -130,7 +130,7 @@ const VERSION_1 = [
   'YDAAAAIgAAAAMAAAAAAAAAAgAAAAAAAABlbnRyeSAzIG9mIHRlcm0gMiACAAAAGAAAAAIAAAAAAAAAAw==',
 ].join('');
 
-test('who is to be read by an older program makes segments of its version', async () => {
+test('a log that an older program must read creates segments of that version', async () => {
   const disk = new SimDisk({ prng: new Prng(1) });
   const options = { segmentBytes: 4096, allocateStepBytes: 4096 };
   const versions = async (): Promise<readonly unknown[]> => {

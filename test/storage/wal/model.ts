@@ -25,7 +25,7 @@ export function contentAfter(appends: readonly Append[]): Pick<WalContent, 'hard
   return { hardState, snapshot, entries };
 }
 
-/** Two logs that a member could not tell apart give the same text. */
+/** Returns the same string for two logs that are indistinguishable to a member. */
 export function fingerprint(content: Pick<WalContent, 'hardState' | 'snapshot' | 'entries'>): string {
   const { hardState, snapshot, entries } = content;
   const parts = [

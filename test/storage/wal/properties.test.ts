@@ -11,7 +11,7 @@ import { type Append, contentAfter, fingerprint } from './model.ts';
 const DIRECTORY = '/data/wal';
 const SIZES = { segmentBytes: 2048, allocateStepBytes: 512 };
 
-/** A member's life on one disk: appends, crashes and restarts, all drawn from one seed. */
+/** A member's runs on one disk: appends, crashes and restarts, all drawn from one seed. */
 class Life {
   readonly #prng: Prng;
   readonly #disk: SimDisk;

@@ -11,7 +11,7 @@ import { conf, entry, index, state } from './kit.ts';
 const DIRECTORY = '/data/wal';
 
 /**
- * A log on a simulated disk that is told what to do, one command a line. The last command of a paragraph prints.
+ * A log on a simulated disk driven by a script, one command per line. The last command of a paragraph prints.
  *
  *   create segment=BYTES        open                        close
  *   append [1..3@2] [conf=4@2] [snapshot=3@1] [state=TERM,VOTE,COMMIT] [nosync]     (entries 1 to 3 of term 2)

@@ -43,7 +43,7 @@ describe('certificates that clients request', { timeout: 60_000 }, () => {
     }
   };
 
-  it('a user gets one that the API accepts, once somebody has approved it', async () => {
+  it('a user gets one that the API accepts, once it is approved', async () => {
     await ask(
       'ada',
       'kube-apiserver-client',

@@ -5,7 +5,7 @@ import { countedDeletions } from '../../../workloads/controllers/core/counted-de
 import { widgets } from '../../apiserver/kit/api.ts';
 import { eventually, testCluster } from '../../apiserver/kit/cluster.ts';
 
-test('a deletion of what quotas count wakes those of its namespace, and the end of the kind wakes all', async () => {
+test('deleting a counted object wakes the quotas of its namespace, and removing the kind wakes all', async () => {
   const cluster = testCluster();
   const { registry, catalog } = cluster;
   const [widget, quotas] = [cluster.definition('widgets.test.io'), cluster.definition('resourcequotas')];

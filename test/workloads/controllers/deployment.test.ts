@@ -34,7 +34,7 @@ describe('a Deployment', () => {
   const conditionOf = ({ status }: Body, type: string): Body =>
     status.conditions.find((one: Body) => one.type === type);
 
-  it('runs its Pods, and tells how it went', async () => {
+  it('runs its Pods, and reports its progress', async () => {
     await cluster.create(`${APPS}/deployments`, deployment('web', {}));
     const done = await cluster.until(`${APPS}/deployments/web`, isDone(3), 'three Pods are available');
     const [set] = await setsOf('web');
@@ -134,7 +134,7 @@ describe('a Deployment', () => {
     assert.equal(conditionOf(stuck, 'Available').status, 'False');
   });
 
-  it('keeps as many old revisions as it is told', async () => {
+  it('keeps the configured number of old revisions', async () => {
     await cluster.create(`${APPS}/deployments`, deployment('short', { revisionHistoryLimit: 1 }));
     for (const image of ['two', 'three', 'four']) {
       await cluster.until(`${APPS}/deployments/short`, isDone(3), `before ${image}`);

@@ -97,7 +97,7 @@ describe('Endpoints that users write', () => {
     await cluster.until(slicesOf('chosen'), isOther, 'only the slice of the selector');
   });
 
-  it('are mirrored up to a thousand addresses, and an event tells how many are missing', async () => {
+  it('are mirrored up to a thousand addresses, and an event reports how many are missing', async () => {
     const addresses = Array.from({ length: 1_002 }, (_, i) => ({ ip: `10.2.${i >> 8}.${i & 255}` }));
     await write('crowd', { subsets: [{ addresses, ports: PORTS }] });
     const { items } = await cluster.until(slicesOf('crowd'), hasSlices(1), 'a slice');
@@ -113,7 +113,7 @@ describe('Endpoints that users write', () => {
   });
 });
 
-it('subsets are put together by what their ports offer', () => {
+it('subsets are grouped by their ports', () => {
   const [one, two] = [{ ip: '10.0.0.1' }, { ip: '10.0.0.2' }];
   const [http, admin] = [{ port: 80 }, { port: 81 }];
   const packed = (subsets: Parameters<typeof repackSubsets>[0]): readonly string[] =>

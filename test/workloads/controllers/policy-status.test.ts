@@ -87,7 +87,7 @@ describe('warnings about the expressions of a policy', () => {
     ["object.spec == 'x'", "1:13: found no matching overload for '_==_' applied to '(Pod.spec, string)'"],
   ];
   for (const [expression, problem] of wrong)
-    it(`tells that ${expression} is wrong`, () => {
+    it(`reports that ${expression} is invalid`, () => {
       const [warning, ...others] = warnings(expression);
       assert.deepEqual(others, []);
       assert.equal(warning?.warning.split('\n')[0], `/v1, Kind=Pod: ERROR: <input>:${problem}`);
@@ -131,7 +131,7 @@ describe('the status of a ValidatingAdmissionPolicy', { timeout: 60_000 }, () =>
     }
   };
 
-  it('has a paragraph for each kind that an expression does not fit, until it is mended', async () => {
+  it('has a paragraph for each kind that an expression does not fit, until it is fixed', async () => {
     const policy = {
       apiVersion: 'admissionregistration.k8s.io/v1',
       kind: 'ValidatingAdmissionPolicy',

@@ -21,7 +21,7 @@ const claim = (name: string) => ({
   spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
 });
 
-describe('what a namespace uses', () => {
+describe('the usage of a namespace', () => {
   let server: WholeServer;
   before(async () => {
     server = await startWholeServer({ controllers: ['resourcequota', 'pvc-protection'] });
@@ -54,7 +54,7 @@ describe('what a namespace uses', () => {
     await until('the count after the deletions', async () => (await used()).persistentvolumeclaims === '6');
   });
 
-  it('is not counted for what was not made', async () => {
+  it('is not counted for objects that were not created', async () => {
     const { send } = server;
     const hard = { 'count/configmaps': '50' };
     await send('POST', QUOTA, { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'maps' }, spec: { hard } });

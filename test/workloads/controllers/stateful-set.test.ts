@@ -13,7 +13,7 @@ describe('a StatefulSet', () => {
   });
   after(() => cluster.close());
 
-  it('with Parallel replaces Pods that cannot start when its template is mended', async () => {
+  it('with Parallel replaces Pods that cannot start when its template is fixed', async () => {
     const isReady = ({ status }: Body): boolean => status.readyReplicas === 2 && status.updatedReplicas === 2;
     const set = {
       replicas: 2,

@@ -44,7 +44,7 @@ it('the time of an earlier change does not stay', () => {
   assert.deepEqual(withTriggerTime({ [TRIGGER_TIME]: at(1), note: 'x' }, undefined), { note: 'x' });
 });
 
-it('Endpoints and EndpointSlices tell for which change they were written', async () => {
+it('Endpoints and EndpointSlices record the change that triggered them', async () => {
   type Body = Answer['body'];
   // Without a node, the Pod has the state that is written here.
   const cluster = await Workloads.start(0);

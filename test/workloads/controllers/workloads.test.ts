@@ -239,7 +239,7 @@ describe('controllers of workloads', () => {
     await cluster.until(`${core}/secrets/too-late`, (body) => body === undefined, 'there is no such account');
   });
 
-  it('a PodDisruptionBudget counts what may be evicted', async () => {
+  it('a PodDisruptionBudget counts the Pods that may be evicted', async () => {
     const spec = { replicas: 3, selector: { matchLabels: { app: 'safe' } }, template: template('safe', 'x') };
     await cluster.create(`${APPS}/deployments`, { metadata: { name: 'safe' }, spec });
     const path = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';

@@ -27,7 +27,7 @@ async function usageOf(plural: string, pods: readonly Pod[]): Promise<Record<str
   return Object.fromEntries(objects.map((one) => [one.metadata?.name, usage(one)]));
 }
 
-test('a node uses what its Pods use, and real nodes are left to their own server', async () => {
+test('the usage of a node is that of its Pods, and real nodes are left to their own server', async () => {
   const pods = [pod('a', 'node-1', {}), pod('b', 'node-1', { 'simulation.keelson/cpu': '2' })];
   assert.deepEqual(await usageOf('nodes', pods), { 'node-1': '2050m', 'node-2': '0' });
 });

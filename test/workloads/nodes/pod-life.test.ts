@@ -37,7 +37,7 @@ const container = (name: string, script: string, more: Partial<Container> = {}):
   ...more,
 });
 
-/** Returns a function that advances a Pod to a second of its life and summarizes its status. */
+/** Returns a function that advances a Pod to a given age in seconds and summarizes its status. */
 function lifeOf(spec: Pod['spec'], annotations: Record<string, string> = {}): (second: number) => string {
   const metadata = { annotations: { 'simulation.keelson/start-seconds': '0', ...annotations } };
   const pod = { metadata, spec, status: { phase: 'Pending' } } as unknown as Pod;

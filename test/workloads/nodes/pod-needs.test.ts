@@ -39,7 +39,7 @@ describe('a Pod on a simulated node', () => {
     await cluster.until(`${CORE}/pods/mounts`, runs, 'it runs');
   });
 
-  it('waits for what its variables come from', async () => {
+  it('waits for the sources of its variables', async () => {
     const secretKeyRef = { name: 'login', key: 'password' };
     await create('reads', {}, { env: [{ name: 'PASSWORD', valueFrom: { secretKeyRef } }] });
     const waitingOf = ({ status }: Body): Body => status.containerStatuses?.[0]?.state.waiting;

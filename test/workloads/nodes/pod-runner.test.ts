@@ -8,7 +8,7 @@ import { podRunner } from '../../../workloads/nodes/pod-runner.ts';
 import { fakeCluster } from '../../apiserver/controllers/fake-registry.ts';
 import { ManualClock } from '../../apiserver/kit/manual-clock.ts';
 
-test('a condition that somebody else writes at the same moment stays', async () => {
+test('a condition that another client writes concurrently is kept', async () => {
   const cluster = fakeCluster();
   const { registry, definition, errors } = cluster;
   const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));

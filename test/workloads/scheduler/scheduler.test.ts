@@ -105,7 +105,7 @@ describe('the scheduler', () => {
     await cluster.until(`${PODS}/patient`, ({ spec }) => spec.nodeName !== undefined, 'it is let in');
   });
 
-  it('keeps apart what wants to be apart, and together what wants to be together', async () => {
+  it('honours Pod affinity and anti-affinity', async () => {
     const homes = [];
     for (const i of [1, 2, 3]) homes.push(await place(`apart-${i}`, { affinity: apart('apart') }, { app: 'apart' }));
     assert.equal(new Set(homes).size, 3);
@@ -132,7 +132,7 @@ describe('the scheduler', () => {
     for (const node of new Set(homes)) assert.equal(homes.filter((home) => home === node).length, 2);
   });
 
-  it('makes room for more important Pods', async () => {
+  it('preempts Pods for more important ones', async () => {
     const only = { nodeSelector: { 'kubernetes.io/hostname': 'node-1' } };
     await place('small', { ...asking('15'), ...only });
     await cluster.create('/apis/scheduling.k8s.io/v1/priorityclasses', { metadata: { name: 'high' }, value: 1000 });
@@ -144,7 +144,7 @@ describe('the scheduler', () => {
     await cluster.until(`${PODS}/small`, (body) => body === undefined, 'the other one has gone');
   });
 
-  it('keeps the room that it made when a workload replaces the Pods that left, and heeds budgets', async () => {
+  it('keeps the capacity that it freed when a workload replaces the preempted Pods, and respects budgets', async () => {
     const template = (app: string, cpu: string): object => ({
       metadata: { labels: { app } },
       spec: { ...asking(cpu), nodeSelector: { 'kubernetes.io/hostname': 'node-3' } },

@@ -17,7 +17,7 @@ const downgrade = (action: number, version: string) =>
 const alarm = (name: string, action: number, type: number, memberID = 0n) =>
   ask(name, M.Alarm, { action, alarm: type, memberID });
 
-/** Status, alarms, hashes, and what an alarm forbids; on a cluster of one. */
+/** Status, alarms, hashes, and the requests that an alarm blocks, on a single-member cluster. */
 export const MAINTENANCE_STEPS: (at: number) => readonly Step[] = (at) => [
   ask('status', M.Status, {}, { differs: STATUS_FIELDS }),
   ask('members', C.MemberList, { linearizable: true }),

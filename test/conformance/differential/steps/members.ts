@@ -4,7 +4,7 @@ import { get, put } from '../requests.ts';
 import type { Side } from '../side.ts';
 import { type Ask, ask } from '../step.ts';
 
-/** A step that names members by what they are called in the answers before. */
+/** A step that refers to members by their names in earlier responses. */
 type MemberStep = Ask | ((side: Side) => Ask);
 
 const url = (port: number): readonly string[] => [`http://127.0.0.1:${port}`];

@@ -8,7 +8,7 @@ const many = (count: number, op: (i: number) => RequestOp): readonly RequestOp[]
 const yes = doPut('t/result', 'yes');
 const no = doPut('t/result', 'no');
 
-/** Transactions: what is compared, what is done, and what is refused. */
+/** Transactions: compares, operations and rejections. */
 export const TXN_STEPS: readonly Step[] = [
   ask('nothing at all', KV.Txn, txn([], [])),
   ask('grant 20', L.LeaseGrant, { ID: 20n, TTL: 1000 }),

@@ -1,4 +1,4 @@
-/** What a command of a pretended container prints, and how it ends; `runs`: it goes on until it is stopped. */
+/** The output and exit status of a command in a fake container; with `runs`, it continues until it is stopped. */
 export interface Outcome {
   readonly stdout: string;
   readonly stderr: string;

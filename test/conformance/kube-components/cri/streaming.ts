@@ -100,7 +100,7 @@ async function runCommand(streams: ReadonlyMap<string, SpdyStream>, { cmd = [] }
   streams.get('error')?.end(statusOf(exitCode));
 }
 
-/** Every port of a pretended Pod has a web server that tells its number. */
+/** Every port of a fake Pod has a web server that returns the port number. */
 async function answerHttp(stream: SpdyStream): Promise<void> {
   await stream.read((text) => text.includes('\r\n\r\n'));
   const body = `port ${stream.headers.get('port')}`;
