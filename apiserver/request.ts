@@ -14,7 +14,7 @@ export type Verb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'd
 /** Verb, resource and names of a request, read from method and URL (apiserver endpoints/request/requestinfo.go). */
 export interface RequestInfo {
   readonly isResourceRequest: boolean;
-  /** Decoded. */
+  /** The decoded path. */
   readonly path: string;
   /** A `Verb` for resource requests, the lower-case HTTP method otherwise. */
   readonly verb: string;
@@ -56,6 +56,6 @@ export interface RequestContext {
   warn(text: string): void;
   /** Set for a controller inside this server, which needs no authorization. Never set for an HTTP request. */
   readonly isInternal?: true;
-  /** Absent: the request is not recorded. */
+  /** Absent if the request is not audited. */
   readonly audit?: AuditTrail | undefined;
 }

@@ -9,7 +9,7 @@ import type { ServingTls } from './http/serving-tls.ts';
 
 export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem'> {
   readonly bindAddress: string;
-  /** 0: a free one. */
+  /** The port to listen on. With 0, a free port is chosen. */
   readonly port: number;
   /** With the CA that verifies client certificates. */
   readonly tls: ServingTls & { readonly clientCa: string };
@@ -20,7 +20,7 @@ export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem'> {
    * other requests, and never rejects.
    */
   readonly ownRoutes?: (request: ApiRequest) => Promise<Reply> | undefined;
-  /** Adds the metrics of the process. Absent: /metrics has none. */
+  /** Adds the metrics of the process. If absent, /metrics omits them. */
   readonly collectProcess?: (metrics: Registry) => void;
 }
 

@@ -14,7 +14,7 @@ export interface CompareOptions extends Plan {
   readonly seconds: number;
   /** The maximum warm-up of each side before its first measured run. */
   readonly warmUpSeconds: number;
-  /** Where profiles are left; undefined: they are removed with the members' data. */
+  /** The directory for profiles. If undefined, they are removed with the members' data. */
   readonly profileFolder: string | undefined;
   /** Called after each run, and for each profile file. */
   readonly log: (line: string) => void;

@@ -36,7 +36,7 @@ export interface Comparison {
 /** The rate of members without a store. */
 export interface Bound {
   readonly perSecond: number;
-  /** As a multiple of etcd's rate, pair by pair. */
+  /** The rate as a multiple of etcd's, computed for each pair of runs. */
   readonly toEtcd?: Spread;
   readonly isDisturbed?: boolean;
 }

@@ -18,7 +18,7 @@ import { type MeteredResult, openAll, runLoad, type Size } from './load.ts';
 export interface Workload {
   readonly name: string;
   readonly sizes: readonly Size[];
-  /** Each run has members of its own, which have just been started. */
+  /** Whether each run gets its own newly started members. */
   readonly isFresh?: boolean;
   /** Whether it needs etcd's benchmark tool, which is not installed everywhere. */
   readonly needsTool?: boolean;
@@ -78,7 +78,7 @@ const txnMessages = (): ((n: number) => Uint8Array) => {
   );
 };
 
-/** As etcd's benchmark: each keep-alive is a stream of one message. */
+/** As in etcd's benchmark, each keep-alive is a stream with one message. */
 const keepAlive: Workload = {
   name: 'lease-keep-alive',
   sizes: [MANY],

@@ -13,10 +13,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/**
- * The files of the page by the path at which the browser asks for them: scripts as the build wrote them, the others as
- * they are in the sources.
- */
+/** Returns the page's files by URL path. Scripts come from the build output, other files from the source tree. */
 export async function readAssets(): Promise<ReadonlyMap<string, Asset>> {
   const folders = [new URL('./page/', import.meta.url), new URL('../../console/page/', import.meta.url)];
   const assets = new Map<string, Asset>();

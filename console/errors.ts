@@ -1,4 +1,4 @@
-/** A refusal for the browser: an HTTP status and one sentence. */
+/** An error response for the browser: an HTTP status and a one-sentence message. */
 export class ConsoleError extends Error {
   override readonly name = 'ConsoleError';
   readonly status: number;

@@ -1,14 +1,12 @@
 import type { IncomingHttpHeaders } from 'node:http';
 
-/**
- * Names that a browser resolves to this machine by itself: no other site can have them, whatever its DNS server says.
- */
+/** Host names that browsers resolve to loopback without DNS, so no other site can claim them. */
 const LOOPBACK = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/;
 
 /**
- * Why a request is none of this console's own page; undefined when it may be one. Another site can make a browser send
- * requests here, in two ways: by a name of its own that it lets point to 127.0.0.1 (the Host then tells), and across
- * sites (Origin and Sec-Fetch-Site tell).
+ * Returns the reason why a request cannot come from the console's own page, or undefined if it can. Another site can
+ * make a browser send requests here in two ways: by pointing its own name at 127.0.0.1 (detected by Host), or by a
+ * cross-site request (detected by Origin and Sec-Fetch-Site).
  */
 export function foreignRequest(method: string, headers: IncomingHttpHeaders): string | undefined {
   const { host = '', origin } = headers;
@@ -17,13 +15,13 @@ export function foreignRequest(method: string, headers: IncomingHttpHeaders): st
   if (origin === undefined ? isWrite : origin !== `http://${host}`)
     return 'the request does not come from the page of the console';
   const site = headers['sec-fetch-site'];
-  // A link in a mail or on another page may open the console; it may not read from it.
+  // A link in an email or on another page may open the console, but may not read from it.
   const isNavigation = !isWrite && headers['sec-fetch-mode'] === 'navigate';
   if (site === undefined || site === 'same-origin' || site === 'none' || isNavigation) return undefined;
   return 'the request comes from another site';
 }
 
-/** Nothing comes from elsewhere, nothing runs that is not a file of the console, and no other page may frame it. */
+/** Headers that forbid external resources, scripts other than the console's files, and framing by other pages. */
 export const SECURITY_HEADERS = {
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",

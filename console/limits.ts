@@ -1,41 +1,44 @@
-/** Bounds of the console. */
+/** The console's limits. */
 export const CONSOLE_LIMITS = {
   /** Largest body that the browser may send, in bytes. */
   maxBodyBytes: 64 * 1024,
   maxConnections: 256,
   requestMs: 30_000,
 
-  /** Browsers that are signed in; the one that was idle longest is signed out for a new one. */
+  /** Maximum number of sessions. A new session evicts the one that has been idle longest. */
   maxSessions: 64,
-  /** A browser that asks for nothing is signed out after this. */
+  /** A session expires after this long without a request. */
   sessionIdleMs: 12 * 3_600_000,
 
-  /** The limits of a request to an API server: for all attempts, and before a read is repeated on another server. */
+  /** Timeouts of an API request: for all attempts together, and before a read is retried on another server. */
   apiMs: 20_000,
   apiAttemptMs: 3_000,
-  /** Before a repeatable request is tried again when no server could answer it. */
+  /** The delay before a repeatable request is retried after all servers failed. */
   apiPauseMs: 50,
   maxApiSockets: 16,
-  /** Largest answer of an API server, in bytes. */
+  /** Largest response from an API server, in bytes. */
   maxAnswerBytes: 64 * 1024 * 1024,
 
-  /** Kinds are read from the API server again after this. */
+  /** How long the list of kinds is cached. */
   kindsMs: 15_000,
-  /** Lists that a tree asks for at the same time. */
+  /** Maximum number of concurrent list requests for one tree. */
   parallelLists: 8,
-  /** Objects of one kind in a tree, and events of a namespace: a Pod that does not start has several. */
+  /**
+   * Maximum number of objects per kind in a tree, and of events per namespace. A Pod that fails to start has several
+   * events.
+   */
   maxObjects: 500,
   maxEvents: 10_000,
   maxEventsOfObject: 20,
 
-  /** Versions of an object in one answer, and changed fields that are listed of one. */
+  /** Maximum number of versions per response, and of changed fields listed per version. */
   historyPage: 50,
   maxChanges: 12,
   maxValueLength: 120,
-  /** Fields, and conditions, in the summary of a status. */
+  /** Maximum number of fields, and of conditions, in a status summary. */
   maxStatusItems: 20,
 
-  /** How long a confirmed right to see the members counts while no API server can confirm it. */
+  /** How long a confirmed right to see the members stays valid while no API server can confirm it again. */
   membersRightMs: 5 * 60_000,
   /** How long a member may take to report its state, and how long that report is reused. */
   memberMs: 1_000,

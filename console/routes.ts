@@ -28,7 +28,7 @@ import type {
 import type { Session } from './sessions.ts';
 import type { StoreMembers } from './store/members.ts';
 
-/** Functions of this console beyond requests to API servers. */
+/** The console's optional features, beyond requests to API servers. */
 export interface Capabilities {
   readonly members?: StoreMembers;
   readonly kill?: (name: string) => boolean;
@@ -37,9 +37,7 @@ export interface Capabilities {
 /** The state of the members is monitoring data: users that may get /metrics can see it. */
 const SEE_MEMBERS: Right = { get: '/metrics' };
 
-/**
- * The routes of the page. Every answer holds only data that the user of the browser may see, as the API server decides.
- */
+/** Registers the page's routes. A response contains only data that the API server allows the session's user to see. */
 export function routes(
   app: FastifyInstance,
   sessionOf: (request: FastifyRequest) => Session,
@@ -145,14 +143,15 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
   });
 }
 
-/** Errors: ConsoleError 403. */
+/** Checks that the user has a right. Errors: ConsoleError 403. */
 async function demand(api: ApiClient, right: Right, what: string): Promise<void> {
   if (!(await isAllowed(api, right))) throw new ConsoleError(403, `you may not ${what}`);
 }
 
 /**
- * While no API server answers, the members are what an operator needs to see: then a right counts that was confirmed a
- * few minutes ago. Errors: ConsoleError.
+ * Checks that the user may see the members. Operators need them most when no API server responds, so a right confirmed
+ * in the last few minutes is then accepted.
+ * Errors: ConsoleError.
  */
 async function demandMembers(session: Session): Promise<void> {
   try {
@@ -166,7 +165,7 @@ async function demandMembers(session: Session): Promise<void> {
   }
 }
 
-/** The kinds that the cluster serves, cached for a short time. Errors: ConsoleError. */
+/** Returns the kinds that the cluster serves, cached for a short time. Errors: ConsoleError. */
 function kindsOf(session: Session): Promise<readonly Kind[]> {
   const nowMs = Date.now();
   if (session.kinds === undefined || nowMs - session.kinds.readMs > CONSOLE_LIMITS.kindsMs) {
@@ -177,16 +176,16 @@ function kindsOf(session: Session): Promise<readonly Kind[]> {
   return session.kinds.all;
 }
 
-/** As kubectl shows an object: without the bookkeeping of its fields, which the history shows. */
+/** Formats an object as kubectl does, without managedFields. The history shows that information. */
 function yamlOf({ metadata: { managedFields: _, ...metadata }, apiVersion, kind, ...rest }: StoredObject): string {
-  // YAML 1.1 quotes words such as `on` and `no`, which Kubernetes reads as truth values.
+  // YAML 1.1 quotes words such as `on` and `no`, which Kubernetes reads as booleans.
   return stringify(
     { apiVersion, kind, metadata, ...rest },
     { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false },
   );
 }
 
-/** The YAML without what differs between any two versions, and without the status unless it is asked for. */
+/** Returns the YAML without the fields that change in every version, and without the status unless it is requested. */
 function comparable({ metadata, status, ...rest }: StoredObject, withStatus: boolean): string {
   const { resourceVersion: _, generation: __, ...kept } = metadata;
   return yamlOf({ metadata: kept, ...rest, ...(withStatus && { status }) });

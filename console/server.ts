@@ -11,27 +11,27 @@ import { type Credentials, type Session, Sessions } from './sessions.ts';
 import { StoreMembers } from './store/members.ts';
 
 export interface ConsoleOptions {
-  /** On 127.0.0.1; 0: a free one. */
+  /** The port on 127.0.0.1. With 0, a free port is chosen. */
   readonly port: number;
   readonly apiServers: ApiServers;
-  /** The user as which a browser with the sign-in link acts. */
+  /** The identity of a browser that signs in with the link. */
   readonly identity: Identity;
-  /** Where the members of the store are; undefined: they are not shown. */
+  /** The connection to the store. If undefined, members are not shown. */
   readonly store?: KvClientOptions;
-  /** Kills a master; answers whether there is one of that name. Undefined: the page offers none to kill. */
+  /** Kills the named master and reports whether it exists. If undefined, the page does not offer this action. */
   readonly kill?: (name: string) => boolean;
-  /** A sign-in link was used; this is the next one. */
+  /** Called with the next sign-in link after one was used. */
   readonly onSignIn?: (user: string, nextLink: string) => void;
 }
 
 export interface RunningConsole {
   readonly url: string;
-  /** Signs one browser in. */
+  /** A single-use sign-in link. */
   readonly link: string;
   close(): Promise<void>;
 }
 
-/** Serves the console. Errors: those of listening, EADDRINUSE for one. */
+/** Starts the console's server. Errors: listen errors, such as EADDRINUSE. */
 export async function startConsole(options: ConsoleOptions): Promise<RunningConsole> {
   const sessions = new Sessions(options.apiServers);
   const members = options.store === undefined ? undefined : new StoreMembers(options.store);
@@ -69,7 +69,7 @@ export async function startConsole(options: ConsoleOptions): Promise<RunningCons
   }
 }
 
-/** Rules for every request: it must come from the console's own page, and every failure is one sentence. */
+/** Installs the rules for all requests: they must come from the console's own page, and errors are one sentence. */
 function protect(app: FastifyInstance): void {
   app.addHook('onRequest', async (request, reply) => {
     reply.headers(SECURITY_HEADERS);
@@ -88,7 +88,7 @@ function serveAssets(app: FastifyInstance, assets: ReadonlyMap<string, Asset>): 
 }
 
 /**
- * Cookies are the same for all ports of a host: so the port is in the name, and two consoles do not sign each other
+ * Cookies are shared by all ports of a host. The name includes the port so that two consoles do not sign each other
  * out.
  */
 const cookieName = ({ socket }: FastifyRequest): string => `keelson-console-${socket.localPort}`;
@@ -100,7 +100,7 @@ function credentialsOf(request: FastifyRequest): Credentials {
   return { cookie, key: String(request.headers['x-console-key'] ?? '') };
 }
 
-/** Errors: ConsoleError 401. */
+/** Returns the request's session. Errors: ConsoleError 401. */
 function sessionOf(sessions: Sessions, request: FastifyRequest): Session {
   const session = sessions.find(credentialsOf(request));
   if (session === undefined) throw new ConsoleError(401, 'sign in first');
@@ -112,8 +112,7 @@ const BAD_TOKEN = 'the cluster does not accept this token; it may have expired';
 const USED_LINK = 'this link was used already, or belongs to another console';
 
 /**
- * A browser signs in with the code of the link, as the console's own user, or with a bearer token of any user of the
- * cluster.
+ * Registers sign-in. The link's code signs in as the console's own user; a bearer token signs in as any cluster user.
  */
 function signIn(app: FastifyInstance, sessions: Sessions, { identity, onSignIn }: ConsoleOptions): void {
   app.post('/api/sign-in', async (request, reply) => {
@@ -127,7 +126,8 @@ function signIn(app: FastifyInstance, sessions: Sessions, { identity, onSignIn }
       api.close();
       throw isToken && error instanceof ConsoleError && error.status === 401 ? new ConsoleError(401, BAD_TOKEN) : error;
     });
-    // Only now: the link stays good when no API server answers. Two browsers may have come this far with it.
+    // Redeem the code last, so that the link stays valid if no API server responds. Two browsers may race to this
+    // point.
     if (isCode && !sessions.redeem(code)) {
       api.close();
       throw new ConsoleError(401, USED_LINK);

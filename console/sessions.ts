@@ -9,7 +9,7 @@ export interface Session {
   readonly api: ApiClient;
   /** When an API server last confirmed that the user may see the members of the store. */
   maySeeMembersMs?: number;
-  /** The kinds that the cluster served lately. */
+  /** The cached list of kinds that the cluster serves. */
   kinds?: { readonly readMs: number; readonly all: Promise<readonly Kind[]> };
 }
 
@@ -22,13 +22,12 @@ export interface Credentials {
   readonly key: string;
 }
 
-/** The sign-in link's code and the browsers that are signed in. All of it is gone with the process. */
+/** Holds the sign-in link's code and the active sessions, in memory only. */
 export class Sessions {
   readonly #servers: ApiServers;
   readonly #now: () => number;
   /**
-   * By a digest of their credentials, so that looking one up tells nothing about them by its time. The one that was
-   * idle longest is first.
+   * Sessions by credential digest, so that lookup time reveals nothing about credentials. The longest idle is first.
    */
   readonly #sessions = new Map<string, { readonly session: Session; usedMs: number }>();
   #code = secret();
@@ -43,12 +42,12 @@ export class Sessions {
     return this.#code;
   }
 
-  /** Whether this is the code of the link. */
+  /** Reports whether `code` is the current sign-in code. */
   isCode(code: string): boolean {
     return digest(code) === digest(this.#code);
   }
 
-  /** Whether this is the code of the link; it is then used up and there is a new one. */
+  /** Reports whether `code` is the current sign-in code, and if so replaces it with a new one. */
   redeem(code: string): boolean {
     if (!this.isCode(code)) return false;
     this.#code = secret();

@@ -21,7 +21,7 @@ export const WORKLOAD_LIMITS = {
   zoneCheckMs: 1_000,
   /** Time between two failed nodes of a zone that get the NoExecute taint. Source: --node-eviction-rate. */
   evictionMs: 10_000,
-  /** The same in a large, unhealthy zone. Source: --secondary-node-eviction-rate. */
+  /** The eviction interval in a large, unhealthy zone. Source: --secondary-node-eviction-rate. */
   slowEvictionMs: 100_000,
   /** A zone is unhealthy when this share of its nodes is not ready. Source: --unhealthy-zone-threshold. */
   unhealthyZoneShare: 0.55,

@@ -56,7 +56,7 @@ export interface AdmissionServices {
   readonly createNamespace: (name: string) => Promise<unknown>;
   readonly authorizer: Authorizer;
   readonly catalog: Catalog;
-  /** For writes of the server itself. */
+  /** The registry for the server's own writes. */
   readonly registry: Registry;
   readonly settings: AdmissionSettings;
   /** Whether this server runs simulated nodes. */

@@ -3,7 +3,7 @@ export const AGGREGATION_LIMITS = {
   /** For discovery and OpenAPI documents, and for the availability check. Source: kube-aggregator. */
   documentTimeoutMs: 5_000,
   documentBytes: 32 * 1024 * 1024,
-  /** For each request that empties a namespace. */
+  /** The timeout of each request that empties a namespace. */
   deletionTimeoutMs: 60_000,
   connectTimeoutMs: 30_000,
   /** The interval at which documents and availability are rechecked without a change. */

@@ -9,7 +9,7 @@ export interface RemoteDocuments {
   readonly resources: readonly JsonObject[];
   /** Undefined if the server publishes none. */
   readonly openApiV3: JsonObject | undefined;
-  /** Its paths and definitions; undefined: it publishes none. */
+  /** The server's OpenAPI v2 paths and definitions, or undefined if it publishes none. */
   readonly openApiV2: JsonObject | undefined;
 }
 

@@ -22,7 +22,7 @@ export interface AuditEvent {
   readonly stage: AuditStage;
   readonly requestUri: string;
   readonly verb: string;
-  /** Undefined: the request was not authenticated. */
+  /** The user, or undefined if the request was not authenticated. */
   readonly user: UserInfo | undefined;
   readonly impersonatedUser: UserInfo | undefined;
   /** The verb that allowed a constrained impersonation. */

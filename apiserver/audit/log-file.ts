@@ -45,7 +45,7 @@ export class LogFile {
     this.#onError = onError;
   }
 
-  /** Makes the file and its folder where they are missing. Errors: those of the file system. */
+  /** Opens the file, creating it and its directory if they are missing. Errors: file system errors. */
   static async open(settings: LogFileSettings, onError: (what: string, error: unknown) => void): Promise<LogFile> {
     const file = new LogFile(settings, onError);
     await mkdir(dirname(settings.path), { recursive: true, mode: 0o700 });

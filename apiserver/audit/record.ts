@@ -72,7 +72,7 @@ export class AuditRecord implements AuditTrail {
       : document.subarray(0, document.at(-1) === NEWLINE ? -1 : undefined);
   }
 
-  /** Resolves when the request may go on; false: it must not be served. */
+  /** Resolves when the request may proceed, or to false if it must not be served. */
   async reach(stage: AuditStage): Promise<boolean> {
     if (this.rule.level === 'None' || this.rule.omitStages.includes(stage)) return true;
     const { info: _, ...facts } = this.#facts;

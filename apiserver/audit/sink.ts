@@ -3,8 +3,8 @@ import type { AuditEvent } from './event.ts';
 /** A destination for audit events. */
 export interface AuditSink {
   /**
-   * Resolves when the requests of the events may go on, which the mode of the sink decides. False: an event could not
-   * be recorded, and the request must not be served. Never rejects.
+   * Resolves when the events' requests may proceed, which depends on the sink's mode. Resolves to false if an event
+   * could not be recorded and the request must not be served. Never rejects.
    */
   record(events: readonly AuditEvent[]): Promise<boolean>;
   /** Flushes the queued events, for a bounded time, and stops. */
@@ -22,7 +22,9 @@ export function everySink(sinks: readonly AuditSink[]): AuditSink {
   };
 }
 
-/** Requests wait until their events are recorded, and go on whether they are or not: the mode `blocking`. */
+/**
+ * Implements the mode `blocking`: requests wait for their events to be recorded, but proceed even if recording fails.
+ */
 export const ignoringLosses = (sink: AuditSink): AuditSink => ({
   record: async (events) => {
     await sink.record(events);

@@ -23,7 +23,7 @@ export interface AuthenticationOptions {
     /** Called when the token that a Secret holds is used. */
     readonly onLegacyUse?: (secret: Secret) => void;
   };
-  /** Finds a Secret of kube-system by its name; absent: bootstrap tokens are not accepted. */
+  /** Finds a Secret in kube-system by name. If absent, bootstrap tokens are not accepted. */
   readonly bootstrapSecretOf?: ((name: string) => Promise<Secret | undefined>) | undefined;
   /** Authenticators outside this server, for tokens that it does not know itself. */
   readonly remote?: readonly Authenticator[];

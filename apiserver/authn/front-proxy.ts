@@ -53,7 +53,7 @@ export function frontProxyUser(
 
 const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** Of several common names the last one counts, as in Go. */
+/** If there are several common names, the last one is used, as in Go. */
 const isAllowed = (certificate: X509Certificate, names: readonly string[]): boolean =>
   names.length === 0 || names.includes([certificate.toLegacyObject().subject?.CN].flat().at(-1) ?? '');
 

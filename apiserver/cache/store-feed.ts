@@ -125,7 +125,7 @@ export class StoreFeed {
     }
   }
 
-  /** Leaves the watch for another one, on another member when there is one. */
+  /** Replaces the watch with a new one, on another member if possible. */
   restart(): void {
     if (this.#stream === undefined) return;
     this.#isSynchronized = false;
@@ -185,7 +185,7 @@ export class StoreFeed {
     this.#onError(`the watch on ${this.#source.prefix} broke`, failure);
   }
 
-  /** Checks that the target can go on from its revision, and reloads it if it cannot. */
+  /** Checks that the target can resume from its revision, and reloads it if it cannot. */
   async #synchronize(): Promise<void> {
     if (this.#next === 'compare') {
       const options = { lastWrite: this.#lastWrite, signal: this.#stop.signal };
@@ -223,7 +223,7 @@ export class StoreFeed {
     const stream = this.#source.kv.watch({ requireLeader: true });
     this.#stream = stream;
     try {
-      // Without previous values: the target knows them.
+      // Previous values are not requested, because the target already has them.
       stream.create(watchOf(this.#source.prefix, this.#target.revision + 1, false));
       if (this.#progressWanted) this.requestProgress();
       for (;;) {

@@ -27,7 +27,7 @@ export interface UnreadableEntry extends Unreadable, Place {
 /** One change of one key. */
 export interface Change {
   readonly place: Place;
-  /** Undefined: the key was deleted. */
+  /** The new entry, or undefined if the key was deleted. */
   readonly entry: Entry | UnreadableEntry | undefined;
   readonly revision: number;
 }

@@ -48,8 +48,8 @@ export interface ResourceCache {
   /** Returns the objects of one namespace or of all, in key order. Errors: ApiError 500 if one is unreadable. */
   list(namespace?: string): readonly CachedObject[];
   /**
-   * The same, but an unreadable object has its last readable state or is missing. Only for callers to which a missing
-   * object does no harm.
+   * Lists the objects, but returns an unreadable object in its last readable state or omits it. Only for callers that
+   * tolerate missing objects.
    */
   listReadable(namespace?: string): readonly CachedObject[];
   /**

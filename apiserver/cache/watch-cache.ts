@@ -227,12 +227,12 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#progressAnswered();
   }
 
-  /** FeedTarget. */
+  /** Implements FeedTarget. */
   resume(): void {
     this.#advance(this.#revision);
   }
 
-  /** FeedTarget. */
+  /** Implements FeedTarget. */
   stall(error: TransformError | ApiError): void {
     const why =
       error instanceof TransformError ? error.message : `failed to list ${this.#options.kind}: ${error.message}`;
@@ -240,12 +240,12 @@ export class WatchCache implements ResourceCache, FeedTarget {
     for (const waiter of this.#waiters.splice(0)) waiter.fail();
   }
 
-  /** FeedTarget. */
+  /** Implements FeedTarget. */
   get keyCount(): number {
     return this.#state.keyCount;
   }
 
-  /** FeedTarget. */
+  /** Implements FeedTarget. */
   revisionAt(place: Place): number | undefined {
     return this.#state.revisionAt(place);
   }

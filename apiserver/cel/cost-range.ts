@@ -21,7 +21,7 @@ export const add = (...all: readonly Range[]): Range =>
 
 export const times = (a: Range, b: Range): Range => capped(product(a.min, b.min), product(a.max, b.max));
 
-/** Rounded up. */
+/** Scales a range by a factor, rounding up. */
 export const scaled = ({ min, max }: Range, factor: number): Range =>
   capped(Math.ceil(min * factor), Math.ceil(max * factor));
 

@@ -10,7 +10,7 @@ export interface Argument {
   readonly size: Range;
   /** Whether the size follows from the expression itself, rather than from a declaration. */
   readonly isSizeKnown: boolean;
-  /** Of a list, as declared. */
+  /** The declared size of a list's items. */
   readonly itemSize: Range;
   readonly literal: Value | undefined;
 }
@@ -22,7 +22,7 @@ export interface Given {
 }
 
 export interface CallEstimate {
-  /** Without the cost of the arguments. */
+  /** The cost of the call, excluding its arguments. */
   readonly cost: Range;
   readonly size?: Range;
 }

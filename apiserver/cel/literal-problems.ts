@@ -8,8 +8,8 @@ import { DYN, isEquivalent, type Type, typeText } from './types.ts';
 export type CallNode = Node & { readonly kind: 'call' };
 
 /**
- * Patterns, times, durations and formats that are written out are judged before anything runs. Source: cel-go
- * cel/validator.go, ext/formatting.go.
+ * Checks literal patterns, times, durations and formats before evaluation.
+ * Source: cel-go cel/validator.go, ext/formatting.go.
  */
 export const literalProblems = (calls: readonly CallNode[], types: ReadonlyMap<Node, Type>): readonly Problem[] =>
   calls.flatMap((call) => problemOf(call, types) ?? []);

@@ -63,7 +63,7 @@ export interface ScaleTarget {
 
 /** The keys that kube-controller-manager gets from its flags. */
 export interface Credentials {
-  /** Signs certificates that the server accepts. Undefined: another program has the key. */
+  /** Signs certificates that the server accepts. Undefined if another program has the key. */
   readonly signingCa: KeyPair | undefined;
   readonly rootCaPem: string;
   /** `rootCaPem` is only the serving certificate: it must not replace a CA that has signed it. */

@@ -9,9 +9,9 @@ export interface Stored {
 
 /** A change of one object. */
 export interface Change<T> {
-  /** Undefined: the object was deleted. */
+  /** The new state, or undefined if the object was deleted. */
   readonly now: T | undefined;
-  /** Undefined: the object is new. */
+  /** The previous state, or undefined if the object is new. */
   readonly before: T | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface EncodedObjects {
   ready(): Promise<void>;
   /** Errors: ApiError 500 if one of the objects is unreadable. */
   list(namespace?: string): readonly EncodedObject[];
-  /** The same, but an unreadable object has its last readable state or is missing. */
+  /** Lists the objects, but returns an unreadable object in its last readable state or omits it. */
   listReadable(namespace?: string): readonly EncodedObject[];
   /** Returns a function that unsubscribes. */
   subscribe(onEvents: (events: readonly EncodedEvent[]) => void): () => void;

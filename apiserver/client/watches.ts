@@ -27,7 +27,7 @@ export interface Source {
   start(add: (key: Key) => void): () => void;
 }
 
-/** Undefined: the kind is not served here. */
+/** Creates a source of keys. Returns undefined if the kind is not served here. */
 export type Watch = (caches: Informers) => Source | undefined;
 
 /** Watches the objects that the controller reconciles. */

@@ -21,7 +21,7 @@ import type { RemoteIdentitySettings } from './remote-identity.ts';
 export interface Tuning {
   readonly requestTimeoutMs?: number;
   readonly minWatchSeconds?: number;
-  /** 0: Events do not expire. */
+  /** The lifetime of Events. With 0, they do not expire. */
   readonly eventTtlSeconds?: number;
   readonly shutdownDelayMs?: number;
   readonly maxStreams?: number;
@@ -54,7 +54,7 @@ export interface ServerSettings {
   readonly compactionIntervalMs?: number;
   /** Verifies client certificates; published for servers that authenticate the clients of this one. PEM. */
   readonly clientCaPem: string;
-  /** Signs certificates that were requested and approved; undefined: another program signs them. */
+  /** Signs certificates that were requested and approved. Undefined if another program signs them. */
   readonly signingCa?: KeyPair;
   /** Published in every namespace as kube-root-ca.crt. */
   readonly rootCaPem: string;
@@ -78,12 +78,12 @@ export interface ServerSettings {
     readonly extendsTokens?: boolean;
     readonly jwksUri?: string;
   };
-  /** Absent: nothing is recorded. */
+  /** The audit settings. If absent, nothing is recorded. */
   readonly audit?: AuditSettings;
   /** Consulted in order. Members of system:masters are allowed before any of them. */
   readonly authorizationModes: readonly (AuthorizationMode | AuthorizationWebhook)[];
   readonly admission: PluginFlags & { readonly settings?: AdmissionSettings };
-  /** Default: that of kube-apiserver. */
+  /** Defaults to kube-apiserver's service network. */
   readonly serviceNetwork?: ServiceNetwork;
   /** The endpoint of this server in the Service `kubernetes`. Default: it has none. */
   readonly endpoint?: { readonly address: string | undefined; readonly isKept: boolean };
@@ -98,7 +98,7 @@ export interface ServerSettings {
   /** Maximum number of requests in flight; 0 means no limit. Priority and fairness uses the sum of both limits. */
   readonly maxReads: number;
   readonly maxWrites: number;
-  /** Default: on. */
+  /** Whether API Priority and Fairness is enabled. Default true. */
   readonly priorityAndFairness?: boolean;
   /** Headers that are removed from requests to other servers. Default: those of `requestHeaders`. */
   readonly identityHeaders?: IdentityHeaders;

@@ -20,8 +20,9 @@ export interface Report {
 }
 
 /**
- * Writes an Event of type Warning. The same report about the same object makes one Event as long as that exists: its name follows from the content.
- * Events of cluster-wide objects are in the namespace `default`. Source: client-go tools/record.
+ * Writes an Event of type Warning. Its name derives from its content, so identical reports about an object share one
+ * Event while it exists. Events of cluster-scoped objects are in the namespace `default`.
+ * Source: client-go tools/record.
  */
 export async function warnAbout({ catalog, registry, clock }: ControllerServices, report: Report): Promise<void> {
   const events = builtIn(catalog, '', 'v1', 'events');

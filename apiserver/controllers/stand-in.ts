@@ -7,8 +7,8 @@ const NAMESPACE = 'kube-system';
 
 /**
  * Runs a controller only while no kube-controller-manager (or kube-scheduler: `holder` names the lease) does the same
- * work: it pauses while one renews its lease. As client-go does, it judges a lease by when it was last seen to change,
- * so the clocks need not agree. A brief overlap of the two is harmless.
+ * work: it pauses while one renews its lease. As client-go does, it evaluates a lease by when it was last seen to
+ * change, so the clocks need not agree. A brief overlap of the two is harmless.
  */
 export function standIn(
   services: ControllerServices,

@@ -4,7 +4,7 @@ import { hasProperties, propertyOf } from './schema-tree.ts';
 /** A field that a path names, or why the path is invalid. */
 export type FoundField =
   | {
-      /** As field errors write it: `spec.labels[a]`. */
+      /** The path in the notation of field errors, such as `spec.labels[a]`. */
       readonly path: string;
       readonly schema: JSONSchemaProps | undefined;
       readonly problem?: undefined;

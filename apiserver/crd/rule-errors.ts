@@ -45,7 +45,7 @@ const hasBreaks = (text: string): boolean => /[\n\r]/.test(text);
 interface RuleChecks {
   /** Paths of the schemas with other errors. Their rules are skipped. */
   readonly broken: ReadonlySet<string>;
-  /** False: only the total cost is limited. */
+  /** If false, only the total cost is limited. */
   readonly limitsEachRule: boolean;
 }
 

@@ -136,7 +136,10 @@ function messageOf({ source, message }: Rule, variables: Record<string, Value>, 
   return made ?? (source.message?.trim() || `failed rule: ${shownRule(source)}`);
 }
 
-/** Undefined: the expression fails or returns an invalid message, so the static message is used. */
+/**
+ * Evaluates a message expression. Returns undefined if it fails or yields an invalid message, so that the static
+ * message is used.
+ */
 function madeMessage(message: Program, variables: Record<string, Value>, run: Evaluation): string | undefined {
   try {
     const text = message.run(variables, run.budget);

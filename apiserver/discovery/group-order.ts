@@ -28,7 +28,7 @@ const ORDER: readonly string[] = [
 
 export interface ServedVersion {
   readonly version: string;
-  /** By name. */
+  /** The resources, sorted by name. */
   readonly resources: readonly ResourceDefinition[];
   /** Set if another server serves this version. `resources` is then empty. */
   readonly remote?: RemoteVersion;
@@ -36,7 +36,7 @@ export interface ServedVersion {
 
 export interface ServedGroup {
   readonly group: string;
-  /** Best first. */
+  /** The versions, most preferred first. */
   readonly versions: readonly ServedVersion[];
 }
 

@@ -19,7 +19,7 @@ export const deadline =
     });
   };
 
-/** How long a request may take: `maxMs`, or less when `timeout=` says so. Errors: ApiError 400. */
+/** Returns a request's timeout: `maxMs`, or the `timeout=` parameter if that is shorter. Errors: ApiError 400. */
 export function timeoutOf(query: URLSearchParams, maxMs: number = FILTER_LIMITS.requestTimeoutMs): number {
   const text = query.get('timeout');
   if (text === null || text === '') return maxMs;

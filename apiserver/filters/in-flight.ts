@@ -37,7 +37,7 @@ export class InFlight implements UnderWay {
   #reads = 0;
   #writes = 0;
 
-  /** 0 = no limit. */
+  /** A maximum of 0 means no limit. */
   constructor(options: { readonly maxReads?: number; readonly maxWrites?: number } = {}) {
     this.#maxReads = options.maxReads ?? FILTER_LIMITS.maxReadsInFlight;
     this.#maxWrites = options.maxWrites ?? FILTER_LIMITS.maxWritesInFlight;

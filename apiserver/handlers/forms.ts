@@ -10,7 +10,7 @@ import type { OutputForm } from './negotiation.ts';
 import { type IncludeObject, type MetaVersion, partialMetadata, tableHead, tableRow } from './table.ts';
 
 export interface ListMeta {
-  /** Absent: the objects have no history. */
+  /** Absent if the objects have no history. */
   readonly resourceVersion?: string;
   readonly continue?: string;
   readonly remainingItemCount?: number;

@@ -8,7 +8,7 @@ export interface ListOptions {
   readonly fieldSelector: string;
   readonly resourceVersion: string;
   readonly resourceVersionMatch: string;
-  /** 0 = no limit. */
+  /** The page size, or 0 for no limit. */
   readonly limit: number;
   readonly continue: string;
   readonly timeoutSeconds: number | undefined;
@@ -132,7 +132,7 @@ export interface WatchStart {
   readonly endBookmark: boolean;
   /** The state that the cache must have reached first: everything committed at this moment, a revision, or none. */
   readonly atLeast: 'now' | number;
-  /** Events after this revision; undefined: after the state the cache then has. */
+  /** Events are sent after this revision. If undefined, they follow the cache's state when the watch starts. */
   readonly after: number | undefined;
 }
 

@@ -75,8 +75,8 @@ const DELIMITED = 2;
 const ITEMS = (2 << 3) | DELIMITED;
 
 /**
- * The same objects as events of a watch: a WatchEvent with an enveloped object, after its length. Source: meta/v1
- * WatchEvent.
+ * Encodes objects as watch events: each is a length-prefixed WatchEvent with an enveloped object.
+ * Source: meta/v1 WatchEvent.
  */
 export function protobufEvents(form: ObjectForm, schema: Schema): EventForm {
   return {

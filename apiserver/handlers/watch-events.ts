@@ -74,7 +74,7 @@ export interface Burst {
 
 const bursts = new WeakMap<readonly CacheEvent[], Map<string, Burst>>();
 
-/** The same for a batch of events. `sight` is equal for watchers with the same selection and form. */
+/** Encodes a batch of events. `sight` is equal for watchers with the same selection and form. */
 export function burstOf(events: readonly CacheEvent[], selection: Selection, form: EventForm, sight: string): Burst {
   let known = bursts.get(events);
   if (known === undefined) bursts.set(events, (known = new Map()));

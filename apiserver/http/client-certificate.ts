@@ -46,7 +46,7 @@ function identify(socket: Socket): Shown {
   const certificate: Partial<DetailedPeerCertificate> | null = socket.getPeerCertificate(true);
   if (certificate?.raw === undefined) return NOBODY;
   const subject = (certificate.subject ?? {}) as Readonly<Record<string, string | string[] | undefined>>;
-  // Of several common names the last one counts, as in Go.
+  // If there are several common names, the last one is used, as in Go.
   const commonName = listOf(subject['CN']).at(-1) ?? '';
   const issuers = chainOf(certificate as DetailedPeerCertificate);
   const chain = issuers.map(({ raw }) => raw);

@@ -14,7 +14,7 @@ import { TOO_LARGE } from './read-body.ts';
 
 /** The data that all requests of one connection share. */
 export interface H2Client {
-  /** As of now. */
+  /** Returns the client's current identity. */
   readonly identity: () => ClientIdentity;
   readonly address: string;
   readonly bodies: BodyBudget;

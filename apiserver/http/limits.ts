@@ -35,7 +35,7 @@ export const HTTP_LIMITS = {
   drainTimeoutMs: 10_000,
   /** How long it leaves an idle HTTP/1.1 connection open for a request that may be on its way. */
   idleGraceMs: 250,
-  /** The same with --shutdown-delay-duration, where no failed request matters more than a quick exit. */
+  /** The grace period with --shutdown-delay-duration, where avoiding failed requests matters more than a quick exit. */
   delayedIdleGraceMs: 2_000,
 } as const;
 

@@ -27,7 +27,7 @@ export interface ServeOptions {
   readonly host: string;
   /** 0 = any free port. */
   readonly port: number;
-  /** Absent: plain HTTP/1.1, for tests and behind a proxy. */
+  /** If absent, the server uses plain HTTP/1.1, for tests or behind a proxy. */
   readonly tls?: ServingTls;
   readonly logger: Logger;
   /** How long HTTP/1.1 request headers may take; default HTTP_LIMITS.headersTimeoutMs. */

@@ -31,7 +31,7 @@ export interface CertificateRequest {
   readonly commonName: string;
   /** The number of requested alternative names of each kind. */
   readonly alternativeNames: Readonly<Record<AlternativeName, number>>;
-  /** As they are encoded in the request, to be repeated in the certificate. */
+  /** The parts as encoded in the request, to be copied into the certificate. */
   readonly der: {
     readonly subject: Buffer;
     readonly publicKey: Buffer;

@@ -6,7 +6,7 @@ import type { Schema } from '../scheme/schema.ts';
 import type { Column } from './column.ts';
 import type { Subresource } from './subresource.ts';
 
-/** Resources that an object got from a shared pool. Neither function fails. */
+/** Resources that an object allocated from a shared pool. Neither function fails. */
 export interface Reservation {
   /** Called after the object is written. Releases the allocations that it no longer needs. */
   keep(): Promise<void>;
@@ -15,33 +15,36 @@ export interface Reservation {
 }
 
 /**
- * The checks of metadata that a kind runs itself. kube-apiserver also runs both checks on every update, so a kind's own
- * repeat their causes; only its own apply the kind's rules for names and finalizers.
+ * The metadata checks that a kind runs itself. kube-apiserver also runs both checks on every update, so a kind's own
+ * checks report the same causes again. Only the kind's own checks apply its rules for names and finalizers.
  */
 export interface MetadataChecks {
   readonly onCreate: boolean;
   readonly onUpdate: readonly ('create' | 'update')[];
-  /** For every subresource that writes the object. */
+  /** The checks for every subresource that writes the object. */
   readonly onStatus: readonly ('create' | 'update')[];
   readonly finalizersNeedDomain: boolean;
 }
 
 /**
- * The rules that are particular to a resource; everything absent is the common rule (apiserver rest.RESTCreateStrategy
- * and its kin).
+ * The rules specific to a resource. Absent fields use the common behavior.
+ * Source: apiserver rest.RESTCreateStrategy and related interfaces.
  */
 export interface Strategy {
-  /** PUT of a name that does not exist creates it (leases, events …). */
+  /** Whether a PUT creates an object that does not exist, as for Leases and Events. */
   readonly allowCreateOnUpdate?: boolean;
-  /** PUT without resourceVersion is taken (most built-ins yes, CRs no). Default true. */
+  /**
+   * Whether a PUT without resourceVersion is accepted, as for most built-in kinds but not custom resources. Default
+   * true.
+   */
   readonly allowUnconditionalUpdate?: boolean;
   /** Returns the parts whose change increments `metadata.generation`. Absent if the kind has no generation. */
   readonly generationOf?: (object: KubeObject) => Json | undefined;
-  /** 0: a new object has no generation, its first change gives it one. Default 1. */
+  /** The generation of a new object. With 0, it has none until its first change. Default 1. */
   readonly firstGeneration?: 0 | 1;
   /** The generation also counts a change to fields that `prepareForUpdate` then drops. */
   readonly countsDroppedFields?: boolean;
-  /** Changes the new object before validation (drops status, fills in server-owned fields). Mutates. */
+  /** Modifies the new object in place before validation, for example to drop the status or set server-owned fields. */
   readonly prepareForCreate?: (object: KubeObject, context: RequestContext | undefined, nowMs: number) => void;
   readonly prepareForUpdate?: (object: KubeObject, old: KubeObject, nowMs: number) => void;
   /**
@@ -55,24 +58,26 @@ export interface Strategy {
   ) => Promise<Reservation>;
   /** Called after the object is removed, to release its allocations. Does not fail. */
   readonly released?: (object: KubeObject) => Promise<void>;
-  /** Defaults beyond the schema's `default`s. Mutates. Run on requests and on reads of stored objects. */
+  /** Applies defaults beyond those of the schema, in place. Runs on requests and on reads of stored objects. */
   readonly defaults?: (object: KubeObject) => void;
   readonly validate?: (object: KubeObject) => readonly FieldError[];
   readonly validateUpdate?: (object: KubeObject, old: KubeObject) => readonly FieldError[];
-  /** Rules in CEL, of custom resources: run when the schema finds nothing that would confuse them, for every change. */
+  /** Evaluates a custom resource's CEL rules. Runs on every change, unless schema errors prevent their evaluation. */
   readonly rules?: (object: KubeObject, old: KubeObject | undefined) => readonly FieldError[];
-  /** `validateUpdate` judges the whole object, so `validate` is not run before it. */
+  /** `validateUpdate` checks the whole object, so `validate` is not run before it. */
   readonly validatesUpdatesWhole?: boolean;
-  /** Absent: those of custom resources. */
+  /** Defaults to the checks for custom resources. */
   readonly metadataChecks?: MetadataChecks;
-  /** The fields that writes to the main resource do not change, and so give no manager. Default: the status. */
+  /**
+   * The fields that writes to the main resource do not change, and so do not assign to a manager. Default: the status.
+   */
   readonly resetFields?: readonly string[];
   /** Sent to clients that delete without a propagation policy. */
   readonly deletionWarning?: string;
-  /** How `metadata.name` is judged; default: DNS subdomain. */
+  /** Validates `metadata.name`. By default it must be a DNS subdomain. */
   readonly validateName?: (name: string, prefix: boolean) => readonly string[];
   readonly warnings?: (object: KubeObject, old: KubeObject | undefined) => readonly string[];
-  /** Seconds after which the object expires (events). */
+  /** Returns the number of seconds after which the object expires. Used for Events. */
   readonly ttlSeconds?: (object: KubeObject) => number;
   /** For kinds that are not stored (reviews, token requests): returns the response to a create. */
   readonly virtualCreate?: (object: KubeObject, context: RequestContext) => Promise<KubeObject>;
@@ -82,8 +87,9 @@ export interface Strategy {
    */
   readonly beginDeletion?: (object: KubeObject, nowMs: number) => boolean;
   /**
-   * The resource is deleted gracefully (pods): seconds from the request to removal, 0 for immediately. `requested` is
-   * what the client asked for. Absent: removal is immediate. Source: rest.RESTGracefulDeleteStrategy.
+   * Returns the seconds between a graceful deletion (Pods) and removal; 0 removes immediately. `requested` is the
+   * client's value. If absent, removal is immediate.
+   * Source: rest.RESTGracefulDeleteStrategy.
    */
   readonly gracePeriodSeconds?: (object: KubeObject, requested: number | undefined) => number;
   /**
@@ -97,18 +103,21 @@ export interface Strategy {
    * ReturnDeletedObject.
    */
   readonly returnsDeleted?: boolean;
-  /** An object that is being deleted may go at this update (default: deletionTimestamp set and no finalizers). */
+  /**
+   * Reports whether this update removes an object that is being deleted. By default it does if deletionTimestamp is set
+   * and no finalizers remain.
+   */
   readonly isFinalized?: (object: KubeObject) => boolean;
 }
 
 /** A part of the control plane. */
 export interface Component {
   readonly name: string;
-  /** The error of the component; undefined: it is healthy. */
+  /** The component's error, or undefined if it is healthy. */
   readonly problem: string | undefined;
 }
 
-/** One served version of a resource. Built-in kinds and CRDs alike. */
+/** One served version of a built-in or custom resource. */
 export interface ResourceDefinition {
   readonly group: string;
   readonly version: string;
@@ -130,20 +139,23 @@ export interface ResourceDefinition {
    * apiVersion.
    */
   readonly storageGroup?: string;
-  /** Between served versions; default: only apiVersion changes (conversion None). Mutates and returns. */
+  /**
+   * Converts an object between served versions in place and returns it. By default only apiVersion changes (conversion
+   * strategy None).
+   */
   readonly convert?: (object: KubeObject, toVersion: string) => KubeObject;
   /**
-   * Another server converts between versions. `convert` then calls it, and each version has a watch cache of its own.
+   * Set if another server converts between versions. `convert` then calls it, and each version has its own watch cache.
    */
   readonly converter?: RemoteConverter;
   /**
-   * Key below the prefix, without slashes at the ends: `configmaps`, `acme.io/widgets`. Objects are stored at
-   * <prefix>/<storagePath>/[<ns>/]<name>.
+   * The key below the prefix, without leading or trailing slashes: `configmaps`, `acme.io/widgets`. Objects are stored
+   * at <prefix>/<storagePath>/[<ns>/]<name>.
    */
   readonly storagePath: string;
   readonly subresources: readonly Subresource[];
   readonly columns: readonly Column[];
-  /** The conditions of an object's row in a Table (Pods that have ended). Source: meta/v1 TableRowCondition. */
+  /** Returns the conditions of an object's Table row, such as for completed Pods. Source: meta/v1 TableRowCondition. */
   readonly rowConditions?: (object: KubeObject) => readonly JsonObject[];
   /** Field selectors beyond metadata.name and metadata.namespace. */
   readonly fieldSelectors: Readonly<Record<string, (object: KubeObject) => string>>;
@@ -152,8 +164,8 @@ export interface ResourceDefinition {
   /** `metadata.namespace` is not a selectable field (some cluster-scoped kinds). */
   readonly rejectsNamespaceSelector?: boolean;
   /**
-   * Annotations that a kube-apiserver keeps in fields of its internal types: the metadata in rows of a Table lacks
-   * them.
+   * Annotations that a kube-apiserver keeps in fields of its internal types. They are omitted from the metadata of
+   * Table rows.
    */
   readonly internalAnnotations?: readonly string[];
   readonly strategy: Strategy;
@@ -164,22 +176,22 @@ export interface ResourceDefinition {
   readonly stored: boolean;
   /** Computes the objects for each request from the state of the control plane, for the legacy `componentstatuses`. */
   readonly compute?: (components: readonly Component[]) => readonly KubeObject[] | Promise<readonly KubeObject[]>;
-  /** A POST is one on a subresource of the object that the body names: the `bindings` of old. */
+  /** Forwards a POST to a subresource of the object named in the body. Used for the legacy `bindings` resource. */
   readonly createdThrough?: { readonly plural: string; readonly subresource: string };
-  /** True for kinds with protobuf facts in the schema. */
+  /** True for kinds whose schema includes protobuf field information. */
   readonly builtIn: boolean;
   /**
    * Its CRD is being deleted: objects can be changed and removed, not created. `verbs` then holds the verbs that
    * discovery lists, which are fewer than those allowed.
    */
   readonly terminating?: boolean;
-  /** Deprecated version: the text of the Warning header. */
+  /** The text of the Warning header, if this version is deprecated. */
   readonly deprecationWarning?: string;
-  /** Strategic merge patch is taken (built-ins). */
+  /** Whether strategic merge patches are accepted, as for built-in kinds. */
   readonly strategicMerge: boolean;
 }
 
-/** A shorthand's input: everything with a common default may be left out. */
+/** The input of `defineResource`. Fields that have a common default are optional. */
 export type ResourceInput = Pick<ResourceDefinition, 'group' | 'version' | 'kind' | 'plural' | 'scope' | 'schema'> &
   Partial<ResourceDefinition>;
 

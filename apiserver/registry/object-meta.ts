@@ -19,7 +19,7 @@ export const groupResource = (definition: Pick<ResourceDefinition, 'group' | 'pl
   resource: definition.plural,
 });
 
-/** Returns the metadata of a decoded object, which every kind has in one form; added when there is none. */
+/** Returns a decoded object's metadata, which has the same form for all kinds. Adds it if it is missing. */
 export function metaOf(object: KubeObject): ObjectMeta {
   object.metadata ??= {};
   return object.metadata;

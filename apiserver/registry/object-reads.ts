@@ -152,7 +152,7 @@ export class ObjectReads {
     return (await this.decodeForWrite(definition, stored)).object;
   }
 
-  /** The same, with the stored fields that a write would lose. */
+  /** Decodes an object, and also returns the stored fields that a write would lose. */
   decodeForWrite(definition: ResourceDefinition, stored: StoredValue): Promise<StoredObject> {
     const storage = this.#caches.storageOf(definition);
     return withConversions(() => readable(stored.key, () => decodeStored(definition, storage, stored)));

@@ -14,7 +14,7 @@ export interface WriteOptions {
    * The client's request, which goes through admission. Absent: the server itself writes, and no admission plugin runs.
    */
   readonly context?: RequestContext;
-  /** For a create by the server itself. Those of clients get their precondition from admission. */
+  /** The precondition for the server's own creates. Client requests get theirs from admission. */
   readonly namespacePrecondition?: NamespacePrecondition;
   /** The registry may change the object that it is given, as no other code keeps it. Default: it changes a copy. */
   readonly ownsObject?: boolean;

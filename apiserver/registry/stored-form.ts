@@ -82,7 +82,7 @@ export function decodeStored(
   return stored;
 }
 
-/** The same for a caller that does not write the object back. */
+/** Decodes a stored object for a caller that does not write it back. */
 export const objectFromStore = (
   definition: ResourceDefinition,
   storage: ResourceDefinition,

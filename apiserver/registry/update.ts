@@ -108,7 +108,7 @@ async function createNamed(
   object: KubeObject,
 ): Promise<KubeObject> {
   const metadata = metaOf(object);
-  // An identity is that of an object which exists.
+  // A uid can only refer to an existing object.
   if ((metadata.uid ?? '') !== '') throw notFound(groupResource(definition), name);
   metadata.name = name;
   delete metadata.resourceVersion;
@@ -151,7 +151,7 @@ async function writeChanged(
   const next = options.ownsObject === true ? changed : copyObject(changed);
   takeNamespace(definition, next, namespace);
   const key = parts.reads.keyOf(definition, namespace, name);
-  // kube-apiserver's dry runs do not go as far as the part that puts the prefix before the key.
+  // In kube-apiserver, a dry run returns before the prefix is added to the key.
   const shownKey = options.dryRun === true ? key.slice(parts.store.prefix.length) : key;
   checkPreconditions(definition, next, old, {
     revision: stored.revision,
@@ -209,7 +209,7 @@ async function prepareUpdate(
 ): Promise<Undo> {
   const { definition, options } = target;
   const subresource = subresourceOf(target);
-  // The body was admitted, and its effect on the parent is the server's own work.
+  // The request body was already admitted; the server itself derives the change to the parent.
   if (subresource?.type === 'action' || subresource?.type === 'connect') return nothingToUndo;
   applyAllDefaults(definition, next, options);
   // kube-apiserver looks for repeated owners in a patched object only after admission.
@@ -221,7 +221,7 @@ async function prepareUpdate(
   const desired = definition.strategy.countsDroppedFields === true ? copyObject(next) : next;
   keepServerFields(parts, definition, subresource, { next, old });
 
-  // A status does not change the desired state; its annotations may change all the same.
+  // A status update does not change the desired state, even if it changes annotations.
   if (subresource?.name !== 'status') bumpGeneration(definition, next, { old, desired });
   validateChanged(definition, next, old, subresource);
   const { warnings } = subresource?.type === 'part' ? subresource : definition.strategy;

@@ -79,7 +79,7 @@ function defaultedProperties(schema: Schema): readonly (readonly [string, Schema
 }
 const defaulted = new WeakMap<Schema, readonly (readonly [string, Schema])[]>();
 
-/** A deep copy. */
+/** Returns a deep copy. */
 export function copyJson<T extends Json>(value: T): T {
   if (typeof value !== 'object' || value === null) return value;
   if (isArray(value)) return value.map((item) => copyJson(item)) as T;

@@ -3,7 +3,7 @@ import { isArray, isObject, type Json } from './json.ts';
 
 /** JSON values as Go prints them in kube-apiserver's messages. */
 
-/** Go's %T. */
+/** Returns a value's type as Go's %T prints it. */
 export function goTypeOf(value: Json): string {
   if (value === null) return '<nil>';
   if (isArray(value)) return '[]interface {}';
@@ -13,7 +13,7 @@ export function goTypeOf(value: Json): string {
   return typeof value === 'bigint' || Number.isInteger(value) ? 'int64' : 'float64';
 }
 
-/** Go's %v. */
+/** Formats a value as Go's %v does. */
 export function goText(value: Json): string {
   if (isArray(value)) return `[${value.map(goText).join(' ')}]`;
   if (!isObject(value)) return typeof value === 'string' ? value : value === null ? '<nil>' : writeJson(value);
@@ -21,7 +21,7 @@ export function goText(value: Json): string {
   return `map[${names.map((name) => `${name}:${goText(value[name] as Json)}`).join(' ')}]`;
 }
 
-/** Go's %#v. */
+/** Formats a value as Go's %#v does. */
 export function goSyntax(value: Json): string {
   if (isArray(value)) return `[]interface {}{${value.map(goSyntax).join(', ')}}`;
   if (!isObject(value)) return value === null ? 'interface {}(nil)' : writeJson(value);

@@ -90,11 +90,11 @@ function writeQuantity({ nanos, format }: Quantity): string {
   return `${sign}${digits}${DECIMAL.find(([, of]) => of === exponent)?.[0] ?? ''}`;
 }
 
-/** -1, 0 or 1. */
+/** Compares two quantities and returns -1, 0 or 1. */
 export const compareQuantities = (a: Quantity, b: Quantity): number =>
   a.nanos < b.nanos ? -1 : a.nanos > b.nanos ? 1 : 0;
 
-/** The sum; the format is that of the first one that is not zero. */
+/** Returns the sum, in the format of the first operand that is not zero. */
 export const addQuantities = (a: Quantity, b: Quantity): Quantity => ({
   nanos: a.nanos + b.nanos,
   format: a.nanos === 0n ? b.format : a.format,

@@ -51,7 +51,7 @@ export interface FieldOptions {
   /** A timestamp that is omitted when it is unset (`omitzero`). */
   readonly omitZero?: boolean;
   readonly default?: Json;
-  /** The known values; of a list or map, those of its elements. */
+  /** The allowed values. For a list or map, they apply to its elements. */
   readonly enum?: readonly string[];
   readonly listType?: 'atomic' | 'set' | 'map';
   readonly listMapKeys?: readonly string[];

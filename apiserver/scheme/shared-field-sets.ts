@@ -116,7 +116,7 @@ function knownSet(text: string, learns: boolean): JsonObject | undefined {
   }
 }
 
-/** The offset after the object that begins at `start`; -1 when it has no end. */
+/** Returns the offset after the object that begins at `start`, or -1 if it is unterminated. */
 function endOfObject(text: string, start: number): number {
   let depth = 0;
   for (let i = start; i < text.length; i++) {

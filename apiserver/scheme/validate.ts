@@ -171,7 +171,7 @@ const nearest = (outcomes: readonly Findings[]): Findings =>
 function oldItems(schema: Schema, old: Json | undefined): (item: Json) => Json | undefined {
   if (schema.listType !== 'map' || !isArray(old)) return () => undefined;
   const keyOf = (item: Json): string => sortedJson(keysOf(item, schema));
-  // Of items with equal keys, the first one counts.
+  // If several items have the same key, the first one is used.
   const byKey = new Map(old.map((item) => [keyOf(item), item] as const).reverse());
   return (item) => byKey.get(keyOf(item));
 }

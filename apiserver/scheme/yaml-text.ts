@@ -30,8 +30,8 @@ function parseAsJson(text: string): ParsedText | undefined {
 }
 
 /**
- * Parses all documents of a text, as kubectl reads a manifest. Of repeated keys, the last counts. Errors: as
- * `parseYaml`.
+ * Parses all documents of a text, as kubectl reads a manifest. If a key is repeated, the last value wins.
+ * Errors: as `parseYaml`.
  */
 export function parseYamlDocuments(text: string): readonly Json[] {
   const counter = new (yaml().LineCounter)();

@@ -54,7 +54,7 @@ const FEW_KEYS = 8;
 interface Rule {
   isRequired: boolean;
   isForbidden: boolean;
-  /** Undefined: any value. */
+  /** The allowed values, or undefined if any value is allowed. */
   allowed: ReadonlySet<string> | undefined;
   readonly excluded: Set<string>;
   above: number | undefined;

@@ -23,7 +23,7 @@ import { type ConditionalWrite, writeThroughFailover } from './write-retry.ts';
 /** One value and the revision that wrote it, which is its resourceVersion. */
 export interface StoredValue {
   readonly key: string;
-  /** Decrypted. */
+  /** The decrypted value. */
   readonly value: Buffer;
   readonly revision: number;
   /** Whether a write would encrypt it differently. Any update then rewrites it, even a no-op. */

@@ -8,7 +8,7 @@ export class UnreadableValue extends Error {
 
 /** A key of the store whose value cannot be decoded or decrypted. */
 export interface Unreadable {
-  /** Byte string. */
+  /** The key, as a byte string. */
   readonly key: string;
   /** Never quotes the value. */
   readonly reason: string;

@@ -9,13 +9,13 @@ import { parseYaml } from '../scheme/yaml-text.ts';
 /** A webhook's address and connection settings. */
 export interface WebhookTarget {
   readonly url: URL;
-  /** PEM; absent: the system's certificate authorities. */
+  /** The CA certificates in PEM. Defaults to the system's certificate authorities. */
   readonly ca?: string;
   readonly certificate?: { readonly cert: string; readonly key: string };
   /** The name that the certificate must have, when it is not the URL's. */
   readonly serverName?: string;
   readonly isInsecure: boolean;
-  /** `proxy-url`; absent: the proxy that the environment chooses. */
+  /** The value of `proxy-url`. Defaults to the proxy set in the environment. */
   readonly proxy?: URL;
   /** The value of the header Authorization; '' for none. */
   readonly authorization: () => string;

@@ -8,7 +8,7 @@ import { type Usage, usageOf } from '../usage.ts';
 /** A cluster that runs. */
 export interface RunningCluster {
   readonly usage: () => Usage;
-  /** Undefined: nothing runs Deployments there. */
+  /** Undefined if this side has no controllers that run Deployments. */
   readonly kubeconfig: string | undefined;
   /** In an embedded cluster: from the call of `startCluster()` on. Milliseconds. */
   readonly callMs?: number;

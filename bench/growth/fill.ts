@@ -57,7 +57,7 @@ export function putsOver(count: number): (n: number) => Uint8Array {
 /** A call that did not end well. */
 export class CallError extends Error {
   override readonly name = 'CallError';
-  /** gRPC's. */
+  /** The gRPC status code. */
   readonly status: number;
 
   constructor(path: string, status: number) {

@@ -51,7 +51,7 @@ export async function runRequests(load: RequestLoad): Promise<MeteredResult> {
   return result;
 }
 
-/** Lists a collection in pages again and again; an operation is one whole list. */
+/** Lists a collection in pages repeatedly; an operation is one whole list. */
 export async function runPagedLists(load: {
   readonly target: ApiTarget;
   readonly path: string;

@@ -9,7 +9,7 @@ const SECONDS = 1;
 const WARM_UP_SECONDS = 3;
 
 export interface BoundOptions extends BareOptions, Pick<Plan, 'extraRounds'> {
-  /** Undefined: there is nothing to compare with. */
+  /** The etcd servers, or undefined if there is nothing to compare with. */
   readonly etcd: Servers | undefined;
   readonly log: (line: string) => void;
 }

@@ -18,7 +18,7 @@ export interface CpuProfile {
 export interface Call {
   readonly functionName: string;
   readonly url: string;
-  /** Counted from 1. */
+  /** The 1-based line number. */
   readonly line: number;
   /** Time in the function itself, in microseconds. */
   selfUs: number;

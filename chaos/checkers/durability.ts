@@ -1,11 +1,11 @@
 import type { Violations } from './operation.ts';
 import type { RevisionLog } from './revision-log.ts';
 
-/** A write as its client knows it. Every write has a value of its own. */
+/** A write as recorded by its client. Every write has a unique value. */
 export interface WriteRecord {
   readonly client: number;
   readonly keys: readonly string[];
-  /** Undefined: it deletes. */
+  /** The value, or undefined for a deletion. */
   readonly value: string | undefined;
   /** The revision of the response; undefined when the outcome of the write is unknown. */
   readonly revision: number | undefined;

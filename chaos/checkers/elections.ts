@@ -31,7 +31,7 @@ export interface Term {
 export interface FencedWrite extends AcknowledgedUpdate {
   /** The leaseTransitions of its term. */
   readonly token: number;
-  /** One more than that of the version it replaced. */
+  /** The sequence number of the replaced version, plus one. */
   readonly sequence: number;
 }
 

@@ -8,7 +8,7 @@ export interface HeldObject {
   /** All other relevant state, as a string. */
   readonly value: string;
   /**
-   * The resourceVersion that the writer replaced; 0: it created the object. Undefined: another client wrote this
+   * The resourceVersion that the writer replaced, or 0 if it created the object. Undefined if another client wrote this
    * version.
    */
   readonly replaces: number | undefined;

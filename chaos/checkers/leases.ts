@@ -1,7 +1,7 @@
 import type { Violations } from './operation.ts';
 import type { RevisionLog } from './revision-log.ts';
 
-/** One lease as its client and the world know it. Times in milliseconds of true time. */
+/** One lease as recorded by its client and by the simulation. Times are in milliseconds of true time. */
 export interface LeaseRecord {
   readonly id: bigint;
   readonly client: number;
@@ -28,7 +28,7 @@ export interface LeaseBounds {
   readonly drift: number;
   /** From the end of a lease to its disappearance, when a leader could be elected and reach a majority. */
   readonly graceMs: number;
-  /** From then on the cluster was healthy. */
+  /** The time from which the cluster was healthy. */
   readonly healthyFromMs: number;
   readonly endMs: number;
 }
@@ -112,7 +112,7 @@ function checkRevoke(log: RevisionLog, revision: number, gone: readonly string[]
   return left.length === 0 ? [] : [`${name}, and left ${left.join(' ')} of the same lease`];
 }
 
-/** In byte order. */
+/** Returns the lease's keys at a revision, in byte order. */
 function keysOf(log: RevisionLog, revision: number, lease: bigint): readonly string[] {
   return [...log.stateAt(revision)].flatMap(([key, state]) => (state.lease === lease ? [key] : [])).sort();
 }

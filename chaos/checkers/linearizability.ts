@@ -95,7 +95,7 @@ class Search<State, Input, Output> {
   };
   /** Operations of unknown outcome, by their start. */
   readonly #unknown: readonly number[];
-  /** Those of `#unknown` that lead to a state, by its key. */
+  /** The operations of `#unknown` that lead to each state, by the state's key. */
   readonly #makers = new Map<string, Makers>();
   readonly #isPlaced: Uint8Array;
   readonly #hashes: Uint32Array;

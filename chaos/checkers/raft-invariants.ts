@@ -43,7 +43,7 @@ export class RaftInvariants {
   readonly #leaders = new Map<number, string>();
   readonly #appliedTerms = new Map<number, { readonly term: number; readonly member: string }>();
   readonly #members = new Map<string, Seen>();
-  /** By index. */
+  /** The committed entries by index. */
   readonly #committed = new Map<number, Committed>();
   /** By index and term: the term of the entry before. */
   readonly #before = new Map<string, { readonly term: number; readonly member: string }>();

@@ -7,7 +7,7 @@ export interface ReadRecord {
   /** The range is [key, rangeEnd), or the single key if `rangeEnd` is empty. */
   readonly key: string;
   readonly rangeEnd: string;
-  /** 0: none. */
+  /** The limit, or 0 if there is none. */
   readonly limit: number;
   readonly revision: number;
   readonly rows: readonly (readonly [string, KeyState])[];

@@ -13,7 +13,7 @@ export interface KeyState {
   readonly createRevision: number;
   readonly modRevision: number;
   readonly version: number;
-  /** 0: none. */
+  /** The lease ID, or 0 if there is none. */
   readonly lease: bigint;
 }
 

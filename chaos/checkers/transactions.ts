@@ -3,11 +3,11 @@ import { type Row, runTxn, type TxnAnswer, type TxnResult } from '../models/txn.
 import type { Violations } from './operation.ts';
 import { type Change, type RevisionLog, type StoreState, sameKeyState, textOfKey } from './revision-log.ts';
 
-/** A transaction as its client knows it. Every put has a value of its own. */
+/** A transaction as recorded by its client. Every put has a unique value. */
 export interface TxnRecord {
   readonly client: number;
   readonly request: TxnRequest;
-  /** Undefined: the outcome of the transaction is unknown. */
+  /** The response, or undefined if the transaction's outcome is unknown. */
   readonly answer: TxnResult['answer'] | undefined;
   /** The revision in the response header. */
   readonly revision: number;

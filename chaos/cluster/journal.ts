@@ -2,7 +2,7 @@
 export interface JournalLine {
   readonly atMs: number;
   readonly kind: 'fault' | 'healed' | 'leader' | 'note' | 'finding';
-  /** The member that the event concerns; undefined: all members. */
+  /** The member that the event concerns, or undefined for all members. */
   readonly member: string | undefined;
   readonly text: string;
 }
@@ -26,7 +26,7 @@ export class Journal {
   readonly samples: Sample[] = [];
   readonly #tell: (text: string) => void;
 
-  /** `tell` prints a line. */
+  /** `print` is called with each line. */
   constructor(tell: (text: string) => void) {
     this.#tell = tell;
   }

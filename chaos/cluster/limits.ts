@@ -26,14 +26,14 @@ export const CLUSTER_LIMITS = {
   /** The probe's timeout per attempt, and its pause after a response. */
   probeTimeoutMs: 500,
   probePauseMs: 5,
-  /** A gap that begins this shortly before a fault began with it. */
+  /** A gap that begins at most this long before a fault is attributed to that fault. */
   probeNoiseMs: 250,
   /** The interval at which every member's status is polled, and the timeout of a poll. */
   lookMs: 500,
   lookTimeoutMs: 400,
   /** How often progress is printed. */
   tellMs: 5_000,
-  /** After healing clients go on for so long, so that they see the cluster whole. */
+  /** How long clients continue after healing, so that they observe a healthy cluster. */
   calmMs: 3_000,
   /**
    * The time that a healed cluster has for each of: accepting a write through every member, converging on one revision,

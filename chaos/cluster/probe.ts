@@ -9,7 +9,7 @@ import { CLUSTER_LIMITS } from './limits.ts';
 export interface Gap {
   readonly fault: string;
   readonly text: string;
-  /** Of the fault. */
+  /** The time of the fault. */
   readonly atMs: number;
   /** The last acknowledgement before the gap. */
   readonly fromMs: number;
@@ -56,7 +56,7 @@ export function memberKnocks(urls: readonly string[]): readonly Knock[] {
  * shows what a client that tries all members could do.
  */
 export class Probe {
-  /** In order. */
+  /** The times of acknowledgements, in order. */
   readonly #acknowledgedMs: number[] = [];
 
   async run(knocks: readonly Knock[], until: AbortSignal): Promise<void> {

@@ -25,13 +25,13 @@ export interface RunOptions {
   readonly members: number;
   readonly seed: number;
   readonly durationMs: number;
-  /** From one fault to the next. */
+  /** The interval between faults. */
   readonly everyMs: number;
   readonly faults: readonly ClusterFault[];
   readonly workloads: readonly ((options: StoreWorkloadOptions) => ClusterWorkload)[];
   /** An API server beside each member, whether a fault needs them or not. */
   readonly hasApiServers?: boolean;
-  /** Of each workload. */
+  /** The number of clients per workload. */
   readonly clients: number;
   readonly thinkMs: number;
   readonly tell: (line: string) => void;
@@ -50,7 +50,7 @@ export interface RunReport {
   readonly findings: readonly Finding[];
   readonly faults: readonly DoneFault[];
   readonly gaps: readonly Gap[];
-  /** The same through API servers; empty when the run has none. */
+  /** The gaps measured through API servers. Empty if the run has none. */
   readonly apiGaps: readonly Gap[];
   readonly workloads: readonly (ReturnType<ClusterWorkload['count']> & { readonly name: string })[];
   readonly revision: number;

@@ -8,7 +8,7 @@ import { CLUSTER_LIMITS } from './limits.ts';
 export interface WatcherOptions {
   readonly kv: KvClient;
   readonly prng: Prng;
-  /** '': every key. */
+  /** The watched prefix. An empty prefix watches every key. */
   readonly prefix: string;
   readonly prevKv: boolean;
   /** Receives every watch response except those that only announce its creation or cancellation. */

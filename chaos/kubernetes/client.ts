@@ -63,7 +63,7 @@ export class KubeClient {
   /** Responses that no API server may give under any circumstances: a 2xx without an object. */
   readonly oddities: string[] = [];
 
-  /** `first`: where to begin among the API servers, so that clients spread over them. */
+  /** `first` is the index of the first API server to try, so that clients are spread across them. */
   constructor({ apiservers, credentials, time = MACHINE_TIME, connect }: ClusterUnderTest, first = 0) {
     assert(apiservers.length > 0, 'these workloads need API servers');
     this.time = time;

@@ -11,7 +11,7 @@ export interface InformersOptions {
   readonly seed: number;
   readonly namespace?: string;
   readonly writers?: number;
-  /** Between two writes of a writer. */
+  /** The pause between a writer's writes. */
   readonly thinkMs?: number;
 }
 

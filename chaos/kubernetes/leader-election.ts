@@ -10,7 +10,7 @@ import type { ClusterUnderTest, ClusterWorkload, WorkloadCount } from './workloa
 export interface LeaderElectionOptions {
   readonly namespace?: string;
   readonly candidates?: number;
-  /** Between two guarded writes of a leader. */
+  /** The pause between a leader's guarded writes. */
   readonly thinkMs?: number;
 }
 

@@ -6,7 +6,7 @@ export const KUBE_LIMITS = {
   callTimeoutMs: 6_000,
   /** One attempt on one API server, so that a paused one does not cost a read its whole call. */
   attemptTimeoutMs: 2_500,
-  /** Between two attempts. */
+  /** The pause between attempts. */
   retryPauseMs: 50,
   /** Longer responses and watch lines are treated as broken. */
   maxAnswerBytes: 32 * 1024 * 1024,

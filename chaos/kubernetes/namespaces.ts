@@ -8,7 +8,7 @@ import type { ClusterUnderTest, ClusterWorkload, WorkloadCount } from './workloa
 export interface NamespacesOptions {
   readonly seed: number;
   readonly clients?: number;
-  /** Between two calls of a client. */
+  /** The pause between a client's calls. */
   readonly thinkMs?: number;
 }
 

@@ -3,7 +3,7 @@ export interface KubeObject {
   readonly kind: string;
   readonly name: string;
   readonly uid: string;
-  /** 0: it has none. */
+  /** The resourceVersion, or 0 if the object has none. */
   readonly resourceVersion: number;
   readonly annotations: Readonly<Record<string, string>>;
   readonly data: Readonly<Record<string, string>>;

@@ -12,7 +12,7 @@ export interface ObjectsOptions {
   readonly seed: number;
   readonly namespace?: string;
   readonly clients?: number;
-  /** Between two calls of a client. */
+  /** The pause between a client's calls. */
   readonly thinkMs?: number;
 }
 

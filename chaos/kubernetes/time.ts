@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Time as the clients of a cluster have it: the machine's, or that of a simulation. */
+/** The time source of a cluster's clients: real or simulated. */
 export interface ClientTime {
   /** Milliseconds; later calls never give less. */
   nowMs(): number;

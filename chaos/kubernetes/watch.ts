@@ -11,7 +11,7 @@ export type EventKind = 'ADDED' | 'MODIFIED' | 'DELETED';
 
 /** How a watch ended. */
 export type WatchClose =
-  /** Its time was up, or the API server stopped. */
+  /** The watch timed out, or the API server stopped. */
   | { readonly type: 'ended' }
   /** The API server returned an error, as an ERROR event or instead of the stream. */
   | { readonly type: 'refused'; readonly status: KubeStatus }

@@ -13,9 +13,9 @@ export interface ClusterUnderTest {
    * in PEM.
    */
   readonly credentials: { readonly ca: string; readonly cert: string; readonly key: string } | undefined;
-  /** Absent: the machine's. */
+  /** Defaults to real time. */
   readonly time?: ClientTime;
-  /** How API servers are reached; absent: over TLS with the credentials. */
+  /** Creates the transport to the API servers. Defaults to TLS with the credentials. */
   readonly connect?: () => Transport;
 }
 

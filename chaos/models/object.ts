@@ -17,7 +17,7 @@ export type ObjectOutput =
 
 export type ObjectOperation = Operation<ObjectInput, ObjectOutput>;
 
-/** Its value; empty: there is none. */
+/** The object's value, or empty if the object does not exist. */
 export type ObjectState = string;
 
 /** The history of each object by itself: they are independent (Herlihy and Wing 1990, locality). */

@@ -40,7 +40,7 @@ async function main(args: readonly string[]): Promise<number> {
   return results.every(({ checker }) => checker !== undefined) ? 0 : 1;
 }
 
-/** Hunts one after the other in a tree of its own, until the queue is empty. */
+/** Tests the queued mutations one at a time, in a separate copy of the tree. */
 async function work(queue: Mutation[], limits: Limits, done: (result: MutationResult) => void): Promise<void> {
   const tree = new MutableTree(join(import.meta.dirname, '..', '..'));
   try {

@@ -11,6 +11,6 @@ export interface Profile {
   readonly plan: Partial<Omit<Plan, 'seed' | 'profile'>>;
   /** A scripted sequence of faults, in addition to the plan's. It ends when `world.isOver`. */
   readonly aim?: (world: World, prng: Prng) => Promise<void>;
-  /** Works on the cluster, too, and is judged by its own promises. */
+  /** An additional workload that runs on the cluster and is checked against its own guarantees. */
   readonly guest?: (world: World, prng: Prng) => Guest;
 }

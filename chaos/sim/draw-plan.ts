@@ -68,7 +68,7 @@ function drawnPlan(seed: number, hours: number | undefined): Omit<Plan, 'profile
     },
     // No member has lost its data, unless a profile arranges it.
     foundingListenMs: 20,
-    // And small outboxes, so that watchers fall behind and catch up from memory and from the backend.
+    // Outboxes may be small, so that watchers fall behind and catch up from memory and from the backend.
     watchLimits: prng.pick([{}, { recentRevisions: 8, outboxResponses: 3, catchUpRevisions: 5, catchUpBytes: 300 }]),
   };
 }

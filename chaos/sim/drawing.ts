@@ -46,7 +46,7 @@ interface Label {
   readonly moment: Moment;
   readonly x: number;
   readonly row: number;
-  /** Its label fits. */
+  /** Whether the label fits. */
   readonly isWritten: boolean;
 }
 

@@ -40,7 +40,7 @@ interface Listener {
 interface Direction {
   readonly from: string;
   readonly to: string;
-  /** `from>to`. */
+  /** The direction, as `from>to`. */
   readonly way: string;
   readonly queue: { readonly chunk: Uint8Array; readonly arrived: () => void; readonly dueMs: number }[];
   isMoving: boolean;

@@ -19,9 +19,9 @@ export interface Plan {
   readonly workers: Workers;
   /** The share of their calls in which clients compact. */
   readonly compactions: number;
-  /** Between two calls of one client, at most. */
+  /** The maximum pause between a client's calls. */
   readonly thinkMs: number;
-  /** Between two faults, at most. */
+  /** The maximum pause between faults. */
   readonly faultPauseMs: number;
   /** The time between two checks of the operator, and roughly between two changes of the membership. */
   readonly operatorLookMs: number;
@@ -50,7 +50,7 @@ export interface Plan {
   };
 }
 
-/** How many clients of each kind there are beside those of registers. */
+/** The number of clients of each kind, in addition to the register clients. */
 export interface Workers {
   readonly transactions: number;
   readonly leases: number;

@@ -19,7 +19,7 @@ export interface Call {
   readonly startMs: number;
   readonly start: number;
   end: number;
-  /** Undefined: the outcome is unknown. */
+  /** The result, or undefined if the outcome is unknown. */
   output: KvOutput | undefined;
   /** The revision in the response header. */
   revision: number;

@@ -85,7 +85,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
   };
 }
 
-/** Each kind of clients has names of its own: values begin with them, and none is put twice. */
+/** Each kind of client has its own range of names. Values begin with the name, so no value is put twice. */
 const FIRST_CLIENT = { leases: 100, locks: 200, transactions: 300, auth: 400, hashes: 500, watches: 600 } as const;
 
 /** Virtual time between two progress reports of a run. */

@@ -47,7 +47,7 @@ export interface SimMemberOptions {
   readonly onFact: (member: SimMember, run: MemberRun, fact: MemberFact) => void;
   /** Called when its process starts, exits, pauses or resumes. */
   readonly onChange: (member: SimMember, type: 'up' | 'down' | 'pause' | 'resume') => void;
-  /** It takes part now. */
+  /** Called when the member has started. */
   readonly onStarted: (member: SimMember, run: ActiveRun) => void;
   /** Called when the member could not start, although the simulator did not kill it. */
   readonly onStartFailed: (member: SimMember, run: MemberRun, error: unknown) => void;
@@ -77,7 +77,7 @@ export class SimMember {
   diskSlowness = 1;
   /** The version of its code: the newest format of commands that its next run understands. */
   format = COMMAND_FORMAT;
-  /** Its disk no longer holds the data that it wrote: it may refuse to start, and must be rebuilt. */
+  /** Whether the disk has lost data that the member wrote. It may then refuse to start, and must be rebuilt. */
   isTainted = false;
   /**
    * A bit of the member's database has flipped, and the member has not taken another member's state yet: it cannot
@@ -86,7 +86,7 @@ export class SimMember {
   isRotten = false;
   /** Whether an operator has requested its removal, which may not have taken effect yet. */
   isLeaving = false;
-  /** It has been removed: it never starts again. */
+  /** Whether the member has been removed. It never starts again. */
   isRetired = false;
   /** It had another disk for a while: the cluster may have been founded with either. */
   hasChangedDisks = false;

@@ -5,7 +5,7 @@ import { type RunReport, runSeed } from './run-seed.ts';
 /** One seed of a sweep that is done. */
 export interface Swept {
   readonly report: RunReport;
-  /** Real time. */
+  /** The elapsed real time. */
   readonly tookMs: number;
 }
 

@@ -5,7 +5,7 @@ export type TraceMark =
   /** A process runs from here, or not any more. */
   | { readonly type: 'up' | 'down' | 'pause' | 'resume'; readonly member: string }
   | { readonly type: 'leader'; readonly member: string; readonly term: number }
-  /** It does not lead (any more). */
+  /** The member is not, or is no longer, the leader. */
   | { readonly type: 'follower'; readonly member: string }
   | { readonly type: 'fault' }
   /** A call ended that began at `startMs`. */
@@ -28,7 +28,7 @@ export class Trace {
   readonly #isOn: boolean;
   #lines = 0;
 
-  /** `tell` gets every line as it is written, for a live log. */
+  /** `onLine` is called with each line as it is written, for a live log. */
   constructor(options: { readonly hashed?: boolean; readonly tell?: (line: TraceLine) => void } = {}) {
     this.#tell = options.tell;
     this.#isOn = options.hashed === true || options.tell !== undefined;

@@ -61,7 +61,7 @@ export class World {
   readonly stopped: Promise<undefined>;
   /** When all faults were healed; Infinity until then. */
   healedMs = Number.POSITIVE_INFINITY;
-  /** Clients begin nothing new. */
+  /** Once set, clients start no new operations. */
   isOver = false;
   isStopped = false;
   /** Whether the profile's scripted sequence is still running. */
@@ -92,7 +92,7 @@ export class World {
     return ++this.#turn;
   }
 
-  /** Those that an operator has not removed. */
+  /** The members that an operator has not removed. */
   get present(): readonly SimMember[] {
     return this.members.filter(({ isRetired }) => !isRetired);
   }
@@ -416,7 +416,7 @@ function initialMember(name: string): InitialMember {
   return { name, peerUrls: [`http://${name}:2380`] };
 }
 
-/** After these a member serves no more. */
+/** The facts after which a member stops serving. */
 const ENDS: ReadonlySet<MemberFact['type']> = new Set(['failed', 'forgotten', 'diskFull', 'fenced', 'removed']);
 
 const WORDS = { up: 'is started', down: 'is down', pause: 'stands still', resume: 'goes on' } as const;

@@ -6,7 +6,7 @@ export const BALANCE_LIMITS = {
   maxServers: 64,
   /** The next server is tried when one has not accepted a connection in this time. */
   connectMs: 1_000,
-  /** The same for a server that has not answered the client's first bytes. The last server gets `handshakeMs`. */
+  /** The timeout for a server's response to the client's first bytes. The last server gets `handshakeMs`. */
   firstAnswerMs: 3_000,
   /** A client whose handshake has not been answered in this time is disconnected. */
   handshakeMs: 15_000,

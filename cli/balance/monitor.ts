@@ -6,7 +6,7 @@ import type { Backend, Servers } from './servers.ts';
 
 /** How the balancer itself calls the API servers. Certificates and keys are PEM. */
 export interface ApiAccess {
-  /** Undefined: the system's authorities. */
+  /** The CA certificates. Defaults to the system's authorities. */
   readonly ca?: string | undefined;
   readonly serverName?: string | undefined;
   readonly cert?: string | undefined;

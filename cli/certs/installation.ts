@@ -17,9 +17,9 @@ export interface Installation {
   readonly pki: string;
   readonly kubeconfig: string;
   readonly apiUrl: string;
-  /** Server certificates have the hosts that their files have now. */
+  /** The certificates that Keelson issues. Server certificates keep the hosts found in their current files. */
   readonly leaves: readonly Leaf[];
-  /** The paths of all CAs, without the endings. */
+  /** The paths of all CAs, without the file extensions. */
   readonly cas: readonly string[];
 }
 

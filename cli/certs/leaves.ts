@@ -10,7 +10,7 @@ import {
 } from '../../apiserver/pki/certificate.ts';
 import { writePrivate } from '../../apiserver/pki/store.ts';
 
-/** A certificate that Keelson issues and renews. Paths lack the endings `.crt` and `.key`. */
+/** A certificate that Keelson issues and renews. Paths omit the extensions `.crt` and `.key`. */
 export interface Leaf {
   readonly path: string;
   /** The first certificate in the CA's file is the one that signs. */
@@ -25,7 +25,7 @@ export interface Leaf {
 /** The result of `ensureLeaves`. */
 export interface Ensured {
   readonly issued: readonly Leaf[];
-  /** All certificates need no renewal from `fromMs` until `dueMs`. */
+  /** No certificate needs renewal between `fromMs` and `dueMs`. */
   readonly fromMs: number;
   readonly dueMs: number;
 }
@@ -58,7 +58,7 @@ export async function ensureLeaves(
   };
 }
 
-/** Reads `path.crt` and `path.key`. Errors: those of the file system. */
+/** Reads `path.crt` and `path.key`. Errors: file system errors. */
 export async function readPair(path: string): Promise<KeyPair> {
   const [certificatePem, keyPem] = await Promise.all([
     readFile(`${path}.crt`, 'utf8'),
@@ -90,7 +90,7 @@ async function usable({ path, hosts = [] }: Leaf, ca: KeyPair): Promise<X509Cert
 
 function periodOf({ validFrom, validTo }: X509Certificate, ca: KeyPair): Pick<Ensured, 'fromMs' | 'dueMs'> {
   const endMs = Date.parse(validTo);
-  // No certificate outlives its CA, so renewing one that ends with the CA gains nothing.
+  // No certificate outlives its CA, so renewing one that expires with the CA gains nothing.
   const endsWithCa = endMs >= Date.parse(new X509Certificate(ca.certificatePem).validTo);
   return {
     fromMs: Date.parse(validFrom),

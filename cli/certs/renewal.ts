@@ -5,7 +5,7 @@ const CHECK_MS = 1_000;
 const RETRY_MS = 60_000;
 
 export interface RenewalOptions {
-  /** Called after certificates were replaced on disk. If it fails, it is called again. */
+  /** Called after certificates were replaced on disk. It is retried if it fails. */
   readonly onRenewed: (leaves: readonly Leaf[]) => Promise<void>;
   readonly onError: (error: unknown) => void;
   readonly wallMs?: () => number;

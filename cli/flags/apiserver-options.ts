@@ -57,7 +57,7 @@ export interface ApiServerSettings {
   readonly tlsVersion: 'TLSv1.2' | 'TLSv1.3';
   /** Cipher suites, by their OpenSSL names. */
   readonly ciphers?: string;
-  /** 0: never. */
+  /** The interval between compactions. 0 disables them. */
   readonly compactionIntervalMs: number;
   readonly tokenFile?: { readonly path: string; readonly csv: string };
   readonly authentication: AuthenticationSettings;
@@ -89,7 +89,7 @@ export interface ApiServerSettings {
   /** Absent if auditing is disabled. */
   readonly audit?: AuditOptions;
   readonly logLevel: LogLevel;
-  /** PEM texts. */
+  /** The credentials for kubelets, as PEM text. */
   readonly kubelets: KubeletAccess;
   readonly tuning: Tuning;
   /** Flags that were given and have no effect, for a line in the log. */

@@ -25,7 +25,7 @@ export const MASTER_DIRECTORY_FLAG: Flag = {
   default: MASTER_DIRECTORY,
 };
 
-/** The same for commands that also work on a local cluster. */
+/** The data directory flag for commands that also work on a local cluster. */
 export const INSTALLATION_FLAG: Flag = {
   name: 'data-dir',
   value: 'DIR',

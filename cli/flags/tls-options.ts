@@ -41,7 +41,7 @@ export function clientTls(flags: FlagReader, urls: readonly string[]): TlsChoice
     throw new UsageError('--client-cert-allowed-hostname and --client-crl-file need --trusted-ca-file');
   const settings: TlsSettings = {
     ...filesOf(flags, CLIENT),
-    // As with etcd, a CA is enough.
+    // As in etcd, setting a CA is enough to require client certificates.
     requireClientCertificate: flags.has('trusted-ca-file'),
     allowedHostnames,
     ...versions,

@@ -44,12 +44,12 @@ export class MasterApiServer {
     });
   }
 
-  /** The digest of the shared keys that it runs with. */
+  /** The digest of the shared keys in use. */
   get digest(): string {
     return this.#digest;
   }
 
-  /** Starts it with the keys on disk, and resolves when it listens. */
+  /** Starts the server with the keys on disk, and resolves when it listens. */
   async start(): Promise<void> {
     const { paths, record, logger } = this.#master;
     const { settings, kv } = this.#parts;
@@ -79,7 +79,7 @@ export class MasterApiServer {
     await this.#running?.ready;
   }
 
-  /** Stores other shared keys and restarts with them. The member reads its new files by itself. */
+  /** Stores new shared keys and restarts with them. The member reloads its new files automatically. */
   async restartWith(authorities: Authorities): Promise<void> {
     if (this.#isClosed) return;
     const restart = async (): Promise<void> => {
@@ -95,7 +95,7 @@ export class MasterApiServer {
     await this.ready();
   }
 
-  /** Drains and stops it. */
+  /** Drains and stops the server. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#restarting;

@@ -7,12 +7,12 @@ import { createPki, placeDirectory, writePrivate } from '../../apiserver/pki/sto
 import { readBytes } from '../flags/files.ts';
 import type { MasterPaths } from './directory.ts';
 
-/** The store has its own CA, so that no Kubernetes user can open it. */
+/** The store has its own CA, so that no Kubernetes user can access it. */
 const CAS = ['ca', 'store-ca', 'front-proxy-ca'] as const;
 
 /** The files that all masters share. Each master issues all its other files from them. */
 const SHARED_FILES = [
-  // Each `.crt` has all trusted CAs. The first one signs, with the `.key`.
+  // Each `.crt` contains all trusted CAs. The first one signs, with the `.key`.
   ...CAS.flatMap((name) => [`${name}.crt`, `${name}.key`] as const),
   // During a rotation, the new CA signed by the old one; otherwise empty.
   'ca-chain.crt',
@@ -26,7 +26,10 @@ const SHARED_FILES = [
 /** The text of each shared file. */
 export type Authorities = Readonly<Record<(typeof SHARED_FILES)[number], string>>;
 
-/** Creates the authorities of a new cluster. `suffix` tells their names from those that they replace. */
+/**
+ * Creates the authorities of a new cluster. `suffix` distinguishes their names from those of the authorities that they
+ * replace.
+ */
 export function createAuthorities(nowMs: number, suffix = ''): Authorities {
   const { serviceAccountKeyPem, serviceAccountPublicPem } = createPki(nowMs);
   const cas = CAS.flatMap((name) => {
@@ -76,7 +79,7 @@ export function placeAuthorities({ pki }: MasterPaths, make: () => Authorities):
   });
 }
 
-/** Errors: UsageError that names the unreadable file. */
+/** Reads the shared files. Errors: UsageError that names the unreadable file. */
 export function readAuthorities({ pki }: MasterPaths): Authorities {
   const files = SHARED_FILES.map((name) => [name, readBytes(join(pki, name), '--data-dir').toString()]);
   return Object.fromEntries(files) as Authorities;

@@ -5,7 +5,7 @@ import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { readBytes, readText } from '../flags/files.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** What a master remembers between starts, in DIR/master.json. */
+/** The state that a master persists in DIR/master.json. */
 export interface MasterRecord {
   readonly formatVersion: 1;
   /**
@@ -86,7 +86,10 @@ const FOREIGN: readonly (readonly [sign: string, owner: string])[] = [
   [join('member', 'wal'), 'etcd'],
 ];
 
-/** Errors: UsageError if another kind of server keeps its data in the directory. */
+/**
+ * Checks that the directory is usable.
+ * Errors: UsageError if another kind of server keeps its data in the directory.
+ */
 export function assertNotForeign({ root }: MasterPaths): void {
   const [, owner] = FOREIGN.find(([sign]) => existsSync(join(root, sign))) ?? [];
   if (owner !== undefined) throw new UsageError(`--data-dir: ${root} holds the data of ${owner}; choose another`);

@@ -10,7 +10,7 @@ export interface Response {
   readonly localAddress: string;
 }
 
-/** Sends one request on a new connection, within a deadline. Errors: those of the connection. */
+/** Sends one request on a new connection, within a deadline. Errors: connection errors. */
 export async function exchange(url: string, options: RequestOptions, body = ''): Promise<Response> {
   const sent = request(url, { ...options, agent: false, signal: AbortSignal.timeout(MASTER_LIMITS.callMs) });
   sent.on('error', () => undefined); // After the response has begun, its body reports the failure.

@@ -11,9 +11,15 @@ import { refused } from '../run/cluster-steps.ts';
 import { MASTER_LIMITS } from './limits.ts';
 import { put, unchangedSince } from './requests.ts';
 
-/** Has the peer URL of the master that is joining or changing its keys, and ends with that master's lease. */
+/**
+ * The key that holds the peer URL of the master that is joining or changing its keys. It expires with that master's
+ * lease.
+ */
 const LOCK = '/keelson/masters/join/lock';
-/** Has the peer URL of the learner that a join adds. It outlives the lock, so that an abandoned join can be undone. */
+/**
+ * The key that holds the peer URL of the learner that a join adds. It outlives the lock, so that an abandoned join can
+ * be undone.
+ */
 const LEARNER = '/keelson/masters/join/learner';
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 

@@ -6,7 +6,7 @@ export const GREETING_PATH = '/keelson/v1/ca';
 /** POST, with a join token as bearer token: takes a `JoinRequest` and returns a `JoinGrant`. Changes nothing. */
 export const JOIN_PATH = '/keelson/v1/join';
 
-/** What a joining master needs before it can verify the cluster. */
+/** The information that a joining master needs before it can verify the cluster. */
 export interface Greeting {
   readonly caPem: string;
   readonly nowMs: number;

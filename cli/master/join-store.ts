@@ -112,7 +112,10 @@ async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): 
   }
 }
 
-/** A member has caught up when it has applied its own name, which follows all that was committed before it started. */
+/**
+ * A member has caught up when it has applied its own name, which follows every entry that was committed before it
+ * started.
+ */
 async function caughtUp({ peerUrl, say }: Joiner, member: RunningMember): Promise<void> {
   const advice = `the other masters must be able to reach ${peerUrl}`;
   const hint = setInterval(() => say(`still catching up; ${advice}`), MASTER_LIMITS.reachMs);
@@ -142,14 +145,14 @@ async function promote({ cluster }: Joiner, ID: bigint): Promise<void> {
 const membersOf = async ({ cluster }: Joiner): Promise<readonly Member[]> =>
   (await retried('cannot list the masters', () => cluster.memberList({ linearizable: true }, CALL))).members;
 
-/** Repeats a step for a bounded time while the store fails it. Errors: ExitError that begins with `what`. */
+/** Retries a step for a bounded time while it fails with a store error. Errors: ExitError that begins with `what`. */
 const retried = <T>(what: string, step: () => Promise<T>): Promise<T> =>
   inWords(
     repeat(step, () => true),
     what,
   );
 
-/** Repeats a change of members until the voters' connections are old enough for the store to allow it. */
+/** Retries a membership change until the voters' connections are old enough for the store to allow it. */
 export const whileUnhealthy = <T>(step: () => Promise<T>): Promise<T> =>
   repeat(step, ({ code }) => code === 'UNHEALTHY');
 

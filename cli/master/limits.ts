@@ -1,4 +1,4 @@
-/** The limits of creating and joining a cluster. */
+/** The limits for creating and joining a cluster. */
 export const MASTER_LIMITS = {
   /** How long a token is valid unless --ttl is given. */
   tokenTtlMs: 24 * 3_600_000,
@@ -6,15 +6,15 @@ export const MASTER_LIMITS = {
   expiredTokenMs: 7 * 24 * 3_600_000,
   /** Each master issues its own certificates, valid from five minutes before; clocks must agree well within that. */
   maxSkewMs: 2 * 60_000,
-  /** Join requests that a master serves at once; further ones get 429. */
+  /** Maximum number of concurrent join requests per master. Further requests get 429. */
   joinRequests: 16,
-  /** The size of a response from a master. */
+  /** The maximum size of a response from a master. */
   responseBytes: 16 * 1024 * 1024,
-  /** One call to a master or to the store. */
+  /** The timeout of one call to a master or to the store. */
   callMs: 10_000,
   /** The pause between attempts. */
   retryMs: 250,
-  /** How long a joining master retries a cluster that is unreachable or rejects a change of members for now. */
+  /** How long a joining master retries a cluster that is unreachable or temporarily rejects a membership change. */
   reachMs: 30_000,
   /** How long a joining master waits for other joins, and how long it may take to catch up. */
   joinMs: 10 * 60_000,

@@ -14,7 +14,7 @@ import { memberGiven } from './settings.ts';
 /** A master whose directory is locked. */
 export interface Master {
   readonly paths: MasterPaths;
-  /** Equals the file; change it with `updateRecord`. */
+  /** The contents of the record file. Change it with `updateRecord`. */
   record: MasterRecord;
   /** The member's flags that the user gave. */
   readonly given: Given;
@@ -32,7 +32,7 @@ export async function startVoter(master: Master, names: readonly string[]): Prom
   const { paths, record, logger } = master;
   if (record.state === 'member') return startMember(master).catch((error: unknown) => explain(master, error));
   if (record.state === 'founding') {
-    // The ids of members and cluster follow from this token, so that a later cluster at this address has other ones.
+    // The member and cluster IDs derive from this token, so a later cluster at this address gets different IDs.
     return startMember(master, { 'initial-cluster-token': randomBytes(16).toString('hex') });
   }
   const access = { ...storeAccess(paths, record), endpoints: record.others };
@@ -67,7 +67,7 @@ export function startMember(master: Master, flags: Readonly<Record<string, strin
   return runMember(withCertificates(options, { layout: 'master', path: master.paths.pki }), master.logger);
 }
 
-/** Replaces the advice for a plain member by that for a master. */
+/** Replaces an error's advice for a standalone member with advice for a master. */
 function explain({ paths, record }: Master, error: unknown): never {
   const again = `move ${paths.root} away and start this machine with --join and a valid token`;
   if (error instanceof ExitError && error.code === EXIT.removed)

@@ -15,7 +15,7 @@ import { caHashOf } from './token.ts';
 export interface NodeToken {
   readonly id: string;
   readonly secret: string;
-  /** Infinity if it does not expire. */
+  /** The expiry time, or Infinity if the token does not expire. */
   readonly expiresMs: number;
   readonly signs: boolean;
 }
@@ -24,12 +24,13 @@ const TYPE = 'bootstrap.kubernetes.io/token';
 const SECRETS = '/api/v1/namespaces/kube-system/secrets';
 const PUBLIC = '/api/v1/namespaces/kube-public/configmaps';
 const [NOT_FOUND, CONFLICT] = [404, 409];
-/** How often cluster-info is written again when other commands change it at the same time. */
+/** Maximum number of attempts to write cluster-info when other commands change it concurrently. */
 const MAX_ATTEMPTS = 10;
 
 /**
- * Creates a token and whatever else `kubeadm join` needs, and deletes expired tokens. Objects that exist keep their
- * contents. Errors: UsageError, ExitError.
+ * Creates a token and the other objects that `kubeadm join` needs, and deletes expired tokens. Objects that exist keep
+ * their contents.
+ * Errors: UsageError, ExitError.
  */
 export async function createNodeToken(
   paths: MasterPaths,
@@ -82,7 +83,7 @@ export async function deleteNodeToken(paths: MasterPaths, id: string): Promise<b
   return deleted !== undefined;
 }
 
-/** Publishes the address and the CA, signed with each token: by this a node recognizes the cluster. */
+/** Publishes the address and the CA, signed with each token, so that a node can verify the cluster. */
 async function publishClusterInfo(
   paths: MasterPaths,
   { server, caPem }: { readonly server: string; readonly caPem: string },
@@ -124,7 +125,7 @@ type Api = <T>(
   options?: { readonly body?: object; readonly tolerated?: number },
 ) => Promise<T | undefined>;
 
-/** Returns the master's own API, as the administrator. Errors: UsageError. */
+/** Returns a client for the master's own API, authenticated as the administrator. Errors: UsageError. */
 function apiOf(paths: MasterPaths): Api {
   const { apiUrl } = requireRecord(paths);
   const read = (name: string): string => readPem(join(paths.pki, name), '--data-dir');

@@ -23,7 +23,7 @@ const RECOVERY = 'If a majority is lost for good, stop one survivor and run keel
  */
 export async function removeMember(options: RemoveOptions): Promise<void> {
   const { connect, which, say } = options;
-  // The list of one member is enough to explain a lost quorum; the store checks the change again.
+  // One member's list is enough to explain a lost quorum; the store checks the change again.
   const { members } = await using(connect(...options.endpoints), (cluster) =>
     inWords(
       cluster.memberList({ linearizable: true }, CALL).catch(() => cluster.memberList({ linearizable: false }, CALL)),

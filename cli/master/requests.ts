@@ -17,7 +17,7 @@ export const unchangedSince = (key: string, modRevision: number): Compare => ({
   targetUnion: { case: 'modRevision', modRevision },
 });
 
-/** Returns the operation of a transaction that writes a text. */
+/** Returns a transaction operation that writes a string. */
 export const put = (key: string, value: string, lease = 0n): RequestOp => ({
   request: { case: 'requestPut', requestPut: { ...EMPTY_PUT_REQUEST, key, value: utf8Bytes(value), lease } },
 });

@@ -36,7 +36,7 @@ export async function rotateAuthorities(root: string, options: RotateOptions): P
   if (isFinal) {
     if (stage === undefined || stage === TRUSTED)
       throw refused('there is nothing to finish; first run keelson certs rotate --ca');
-    // A join token would give the new keys to whoever knew it before.
+    // Otherwise an earlier join token would give its holder access to the new keys.
     if (stage === SIGNING) await onStore(root, WHAT, deleteTokens);
     await advance(FINISHED);
     return say('done: the masters trust only the new CAs and service-account key');

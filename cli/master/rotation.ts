@@ -38,7 +38,7 @@ const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 const CIPHER = 'aes-256-gcm';
 const [NONCE_BYTES, TAG_BYTES] = [12, 16];
 
-/** Errors: StoreError. */
+/** Reads the rotation state. Errors: StoreError. */
 export async function readRotation(kv: KvClient, { serializable = false } = {}): Promise<RotationState> {
   const rows = (await kv.range({ ...EMPTY_RANGE_REQUEST, ...ALL, serializable }, CALL)).kvs.map(decodeKeyValue);
   const found = rows.find(({ key }) => key === ROTATION);

@@ -130,7 +130,10 @@ async function announce(master: Master, kv: KvClient): Promise<void> {
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
-/** A store that was restored has the peer URL of the restore command, by which joining masters would not find it. */
+/**
+ * Updates the member's peer URL. A restored store has the URL given to the restore command, at which joining masters
+ * cannot reach it.
+ */
 async function adoptAddress(kv: KvClient, peerUrl: string): Promise<void> {
   const { header, members } = await kv.memberList({ linearizable: true });
   const own = members.find(({ ID }) => ID === header?.memberId);

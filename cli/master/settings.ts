@@ -10,16 +10,16 @@ import { UsageError } from '../usage-error.ts';
 import { MEMBER_NAME } from './credentials.ts';
 import type { MasterPaths, MasterRecord } from './directory.ts';
 
-/** The flags of the two halves of `keelson server`. */
+/** The member and API server flags of `keelson server`. */
 export interface ServerGiven {
   readonly member: Given;
   readonly apiServer: Given;
 }
 
-/** Where a master is reached. */
+/** The addresses at which a master is reachable. */
 export type Addresses = Pick<MasterRecord, 'address' | 'apiUrl' | 'clientUrl' | 'peerUrl'>;
 
-/** The flags whose subject a master manages itself. */
+/** The flags for settings that a master manages itself. */
 const MANAGED =
   /^(?:initial-cluster.*|(?:peer-)?(?:auto-tls|(?:client-)?(?:cert|key)-file|trusted-ca-file|client-cert-auth)|peer-cert-allowed-.*|cert-dir|admin-kubeconfig|tls-cert-file|tls-private-key-file|client-ca-file|service-account-signing-key-file|wal-dir)$/;
 const URL_FLAGS = [
@@ -40,7 +40,7 @@ const SHARED = [
 /** kube-apiserver's default has only 254 addresses, and overlaps many private networks. */
 const SERVICE_RANGE = '10.96.0.0/16';
 
-/** Errors: UsageError for a flag that contradicts a managed master. */
+/** Checks the flags of a managed master. Errors: UsageError for a conflicting flag. */
 export function checkManaged({ member, apiServer }: ServerGiven): void {
   const managed = [...member.keys(), ...apiServer.keys()].find((name) => MANAGED.test(name));
   if (managed !== undefined)
@@ -65,7 +65,7 @@ export function givenAddress({ apiServer }: ServerGiven): string | undefined {
   throw new UsageError(`invalid value "${advertised}" for --advertise-address: must be one IP address of this machine`);
 }
 
-/** Returns the URLs of a master at `address`. Ports that no flag sets are those of `known`, or the usual ones. */
+/** Returns the URLs of a master at `address`. Ports that no flag sets are those of `known`, or the defaults. */
 export function addressesOf({ member, apiServer }: ServerGiven, address: string, known?: Addresses): Addresses {
   const flags = new FlagReader(MEMBER_FLAGS, member);
   const at = (port: number | string): string => `https://${formatAddress(address, Number(port))}`;

@@ -18,7 +18,7 @@ export interface JoinToken {
   readonly secret: string;
 }
 
-/** A token as the store has it: without its secret. */
+/** A token as it is stored, without its secret. */
 export interface StoredToken {
   readonly id: string;
   readonly secretHash: string;
@@ -31,7 +31,7 @@ const FORMAT = /^keelson1\.([0-9a-f]{64})\.([0-9a-f]{8})\.([0-9a-f]{32})$/;
 const NODE_TOKEN = /^[a-z0-9]{6}\.[a-z0-9]{16}$/;
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 
-/** Returns the token as people pass it on. */
+/** Returns the token in the text form that users copy. */
 export const tokenText = ({ caHash, id, secret }: JoinToken): string => `keelson1.${caHash}.${id}.${secret}`;
 
 /** Returns the token in `text`, or undefined if it is not one. */

@@ -15,7 +15,8 @@ interface Parts {
 
 /**
  * Periodically records the other masters' URLs, undoes an abandoned join and follows a rotation of the shared keys. An
- * idle round reads only the member's memory. The returned function stops it; a round under way ends with the member.
+ * idle round reads only the member's memory. The returned function stops it; a round in progress ends when the member
+ * stops.
  */
 export function startUpkeep(master: Master, parts: Parts): () => void {
   let isBusy = false;

@@ -14,7 +14,7 @@ import { sizeText } from './size-text.ts';
 export interface ClusterStatus {
   /** Hexadecimal, like all IDs here. */
   readonly clusterId: string;
-  /** The name of the leader; null when the members know none. */
+  /** The leader's name, or null if the members know of no leader. */
   readonly leader: string | null;
   /** The newest revision that a member knows. */
   readonly revision: number;
@@ -23,7 +23,7 @@ export interface ClusterStatus {
   readonly apiServers: readonly { readonly url: string; readonly ready: boolean; readonly error?: string }[];
   /** Stored objects that a running API server cannot read. Absent if there are none. */
   readonly unreadable?: UnreadableReport;
-  /** As the leader reports it. Absent without continuous backup or without a leader. */
+  /** The backup status that the leader reports. Absent without continuous backup or without a leader. */
   readonly backup?: BackupStatus;
 }
 
@@ -32,7 +32,7 @@ export interface MemberStatus {
   readonly id: string;
   readonly clientUrls: readonly string[];
   readonly role: 'leader' | 'follower' | 'learner' | 'down';
-  /** Why it is down. */
+  /** The reason why the member is down. */
   readonly error?: string;
   readonly version?: string;
   readonly revision?: number;

@@ -2,7 +2,7 @@ import { startBalancer } from '../balance/balancer.ts';
 import { type ApiAccess, Monitor } from '../balance/monitor.ts';
 import { Servers } from '../balance/servers.ts';
 
-/** Starts the balancer of a local cluster, in the supervisor's process. Errors: those of listen. */
+/** Starts the balancer of a local cluster, in the supervisor's process. Errors: listen errors. */
 export async function balanceLocally(
   urls: readonly string[],
   { host, port, access }: { readonly host: string; readonly port: number; readonly access: () => ApiAccess },

@@ -22,7 +22,7 @@ export function clientCaArgs(options: Options): readonly string[] {
   return givenPath(options) === undefined ? [] : [`${FLAG}=${bundlePath(options.dataDir)}`];
 }
 
-/** Writes the bundle that `clientCaArgs` names. Errors: UsageError, those of the disk. */
+/** Writes the bundle that `clientCaArgs` names. Errors: UsageError, disk errors. */
 export async function writeClientCas(options: Options, ownCaPem: string): Promise<void> {
   const path = givenPath(options);
   if (path !== undefined) await writePrivate(bundlePath(options.dataDir), `${ownCaPem}\n${readPem(path, FLAG)}`);

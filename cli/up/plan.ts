@@ -108,7 +108,7 @@ async function readPlan(dataDir: string): Promise<ClusterPlan | undefined> {
     if (plan.formatVersion === 1 && Array.isArray(plan.members) && plan.members.length > 0)
       return await withSecurePorts(plan);
   } catch {
-    // said below
+    // reported below
   }
   throw new UsageError(`--data-dir: ${path} is not a cluster that this version knows`);
 }

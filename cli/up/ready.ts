@@ -48,7 +48,7 @@ export class NotReady extends Error {
   override readonly name = 'NotReady';
 }
 
-/** PEM texts. */
+/** The TLS credentials, as PEM text. */
 export interface AskTls {
   /** Defaults to the system's CAs. */
   readonly ca?: string | undefined;

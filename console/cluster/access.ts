@@ -1,9 +1,12 @@
 import { type ApiClient, successOf } from './api-client.ts';
 
-/** The object of a permission: a path of the API server, or everything. */
+/** The target of a permission: one path of the API server, or everything. */
 export type Right = { readonly get: string } | 'everything';
 
-/** Whether the user may do something that no API server does itself. Errors: ConsoleError. */
+/**
+ * Reports whether the user has a right, for actions that the console performs without an API server.
+ * Errors: ConsoleError.
+ */
 export async function isAllowed(api: ApiClient, right: Right): Promise<boolean> {
   const spec =
     right === 'everything'
@@ -19,7 +22,7 @@ export async function isAllowed(api: ApiClient, right: Right): Promise<boolean> 
   return status?.allowed === true;
 }
 
-/** The name by which the cluster knows the user. Errors: ConsoleError 401 when it knows none. */
+/** Returns the user's name in the cluster. Errors: ConsoleError 401 if the user is not authenticated. */
 export async function userName(api: ApiClient): Promise<string> {
   const answer = await api.send({
     method: 'POST',

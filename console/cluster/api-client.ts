@@ -6,13 +6,13 @@ import { ConsoleError } from '../errors.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { ApiServerState } from '../page/contract.ts';
 
-/** Where the API servers of a cluster are, and how to know them. */
+/** The addresses of a cluster's API servers, and the settings that verify their certificates. */
 export interface ApiServers {
-  /** `https://host:port`, at least one; a path below which the API lies may follow. */
+  /** At least one URL of the form `https://host:port`, optionally followed by the API's path prefix. */
   readonly urls: readonly string[];
-  /** PEM; undefined: the CAs that Node knows. */
+  /** The CA certificates in PEM. Defaults to Node's built-in CAs. */
   readonly ca?: string;
-  /** The name in the server's certificate, where it is not the URL's. */
+  /** The name in the server's certificate, if it differs from the URL's host. */
   readonly serverName?: string;
 }
 
@@ -29,12 +29,9 @@ export interface ApiRequest {
   readonly accept?: string;
   readonly body?: unknown;
   readonly contentType?: string;
-  /**
-   * The same request twice does what it does once: so it is repeated on another server when one fails. Default: reads
-   * only.
-   */
+  /** Whether the request is idempotent, and so is retried on another server after a failure. Default: reads only. */
   readonly repeatable?: boolean;
-  /** It is repeated until the time is over, and not once on each server. */
+  /** Retry until the deadline instead of once per server. */
   readonly persistent?: true;
 }
 
@@ -43,12 +40,12 @@ export interface ApiAnswer {
   readonly body: unknown;
 }
 
-/** Speaks to the API servers of a cluster in the name of one user. */
+/** Sends requests to a cluster's API servers on behalf of one user. */
 export class ApiClient {
   readonly #servers: ApiServers;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #agents: { readonly http: HttpAgent; readonly https: HttpsAgent };
-  /** The server that answered last. */
+  /** The index of the server that responded last. */
   #at = 0;
 
   constructor(servers: ApiServers, identity: Identity) {
@@ -67,8 +64,9 @@ export class ApiClient {
   }
 
   /**
-   * The answer, a refusal included. A request goes on to the next server where none has seen it yet, and a repeatable
-   * one also when a server fails. Errors: ConsoleError 502 when no server answers.
+   * Returns the response, even an error response. A request fails over to the next server if no server has received it
+   * yet; a repeatable request also fails over after a server failure.
+   * Errors: ConsoleError 502 if no server responds.
    */
   async send(request: ApiRequest): Promise<ApiAnswer> {
     const { urls } = this.#servers;
@@ -91,7 +89,7 @@ export class ApiClient {
     }
   }
 
-  /** The body of an answer that must be a success. Errors: ConsoleError with what the API server says. */
+  /** Returns the body of a successful response. Errors: ConsoleError with the API server's message. */
   async get(path: string, accept?: string): Promise<unknown> {
     return successOf(await this.send({ path, ...(accept !== undefined && { accept }) }));
   }
@@ -151,7 +149,7 @@ export class ApiClient {
 
 interface Unanswered {
   readonly why: string;
-  /** No server has seen the request. */
+  /** True if the request reached no server. */
   readonly isUnseen: boolean;
 }
 
@@ -177,7 +175,10 @@ export interface ListMetadata {
   readonly remainingItemCount?: number;
 }
 
-/** How many items of a list are here, and of how many, where the server tells; undefined: all are. */
+/**
+ * Returns the number of items in a truncated list, and the total if the server reports it. Returns undefined for a
+ * complete list.
+ */
 export function truncationOf(
   { continue: next = '', remainingItemCount }: ListMetadata = {},
   shown: number,
@@ -186,7 +187,7 @@ export function truncationOf(
   return { shown, ...(remainingItemCount !== undefined && { total: shown + remainingItemCount }) };
 }
 
-/** Errors: ConsoleError with the API server's status and message, when it refused. */
+/** Returns the body of a successful response. Errors: ConsoleError with the API server's status and message. */
 export function successOf({ status, body }: ApiAnswer): unknown {
   if (status >= 200 && status < 300) return body;
   const message = (body as { readonly message?: unknown } | null)?.message;

@@ -8,8 +8,8 @@ import { isRecord, writersOf } from './writers.ts';
 const KEPT_BY_SERVER = ['metadata.managedFields', 'metadata.resourceVersion', 'metadata.generation'];
 
 /**
- * The changes of a version, and the managers that made them. `before` undefined: it is the first version. Changes of
- * the status are shown only where nothing else changed.
+ * Returns a version's changes and the managers that made them. `before` is undefined for the first version. Status
+ * changes are included only if nothing else changed.
  */
 export function versionOf(object: StoredObject, before: StoredObject | undefined): Version {
   const all = before === undefined ? [] : changesBetween(before, object);
@@ -24,7 +24,7 @@ export function versionOf(object: StoredObject, before: StoredObject | undefined
   };
 }
 
-/** Every field that differs, in the order of the newer object. */
+/** Returns every field that differs, in the order of the newer object. */
 export function changesBetween(before: StoredObject, after: StoredObject): readonly Change[] {
   const changes: Change[] = [];
   compare(before, after, '', changes);
@@ -57,8 +57,7 @@ const joined = (path: string, name: string): string => {
 };
 
 /**
- * The items of a list by name or type, as containers, ports and conditions have them; undefined when they are no such
- * list.
+ * Indexes list items by name or type, as for containers, ports and conditions. Returns undefined for any other value.
  */
 function byLabel(list: unknown): ReadonlyMap<string, unknown> | undefined {
   if (!Array.isArray(list)) return undefined;

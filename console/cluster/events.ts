@@ -18,15 +18,16 @@ interface CoreEvent {
 }
 
 export interface Events {
-  /** The newest of each object first, by its uid. */
+  /** The events by object uid, newest first. */
   readonly byObject: ReadonlyMap<string, readonly EventLine[]>;
-  /** There are more events than were read. */
+  /** Set if there are more events than were read. */
   readonly truncated?: { readonly shown: number; readonly total?: number };
 }
 
 /**
- * The events of a namespace (empty: of all), or of one object; none where the user may not list events. Errors:
- * ConsoleError.
+ * Reads the events of a namespace (all namespaces if empty) or of one object. Returns none if the user may not list
+ * events.
+ * Errors: ConsoleError.
  */
 export async function readEvents(api: ApiClient, namespace: string, uid?: string): Promise<Events> {
   const scope = namespace === '' ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
@@ -36,7 +37,7 @@ export async function readEvents(api: ApiClient, namespace: string, uid?: string
   const found = new Map<string, EventLine[]>();
   if (answer.status === 403) return { byObject: found };
   const list = successOf(answer) as { readonly metadata?: ListMetadata; readonly items?: readonly CoreEvent[] };
-  // Of events in the same second the one that was written last is the newest.
+  // Events within the same second are ordered by when they were written.
   const written = ({ metadata }: CoreEvent): number => Number(metadata.resourceVersion ?? 0);
   const items = [...(list.items ?? [])];
   for (const event of items.sort((a, b) => written(b) - written(a))) {

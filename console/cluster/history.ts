@@ -7,18 +7,19 @@ import type { ObjectPath } from './object-path.ts';
 import { masked } from './secrets.ts';
 import type { StoredObject } from './stored-object.ts';
 
-/** The object as it is. Errors: ConsoleError, 404 when there is none. */
+/** Returns the current object. Errors: ConsoleError, with status 404 if it does not exist. */
 export async function currentObject(api: ApiClient, { path }: ObjectPath): Promise<StoredObject> {
   return (await api.get(path)) as StoredObject;
 }
 
-/** `compacted`: the store has forgotten that revision. */
+/** An object at a past revision; `compacted` if the store has discarded that revision. */
 type Past = StoredObject | 'absent' | 'compacted';
 
 /**
- * The object as of a revision of the store, through a list of one at exactly that revision: so the API server decides
- * what the user may see, and decrypts and converts what is stored. Source: Kubernetes API concepts,
- * resourceVersionMatch=Exact. Errors: ConsoleError.
+ * Returns the object at a store revision, by listing that one object at exactly that revision. The API server thus
+ * authorizes the read, and decrypts and converts the stored data.
+ * Source: Kubernetes API concepts, resourceVersionMatch=Exact.
+ * Errors: ConsoleError.
  */
 async function objectAt(api: ApiClient, { collection, name }: ObjectPath, revision: number): Promise<Past> {
   if (revision < 1) return 'absent';
@@ -36,15 +37,15 @@ async function objectAt(api: ApiClient, { collection, name }: ObjectPath, revisi
   };
   const found = list.items?.find(({ metadata }) => metadata.name === name);
   if (found === undefined) return 'absent';
-  // Items of a list do not repeat what the list says of them.
+  // List items omit the apiVersion and kind, which the list carries.
   const { apiVersion = list.apiVersion, kind = list.kind?.replace(/List$/, ''), ...rest } = found;
   return { ...(apiVersion !== undefined && { apiVersion }), ...(kind !== undefined && { kind }), ...rest };
 }
 
 /**
- * Versions of an object, the newest first, found by stepping back from each to the revision before it. `from`
- * undefined: from now on; otherwise that version is the first one returned. Only for users who may get the object. Errors:
- * ConsoleError.
+ * Returns an object's versions, newest first, by stepping from each version to the preceding revision. Starts with
+ * version `from`, or with the current one if `from` is undefined. The user must be allowed to get the object.
+ * Errors: ConsoleError.
  */
 export async function historyOf(
   api: ApiClient,
@@ -69,7 +70,7 @@ export async function historyOf(
   }
 }
 
-/** One version by its resourceVersion. Errors: ConsoleError 400, 404, 410. */
+/** Returns the version with the given resourceVersion. Errors: ConsoleError 400, 404, 410. */
 export async function versionAt(api: ApiClient, path: ObjectPath, resourceVersion: unknown): Promise<StoredObject> {
   if (typeof resourceVersion !== 'string' || !/^\d{1,16}$/.test(resourceVersion))
     throw new ConsoleError(400, 'the version must be a resourceVersion');
@@ -79,7 +80,7 @@ export async function versionAt(api: ApiClient, path: ObjectPath, resourceVersio
   return found;
 }
 
-/** The revision that wrote a version. Errors: ConsoleError when the server's versions are no revisions of a store. */
+/** Returns the revision that wrote a version. Errors: ConsoleError if the resourceVersion is not a store revision. */
 function revisionOf({ metadata }: StoredObject): number {
   const revision = Number(metadata.resourceVersion);
   if (Number.isSafeInteger(revision) && revision > 0) return revision;

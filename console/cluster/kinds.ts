@@ -6,18 +6,16 @@ export interface Kind {
   /** `deployments.apps`, as kubectl names it. */
   readonly resource: string;
   readonly namespaced: boolean;
-  /** `/apis/apps/v1` and `deployments`. */
+  /** The group version's path, such as `/apis/apps/v1`. `plural` follows it, such as `deployments`. */
   readonly root: string;
   readonly plural: string;
 }
 
 const DISCOVERY = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
-/**
- * Events are shown beside their objects; the others are computed when they are asked for, and no objects of the store.
- */
+/** Events are shown beside their objects. The other resources are computed on request and are not stored. */
 const LEFT_OUT = ['events', 'events.events.k8s.io', 'componentstatuses', 'pods.metrics.k8s.io', 'nodes.metrics.k8s.io'];
 
-/** The resources of the cluster in the version that each group prefers. Errors: ConsoleError. */
+/** Returns the cluster's resources, each in its group's preferred version. Errors: ConsoleError. */
 export async function readKinds(api: ApiClient): Promise<readonly Kind[]> {
   const documents = (await Promise.all(['/api', '/apis'].map((path) => api.get(path, DISCOVERY)))) as readonly Groups[];
   return documents
@@ -60,7 +58,7 @@ function kindsOf({ metadata, versions = [] }: Group): readonly Kind[] {
   return [...found.values()];
 }
 
-/** The path of a list; `namespace` empty: of all namespaces. */
+/** Returns the path of a list. An empty `namespace` selects all namespaces. */
 export function listPath({ root, plural, namespaced }: Kind, namespace: string): string {
   const inNamespace = namespaced && namespace !== '' ? `/namespaces/${encodeURIComponent(namespace)}` : '';
   return `${root}${inNamespace}/${plural}`;

@@ -2,23 +2,23 @@ import { ConsoleError } from '../errors.ts';
 
 /** The parts of an object's path in the Kubernetes API. */
 export interface ObjectPath {
-  /** The path itself. */
+  /** The full path. */
   readonly path: string;
-  /** The path of the collection that it is in. */
+  /** The path of the object's collection. */
   readonly collection: string;
   readonly namespace: string;
-  /** As the object has it; in the path it may be percent-encoded. */
+  /** The decoded name. In the path it may be percent-encoded. */
   readonly name: string;
 }
 
 const WORD = '[A-Za-z0-9][A-Za-z0-9.:_-]*';
-/** A name as encodeURIComponent writes it: roles may be called `system:node` or `read and write`. */
+/** Matches a name encoded by encodeURIComponent. Roles may have names such as `system:node` or `read and write`. */
 const NAME = "(?:[A-Za-z0-9.:_~!*'()-]|%[0-9A-F]{2})+";
 const PATH = new RegExp(
   `^(?<collection>/(?:api/${WORD}|apis/${WORD}/${WORD})(?:/namespaces/(?<namespace>${WORD}))?/${WORD})/(?<name>${NAME})$`,
 );
 
-/** Reads what the browser names. Errors: ConsoleError 400 for everything that is not the path of one object. */
+/** Parses a path sent by the browser. Errors: ConsoleError 400 unless it is the path of a single object. */
 export function objectPath(text: unknown): ObjectPath {
   const found = typeof text === 'string' && text.length < 1_000 ? PATH.exec(text) : null;
   const { collection = '', namespace = '', name: encoded = '' } = found?.groups ?? {};

@@ -6,8 +6,8 @@ const NAME = 'keelson-console';
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
 
 /**
- * One small write through the API, and how long it took: it renews a Lease, which is what Kubernetes has for signs of
- * life. While masters die it is repeated until a server takes it, as clients do.
+ * Makes one small write through the API and returns its duration. The write renews a Lease, Kubernetes' heartbeat
+ * object. During a failover it is retried until a server accepts it, as clients do.
  */
 export async function pulse(api: ApiClient, user: string): Promise<Pulse> {
   const startedMs = performance.now();
@@ -20,7 +20,7 @@ export async function pulse(api: ApiClient, user: string): Promise<Pulse> {
   };
   const path = `${LEASES}/${NAME}?fieldManager=${NAME}&force=true`;
   try {
-    // Applying makes the Lease where there is none, and twice does what once does.
+    // Server-side apply creates the Lease if it is missing, and is idempotent.
     const request = { method: 'PATCH', path, body: lease, contentType: 'application/apply-patch+yaml' } as const;
     successOf(await api.send({ ...request, repeatable: true, persistent: true }));
     return { ms: ms() };

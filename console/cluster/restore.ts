@@ -4,8 +4,8 @@ import type { ObjectPath } from './object-path.ts';
 import type { ObjectMetadata, StoredObject } from './stored-object.ts';
 
 /**
- * Writes an old version as an update of the object, which must still be at `seen`; answers the new resourceVersion.
- * Errors: ConsoleError with what the API server says, 409 when the object has changed since.
+ * Writes an old version as an update and returns the new resourceVersion. The object must still be at `seen`.
+ * Errors: ConsoleError with the API server's message; 409 if the object has changed.
  */
 export async function restore(api: ApiClient, path: ObjectPath, version: unknown, seen: unknown): Promise<string> {
   const [old, current] = await Promise.all([versionAt(api, path, version), currentObject(api, path)]);
@@ -17,7 +17,7 @@ export async function restore(api: ApiClient, path: ObjectPath, version: unknown
   return (successOf(answer) as StoredObject).metadata.resourceVersion ?? '';
 }
 
-/** The old version with the identity of the current object; what the server keeps itself is left to it. */
+/** Returns the old version with the current object's identity. Server-managed fields are left to the server. */
 export function restored(old: StoredObject, current: StoredObject, seen: string): StoredObject {
   const { managedFields: _, generation: __, selfLink: ___, deletionTimestamp: ____, ...kept } = old.metadata;
   const metadata: ObjectMetadata = { ...kept, name: current.metadata.name, resourceVersion: seen };

@@ -1,4 +1,4 @@
-/** An object of the API as its JSON is. */
+/** An API object in its JSON form. */
 export interface StoredObject {
   readonly apiVersion?: string;
   readonly kind?: string;

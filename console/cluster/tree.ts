@@ -28,12 +28,13 @@ export interface Found {
   readonly owners: readonly string[];
 }
 
-/** In place of a namespace: all of them. No namespace can be called so. */
+/** Selects all namespaces. It is not a valid namespace name. */
 const ALL = '*';
 
 /**
- * The objects of a namespace that the user may see (empty: the objects without a namespace; `*`: those of all
- * namespaces) as trees of owners. Errors: ConsoleError.
+ * Returns the objects of a namespace that the user may see, as ownership trees. An empty namespace selects
+ * cluster-scoped objects, and `*` selects all namespaces.
+ * Errors: ConsoleError.
  */
 export async function objectTree(api: ApiClient, kinds: readonly Kind[], asked: string): Promise<ObjectTree> {
   const wanted = kinds.filter(({ namespaced }) => namespaced === (asked !== ''));
@@ -50,7 +51,7 @@ export async function objectTree(api: ApiClient, kinds: readonly Kind[], asked: 
     const table = await api.get(path, TABLE).catch((error: unknown) => {
       if (!(error instanceof ConsoleError) || error.status === 401) throw error;
       if (error.status === 403) forbidden.push(resource);
-      // 404: its definition has been deleted since the kinds were read.
+      // A 404 means that the definition was deleted after the kinds were read.
       else if (error.status !== 404) failed.push({ resource, why: error.message });
     });
     if (table === undefined) return;
@@ -99,7 +100,7 @@ function objectsOf(
   });
 }
 
-/** Kinds that people look for first; the others follow by their names. */
+/** The kinds that are listed first. The others follow in order of name. */
 const ORDER = [
   'Deployment',
   'StatefulSet',
@@ -114,8 +115,8 @@ const ORDER = [
 ];
 
 /**
- * Puts every object below its first owner that is there; one without is a root. A circle of owners is broken at its
- * first object.
+ * Places each object below its first owner that is present; objects without one are roots. An ownership cycle is broken
+ * at its first object.
  */
 export function treesOf(found: readonly Found[]): readonly TreeNode[] {
   const byUid = new Map(found.map((each) => [each.node.uid, each]));

@@ -1,9 +1,9 @@
 import type { Failure } from './contract.ts';
 
-/** The half of this browser's credentials that only pages of this port can read; the cookie is the other. */
+/** The storage key of the credential that only pages on this port can read. The cookie is the other credential. */
 const KEY = 'console-key';
 
-/** An error of the server, with its HTTP status; 0: it did not answer. */
+/** A failed request, with its HTTP status. The status is 0 if the server did not respond. */
 export class RequestError extends Error {
   readonly status: number;
   constructor(status: number, message: string) {
@@ -35,7 +35,7 @@ export function get<T>(path: string, query: Readonly<Record<string, string>> = {
   return request('GET', text === '' ? path : `${path}?${text}`);
 }
 
-/** Errors: RequestError. */
+/** Sends a POST request to the console's server. Errors: RequestError. */
 export function post<T>(path: string, body: unknown = {}): Promise<T> {
   return request('POST', path, body);
 }
@@ -51,12 +51,12 @@ export async function signOut(): Promise<void> {
   forgetSession();
 }
 
-/** Whether the server knows no session of this browser. */
+/** Reports whether the error means that this browser has no session. */
 export const isSignedOut = (error: unknown): boolean => error instanceof RequestError && error.status === 401;
 
 export const isNotFound = (error: unknown): boolean => error instanceof RequestError && error.status === 404;
 
-/** Forgets this browser's credentials; answers whether it had any. */
+/** Deletes this browser's credentials and reports whether it had any. */
 export function forgetSession(): boolean {
   const had = localStorage.getItem(KEY) !== null;
   localStorage.removeItem(KEY);

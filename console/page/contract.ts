@@ -3,14 +3,14 @@
 /** The signed-in user and the available features. */
 export interface SessionInfo {
   readonly user: string;
-  /** The store's members can be shown. */
+  /** Whether the store's members can be shown. */
   readonly members: boolean;
-  /** Masters can be killed, and the page may write to show that writes go on. */
+  /** Whether masters can be killed. If so, the page may also write, to show that writes continue. */
   readonly kill: boolean;
 }
 
 export interface StoreState {
-  /** The leader's name; null while none answers. */
+  /** The leader's name, or null while no leader responds. */
   readonly leader: string | null;
   readonly term: number;
   readonly revision: number;
@@ -20,15 +20,15 @@ export interface StoreState {
 
 export interface MemberState {
   readonly name: string;
-  /** Hexadecimal. */
+  /** The member ID in hexadecimal. */
   readonly id: string;
   readonly role: 'leader' | 'follower' | 'learner' | 'down';
-  /** Also known while it is down. */
+  /** Also set while the member is down. */
   readonly isLearner?: boolean;
-  /** Why it is down. */
+  /** The reason why the member is down. */
   readonly error?: string;
   readonly version?: string;
-  /** The newest log entry that it has applied. */
+  /** The index of the last applied log entry. */
   readonly logIndex?: number;
   /** Entries that the leader has applied and this member has not; absent while there is no leader. */
   readonly lag?: number;
@@ -42,10 +42,10 @@ export interface ApiServerState {
   readonly problem: string;
 }
 
-/** One write through the API, from the console's view. */
+/** The result of one write through the API, as measured by the console. */
 export interface Pulse {
   readonly ms: number;
-  /** Why it did not succeed. */
+  /** The reason why the write failed. */
   readonly error?: string;
 }
 
@@ -54,26 +54,26 @@ export interface EventLine {
   readonly reason: string;
   readonly message: string;
   readonly count: number;
-  /** ISO 8601. */
+  /** An ISO 8601 timestamp. */
   readonly lastSeen: string;
-  /** The component that reported it. */
+  /** The component that reported the event. */
   readonly source: string;
 }
 
-/** An object with those that it owns. */
+/** An object and its dependents. */
 export interface TreeNode {
   readonly kind: string;
   readonly name: string;
   readonly namespace: string;
-  /** Its path in the Kubernetes API. */
+  /** The object's path in the Kubernetes API. */
   readonly path: string;
   readonly uid: string;
-  /** ISO 8601. */
+  /** An ISO 8601 timestamp. */
   readonly created: string;
   readonly deleting: boolean;
-  /** What `kubectl get` prints of it, but for name and age. */
+  /** The columns that `kubectl get` prints, except name and age. */
   readonly columns: readonly { readonly name: string; readonly value: string }[];
-  /** The newest first. */
+  /** The object's events, newest first. */
   readonly events: readonly EventLine[];
   readonly owned: readonly TreeNode[];
 }
@@ -82,7 +82,7 @@ export interface ObjectTree {
   readonly roots: readonly TreeNode[];
   /** Resources that the user may not list. */
   readonly forbidden: readonly string[];
-  /** Resources of which only the first objects are here, and how many there are, if the server reports it. */
+  /** Resources whose lists were truncated, with the total count if the server reports it. */
   readonly truncated: readonly { readonly resource: string; readonly shown: number; readonly total?: number }[];
   /** Resources that could not be read, and why. */
   readonly failed: readonly { readonly resource: string; readonly why: string }[];
@@ -95,7 +95,7 @@ export interface ObjectView {
   readonly namespace: string;
   readonly resourceVersion: string;
   readonly yaml: string;
-  /** Its values are masked unless the request has `reveal=true`. */
+  /** Whether the object is a Secret. Its values are masked unless the request has `reveal=true`. */
   readonly isSecret: boolean;
   readonly status: StatusSummary;
   readonly owners: readonly { readonly kind: string; readonly name: string; readonly path?: string }[];
@@ -111,22 +111,22 @@ export interface Version {
   readonly resourceVersion: string;
   readonly writers: readonly Writer[];
   readonly changes: readonly Change[];
-  /** Changes beyond those listed. */
+  /** The number of changes beyond those listed. */
   readonly moreChanges: number;
-  /** Nothing but the status changed, or what the server keeps itself. */
+  /** Whether only the status or server-managed fields changed. */
   readonly statusOnly: boolean;
 }
 
-/** An entry of managedFields that this version brought or renewed. */
+/** A managedFields entry that this version added or updated. */
 export interface Writer {
   readonly manager: string;
   readonly operation: string;
   readonly subresource: string;
-  /** ISO 8601; whole seconds. */
+  /** An ISO 8601 timestamp in whole seconds. */
   readonly time: string;
 }
 
-/** A field that differs from the version before, as short JSON; absent: the field was not there. */
+/** A field that differs from the previous version. Values are short JSON, and are absent if the field was not set. */
 export interface Change {
   readonly path: string;
   readonly before?: string;
@@ -134,11 +134,11 @@ export interface Change {
 }
 
 export interface History {
-  /** The newest first. */
+  /** The versions, newest first. */
   readonly versions: readonly Version[];
   /**
-   * Why it ends: `created`: the last one is the object's first version. `compacted`: the store has forgotten what was
-   * before. `more`: older ones can be asked for.
+   * Why the list ends. `created`: it includes the object's first version. `compacted`: the store has discarded earlier
+   * versions. `more`: older versions can be requested.
    */
   readonly end: 'created' | 'compacted' | 'more';
 }

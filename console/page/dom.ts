@@ -30,8 +30,8 @@ export const dot = (mark: 'good' | 'warn' | 'bad'): HTMLElement =>
   h('span', { class: `dot ${mark}`, 'aria-hidden': 'true' });
 
 /**
- * Makes the children of `parent` like `fresh` with as few changes as it takes, so that what has the focus, is scrolled
- * or was opened stays so while the page is live.
+ * Updates the children of `parent` to match `fresh` with minimal changes, so that focus, scroll positions and expanded
+ * sections survive a live refresh.
  */
 export function update(parent: Element, ...fresh: readonly Child[]): void {
   const wanted = fresh.filter((child) => child !== false && child !== undefined);

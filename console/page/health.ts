@@ -1,11 +1,11 @@
 import type { TreeNode } from './contract.ts';
 
-/** Of one column: `waiting` is not ready yet, `failed` does not recover by itself. */
+/** The health that a column indicates. `waiting` is not ready yet; `failed` does not recover by itself. */
 export type Health = 'well' | 'waiting' | 'failed';
 
 type Column = TreeNode['columns'][number];
 
-/** What a column of `kubectl get` says about the health of its object. */
+/** Returns the health that a `kubectl get` column indicates for its object. */
 export function healthOf({ columns }: Pick<TreeNode, 'columns'>, { name, value }: Column): Health {
   if (name === 'Status') {
     if (/BackOff|Err|Failed|Evicted|OOMKilled|Unschedulable|NotReady|Lost/.test(value)) return 'failed';
@@ -13,7 +13,7 @@ export function healthOf({ columns }: Pick<TreeNode, 'columns'>, { name, value }
   }
   // Custom resources name the column after a condition.
   if (name === 'Ready' && /^(?:False|Unknown)$/.test(value)) return 'waiting';
-  // `1/3`; ReplicaSets and DaemonSets have the two numbers in two columns.
+  // Matches values such as `1/3`. ReplicaSets and DaemonSets have the two numbers in separate columns.
   const [, has, wants] = /^(\d+)\/(\d+)$/.exec(value) ?? ['', value, name === 'Ready' ? desiredOf(columns) : undefined];
   return Number(has) < Number(wants) && !columns.some(isOver) ? 'waiting' : 'well';
 }
@@ -21,7 +21,7 @@ export function healthOf({ columns }: Pick<TreeNode, 'columns'>, { name, value }
 const desiredOf = (columns: readonly Column[]): string | undefined =>
   columns.find(({ name }) => name === 'Desired')?.value;
 
-/** The containers of a Pod that has done its work are not ready, and need not be. */
+/** The containers of a completed Pod are not ready, which is not a problem. */
 const isOver = ({ name, value }: Column): boolean => name === 'Status' && /^(?:Completed|Succeeded)$/.test(value);
 
 /** Returns the columns that show a problem. A running Job has none. */

@@ -7,7 +7,7 @@ import { age, clock, plural } from './text.ts';
 /** The comparison that is shown for the chosen version. */
 type Against = 'before' | 'now' | 'yaml';
 
-/** The versions of an object, and beside them one of them. */
+/** Creates the panel that lists an object's versions and shows the selected one beside them. */
 export function historyPanel(path: string): {
   readonly element: HTMLElement;
   /** The query of requests for this object. It is replaced when a Secret's values are shown or hidden. */
@@ -27,7 +27,7 @@ class HistoryPanel {
   #current: ObjectView | undefined;
   #versions: readonly Version[] = [];
   #end: History['end'] = 'more';
-  /** undefined: the object as it is. */
+  /** The selected version, or undefined for the current object. */
   #chosen: string | undefined;
   #against: Against = 'before';
   #withStatus = false;
@@ -42,7 +42,7 @@ class HistoryPanel {
   /** Reads the newest versions when the object has changed. */
   async update(object: ObjectView): Promise<void> {
     if (this.#current?.resourceVersion === object.resourceVersion && !this.#isGone) {
-      this.#draw(); // the versions are older now
+      this.#draw(); // keep showing the stale versions
       return;
     }
     this.#current = object;
@@ -54,14 +54,14 @@ class HistoryPanel {
     const known = this.#versions.findIndex(
       ({ resourceVersion }) => resourceVersion === versions.at(-1)?.resourceVersion,
     );
-    // Older versions that were asked for stay.
+    // Keep the older versions that were already loaded.
     this.#versions = known < 0 ? versions : [...versions, ...this.#versions.slice(known + 1)];
     if (known < 0 || end !== 'more') this.#end = end;
     this.#draw();
     if (this.#chosen !== undefined) await this.#showChosen();
   }
 
-  /** The object has been deleted: what is shown is its last state. */
+  /** Marks the object as deleted. The panel keeps showing its last state. */
   gone(): void {
     if (this.#isGone || this.#current === undefined) return;
     this.#isGone = true;
@@ -116,7 +116,7 @@ class HistoryPanel {
     );
   }
 
-  /** `version` undefined: the object as it is now. */
+  /** Creates the list item for a version, or for the current object if `version` is undefined. */
   #item(version: Version | undefined): HTMLElement {
     const isChosen = version?.resourceVersion === this.#chosen;
     const onclick = (): void => {
@@ -163,7 +163,7 @@ class HistoryPanel {
       this.#against = 'yaml';
     const [chosen, against] = [this.#chosen, this.#against];
     const content = await this.#readChosen();
-    // The answer may come after that to a later choice.
+    // This response may arrive after the response for a later selection.
     if (chosen === this.#chosen && against === this.#against && content !== undefined) this.#show(content);
   }
 

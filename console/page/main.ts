@@ -18,19 +18,19 @@ const [main, nav, user] = ['main', 'nav', 'user'].map((id) => document.getElemen
 let session: SessionInfo | undefined;
 let showing = new AbortController();
 
-/** The namespace that was shown last; at first that of a service account, which may often see no other. */
+/** The namespace shown last. It starts as a service account's own namespace, often the only one that it may see. */
 let namespace = 'default';
 const homeOf = (name: string): string => /^system:serviceaccount:([^:]+):/.exec(name)?.[1] ?? 'default';
 
-/** The namespace of what an address names; undefined when it has none to do with objects. */
+/** Returns the namespace that an address refers to, or undefined if the address is not about objects. */
 function namespaceOf(address: string): string | undefined {
   if (address.startsWith('/')) return /\/namespaces\/([^/]+)\//.exec(address)?.[1] ?? '';
   return /^objects\/([^/]*)/.exec(address)?.[1];
 }
 
 /**
- * The address says what is shown: `#/api/…` and `#/apis/…` an object by its path in the Kubernetes API,
- * `#objects/NAMESPACE` those of a namespace, `#objects/NAMESPACE/FILTER` some of them.
+ * Returns the view for an address. `#/api/…` and `#/apis/…` show the object with that API path, `#objects/NAMESPACE`
+ * shows a namespace's objects, and `#objects/NAMESPACE/FILTER` filters them.
  */
 function viewOf(info: SessionInfo, address: string): View {
   if (/^\/apis?\//.test(address)) return objectView(address);
@@ -89,11 +89,11 @@ function signedOut(): void {
   notice(forgetSession() ? 'You are signed out: the session has ended.' : '');
 }
 
-/** Uses the link that was opened, if there is one, and shows what the address names. */
+/** Redeems the sign-in link, if there is one, and shows the view for the address. */
 async function enter(): Promise<void> {
   const refusal = await useLink();
   await begin();
-  // Whoever is signed in already needs no link.
+  // A browser that is already signed in does not need the link.
   if (refusal !== undefined && session === undefined) notice(refusal, true);
 }
 
@@ -106,7 +106,7 @@ main.addEventListener(
 );
 keepScroll();
 addEventListener('signed-out', () => {
-  // Requests that were under way together are refused together.
+  // Concurrent requests are all rejected, so handle only the first rejection.
   if (session !== undefined) signedOut();
 });
 addEventListener('hashchange', () => {

@@ -3,9 +3,9 @@ import { h, update } from './dom.ts';
 import { repeat } from './view.ts';
 
 const EVERY_MS = 15_000;
-/** How the objects without a namespace are chosen. */
+/** The value that selects cluster-scoped objects. */
 const CLUSTER = '';
-/** How those of all namespaces are. */
+/** The value that selects all namespaces. */
 export const EVERYWHERE = '*';
 
 const NAMES: Readonly<Record<string, string>> = {
@@ -14,7 +14,7 @@ const NAMES: Readonly<Record<string, string>> = {
 };
 export const nameOf = (namespace: string): string => NAMES[namespace] ?? namespace;
 
-/** The field that chooses a namespace: a list, or a text for users who may not list namespaces. */
+/** Creates the namespace selector: a list, or a text input for users who may not list namespaces. */
 export function namespaceField(namespace: string): { readonly element: HTMLElement; run(signal: AbortSignal): void } {
   const list = h('select', { id: 'namespace' }, optionOf(namespace, true));
   const text = h('input', { id: 'namespace', value: namespace, autocomplete: 'off', spellcheck: 'false' });
@@ -32,7 +32,7 @@ export function namespaceField(namespace: string): { readonly element: HTMLEleme
     const all = [...new Set([CLUSTER, EVERYWHERE, ...names, namespace])];
     update(list, ...all.map((name) => optionOf(name, name === namespace)));
   };
-  // The objects are read more often, and tell what is wrong.
+  // Ignore errors: the objects are refreshed more often, and that refresh reports them.
   return { element, run: (signal) => repeat(EVERY_MS, signal, refresh, () => {}) };
 }
 

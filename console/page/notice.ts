@@ -2,10 +2,10 @@ import { isSignedOut } from './api.ts';
 
 const line = document.getElementById('notice');
 
-/** The notice says why what is shown is not renewed. */
+/** Whether the current notice reports a failed refresh. */
 let isOfRefresh = false;
 
-/** One sentence above the view, read aloud by screen readers; empty: none. */
+/** Shows one sentence above the view, which screen readers announce. An empty text clears it. */
 export function notice(text: string, isFailure = false): void {
   if (line === null) return;
   isOfRefresh = false;
@@ -14,23 +14,23 @@ export function notice(text: string, isFailure = false): void {
   line.className = isFailure ? 'failure' : '';
 }
 
-/** Tells why what is shown could not be renewed, until it is. */
+/** Reports a failed refresh. The notice stays until a refresh succeeds. */
 export function refreshFailure(error: unknown): void {
   failure(error);
   isOfRefresh = true;
 }
 
-/** Takes away why a refresh failed; what an action of the user led to stays. */
+/** Clears the notice of a failed refresh, but keeps the result of a user action. */
 export function recovered(): void {
   if (isOfRefresh) notice('');
 }
 
-/** Takes away what the last action of the user led to: another one begins. */
+/** Clears the result of the previous user action when a new one begins. */
 export function actionBegins(): void {
   if (!isOfRefresh) notice('');
 }
 
-/** Tells why something failed. A browser that is signed in no more is shown the way in. */
+/** Reports a failure. If the session has ended, shows the sign-in view. */
 export function failure(error: unknown): void {
   if (isSignedOut(error)) {
     dispatchEvent(new Event('signed-out'));

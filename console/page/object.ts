@@ -8,7 +8,7 @@ import { repeat, type View } from './view.ts';
 
 const EVERY_MS = 3_000;
 
-/** One object: its events, its versions, and the YAML or the changes of the version that is chosen. */
+/** Shows one object: its events, its versions, and the YAML or the changes of the selected version. */
 export function objectView(path: string): View {
   const head = h('div', {}, h('h1', {}, decodeURIComponent(path.split('/').at(-1) ?? '')));
   const status = h('div');
@@ -23,7 +23,7 @@ export function objectView(path: string): View {
       history.gone();
       throw new Error(`${seen.kind} ${seen.name} has been deleted. This is its last state.`);
     });
-    if (query !== history.query) return; // Values were shown or hidden meanwhile.
+    if (query !== history.query) return; // Secret values were revealed or hidden in the meantime.
     seen = object;
     recovered();
     update(head, ...headOf(object));

@@ -10,9 +10,9 @@ import { repeat, type View } from './view.ts';
 
 const EVERY_MS = 3_000;
 const MAX_PROBLEMS = 20;
-/** The newest event of an object stands below it while it is younger than this; a warning for longer. */
+/** How long an object's newest event is shown below it. Warnings are shown for longer. */
 const [FRESH_MS, WARNED_MS] = [2 * 60_000, 3_600_000];
-/** Kinds that are there in every namespace and seldom looked for begin folded; these do not. */
+/** The kinds that start expanded. Kinds that exist in every namespace and are rarely needed start collapsed. */
 const OPEN = [
   'Deployment',
   'StatefulSet',
@@ -27,7 +27,7 @@ const OPEN = [
   'Namespace',
 ];
 
-/** The objects of a namespace as trees of owners; `wanted` is the filter to begin with. */
+/** Shows a namespace's objects as ownership trees. `wanted` is the initial filter. */
 export function objectsView(namespace: string, wanted = ''): View {
   const places = namespaceField(namespace);
   const { top, filter: text = wanted } = place();
@@ -73,7 +73,7 @@ export function objectsView(namespace: string, wanted = ''): View {
 
 const NOT_WELL = 'some objects are not ready or have failed';
 
-/** `isMixed`: the objects are of several namespaces, which are shown. */
+/** Renders the trees. If `isMixed` is set, the objects span several namespaces, and each shows its own. */
 function contents(
   { roots, forbidden, truncated, failed }: ObjectTree,
   filter: string,
@@ -162,7 +162,7 @@ function emptyText(filter: string, forbidden: readonly string[]): string {
   return forbidden.length === 0 ? 'No objects.' : 'No objects that you may list.';
 }
 
-/** The node with those below it that match; undefined when none does. */
+/** Returns the node with its matching descendants, or undefined if nothing matches. */
 function filtered(node: TreeNode, filter: string): TreeNode | undefined {
   if (filter === '' || `${node.kind} ${node.name}`.toLowerCase().includes(filter)) return node;
   const owned = node.owned.flatMap((each) => filtered(each, filter) ?? []);
@@ -188,7 +188,7 @@ function itemOf(node: TreeNode, open: Place['open'], withNamespace = false): HTM
     ),
     h('span', { class: 'age', title: node.created }, node.deleting ? 'is being deleted' : age(node.created)),
   ];
-  // An old warning says nothing when something else has happened since.
+  // An old warning is irrelevant once a newer event exists.
   const event = node.events.slice(0, 1).filter(isFresh).map(eventLine)[0];
   if (node.owned.length === 0) return h('li', { key: node.uid }, h('div', { class: 'row' }, ...row), event);
   return h(
@@ -208,7 +208,7 @@ function isFresh({ warning, lastSeen }: EventLine): boolean {
   return Date.now() - Date.parse(lastSeen) < (warning ? WARNED_MS : FRESH_MS);
 }
 
-/** One event as it stands below its object. */
+/** Renders an event for display below its object. */
 export function eventLine({ warning, reason, message, count, lastSeen, source }: EventLine): HTMLElement {
   return h(
     'p',

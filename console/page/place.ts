@@ -1,13 +1,13 @@
 /**
- * What of a view is not in its address. It is kept with the entry of the browser's history: so it comes back with the
- * buttons Back and Reload, and a link begins anew.
+ * The view state that is not part of the address. It is stored in the browser's history entry, so Back and Reload
+ * restore it, and following a link resets it.
  */
 export interface Place {
   /** How far the page was scrolled, in pixels. */
   readonly top: number;
-  /** Undefined: as the address has it. */
+  /** The filter. If undefined, the filter in the address applies. */
   readonly filter?: string;
-  /** Whether something that folds is open, by its key, where the user has changed it. */
+  /** Whether each collapsible section that the user has toggled is open, by key. */
   readonly open: Readonly<Record<string, boolean>>;
 }
 
@@ -17,7 +17,7 @@ export const place = (): Place => ({ ...START, ...(history.state as Partial<Plac
 
 export const keepPlace = (part: Partial<Place>): void => history.replaceState({ ...place(), ...part }, '');
 
-/** Keeps how far a page is scrolled when the user leaves it. */
+/** Saves the scroll position when the user leaves a page. */
 export function keepScroll(): void {
   // The browser would scroll before there is anything to scroll to.
   history.scrollRestoration = 'manual';
@@ -26,13 +26,13 @@ export function keepScroll(): void {
   addEventListener('pagehide', keep);
 }
 
-/** Keeps what the user folds and unfolds in `element`. */
+/** Saves the state of the sections that the user collapses or expands in `element`. */
 export function keepFolds(element: HTMLElement): void {
   element.addEventListener('click', ({ target }) => {
     const summary = target instanceof Element && target.closest('a') === null ? target.closest('summary') : null;
     const details = summary?.parentElement;
     if (!(details instanceof HTMLDetailsElement) || details.dataset['key'] === undefined) return;
-    // The click has not changed it yet.
+    // The click has not toggled the section yet.
     keepPlace({ open: { ...place().open, [details.dataset['key']]: !details.open } });
   });
 }

@@ -3,7 +3,7 @@ import { h } from './dom.ts';
 import { notice, textOf } from './notice.ts';
 import type { View } from './view.ts';
 
-/** The view of a browser that is not signed in. */
+/** Creates the sign-in view. */
 export function signInView(signedIn: () => void): View {
   const token = h('input', { id: 'token', type: 'password', autocomplete: 'off', required: true });
   const form = h(
@@ -40,8 +40,8 @@ export function signInView(signedIn: () => void): View {
 }
 
 /**
- * Uses the code of the link that was opened, if there is one, and takes it out of the address. Answers why it signs
- * nobody in.
+ * Redeems the code of the sign-in link, if there is one, and removes it from the address. Returns the reason if sign-in
+ * fails.
  */
 export async function useLink(): Promise<string | undefined> {
   const code = /^#sign-in=([\w-]+)$/.exec(location.hash)?.[1];

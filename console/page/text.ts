@@ -1,4 +1,4 @@
-/** How long ago something was, in its largest unit: `40 s`, `5 min`, `3 h`, `12 d`. */
+/** Formats the time since `iso` in its largest unit: `40 s`, `5 min`, `3 h`, `12 d`. */
 export function age(iso: string, nowMs: number = Date.now()): string {
   const seconds = Math.max(0, Math.round((nowMs - Date.parse(iso)) / 1000));
   if (Number.isNaN(seconds)) return '';
@@ -8,7 +8,7 @@ export function age(iso: string, nowMs: number = Date.now()): string {
   return `${Math.round(seconds / 86_400)} d`;
 }
 
-/** The time of day, with the date when it is another day. */
+/** Formats the time of day, and adds the date unless it is today. */
 export function clock(iso: string, now: Date = new Date()): string {
   const at = new Date(iso);
   if (Number.isNaN(at.getTime())) return '';
@@ -16,7 +16,7 @@ export function clock(iso: string, now: Date = new Date()): string {
   return at.toDateString() === now.toDateString() ? time : `${at.toLocaleDateString('en-CA')} ${time}`;
 }
 
-/** In units of 1000, as etcdctl has them. */
+/** Formats a size in powers of 1000, as etcdctl does. */
 export function size(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
   const at = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3));

@@ -10,7 +10,7 @@ export interface Verdict {
 /** A write that takes longer than this is stalled. */
 export const STALLED_MS = 1_500;
 
-/** Judges the store. Learners do not count towards a quorum. */
+/** Summarizes the store's health. Learners do not count towards a quorum. */
 export function storeVerdict({ members, leader, alarms }: StoreState): Verdict {
   const reachable = members.filter(({ role }) => role !== 'down');
   const voters = members.filter(({ isLearner }) => isLearner !== true);
@@ -22,7 +22,7 @@ export function storeVerdict({ members, leader, alarms }: StoreState): Verdict {
   return { mark: isHealthy ? 'good' : 'warn', text: `${counted}; the leader is ${leader}.` };
 }
 
-/** Judges writes by the last finished one, and by how long the current one has been waiting. */
+/** Summarizes the health of writes from the last completed write and the age of the pending one. */
 export function writesVerdict(last: Pulse | undefined, waitingMs: number): Verdict {
   if (last?.error !== undefined) return { mark: 'bad', text: 'Writes are failing' };
   if (waitingMs > STALLED_MS)

@@ -2,14 +2,11 @@
 export interface View {
   readonly title: string;
   readonly element: HTMLElement;
-  /** Called once when it is shown; stops what it does when `signal` aborts. */
+  /** Called once when the view is shown. Must stop its work when `signal` aborts. */
   run(signal: AbortSignal): void;
 }
 
-/**
- * Does something now and again while the page can be seen: the next time comes `everyMs` after the last has ended.
- * Failures go to `failed`.
- */
+/** Runs a task repeatedly while the page is visible, waiting `everyMs` between runs. Errors are passed to `failed`. */
 export function repeat(
   everyMs: number,
   signal: AbortSignal,

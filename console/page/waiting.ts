@@ -3,7 +3,7 @@ import type { View } from './view.ts';
 
 const AGAIN_MS = 3_000;
 
-/** The view while no server tells who is signed in: it tries again by itself. */
+/** Creates the view that is shown while no server can identify the user. It retries automatically. */
 export function waitingView(again: () => void): View {
   const element = h('section', { class: 'narrow' }, h('h1', {}, 'Waiting for the cluster …'));
   const run = (signal: AbortSignal): void => {

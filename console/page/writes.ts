@@ -12,7 +12,9 @@ const [WIDTH, HEIGHT] = [SHOWN * 5, 48];
 const TICKS = ['10 s', '1 s', '100 ms', '10 ms', '1 ms'];
 const SVG = 'http://www.w3.org/2000/svg';
 
-/** Writes through the API, one after the other, and a bar for each: its height is the time that it took. */
+/**
+ * Creates a panel that makes sequential API writes and draws a bar for each. A bar's height is the write's duration.
+ */
 export function writesPanel(): { readonly element: HTMLElement; run(signal: AbortSignal): void } {
   const latest: Pulse[] = [];
   const text = h('p', {});

@@ -7,7 +7,7 @@ import { ConsoleError } from '../errors.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { MemberState, StoreState } from '../page/contract.ts';
 
-/** Asks the members of a store for their state, over connections that it keeps. */
+/** Queries the state of a store's members over persistent connections. */
 export class StoreMembers {
   readonly #options: KvClientOptions;
   readonly #cluster: KvClient;
@@ -21,8 +21,8 @@ export class StoreMembers {
   }
 
   /**
-   * The state now, or that of a moment ago: browsers that ask together share one answer. Errors: ConsoleError 502 when
-   * no member was ever found.
+   * Returns the current or a very recent state: concurrent requests share one result.
+   * Errors: ConsoleError 502 if no member was ever found.
    */
   state(): Promise<StoreState> {
     const now = Date.now();
@@ -41,7 +41,7 @@ export class StoreMembers {
     return storeState(this.#members, answers);
   }
 
-  /** The members as any of them knows them; those known before while none answers. */
+  /** Refreshes the member list from any member. Keeps the previous list if none responds. */
   async #readMembers(): Promise<void> {
     try {
       const { members } = await this.#cluster.memberList(
@@ -71,7 +71,7 @@ export class StoreMembers {
   }
 }
 
-/** What the members' answers say together; a text is why a member did not answer. */
+/** Combines the members' responses. A string in place of a response is the reason why that member did not respond. */
 export function storeState(
   members: readonly Member[],
   answers: readonly (StatusResponse | string | undefined)[],

@@ -41,7 +41,7 @@ export class Addresses {
   readonly #taken = new Set<number>();
   #last = 0;
 
-  /** Returns the Pod's number: the one that it has, or the next free one. 0 when there is none left. */
+  /** Returns the Pod's existing number or the next free one, or 0 if none is left. */
   of({ metadata: { uid = '' }, status }: Pod): number {
     const known = this.#byPod.get(uid);
     if (known !== undefined) return known;

@@ -1,11 +1,11 @@
 import { NODE_LIMITS } from './limits.ts';
 
-/** What a container's command would do. Nothing is executed. */
+/** The simulated outcome of a container's command. Nothing is executed. */
 export interface Outcome {
   /** Infinity: it never ends. */
   readonly runMs: number;
   readonly exitCode: number;
-  /** False: it also runs a program whose run time is unknown and that is assumed to succeed. */
+  /** False if the command also runs a program whose run time is unknown and that is assumed to succeed. */
   readonly isExact: boolean;
 }
 

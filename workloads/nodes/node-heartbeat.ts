@@ -19,8 +19,8 @@ interface Crew {
 }
 
 /**
- * Makes the Node objects of simulated nodes and keeps them alive, as kubelets do: a lease that is renewed, and a status
- * from time to time. Its writes are the server's own, which admission does not judge: nodes are ready when they appear.
+ * Creates the Node objects of simulated nodes and keeps them alive as kubelets do, by renewing a lease and periodically
+ * updating the status. These are the server's own writes and bypass admission, so nodes are ready when they appear.
  */
 export function nodeHeartbeat(nodes: readonly SimulatedNode[]): ControllerRecord {
   const crews = crewsOf(nodes);

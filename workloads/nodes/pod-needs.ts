@@ -16,7 +16,7 @@ interface Need {
 /** Every Pod refers to it, and every namespace gets it shortly after creation. */
 const ROOT_CA = 'kube-root-ca.crt';
 
-/** Why a volume cannot be mounted, in a kubelet's words; undefined: all can. */
+/** Returns the kubelet's message for a volume that cannot be mounted, or undefined if all can be. */
 export function mountFailure(tools: Pick<Tools, 'get'>, { metadata, spec }: Pod): string | undefined {
   for (const volume of spec.volumes ?? [])
     for (const need of needsOf(volume)) {

@@ -30,9 +30,9 @@ export const POWER = `${PREFIX}/power`;
 export interface Behaviour {
   /** The time from the node noticing the Pod until its containers run. */
   readonly startMs: number;
-  /** From running to ready. */
+  /** The time from running to ready. */
   readonly readyMs: number;
-  /** False: never ready. */
+  /** If false, the Pod never becomes ready. */
   readonly ready: boolean;
   /** The run time and exit code of the main containers; undefined: they follow from each one's command. */
   readonly runMs: number | undefined;
@@ -41,7 +41,7 @@ export interface Behaviour {
   readonly restartMs: number;
   /** How long the containers take to end when the Pod is deleted. */
   readonly stopMs: number;
-  /** Why the images cannot be pulled; undefined: they can. */
+  /** The reason why the images cannot be pulled, or undefined if they can. */
   readonly imageError: string | undefined;
   /** Whether the Pod starts without the ConfigMaps and Secrets that it names. */
   readonly ignoresMissing: boolean;

@@ -16,12 +16,12 @@ export interface PlacedPod {
 /** A node with its remaining capacity. */
 export class NodeRoom {
   readonly name: string;
-  /** Undefined: Pods name a node that does not exist. */
+  /** Undefined if Pods name a node that does not exist. */
   node: Node | undefined;
   allocatable: Amounts = new Map();
   readonly pods = new Map<string, PlacedPod>();
   readonly used = new Map<string, number>();
-  /** The same, with default requests for Pods that have none. */
+  /** The resources in use, with default requests for Pods that have none. */
   readonly modestlyUsed = new Map<string, number>();
   /** How many Pods of each workload stay here, by the uid of their controlling owner. */
   readonly siblings = new Map<string, number>();

@@ -12,7 +12,7 @@ import { type ClaimedVolumes, isInZoneOf, volumeRefusals } from './volumes.ts';
 export interface Wishes {
   readonly pod: Pod;
   readonly requests: Amounts;
-  /** The same, with small defaults for containers without requests. */
+  /** The requests, with small defaults for containers that have none. */
   readonly modestRequests: Amounts;
   readonly ports: readonly string[];
   readonly spreads: readonly Spread[];
@@ -189,7 +189,10 @@ const FILTERS: readonly FilterEntry[] = [
   },
 ];
 
-/** Returns undefined if the Pod fits the node. `leaving`: Pods that were taken off the node after `wishesOf`. */
+/**
+ * Returns undefined if the Pod fits the node. `leaving` lists the Pods that were removed from the node after
+ * `requirementsOf`.
+ */
 export function refusalOf(wishes: Wishes, room: NodeRoom, leaving: readonly Pod[] = []): Refusal | undefined {
   const moves = { leaving, arriving: goingFirst(wishes.pod, room).map(({ pod }) => pod) };
   for (const refuses of wishes.filters) {

@@ -6,7 +6,7 @@ import { concerns, countByDomain, domainOf, type NamespaceLabels } from './topol
 
 /** Required affinity and anti-affinity between Pods. Source: pkg/scheduler interpodaffinity. */
 
-/** Differences between a node as it was counted and as it is judged: victims leave it, nominated Pods arrive. */
+/** Differences between a node as it was counted and as it is evaluated: victims leave it, nominated Pods arrive. */
 export interface Moves {
   readonly leaving: readonly Pod[];
   readonly arriving: readonly Pod[];

@@ -7,8 +7,9 @@ import { concerns, countByDomain, domainOf, type NamespaceLabels, skewOn, spread
 type Score = { readonly weight: number; readonly of: (room: NodeRoom) => number };
 
 /**
- * Returns the nodes with the most points among those that a Pod can go to. Each wish gives 0 to 100 points, times its
- * weight. Source: the default weights of pkg/scheduler/apis/config/v1/default_plugins.go.
+ * Returns the highest-scoring nodes among those that fit a Pod. Each preference gives 0 to 100 points, times its
+ * weight.
+ * Source: the default weights of pkg/scheduler/apis/config/v1/default_plugins.go.
  */
 export function bestOf(
   rooms: readonly NodeRoom[],

@@ -82,10 +82,10 @@ function isInScope(scope: string, { definition, namespace }: AdmissionRequest): 
   return isNamespaced === (scope === 'Namespaced');
 }
 
-/** Reports whether a resource is that of the namespaces themselves. */
+/** Reports whether a resource is `namespaces`. */
 export const isNamespace = ({ group, plural }: ResourceDefinition): boolean => group === '' && plural === 'namespaces';
 
-/** Returns the namespace as webhooks and policies see it: that of a Namespace is its own name. */
+/** Returns the namespace as webhooks and policies see it. For a Namespace, this is its own name. */
 export const requestNamespace = ({ definition, namespace, name }: AdmissionRequest): string =>
   isNamespace(definition) ? name : namespace;
 

@@ -30,7 +30,7 @@ export interface PolicyCase<P, B> {
 /** A policy or binding that matches a request and cannot be evaluated, and whose failure policy is `Fail`. */
 export interface Misconfiguration<P, B> {
   readonly policy: P;
-  /** Undefined: the policy itself is at fault. */
+  /** The binding, or undefined if the policy itself is at fault. */
   readonly binding: B | undefined;
   readonly problem: string;
 }

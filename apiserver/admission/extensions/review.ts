@@ -9,7 +9,7 @@ import { requestNamespace, seenAs } from './matching.ts';
 const OPTIONS = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions' } as const;
 
 /**
- * Returns the fields of a request that a webhook gets, with the object as `seen` has it; policies know them as
+ * Returns the request fields that a webhook receives, with the object taken from `seen`. Policies access them as
  * `request`.
  */
 export async function requestFields(

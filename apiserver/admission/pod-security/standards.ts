@@ -40,7 +40,7 @@ const SYSCTLS_29 = [
 ];
 const SYSCTLS_32 = [...SYSCTLS_29, 'net.ipv4.tcp_rmem', 'net.ipv4.tcp_wmem'];
 
-/** By id, which is the order of the messages. */
+/** Sorted by id, which determines the order of the messages. */
 const BASELINE: readonly VersionedCheck[] = [
   { id: 'appArmorProfile', forms: [[0, checks.appArmor]] },
   { id: 'capabilities_baseline', forms: [[0, checks.defaultCapabilities]] },

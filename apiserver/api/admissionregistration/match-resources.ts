@@ -1,7 +1,7 @@
 import { labelSelector } from '../../scheme/meta-v1.ts';
 import { fields, type Infer, inline, list, message, shape, text } from '../../scheme/shapes.ts';
 
-/** Rule */
+/** The fields of a Rule. */
 export const ruleFields = fields({
   apiGroups: list(
     1,

@@ -19,7 +19,7 @@ export interface QuotaRules<T> {
   readonly usage: (object: T, nowMs: number) => Amounts;
   /** Reports whether a quota entry applies to this resource. */
   readonly isBound: (name: string) => boolean;
-  /** Whether an object is in a scope; absent: in none. */
+  /** Reports whether an object is in a scope. If absent, objects are in no scope. */
   readonly isInScope?: (requirement: ScopedResourceSelectorRequirement, object: T) => boolean;
   /** Returns the reason why an object cannot be measured against these quota entries. */
   readonly problem?: (bounds: readonly string[], object: T) => string | undefined;

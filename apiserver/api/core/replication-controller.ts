@@ -149,7 +149,7 @@ export const replicationControllers = defineKind(replicationController, {
 function setDefaults({ metadata, spec }: ReplicationController): void {
   if (spec.template !== undefined) setPodTemplateDefaults(spec.template);
   spec.replicas ??= 1;
-  // The published default is what the encoder leaves out.
+  // The encoder omits the field when it has its published default.
   if (spec.minReadySeconds === 0) delete spec.minReadySeconds;
   const labels = spec.template?.metadata.labels;
   if (labels === undefined) return;

@@ -54,7 +54,7 @@ const limited = (
   },
 });
 
-/** By name. */
+/** The mandatory FlowSchemas by name. */
 export const FLOW_SCHEMAS: ReadonlyMap<string, FlowSchemaSpec> = new Map([
   ['exempt', flow('exempt', 1, undefined, everything(group('system:masters')))],
   [
@@ -102,7 +102,7 @@ export const FLOW_SCHEMAS: ReadonlyMap<string, FlowSchemaSpec> = new Map([
   ],
 ]);
 
-/** By name. */
+/** The mandatory priority levels by name. */
 export const PRIORITY_LEVELS: ReadonlyMap<string, PriorityLevelConfigurationSpec> = new Map([
   ['catch-all', limited(5, 0)],
   ['exempt', { type: 'Exempt', exempt: { nominalConcurrencyShares: 0, lendablePercent: 0 } }],

@@ -1,6 +1,6 @@
 /**
- * The rules of the roles for people and for every client: one rule a line in the notation of `rule.ts`. Source: a
- * kube-apiserver 1.36 at first start.
+ * The rules of the roles for human users and for all clients, one rule per line in the notation of `rule.ts`.
+ * Source: a kube-apiserver 1.36 at first start.
  */
 export const PEOPLE_ROLES: Readonly<Record<string, readonly string[]>> = {
   'cluster-admin': ['* | * | *', '* | *'],

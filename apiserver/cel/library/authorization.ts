@@ -4,7 +4,7 @@ import type { Opaque } from '../values.ts';
 
 /** The access that an expression checks with the authorizer. Source: apiserver pkg/cel/library/authz.go. */
 export interface AccessAttributes {
-  /** Absent: the user of the request. */
+  /** The service account to check. Defaults to the user of the request. */
   readonly serviceAccount?: { readonly namespace: string; readonly name: string };
   readonly path?: string;
   readonly group?: string;

@@ -114,7 +114,7 @@ class GarbageCollector implements ObjectListener {
     if (!isHeld) this.#queue.add(key);
   }
 
-  /** Owners that waited for one of their dependents may go on. */
+  /** Releases the owners that were waiting for one of their dependents. */
   #release(owners: readonly OwnerReference[]): void {
     for (const { uid } of owners) {
       const key = this.#waiting.get(uid);

@@ -16,7 +16,7 @@ export interface Applicant {
   readonly user: UserInfo;
   /** How many objects it may read. */
   readonly objects: number;
-  /** Its total timeout. */
+  /** The request's total timeout. */
   readonly timeoutMs: number;
   /** Aborted when the client is gone. */
   readonly signal: CancelSignal;

@@ -21,12 +21,12 @@ export interface WaitingRequest extends Waiting {
 export class PriorityLevel {
   readonly name: string;
   uid = '';
-  /** Undefined: exempt. */
+  /** The level's limits, or undefined if it is exempt. */
   limits: SeatLimits | undefined;
   queues: FairQueues<WaitingRequest> | undefined;
   /** If false, a request that finds no free seat is rejected. Requests that were already waiting are still served. */
   mayWait = false;
-  /** Seats taken. */
+  /** The number of occupied seats. */
   seats = 0;
   /** Number of requests in flight. */
   executing = 0;

@@ -9,7 +9,7 @@ import { oneWay, partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { replace } from './replace.ts';
 
-/** Every fault that `--fault` knows. */
+/** Every fault that `--fault` accepts. */
 export const FAULTS: readonly ClusterFault[] = [
   kill,
   killAll,

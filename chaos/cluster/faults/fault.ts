@@ -16,7 +16,7 @@ export interface FaultScene {
 export interface Injury {
   /** A one-line description of the fault. */
   readonly text: string;
-  /** The member that the fault hit; undefined: several members. */
+  /** The member that the fault hit, or undefined if it hit several. */
   readonly member: string | undefined;
   /** How long it lasts, in milliseconds, before it is healed. */
   readonly lastsMs: number;
@@ -32,7 +32,7 @@ export type Need = 'proxies' | 'test build' | 'small disks' | 'api servers';
 
 /** One kind of fault. To add one, create a file like its siblings and list it in catalogue.ts. */
 export interface ClusterFault {
-  /** As `--fault` calls it. */
+  /** The name used with `--fault`. */
   readonly name: string;
   /** A one-line description for users. */
   readonly summary: string;

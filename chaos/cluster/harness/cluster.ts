@@ -33,9 +33,9 @@ export interface ChaosClusterOptions {
   /** The directory that holds all of the cluster's files. */
   readonly directory: string;
   readonly members: number;
-  /** Undefined: members talk to each other directly, and nothing can be done to their network. */
+  /** If undefined, members connect to each other directly, and network faults cannot be injected. */
   readonly network: PeerNetwork | undefined;
-  /** Each member gets a file system of its own. */
+  /** Whether each member gets its own file system. */
   readonly hasSmallDisks: boolean;
   /** The compiled program that runs a member: the command line, or the test build. */
   readonly script: string;
@@ -159,7 +159,7 @@ type Place = Pick<ChaosMember, 'name' | 'clientUrl' | 'peerUrl' | 'listenPeerUrl
 
 const portOf = (url: string): number => Number(new URL(url).port);
 
-/** Not all members serve clients. */
+/** Thrown if some members do not serve clients. */
 export class NotReady extends Error {
   override readonly name = 'NotReady';
   constructor(looks: readonly MemberLook[]) {

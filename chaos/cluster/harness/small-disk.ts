@@ -35,7 +35,7 @@ export class SmallDisk {
     }
   }
 
-  /** Makes and mounts one in `directory`. Errors: SmallDiskError, in a line for people. */
+  /** Creates and mounts a disk in `directory`. Errors: SmallDiskError with a one-line message. */
   static async make(directory: string, name: string): Promise<SmallDisk> {
     const path = join(directory, `${name}.disk`);
     const image = `${path}.img`;

@@ -10,12 +10,12 @@ import { registers } from './registers.ts';
 import { transactions } from './transactions.ts';
 import { watches } from './watches.ts';
 
-/** Every workload that `--workload` knows. */
+/** Every workload that `--workload` accepts. */
 export const WORKLOADS: readonly {
   readonly name: string;
-  /** In a line, for people. */
+  /** A one-line description. */
   readonly summary: string;
-  /** It works through API servers. */
+  /** Whether the workload runs through API servers. */
   readonly needsApiServers?: boolean;
   readonly make: (options: StoreWorkloadOptions) => ClusterWorkload;
 }[] = [

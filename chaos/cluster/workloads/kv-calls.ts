@@ -81,7 +81,7 @@ async function compareAndSwap(
   return { output: { done: succeeded }, revision: header?.revision ?? 0, wrote: succeeded };
 }
 
-/** Compares the revision at which a key was created; 0: it must not exist. */
+/** Compares the revision at which a key was created. With 0, the key must not exist. */
 export function createdAt(key: string, createRevision: number): Compare {
   const targetUnion = { case: 'createRevision', createRevision } as const;
   return { ...EMPTY_COMPARE, result: CompareResult.EQUAL, target: CompareTarget.CREATE, key, targetUnion };

@@ -88,7 +88,7 @@ async function acquire(client: ChaosClient, owner: string): Promise<Held | undef
   return { owner, token: taken.value.header?.revision ?? 0 };
 }
 
-/** The history of one key: states of it alone are cheap to know at every revision. */
+/** Returns the history of one key, whose state is cheap to compute at every revision. */
 function onlyKey(log: RevisionLog, wanted: string): RevisionLog {
   const own = new RevisionLog();
   for (let revision = 2; revision <= log.last; revision++)

@@ -11,7 +11,8 @@ import { ClientGroup, type ClientWork } from './client-group.ts';
 import type { StoreWorkloadOptions } from './options.ts';
 
 /**
- * Watches that go on at another member when theirs dies, each on a part of the keys, while their clients also write.
+ * A workload of watches that resume on another member when theirs dies. Each covers part of the keys, and their clients
+ * also write.
  */
 export function watches(options: StoreWorkloadOptions): ClusterWorkload {
   return new ClientGroup('watches', options, () => new Watches(options));

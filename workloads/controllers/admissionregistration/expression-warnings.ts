@@ -10,7 +10,7 @@ import { typeOfKind } from '../../../apiserver/cel/schema-types.ts';
 import type { Discovery, ServedKind } from '../../../apiserver/client/api-client.ts';
 import { judgedKinds } from './judged-kinds.ts';
 
-/** The variables of a policy's expressions when it judges objects of one kind. */
+/** The variables of a policy's expressions when it validates objects of one kind. */
 interface KindTypes {
   readonly kind: ServedKind;
   readonly environment: Environment;

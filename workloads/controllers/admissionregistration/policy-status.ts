@@ -8,8 +8,9 @@ import { each } from '../../../apiserver/client/watches.ts';
 import { expressionWarnings } from './expression-warnings.ts';
 
 /**
- * Checks the expressions of each policy against the types of the objects that it judges, once for each generation, and
- * writes the mistakes into its status. Source: pkg/controller/validatingadmissionpolicystatus.
+ * Checks the expressions of each policy against the types of the objects that it validates, once for each generation,
+ * and writes the errors into its status.
+ * Source: pkg/controller/validatingadmissionpolicystatus.
  */
 export const policyStatusController = (discovery: Discovery): ControllerRecord =>
   defineController({

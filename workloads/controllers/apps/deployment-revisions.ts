@@ -35,7 +35,7 @@ export const parseRevision = (text = ''): bigint => (/^[+-]?\d{1,19}$/.test(text
 export const revisionOf = ({ metadata }: ReplicaSet): bigint => parseRevision(metadata.annotations?.[REVISION]);
 const bornOf = ({ metadata }: ReplicaSet): number => Date.parse(metadata.creationTimestamp ?? '') || 0;
 
-/** Oldest first. */
+/** Orders ReplicaSets oldest first. */
 export const byAge = (a: ReplicaSet, b: ReplicaSet): number =>
   bornOf(a) - bornOf(b) || ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1);
 export const byRevision = (a: ReplicaSet, b: ReplicaSet): number =>

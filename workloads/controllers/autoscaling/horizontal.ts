@@ -123,7 +123,7 @@ async function readTarget(targets: Scales, sync: Sync): Promise<Scale | undefine
   }
 }
 
-/** From how many replicas to how many, and why. */
+/** A scaling decision: the current and desired replica counts, and the reason. */
 interface Decision {
   readonly from: number;
   readonly to: number;

@@ -8,7 +8,7 @@ import type { UsageOf } from './usage.ts';
 /** The usage of one resource, and its target per Pod. */
 export interface Measure {
   readonly resource: string;
-  /** Only this container counts; undefined: all do. */
+  /** The only container to count. If undefined, all containers count. */
   readonly container: string | undefined;
   /** Percent of the request, or thousandths of the unit. */
   readonly target: { readonly utilization: number } | { readonly value: number };
@@ -22,7 +22,7 @@ export interface Tolerances {
 
 export interface Proposal {
   readonly replicas: number;
-  /** For each Pod, in thousandths of the unit. */
+  /** The average per Pod, in thousandths of the unit. */
   readonly averageValue: number;
   /** Percent of the request. */
   readonly utilization: number | undefined;

@@ -9,7 +9,7 @@ interface Heard {
   atMs: number;
   /** The heartbeat in the node's status. */
   beat: string;
-  /** Its silence was noticed. */
+  /** Whether the missing heartbeat has been noticed. */
   isMissed: boolean;
 }
 

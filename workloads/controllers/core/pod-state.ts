@@ -15,7 +15,10 @@ export const isActive = (pod: Pod): boolean => !hasEnded(pod) && !pod.metadata.d
 /** Reports whether a Pod is being deleted and has not terminated. */
 export const isTerminating = (pod: Pod): boolean => !hasEnded(pod) && Boolean(pod.metadata.deletionTimestamp);
 
-/** Milliseconds until the Pod will have been ready for `minReadySeconds`; 0: it has been; undefined: it is not ready. */
+/**
+ * Returns the milliseconds until the Pod has been ready for `minReadySeconds`: 0 if it already has, undefined if it is
+ * not ready.
+ */
 export function untilAvailableMs(pod: Pod, minReadySeconds: number, nowMs: number): number | undefined {
   if (!isReady(pod)) return undefined;
   const since = Date.parse(podCondition(pod, 'Ready')?.lastTransitionTime ?? '');

@@ -37,7 +37,7 @@ const MAX_ENDPOINTS = 100;
 interface Group {
   readonly family: 'IPv4' | 'IPv6';
   readonly ports: EndpointPort[];
-  /** By the uid of the Pod. */
+  /** The endpoints by Pod uid. */
   readonly endpoints: Map<string, Endpoint>;
 }
 

@@ -7,7 +7,7 @@ export const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';
 
 interface Seen {
   readonly service: string;
-  /** By the names of the Pods. */
+  /** The trigger times by Pod name. */
   readonly pods: ReadonlyMap<string, string>;
 }
 

@@ -54,7 +54,7 @@ export const grpcAction = shape('io.k8s.api.core.v1.GRPCAction', 'The port and s
 });
 export type GRPCAction = Infer<typeof grpcAction>;
 
-/** ProbeHandler */
+/** The fields of a ProbeHandler. */
 export const probeHandlerFields = fields({
   exec: message(1, execAction, 'Runs a command in the container. Exit code 0 counts as success.', { optional: true }),
   httpGet: message(

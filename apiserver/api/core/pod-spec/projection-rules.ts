@@ -57,7 +57,7 @@ export function validateProjected({ defaultMode, sources }: ProjectedVolumeSourc
 
 /** The volume that a source is validated for. */
 interface ProjectionContext {
-  /** The volume. */
+  /** The field path of the volume. */
   readonly field: string;
   /** The source in it. */
   readonly place: string;

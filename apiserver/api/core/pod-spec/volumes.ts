@@ -372,7 +372,7 @@ export const imageVolumeSource = shape(
 );
 export type ImageVolumeSource = Infer<typeof imageVolumeSource>;
 
-/** VolumeSource */
+/** The fields of a VolumeSource. */
 export const volumeSourceFields = fields({
   hostPath: message(
     1,
