@@ -15,7 +15,7 @@ export interface Hole {
   readonly last: number;
 }
 
-/** Returns the restorable stretches of a timeline, oldest first, judging by the names of its objects. */
+/** Returns the restorable stretches of a timeline, oldest first, based on the names of its objects. */
 export function chainsOf({ bases, segments }: Pick<Listing, 'bases' | 'segments'>): readonly Chain[] {
   const chains: { start: Base; bases: Base[]; end: Point }[] = [];
   const waiting = byFirst(segments).reverse();

@@ -39,7 +39,7 @@ export class SlabPool {
   give(slab: Slab): void {
     if (slab.writes === 0) slab.used = 0;
     slab.state = 'full';
-    const hasRoom = slab.bytes.length - slab.used >= HTTP2_LIMITS.minSlabRoomBytes;
+    const hasRoom = slab.bytes.length - slab.used >= HTTP2_LIMITS.minSlabFreeBytes;
     if (!hasRoom) return;
     const slabs = this.#free.length < HTTP2_LIMITS.maxFreeSlabs ? this.#free : this.#spareSlabs();
     if (slabs.length >= HTTP2_LIMITS.maxSpareSlabs) return;

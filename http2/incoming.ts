@@ -280,7 +280,7 @@ export class Incoming implements FrameSink {
   }
 
   #open(streamId: number, isEnd: boolean): void {
-    if (!this.#owner.takesStream(streamId)) return; // GOAWAY has told the client to try elsewhere.
+    if (!this.#owner.takesStream(streamId)) return; // GOAWAY has asked the client to try elsewhere.
     if (this.#owner.isCrowded) throw new StreamError(streamId, ErrorCode.REFUSED_STREAM, 'too many streams');
     this.#owner.open(streamId, isEnd, this.#hpack);
   }

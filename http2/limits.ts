@@ -37,7 +37,7 @@ export const HTTP2_LIMITS = {
   /** Frames are collected in slabs of this size, which are reused once their contents have been written. */
   slabBytes: 64 * KIB,
   /** The free space that a slab needs to be used further: one frame. */
-  minSlabRoomBytes: 17 * KIB,
+  minSlabFreeBytes: 17 * KIB,
   maxFreeSlabs: 32,
   /** Additional free slabs are held weakly, for the next burst, until they are garbage collected. */
   maxSpareSlabs: 1024,
@@ -56,5 +56,5 @@ export const HTTP2_LIMITS = {
   connectionWindowBytes: 16 * MIB,
 } as const;
 
-assert(HTTP2_LIMITS.minSlabRoomBytes > HTTP2_LIMITS.maxFrameBytes + 9, 'a frame fits a slab that is used further');
+assert(HTTP2_LIMITS.minSlabFreeBytes > HTTP2_LIMITS.maxFrameBytes + 9, 'a frame fits a slab that is used further');
 assert(HTTP2_LIMITS.maxSocketQueueBytes > 2 * HTTP2_LIMITS.socketQueueBytes, 'DATA waits before a connection is cut');

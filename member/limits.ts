@@ -108,7 +108,7 @@ export const MEMBER_LIMITS = {
   copyPasses: 10,
   copyLastBytes: 1024 * 1024,
   /** Free disk space that a copy needs, as a multiple of the backend's size. */
-  copyRoomShare: 1.5,
+  copySpaceFactor: 1.5,
   /** Approximate bytes reclaimed per call, which bounds how long a stop may have to wait. */
   reclaimPieceBytes: 64 * 1024 * 1024,
   /** The pause after reclaiming, as a multiple of its duration. Reclaiming takes at most a tenth of the time. */

@@ -21,7 +21,7 @@ const run = (command, ...args) => spawnSync(command, args, { cwd: root, stdio: [
 const typesOf = (project) =>
   run(bin('tsc'), '-p', project, '--incremental', '--tsBuildInfoFile', join(root, '.build', `${project}.tsbuildinfo`));
 
-function tell(problems) {
+function report(problems) {
   for (const problem of problems) process.stderr.write(`  ${problem}\n`);
   return problems.length === 0;
 }
@@ -37,7 +37,7 @@ const results = [
   step('types', () => typesOf('tsconfig.json')),
   step('types of the page', () => typesOf('tsconfig.page.json')),
   step('pure modules', () => typesOf('tsconfig.pure.json')),
-  step('layers', () => tell(checkLayers(root))),
-  step('typed reads', () => tell(checkTypedReads(root))),
+  step('layers', () => report(checkLayers(root))),
+  step('typed reads', () => report(checkTypedReads(root))),
 ];
 process.exit(results.every(Boolean) ? 0 : 1);

@@ -109,7 +109,7 @@ export class QuotaCharges {
     await this.#change(quota, (current) => {
       let used = parseAmounts(current.status.used);
       verdicts = about.map((one) => {
-        const verdict = judge(
+        const verdict = checkQuota(
           { ...current, status: { ...current.status, used: textsOf(used) } },
           one,
           this.#services.clock.wallMs(),
@@ -168,7 +168,7 @@ interface Verdict {
 }
 
 /** Source: apiserver admission/plugin/resourcequota CheckRequest. */
-function judge(quota: ResourceQuota, charge: Charge, nowMs: number): Verdict {
+function checkQuota(quota: ResourceQuota, charge: Charge, nowMs: number): Verdict {
   const { rules, object } = charge;
   const none: Amounts = new Map();
   const name = quota.metadata.name ?? '';

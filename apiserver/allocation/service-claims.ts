@@ -9,7 +9,13 @@ import type { Registry } from '../registry/registry.ts';
 import { type ClusterIps, NoAddress, type Owner } from './cluster-ips.ts';
 import { chooseFamilies, staysPreferred } from './ip-families.ts';
 import { type NodePorts, NoPort } from './node-ports.ts';
-import { allPortsOf, type PortWish, portsToRelease, wishesOfChanged, wishesOfNew } from './port-wishes.ts';
+import {
+  allPortsOf,
+  type PortRequest,
+  portRequestsOfChanged,
+  portRequestsOfNew,
+  portsToRelease,
+} from './port-requests.ts';
 
 export interface ServiceClaimsOptions {
   readonly ips: ClusterIps;
@@ -42,7 +48,11 @@ export function serviceClaims(options: ServiceClaimsOptions): Pick<Strategy, 're
       const undo = async (): Promise<void> => (dryRun ? undefined : giveBack(owner, addresses, taken));
       try {
         await takeAddresses(ips, { next, old, owner, dryRun, addresses });
-        taken = await takePorts(ports, old === undefined ? wishesOfNew(next) : wishesOfChanged(next, old), dryRun);
+        taken = await takePorts(
+          ports,
+          old === undefined ? portRequestsOfNew(next) : portRequestsOfChanged(next, old),
+          dryRun,
+        );
       } catch (error) {
         await undo();
         throw error;
@@ -124,21 +134,25 @@ function refusalOf({ metadata, spec }: Service, wanted: string, why: NoAddress):
 /** The first port that a dry run shows in place of an allocated one. Source: portallocator/operation.go. */
 const FIRST_DUMMY_PORT = 32_769;
 
-async function takePorts(ports: NodePorts, wishes: readonly PortWish[], dryRun: boolean): Promise<readonly number[]> {
-  if (wishes.length === 0) return [];
-  const wanted = wishes.map(({ port }) => port);
+async function takePorts(
+  ports: NodePorts,
+  requests: readonly PortRequest[],
+  dryRun: boolean,
+): Promise<readonly number[]> {
+  if (requests.length === 0) return [];
+  const wanted = requests.map(({ port }) => port);
   const given = dryRun
-    ? await pretendPorts(ports, wishes)
-    : await ports.take(wanted, (i, why) => (wishes[i] as PortWish).refuse(why));
-  for (const [i, wish] of wishes.entries()) wish.fill(given[i] as number);
+    ? await pretendPorts(ports, requests)
+    : await ports.take(wanted, (i, why) => (requests[i] as PortRequest).refuse(why));
+  for (const [i, request] of requests.entries()) request.fill(given[i] as number);
   return given;
 }
 
-async function pretendPorts(ports: NodePorts, wishes: readonly PortWish[]): Promise<readonly number[]> {
+async function pretendPorts(ports: NodePorts, requests: readonly PortRequest[]): Promise<readonly number[]> {
   const used = new Set(await ports.used());
   const given: number[] = [];
   let highest: number | undefined;
-  for (const { port, refuse } of wishes) {
+  for (const { port, refuse } of requests) {
     if (port !== 0 && used.has(port)) throw refuse(new NoPort('provided port is already allocated'));
     const chosen = port !== 0 ? port : highest === undefined ? FIRST_DUMMY_PORT : highest + 1;
     highest = Math.max(highest ?? chosen, chosen);

@@ -51,10 +51,10 @@ export class AuditLog {
 
 /** A full disk must not fill the server's own log, too. */
 function rateLimited(log: (fields: object) => void): (fields: object) => void {
-  let toldAtMs = Number.NEGATIVE_INFINITY;
+  let loggedAtMs = Number.NEGATIVE_INFINITY;
   return (fields) => {
-    if (performance.now() - toldAtMs < 10_000) return;
-    toldAtMs = performance.now();
+    if (performance.now() - loggedAtMs < 10_000) return;
+    loggedAtMs = performance.now();
     log(fields);
   };
 }

@@ -34,11 +34,11 @@ export class Batches implements AuditSink {
   }
 
   async record(events: readonly AuditEvent[]): Promise<boolean> {
-    const room = this.#closed ? 0 : this.#settings.bufferSize - this.#waiting.length;
-    this.#waiting.push(...events.slice(0, room));
-    if (events.length > room) {
+    const freeSlots = this.#closed ? 0 : this.#settings.bufferSize - this.#waiting.length;
+    this.#waiting.push(...events.slice(0, freeSlots));
+    if (events.length > freeSlots) {
       const why = this.#closed ? 'audit backend shut down' : 'audit buffer queue blocked';
-      this.#onLoss('buffered', new Error(why), events.length - Math.max(room, 0));
+      this.#onLoss('buffered', new Error(why), events.length - Math.max(freeSlots, 0));
     }
     if (this.#waiting.length >= this.#settings.maxBatchSize) void this.#send();
     else this.#timer ??= setTimeout(() => void this.#send(), this.#settings.maxWaitMs).unref();

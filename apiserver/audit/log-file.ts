@@ -102,11 +102,11 @@ export class LogFile {
   #takeFitting(): readonly Waiting[] {
     const { maxBytes } = this.#settings;
     const isBounded = maxBytes > 0 && this.#isRegular;
-    const room = isBounded ? Math.min(MAX_WRITE_BYTES, maxBytes - this.#sizeBytes) : MAX_WRITE_BYTES;
+    const freeBytes = isBounded ? Math.min(MAX_WRITE_BYTES, maxBytes - this.#sizeBytes) : MAX_WRITE_BYTES;
     let bytes = 0;
     let count = 0;
     for (const { line } of this.#waiting) {
-      if (count > 0 && bytes + line.length > room) break;
+      if (count > 0 && bytes + line.length > freeBytes) break;
       bytes += line.length;
       count++;
     }

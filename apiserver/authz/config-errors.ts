@@ -16,7 +16,7 @@ import type { AuthorizationConfiguration, AuthorizerConfiguration, WebhookConfig
 import { ABOUT_REVIEW } from './review-type.ts';
 
 const TYPES = ['AlwaysAllow', 'AlwaysDeny', 'Node', 'RBAC', 'Webhook'];
-const MOST_CONDITIONS = 64;
+const MAX_CONDITIONS = 64;
 const MAX_TIMEOUT_MS = 30_000;
 
 /** Returns the errors of a configuration. Source: apiserver apis/apiserver/validation/validation.go. */
@@ -99,7 +99,7 @@ function conditionErrors(
   conditions: NonNullable<WebhookConfiguration['matchConditions']>,
   path: string,
 ): readonly FieldError[] {
-  if (conditions.length > MOST_CONDITIONS) return [fieldTooMany(path, conditions.length, MOST_CONDITIONS)];
+  if (conditions.length > MAX_CONDITIONS) return [fieldTooMany(path, conditions.length, MAX_CONDITIONS)];
   return conditions.flatMap(({ expression }, index) => {
     const field = `${path}[${index}].expression`;
     if (expression.trim() === '') return [fieldRequired(field, '')];

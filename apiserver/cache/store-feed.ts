@@ -59,7 +59,7 @@ export class StoreFeed {
   /** When the store confirmed the current watch. */
   #createdMs = Number.POSITIVE_INFINITY;
   /** The last reported failure since the feed was healthy. */
-  #told = '';
+  #lastReported = '';
   /** The step that is required before the next watch. */
   #next: 'fill' | 'compare' | 'start-over' = 'fill';
   #isSynchronized = false;
@@ -167,7 +167,7 @@ export class StoreFeed {
         this.#target.revision > before || this.#clock.nowMs() - this.#createdMs > CACHE_LIMITS.maxBackoffMs;
       if (wasWell) {
         backoffMs = CACHE_LIMITS.minBackoffMs;
-        this.#told = '';
+        this.#lastReported = '';
       }
       if (failure !== undefined) this.#reportOnce(failure);
       // Half of the delay is jitter, so that a server's caches do not all reconnect together.
@@ -180,8 +180,8 @@ export class StoreFeed {
   /** An outage fails every attempt for the same reason, in the caches of all resources. */
   #reportOnce(failure: unknown): void {
     const text = String(failure);
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#lastReported) return;
+    this.#lastReported = text;
     this.#onError(`the watch on ${this.#source.prefix} broke`, failure);
   }
 

@@ -78,11 +78,11 @@ function shorter(a: Argument, b: Argument): CallEstimate {
   return { cost: text({ min: max > 0 ? 1 : 0, max }) };
 }
 
-const MOST_FORMAT = 64;
+const MAX_FORMAT = 64;
 const equals: Estimate = ({ args: [a, b] }) => {
   if (a === undefined || b === undefined) return undefined;
   if (a.type.kind !== 'opaque' || a.type.name !== b.type.name) return shorter(a, b);
-  if (a.type.name === 'kubernetes.NamedFormat') return { cost: text({ min: 1, max: MOST_FORMAT }) };
+  if (a.type.name === 'kubernetes.NamedFormat') return { cost: text({ min: 1, max: MAX_FORMAT }) };
   if (a.type.name === 'kubernetes.URL') return { cost: text({ min: 1, max: b.isSizeKnown ? b.size.max : 1 }) };
   return { cost: fixed(1) };
 };

@@ -8,7 +8,7 @@ const RESERVED = new Set(
 );
 const STARTS =
   "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}";
-const MOST_INT = 2n ** 63n;
+const MAX_INT = 2n ** 63n;
 
 /**
  * Parses an expression into a tree. Errors: SyntaxProblem. Source: cel-spec, grammar; its macros are nodes of their
@@ -153,7 +153,7 @@ class Parser {
     if (minuses % 2 === 1 && (next.kind === 'int' || next.kind === 'double')) {
       this.#next++;
       const value = typeof next.value === 'bigint' ? -next.value : -Number(next.value);
-      if (typeof value === 'bigint' && value < -MOST_INT) throw new SyntaxProblem(at, 'invalid int literal', true);
+      if (typeof value === 'bigint' && value < -MAX_INT) throw new SyntaxProblem(at, 'invalid int literal', true);
       return this.#members({ kind: 'literal', at, value });
     }
     const operand = this.#member();
@@ -304,10 +304,10 @@ const call = (name: string, at: number, args: readonly Node[]): Node => ({
 function literalOf({ kind, at, value }: Token): Value {
   if (typeof value === 'bigint') {
     if (kind === 'uint') {
-      if (value >= 2n * MOST_INT) throw new SyntaxProblem(at, 'invalid uint literal', true);
+      if (value >= 2n * MAX_INT) throw new SyntaxProblem(at, 'invalid uint literal', true);
       return new Uint(value);
     }
-    if (value >= MOST_INT) throw new SyntaxProblem(at, 'invalid int literal', true);
+    if (value >= MAX_INT) throw new SyntaxProblem(at, 'invalid int literal', true);
   }
   if (value === Number.POSITIVE_INFINITY) throw new SyntaxProblem(at, 'invalid double literal', true);
   return value as Value;

@@ -47,7 +47,7 @@ export function related<T extends Stored>(
     return {
       ready: () => cache.cache.ready(),
       start: (add) => {
-        const tell = (change: Change<T>): void => {
+        const onChange = (change: Change<T>): void => {
           // Deduplicate the keys: work on a key starts immediately, so one that both states name would be processed
           // twice.
           const keys = new Map<string, Key>();
@@ -55,7 +55,7 @@ export function related<T extends Stored>(
             if (object !== undefined) for (const key of keysOf(object, caches, change)) keys.set(keyText(key), key);
           for (const key of keys.values()) add(key);
         };
-        const stop = cache.listen(tell);
+        const stop = cache.listen(onChange);
         for (const object of cache.list())
           for (const key of keysOf(object, caches, { now: object, before: undefined })) add(key);
         return stop;

@@ -49,7 +49,7 @@ export const apiAvailability = ({
       const change = ({ status }: APIService): void => {
         status.conditions = withCondition(status.conditions ?? [], found, tools.clock.wallMs());
       };
-      if (!tells(api, found))
+      if (!isReported(api, found))
         await unless(tools.update(apiService, api, change, { subresource: 'status' }), isGoneOrChanged);
       tools.again(AGGREGATION_LIMITS.recheckMs);
     },
@@ -108,7 +108,7 @@ async function problemOf(api: APIService, client: RemoteClient): Promise<string 
   }
 }
 
-const tells = ({ status }: APIService, found: Found): boolean =>
+const isReported = ({ status }: APIService, found: Found): boolean =>
   status.conditions?.some(
     ({ type, status: before, reason, message }) =>
       type === 'Available' && before === found.status && reason === found.reason && message === found.message,

@@ -63,9 +63,9 @@ const copyOf = <T extends Kept>(object: T): T => copyJson(object as unknown as J
 function maintain<T extends Kept>(name: string, object: T, spec: T['spec']): boolean {
   const { metadata } = object;
   const annotation = metadata.annotations?.[AUTO_UPDATE];
-  const isTold = annotation === 'true' || annotation === 'false';
+  const isExplicit = annotation === 'true' || annotation === 'false';
   // Without the annotation, an object that was never modified is managed automatically.
-  const isAutomatic = MANDATORY.includes(name) || (isTold ? annotation === 'true' : metadata.generation === 1);
+  const isAutomatic = MANDATORY.includes(name) || (isExplicit ? annotation === 'true' : metadata.generation === 1);
   // The exempt level may be changed by the administrator; validation fixes all else of the mandatory objects.
   const isOutdated = isAutomatic && !(name === 'exempt' && 'exempt' in spec) && !same(object.spec, spec);
   if (annotation === String(isAutomatic) && !isOutdated) return false;

@@ -110,8 +110,8 @@ export class KubernetesService {
     if (known.length === 1 && cidrs.length === 2 && known[0] === cidrs[0])
       await registry.update(serviceCidrs, '', NAME, (current) => ({ ...current, spec: { cidrs } }) as KubeObject);
     const isOurs = JSON.stringify(known) === JSON.stringify(cidrs);
-    const isJudged = status.conditions?.some(({ type }) => type === 'Ready') === true;
-    if (!isOurs || isJudged || metadata.deletionTimestamp !== undefined) return;
+    const hasReadyCondition = status.conditions?.some(({ type }) => type === 'Ready') === true;
+    if (!isOurs || hasReadyCondition || metadata.deletionTimestamp !== undefined) return;
     const ready = {
       type: 'Ready',
       status: 'True',

@@ -80,10 +80,10 @@ async function ensureRootCa(
     return;
   }
   if (found.data?.['ca.crt'] === rootCaPem || rivals.mayKeep(home, found.data)) return;
-  const mend = (draft: ConfigMap): void => {
+  const repair = (draft: ConfigMap): void => {
     draft.data = data;
   };
-  await tools.update(configMap, found, mend);
+  await tools.update(configMap, found, repair);
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { addressOf, belongsTo, type ClusterIps, MANAGED_BY, type Owner } from '../allocation/cluster-ips.ts';
 import type { NodePorts } from '../allocation/node-ports.ts';
-import { allPortsOf } from '../allocation/port-wishes.ts';
+import { allPortsOf } from '../allocation/port-requests.ts';
 import { addressesOf } from '../allocation/service-claims.ts';
 import type { Service } from '../api/core/service.ts';
 import { services as serviceKind } from '../api/core/service-kind.ts';

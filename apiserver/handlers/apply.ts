@@ -45,7 +45,7 @@ export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
     const live = stored === undefined ? undefined : view.read(stored);
     const applier = { ...writerOf(options, deps.clock.wallMs()), force };
     const applied = await withConversions(() => applyPatch(kind, live, copyJson(patch), applier));
-    judge(call, faults, options.fieldValidation);
+    reportFaults(call, faults, options.fieldValidation);
     const object = decodeApplied(applied, shown.wanted, { live, patch });
     checkPlace(definition, object, { namespace, name });
     return stored === undefined ? object : view.write(stored, object);
@@ -108,7 +108,7 @@ function checkNew({ definition }: ResourceCall, name: string, patch: KubeObject)
 }
 
 /** Names that the patch has twice. Errors: ApiError 400 with Strict. */
-function judge({ context }: ResourceCall, faults: readonly string[], fieldValidation: FieldValidation): void {
+function reportFaults({ context }: ResourceCall, faults: readonly string[], fieldValidation: FieldValidation): void {
   if (faults.length === 0 || fieldValidation === 'Ignore') return;
   const text = `error strict decoding YAML: error converting YAML to JSON: ${faults.join(', ')}`;
   if (fieldValidation === 'Strict') throw badRequest(text);

@@ -99,7 +99,7 @@ export class H2Request implements ApiRequest, StreamUser {
   body(): Promise<Buffer> {
     this.#body ??= new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
-      this.#judge();
+      this.#advanceBody();
     });
     return this.#body;
   }
@@ -126,12 +126,12 @@ export class H2Request implements ApiRequest, StreamUser {
     this.#sizeBytes += bytes.length;
     this.#chunks.push(bytes);
     if (this.#isGranted) this.#session.consume(this.#stream, bytes.length);
-    this.#judge();
+    this.#advanceBody();
   }
 
   onEnd(): void {
     this.#isComplete = true;
-    this.#judge();
+    this.#advanceBody();
   }
 
   onGone(): void {
@@ -148,7 +148,7 @@ export class H2Request implements ApiRequest, StreamUser {
     onRoom?.();
   }
 
-  #judge(): void {
+  #advanceBody(): void {
     if (this.#settle === undefined) return;
     const announced = Number(this.headers['content-length'] ?? 0);
     if (this.#sizeBytes > HTTP_LIMITS.maxBodyBytes || announced > HTTP_LIMITS.maxBodyBytes) {

@@ -125,11 +125,11 @@ export function configMapKey(value: string): readonly string[] {
 }
 
 /** A validator for names and generateNames, which may end in a dash. Source: NameIsDNSSubdomain and its kin. */
-export const nameJudge =
-  (judge: (value: string) => readonly string[]) =>
+export const nameValidator =
+  (validator: (value: string) => readonly string[]) =>
   (name: string, prefix: boolean): readonly string[] =>
-    judge(prefix && name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name);
+    validator(prefix && name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name);
 /** `dns1123Subdomain` for names and generateNames. */
-export const subdomainName: (name: string, prefix: boolean) => readonly string[] = nameJudge(dns1123Subdomain);
+export const subdomainName: (name: string, prefix: boolean) => readonly string[] = nameValidator(dns1123Subdomain);
 /** `dns1123Label` for names and generateNames. */
-export const labelName: (name: string, prefix: boolean) => readonly string[] = nameJudge(dns1123Label);
+export const labelName: (name: string, prefix: boolean) => readonly string[] = nameValidator(dns1123Label);

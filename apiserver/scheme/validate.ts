@@ -65,11 +65,11 @@ class Findings {
 
 function check(place: Place, findings: Findings): void {
   const before = findings.errors.length;
-  judge(place, findings);
+  validatePlace(place, findings);
   if (findings.errors.length > before && place.old !== undefined && isUnchanged(place)) findings.errors.length = before;
 }
 
-function judge(place: Place, findings: Findings): void {
+function validatePlace(place: Place, findings: Findings): void {
   const { value, path } = place;
   if (place.schema.proto !== undefined) return;
   const schema = shapeOf(place.schema);
@@ -136,7 +136,7 @@ function checkComposed(place: Place, schema: Schema, findings: Findings): void {
   const say = (text: string): void => findings.add(fieldInvalid(NO_FIELD, '', `${JSON.stringify(place.path)} ${text}`));
   const outcome = (one: Schema): Findings => {
     const found = new Findings();
-    judge({ ...place, schema: one }, found);
+    validatePlace({ ...place, schema: one }, found);
     return found;
   };
   const isValid = (found: Findings): boolean => found.errors.length === 0;

@@ -16,7 +16,7 @@ import { CallError, call, putsOver } from './fill.ts';
 import { pacedP99 } from './paced.ts';
 import { type GrowthRow, type Stage, take } from './row.ts';
 
-const MOST_ROUNDS = 3;
+const MAX_ROUNDS = 3;
 /** At most a fifth of either side's capacity, so that any delay is caused by the maintenance. */
 const PER_SECOND = 2000;
 const SECONDS = 2;
@@ -37,7 +37,7 @@ const OPERATIONS: Readonly<Record<string, (url: string) => Promise<void>>> = {
 
 /** Measures the latency of puts during maintenance, and its ratio to the latency at other times. */
 export async function maintenanceRows(stage: Stage): Promise<readonly GrowthRow[]> {
-  const few = { ...stage, rounds: Math.min(MOST_ROUNDS, stage.rounds) };
+  const few = { ...stage, rounds: Math.min(MAX_ROUNDS, stage.rounds) };
   const load = { message: putsOver(stage.keys), perSecond: PER_SECOND };
   const p99 = ({ urls }: Side, operation: () => Promise<unknown>): Promise<number> =>
     pacedP99({ ...load, urls }, SECONDS, operation);

@@ -4,13 +4,13 @@ import { fileBytesOf } from '../usage.ts';
 import { type GrowthRow, type Stage, take, takeAll } from './row.ts';
 
 const MB = 1024 * 1024;
-const MOST_ROUNDS = 3;
+const MAX_ROUNDS = 3;
 /**
  * After a start, garbage collection and deferred startup work are still pending. Memory has settled when it changes
  * little within a second, or at the deadline.
  */
 const SETTLE_MS = 1000;
-const MOST_SETTLES = 20;
+const MAX_SETTLES = 20;
 const LITTLE = 1.02;
 /** By then, V8 has returned all the memory that it will. */
 const IDLE_MS = 45_000;
@@ -32,7 +32,7 @@ export async function memoryRows(stage: Stage): Promise<readonly GrowthRow[]> {
     async (side) => ({ all: await memory(side), files: fileBytesOf(side.store.processes[0]?.pid ?? 0) / MB }),
   );
   const started = await takeAll(
-    { ...stage, rounds: Math.min(MOST_ROUNDS, stage.rounds) },
+    { ...stage, rounds: Math.min(MAX_ROUNDS, stage.rounds) },
     {
       seconds: { name: 'start after a stop', unit: 's' },
       memory: { name: 'memory after a start', unit: 'MB' },
@@ -48,7 +48,7 @@ export async function memoryRows(stage: Stage): Promise<readonly GrowthRow[]> {
 /** Returns the value of `measure` once it has stopped growing. */
 async function settled(measure: () => Promise<number>): Promise<number> {
   let now = 0;
-  for (let i = 0; i < MOST_SETTLES; i++) {
+  for (let i = 0; i < MAX_SETTLES; i++) {
     const before = now;
     await delay(SETTLE_MS);
     now = await measure();

@@ -7,12 +7,12 @@ import { type GrowthRow, type Stage, type Taken, take } from './row.ts';
 const RANGE = '/etcdserverpb.KV/Range';
 const COUNT_SECONDS = 0.5;
 const PAGES = [500, 10_000];
-const MOST_ROUNDS = 3;
+const MAX_ROUNDS = 3;
 
 /** Measures counting all keys, and reading them in pages. */
 export async function readRows(stage: Stage): Promise<readonly GrowthRow[]> {
   const { keys } = stage;
-  const few = { ...stage, rounds: Math.min(MOST_ROUNDS, stage.rounds) };
+  const few = { ...stage, rounds: Math.min(MAX_ROUNDS, stage.rounds) };
   const warmed = async (what: Taken, measure: (side: Side) => Promise<number>): Promise<GrowthRow> => {
     for (const side of stage.sides) await measure(side);
     return take(few, what, measure);

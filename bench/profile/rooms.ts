@@ -6,7 +6,7 @@ export type Part = (typeof PARTS)[number];
 export type PartTimes = Record<Part, number>;
 
 /** The modules of the compiled tree, most specific first. */
-const ROOMS: readonly (readonly [RegExp, Part])[] = [
+const MODULE_PARTS: readonly (readonly [RegExp, Part])[] = [
   [/\/dist\/(rpc|http2|watch|client|apiserver)\//, 'serving'],
   [/\/dist\/(raft|member)\//, 'consensus'],
   [/\/dist\/storage\/(wal|backend|snapshots|etcd-file)\//, 'disk'],
@@ -44,7 +44,7 @@ export function partsOf(root: Call): PartTimes {
 
 /** Returns the part of a source file, or undefined if it has none of its own. */
 export function partOf(url: string): Part | undefined {
-  return ROOMS.find(([pattern]) => pattern.test(url))?.[1];
+  return MODULE_PARTS.find(([pattern]) => pattern.test(url))?.[1];
 }
 
 export function noTimes(): PartTimes {

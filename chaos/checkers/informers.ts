@@ -44,7 +44,7 @@ interface Stretch {
   readonly informer: string;
   readonly from: number;
   through: number;
-  readonly told: Set<number>;
+  readonly received: Set<number>;
 }
 
 /**
@@ -96,7 +96,7 @@ class Replay {
           this.#say(`was listed ${step.revision} after it had come to ${this.#revision}`);
         this.objects = new Map(step.objects.map((object) => [object.name, object]));
         this.#revision = step.revision;
-        this.stretches.push({ informer: this.#name, from: step.revision, through: step.revision, told: new Set() });
+        this.stretches.push({ informer: this.#name, from: step.revision, through: step.revision, received: new Set() });
         return;
       case 'event':
         this.#event(step.kind, step.object);
@@ -110,23 +110,23 @@ class Replay {
 
   #event(kind: 'ADDED' | 'MODIFIED' | 'DELETED', object: HeldObject): void {
     const { name, resourceVersion, replaces } = object;
-    const told = `was told ${kind} ${name} at ${resourceVersion}`;
-    if (resourceVersion <= this.#revision) this.#say(`${told} after it had come to ${this.#revision}`);
+    const received = `was told ${kind} ${name} at ${resourceVersion}`;
+    if (resourceVersion <= this.#revision) this.#say(`${received} after it had come to ${this.#revision}`);
     const held = this.objects.get(name);
-    if (kind === 'ADDED' && held !== undefined) this.#say(`${told}, and held it of ${held.resourceVersion}`);
-    if (kind !== 'ADDED' && held === undefined) this.#say(`${told}, and did not hold it`);
+    if (kind === 'ADDED' && held !== undefined) this.#say(`${received}, and held it of ${held.resourceVersion}`);
+    if (kind !== 'ADDED' && held === undefined) this.#say(`${received}, and did not hold it`);
     if (kind === 'MODIFIED' && held !== undefined) {
       if (held.uid !== object.uid)
-        this.#say(`${told}, which is another object than the one of ${held.resourceVersion}`);
+        this.#say(`${received}, which is another object than the one of ${held.resourceVersion}`);
       else if (replaces !== undefined && replaces !== held.resourceVersion)
-        this.#say(`${told}, which replaced ${replaces}, and held ${held.resourceVersion}`);
+        this.#say(`${received}, which replaced ${replaces}, and held ${held.resourceVersion}`);
     }
     if (kind === 'DELETED' && held !== undefined && (held.uid !== object.uid || held.value !== object.value))
-      this.#say(`${told} as ${object.value}, and held ${held.value}`);
+      this.#say(`${received} as ${object.value}, and held ${held.value}`);
     this.#agree(kind, object);
     if (kind === 'DELETED') this.objects.delete(name);
     else this.objects.set(name, object);
-    this.stretches.at(-1)?.told.add(resourceVersion);
+    this.stretches.at(-1)?.received.add(resourceVersion);
     this.#comeTo(resourceVersion);
   }
 
@@ -159,15 +159,15 @@ function checkMissing(
   const known = new Map([...changes].map(([revision, change]) => [revision, textOf(change)]));
   const violations: string[] = [];
   for (const [revision, text] of acknowledged) {
-    const told = known.get(revision);
-    if (told !== undefined && told !== text)
-      violations.push(`${text} was acknowledged with ${revision}, and told as ${told}`);
+    const received = known.get(revision);
+    if (received !== undefined && received !== text)
+      violations.push(`${text} was acknowledged with ${revision}, and told as ${received}`);
     known.set(revision, text);
   }
   const revisions = [...known.keys()].sort((a, b) => a - b);
-  for (const { informer, from, through, told } of stretches)
+  for (const { informer, from, through, received } of stretches)
     for (const revision of revisions)
-      if (revision > from && revision <= through && !told.has(revision))
+      if (revision > from && revision <= through && !received.has(revision))
         violations.push(
           `informer ${informer} came from ${from} to ${through} and was not told ${known.get(revision)} at ${revision}`,
         );

@@ -40,11 +40,11 @@ export class RevisionLog {
     options: { readonly mayLack: boolean } = { mayLack: false },
   ): readonly Change[] | undefined {
     const known = this.#revisions.get(revision);
-    const told =
+    const reported =
       options.mayLack && known !== undefined ? changes.map((change, i) => filled(change, known[i])) : changes;
-    const before = options.mayLack ? known?.map((change, i) => filled(change, told[i])) : known;
-    if (before !== undefined && !sameChanges(before, told)) return known;
-    this.#revisions.set(revision, told);
+    const before = options.mayLack ? known?.map((change, i) => filled(change, reported[i])) : known;
+    if (before !== undefined && !sameChanges(before, reported)) return known;
+    this.#revisions.set(revision, reported);
     this.#last = Math.max(this.#last, revision);
     return undefined;
   }

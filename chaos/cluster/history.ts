@@ -55,9 +55,9 @@ async function readFrom(
     const stream = kv.watch();
     signal.addEventListener('abort', () => stream.close());
     stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: '\0', rangeEnd: '\0', startRevision: 1, prevKv: true });
-    for (let told = 1; told < last; ) {
+    for (let reached = 1; reached < last; ) {
       const responses = await stream.next();
-      if (responses === undefined) throw new HistoryError(`${url} told its history only up to ${told} of ${last}`);
+      if (responses === undefined) throw new HistoryError(`${url} told its history only up to ${reached} of ${last}`);
       for (const { events, canceled, cancelReason } of responses) {
         if (canceled) throw new HistoryError(`${url} does not tell its history: ${cancelReason}`);
         const revisions = new Map<number, Change[]>();
@@ -66,7 +66,7 @@ async function readFrom(
           const changes = revisions.get(revision);
           if (changes === undefined) revisions.set(revision, [changeOf(event)]);
           else changes.push(changeOf(event));
-          told = Math.max(told, revision);
+          reached = Math.max(reached, revision);
         }
         for (const [revision, changes] of revisions) onRevision(revision, changes);
       }

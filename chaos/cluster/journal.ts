@@ -24,11 +24,11 @@ export class Journal {
   readonly startMs = performance.now();
   readonly lines: JournalLine[] = [];
   readonly samples: Sample[] = [];
-  readonly #tell: (text: string) => void;
+  readonly #print: (text: string) => void;
 
   /** `print` is called with each line. */
-  constructor(tell: (text: string) => void) {
-    this.#tell = tell;
+  constructor(print: (text: string) => void) {
+    this.#print = print;
   }
 
   note(kind: JournalLine['kind'], text: string, member?: string): void {
@@ -39,6 +39,6 @@ export class Journal {
 
   /** Prints without keeping. */
   say(text: string, atMs = performance.now()): void {
-    this.#tell(`${((atMs - this.startMs) / 1000).toFixed(1).padStart(7)}  ${text}`);
+    this.#print(`${((atMs - this.startMs) / 1000).toFixed(1).padStart(7)}  ${text}`);
   }
 }

@@ -32,7 +32,7 @@ export const CLUSTER_LIMITS = {
   lookMs: 500,
   lookTimeoutMs: 400,
   /** How often progress is printed. */
-  tellMs: 5_000,
+  progressMs: 5_000,
   /** How long clients continue after healing, so that they observe a healthy cluster. */
   calmMs: 3_000,
   /**
@@ -43,7 +43,7 @@ export const CLUSTER_LIMITS = {
   /** Members with different revisions that have not moved for this time will not reach the same revision. */
   standstillMs: 15_000,
   /** The number of findings that are printed. The others are in the JSON. */
-  toldFindings: 20,
+  printedFindings: 20,
   /** The interval at which a condition is checked while the harness waits for it. */
   pollMs: 200,
   /** Bytes that a proxy holds of one direction of a connection; beyond it, it stops to read. */

@@ -60,8 +60,8 @@ function summaryOf(report: RunReport): string {
   return [
     `${verdict}: ${faults.length} faults in ${(durationMs / 1000).toFixed(0)} s, revision ${revision}, checked in ${(checkMs / 1000).toFixed(1)} s`,
     ...lines,
-    ...findings.slice(0, CLUSTER_LIMITS.toldFindings).map(({ checker, text }) => `  FOUND ${checker}: ${text}`),
-    ...(findings.length > CLUSTER_LIMITS.toldFindings ? ['  … the others are in the JSON and the timeline'] : []),
+    ...findings.slice(0, CLUSTER_LIMITS.printedFindings).map(({ checker, text }) => `  FOUND ${checker}: ${text}`),
+    ...(findings.length > CLUSTER_LIMITS.printedFindings ? ['  … the others are in the JSON and the timeline'] : []),
   ].join('\n');
 }
 

@@ -153,7 +153,7 @@ async function runOn(stage: Stage, options: RunOptions): Promise<RunReport> {
   stopped.abort();
   await work;
   const endMs = performance.now();
-  await judge(stage, { workloads, target, history });
+  await checkRun(stage, { workloads, target, history });
   return {
     findings,
     faults: schedule.done,
@@ -188,7 +188,7 @@ function heal({ cluster, apiServers, journal }: Stage): number {
 }
 
 /** Checks all invariants after the cluster has healed. */
-async function judge(
+async function checkRun(
   { cluster, apiServers, journal, findings }: Stage,
   of: {
     readonly workloads: readonly ClusterWorkload[];
@@ -205,7 +205,7 @@ async function judge(
   await apiServers?.untilReady().catch(({ message }: Error) => find('API servers', [message]));
   for (const workload of workloads) find(workload.name, await workload.check(target).catch(unchecked));
   find('same history', await history.read(target).then(({ violations }) => violations, unchecked));
-  for (const { checker, text } of findings.slice(0, CLUSTER_LIMITS.toldFindings))
+  for (const { checker, text } of findings.slice(0, CLUSTER_LIMITS.printedFindings))
     journal.note('finding', `${checker}: ${text}`);
 }
 

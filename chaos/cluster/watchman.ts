@@ -23,16 +23,19 @@ export class Watchman {
 
   async run(until: AbortSignal): Promise<void> {
     const { cluster, journal } = this.#options;
-    let told = { atMs: performance.now(), operations: 0 };
+    let lastPrinted = { atMs: performance.now(), operations: 0 };
     while (!until.aborted) {
       const fromMs = performance.now();
       const looks = await cluster.look();
       this.#noteLeader(looks);
       const sample = this.#sampleOf(looks);
       journal.samples.push(sample);
-      if (sample.atMs - told.atMs >= CLUSTER_LIMITS.tellMs) {
-        this.#tell(sample, (1000 * (sample.operations - told.operations)) / (sample.atMs - told.atMs));
-        told = sample;
+      if (sample.atMs - lastPrinted.atMs >= CLUSTER_LIMITS.progressMs) {
+        this.#printProgress(
+          sample,
+          (1000 * (sample.operations - lastPrinted.operations)) / (sample.atMs - lastPrinted.atMs),
+        );
+        lastPrinted = sample;
       }
       await sleep(Math.max(0, fromMs + CLUSTER_LIMITS.lookMs - performance.now()));
     }
@@ -60,7 +63,7 @@ export class Watchman {
     };
   }
 
-  #tell({ atMs, operations, acknowledged, unknown, members }: Sample, perSecond: number): void {
+  #printProgress({ atMs, operations, acknowledged, unknown, members }: Sample, perSecond: number): void {
     const { journal, schedule } = this.#options;
     const states = members.map(({ name, state }) => `${name} ${state}`).join(', ');
     const last = schedule.done.at(-1);

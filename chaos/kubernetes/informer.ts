@@ -76,7 +76,7 @@ export class Informer {
 
   #watch(signal: AbortSignal): Promise<WatchClose> {
     const query = { allowWatchBookmarks: 'true', resourceVersion: String(this.#revision) };
-    return this.#open(query, (told) => this.#take(told), signal);
+    return this.#open(query, (message) => this.#take(message), signal);
   }
 
   /** Collects the initial state up to the bookmark that ends it, then continues as a normal watch. */
@@ -88,24 +88,28 @@ export class Informer {
       resourceVersionMatch: 'NotOlderThan',
       ...(this.#isExpired || this.#revision === 0 ? {} : { resourceVersion: String(this.#revision) }),
     };
-    const onTold = (told: WatchTold): void => {
-      if (this.#isFilled) this.#take(told);
-      else if (told.type === 'bookmark') {
-        if (told.endsInitial) this.#fill([...gathered.values()], told.resourceVersion);
-      } else if (told.kind === 'DELETED') gathered.delete(told.object.name);
-      else gathered.set(told.object.name, heldOf(told.object));
+    const onTold = (message: WatchTold): void => {
+      if (this.#isFilled) this.#take(message);
+      else if (message.type === 'bookmark') {
+        if (message.endsInitial) this.#fill([...gathered.values()], message.resourceVersion);
+      } else if (message.kind === 'DELETED') gathered.delete(message.object.name);
+      else gathered.set(message.object.name, heldOf(message.object));
     };
     return this.#open(query, onTold, signal);
   }
 
   #open(
     query: Readonly<Record<string, string>>,
-    onTold: (told: WatchTold) => void,
+    onTold: (message: WatchTold) => void,
     signal: AbortSignal,
   ): Promise<WatchClose> {
     this.#watches++;
     const seconds = this.#prng.between(KUBE_LIMITS.minWatchSeconds, KUBE_LIMITS.maxWatchSeconds);
-    return this.#api.watch(this.#place, { query, seconds, onTold: (told) => !signal.aborted && onTold(told) }, signal);
+    return this.#api.watch(
+      this.#place,
+      { query, seconds, onTold: (message) => !signal.aborted && onTold(message) },
+      signal,
+    );
   }
 
   /** Reports whether the watch ended normally, so that the next may start immediately. */
@@ -125,13 +129,13 @@ export class Informer {
     this.#isExpired = false;
   }
 
-  #take(told: WatchTold): void {
-    if (told.type === 'bookmark') {
-      this.steps.push({ type: 'bookmark', revision: told.resourceVersion });
-      this.#revision = told.resourceVersion;
+  #take(message: WatchTold): void {
+    if (message.type === 'bookmark') {
+      this.steps.push({ type: 'bookmark', revision: message.resourceVersion });
+      this.#revision = message.resourceVersion;
     } else {
-      this.steps.push({ type: 'event', kind: told.kind, object: heldOf(told.object) });
-      this.#revision = told.object.resourceVersion;
+      this.steps.push({ type: 'event', kind: message.kind, object: heldOf(message.object) });
+      this.#revision = message.object.resourceVersion;
     }
   }
 }

@@ -21,7 +21,7 @@ export type WatchClose =
 
 export interface KubeWatch {
   readonly query: Readonly<Record<string, string>>;
-  readonly onTold: (told: WatchTold) => void;
+  readonly onTold: (message: WatchTold) => void;
 }
 
 const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
@@ -35,10 +35,10 @@ export async function watchLines(
   const end = await open((line) => {
     // Nothing may follow an ERROR. Anything that does is ignored.
     if (error !== undefined) return;
-    const told = toldIn(line);
-    if (told === undefined) error = { type: 'garbled', line: line.slice(0, 200) };
-    else if (told.type === 'error') error = { type: 'refused', status: told.status };
-    else onTold(told);
+    const message = parseMessage(line);
+    if (message === undefined) error = { type: 'garbled', line: line.slice(0, 200) };
+    else if (message.type === 'error') error = { type: 'refused', status: message.status };
+    else onTold(message);
   });
   if (error !== undefined) return error;
   switch (end.type) {
@@ -51,7 +51,7 @@ export async function watchLines(
   }
 }
 
-function toldIn(line: string): WatchTold | { readonly type: 'error'; readonly status: KubeStatus } | undefined {
+function parseMessage(line: string): WatchTold | { readonly type: 'error'; readonly status: KubeStatus } | undefined {
   const fields = parseFields(line);
   const kind = fields?.['type'];
   if (kind === 'ERROR') return { type: 'error', status: statusOf(fields?.['object'], 500) };

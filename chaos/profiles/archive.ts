@@ -1,6 +1,6 @@
 import { Archivers } from '../sim/archive/guest.ts';
 import type { Profile } from './profile.ts';
-import { isolate, mend } from './steps.ts';
+import { healAll, isolate } from './steps.ts';
 
 const PLAN = { members: 3, tickMs: 20, durationMs: 6000, clients: 3, thinkMs: 80, faultPauseMs: 600 } as const;
 
@@ -32,7 +32,7 @@ export const archiveLeaders: Profile = {
       const { leader } = world;
       if (leader !== undefined) isolate(world, leader);
       await world.clock.sleep(300 + prng.unit() * 400);
-      mend(world);
+      healAll(world);
     }
   },
   guest: (world, prng) => new Archivers(world, prng, { isHarsh: false }),

@@ -1,7 +1,7 @@
 import type { Prng } from '../../base/prng.ts';
 import type { World } from '../sim/world.ts';
 import type { Profile } from './profile.ts';
-import { isolate, leaderSoon, mend } from './steps.ts';
+import { healAll, isolate, leaderSoon } from './steps.ts';
 
 /** Leaders that do not know that they were deposed, and clients that query them. */
 export const deposed: Profile = {
@@ -12,7 +12,7 @@ export const deposed: Profile = {
       await world.clock.sleep(100 + prng.unit() * 400);
       if (world.isOver) return;
       await depose(world, prng);
-      mend(world);
+      healAll(world);
     }
   },
 };

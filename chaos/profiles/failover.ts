@@ -2,7 +2,7 @@ import type { Prng } from '../../base/prng.ts';
 import type { SimMember } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 import type { Profile } from './profile.ts';
-import { leaderSoon, mend, othersThan, soon } from './steps.ts';
+import { healAll, leaderSoon, othersThan, soon } from './steps.ts';
 
 const TICK_MS = 100;
 /** Well below the shortest election timeout, which is ten ticks. */
@@ -22,7 +22,7 @@ export const failover: Profile = {
       const followers = othersThan(world, [leader], prng);
       if (prng.chance(0.4)) await kill(world, leader);
       else await disturb(world, { leader, followers, prng });
-      mend(world);
+      healAll(world);
     }
   },
 };

@@ -1,7 +1,7 @@
 import type { Prng } from '../../base/prng.ts';
 import type { World } from '../sim/world.ts';
 import type { Profile } from './profile.ts';
-import { isolate, leaderSoon, mend, othersThan } from './steps.ts';
+import { healAll, isolate, leaderSoon, othersThan } from './steps.ts';
 
 /**
  * Repeats the scenario of figure 8 in the Raft paper: a later leader replicates entries that an earlier one could not
@@ -23,7 +23,7 @@ export const figureEight: Profile = {
   aim: async (world, prng) => {
     while (!world.isOver) {
       await figure(world, prng);
-      mend(world);
+      healAll(world);
       await world.clock.sleep(200 + prng.unit() * 400);
     }
   },

@@ -1,5 +1,5 @@
 import type { Profile } from './profile.ts';
-import { leaderSoon, mend } from './steps.ts';
+import { healAll, leaderSoon } from './steps.ts';
 
 /** Leases across changes of leader: which member counts their time, from when, and by which clock. */
 export const leases: Profile = {
@@ -23,7 +23,7 @@ export const leases: Profile = {
       else leader.pause();
       world.note(() => `! the leader ${leader.name} is ${leader.isPaused ? 'paused' : 'killed'}`);
       await world.clock.sleep(200 + prng.unit() * 4000);
-      mend(world);
+      healAll(world);
     }
   },
 };

@@ -1,7 +1,7 @@
 import type { Prng } from '../../base/prng.ts';
 import type { World } from '../sim/world.ts';
 import type { Profile } from './profile.ts';
-import { isolate, leaderSoon, mend, othersThan } from './steps.ts';
+import { healAll, isolate, leaderSoon, othersThan } from './steps.ts';
 
 /** A leader and a follower in a minority partition, and clients that query both. */
 export const minority: Profile = {
@@ -11,7 +11,7 @@ export const minority: Profile = {
     while (!world.isOver) {
       await world.clock.sleep(100 + prng.unit() * 400);
       await cutOff(world, prng);
-      mend(world);
+      healAll(world);
     }
   },
 };

@@ -2,7 +2,7 @@ import type { Prng } from '../../base/prng.ts';
 import type { SimMember } from '../sim/sim-member.ts';
 import type { World } from '../sim/world.ts';
 import type { Profile } from './profile.ts';
-import { leaderSoon, mend, othersThan } from './steps.ts';
+import { healAll, leaderSoon, othersThan } from './steps.ts';
 
 /**
  * Two members leave at the same time, and the cluster falls apart in the middle of it (Ongaro, 2015, on single-server
@@ -14,7 +14,7 @@ export const reconfigured: Profile = {
   aim: async (world, prng) => {
     await world.clock.sleep(300 + prng.unit() * 1500);
     await removeTwo(world, prng);
-    mend(world);
+    healAll(world);
   },
 };
 

@@ -1,5 +1,5 @@
 import type { Profile } from './profile.ts';
-import { leaderSoon, mend } from './steps.ts';
+import { healAll, leaderSoon } from './steps.ts';
 
 /**
  * Disk writes take as long as an election: between being elected and having committed, and between a vote and its write
@@ -19,7 +19,7 @@ export const slowDisks: Profile = {
       world.note(() => `! the leader ${leader.name} dies (${how})`);
       await leaderSoon(world, 2000);
       await world.clock.sleep(prng.unit() * 200);
-      mend(world);
+      healAll(world);
     }
   },
 };

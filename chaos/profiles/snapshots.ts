@@ -1,5 +1,5 @@
 import type { Profile } from './profile.ts';
-import { isolate, mend } from './steps.ts';
+import { healAll, isolate } from './steps.ts';
 
 /** Members that fall so far behind that only a snapshot helps them, also while they are killed. */
 export const snapshots: Profile = {
@@ -32,7 +32,7 @@ export const snapshots: Profile = {
       await world.clock.sleep(prng.unit() * 40);
       if (prng.chance(0.3)) behind.crash(prng.pick(['process', 'power'] as const));
       await world.clock.sleep(prng.unit() * 200);
-      mend(world);
+      healAll(world);
     }
   },
 };

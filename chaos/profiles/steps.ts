@@ -42,7 +42,7 @@ export function isolate(world: World, ...members: readonly SimMember[]): void {
 }
 
 /** Starts all members and ends all partitions. */
-export function mend(world: World): void {
+export function healAll(world: World): void {
   if (world.isOver) return;
   world.network.heal();
   for (const member of world.present) {

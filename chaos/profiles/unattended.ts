@@ -1,7 +1,7 @@
 import type { Prng } from '../../base/prng.ts';
 import type { World } from '../sim/world.ts';
 import type { Profile } from './profile.ts';
-import { leaderSoon, mend, othersThan } from './steps.ts';
+import { healAll, leaderSoon, othersThan } from './steps.ts';
 
 /**
  * Followers without waiting clients are always a little behind. Members that a quorum needed die, and these followers
@@ -16,7 +16,7 @@ export const unattended: Profile = {
       await world.clock.sleep(300 + prng.unit() * 700);
       await strikeInFront(world, prng);
       await world.clock.sleep(prng.unit() * 400);
-      mend(world);
+      healAll(world);
     }
   },
 };

@@ -22,17 +22,17 @@ async function main(args: readonly string[]): Promise<number> {
 async function runOne(request: Request): Promise<number> {
   const startMs = performance.now();
   const lines: TraceLine[] = [];
-  const tell = (line: TraceLine): void => {
+  const onLine = (line: TraceLine): void => {
     lines.push(line);
     if (request.isTraced) write(`${line.atMs.toFixed(1).padStart(10)}  ${line.text}\n`);
   };
-  const isTold = request.isTraced || request.timeline !== undefined;
-  const report = await runSeed(request.first, { ...request.plan, ...(isTold && { tell }) });
+  const needsLines = request.isTraced || request.timeline !== undefined;
+  const report = await runSeed(request.first, { ...request.plan, ...(needsLines && { onLine }) });
   const swept = { report, tookMs: performance.now() - startMs };
   write(request.isJson ? jsonOf(swept) : `${textOf(swept, request)}\n`);
   const isFailed = report.findings.length > 0;
   if (!request.isJson && (isFailed || request.timeline !== undefined))
-    await draw(report, request, isTold ? lines : undefined);
+    await draw(report, request, needsLines ? lines : undefined);
   return isFailed ? 1 : 0;
 }
 
@@ -56,9 +56,9 @@ async function runMany(request: Request): Promise<number> {
 async function draw(report: RunReport, request: Request, lines: readonly TraceLine[] | undefined): Promise<void> {
   const { seed } = report.plan;
   const file = request.timeline ?? `sim-${seed}.html`;
-  const told: TraceLine[] = [...(lines ?? [])];
-  if (lines === undefined) await runSeed(seed, { ...request.plan, tell: (line) => told.push(line) });
-  writeFileSync(file, timelineHtml(report, told, { replay: replayOf(seed, request) }));
+  const traceLines: TraceLine[] = [...(lines ?? [])];
+  if (lines === undefined) await runSeed(seed, { ...request.plan, onLine: (line) => traceLines.push(line) });
+  writeFileSync(file, timelineHtml(report, traceLines, { replay: replayOf(seed, request) }));
   write(`  timeline: ${file}\n`);
 }
 

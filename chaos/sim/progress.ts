@@ -9,7 +9,7 @@ export class Progress {
   readonly #request: Request;
   readonly #write: (line: string) => void;
   readonly #startMs = performance.now();
-  #toldMs = this.#startMs;
+  #printedMs = this.#startMs;
   #seeds = 0;
   #failed = 0;
   #operations = 0;
@@ -28,7 +28,7 @@ export class Progress {
 
   passed(simulatedMs: number): void {
     this.#passedMs += simulatedMs;
-    this.#tell();
+    this.#print();
   }
 
   done({ report }: Swept): void {
@@ -37,7 +37,7 @@ export class Progress {
     this.#simulatedMs += report.simulatedMs;
     this.#passedMs = Math.max(0, this.#passedMs - report.simulatedMs);
     if (report.findings.length > 0) this.#failed++;
-    this.#tell();
+    this.#print();
   }
 
   /** Returns a one-line summary. */
@@ -49,10 +49,10 @@ export class Progress {
     return `${this.#seeds} seeds, ${this.#failed} failed, ${this.#operations} operations, ${hours} simulated hours in ${durationOf(tookMs)} (${speed} times real time)`;
   }
 
-  #tell(): void {
+  #print(): void {
     const nowMs = performance.now();
-    if (nowMs - this.#toldMs < TELL_EVERY_MS) return;
-    this.#toldMs = nowMs;
+    if (nowMs - this.#printedMs < TELL_EVERY_MS) return;
+    this.#printedMs = nowMs;
     this.#write(`… ${this.summary()}${this.#remaining(nowMs - this.#startMs)}\n`);
   }
 

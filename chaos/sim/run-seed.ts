@@ -15,8 +15,8 @@ import { runRegisterClient } from '../workloads/registers.ts';
 import { runTransactionClient } from '../workloads/transactions.ts';
 import { runWatcher, WATCH_KINDS } from '../workloads/watchers.ts';
 import { planOf } from './draw-plan.ts';
+import { type Finding, findings } from './findings.ts';
 import type { Guest } from './guest.ts';
-import { type Finding, findings } from './judge.ts';
 import type { Plan, PlanOptions } from './plan.ts';
 import type { OpenWatch } from './records.ts';
 import type { ActiveRun } from './sim-member.ts';
@@ -25,7 +25,7 @@ import { contentOf, World } from './world.ts';
 
 export interface RunOptions extends PlanOptions {
   /** Gets every line of the trace. */
-  readonly tell?: (line: TraceLine) => void;
+  readonly onLine?: (line: TraceLine) => void;
   /** Called periodically with the virtual time that has passed since the last call. */
   readonly onPassed?: (simulatedMs: number) => void;
   /** Computes `trace` of the report; costs time. */
@@ -164,7 +164,7 @@ async function finish(world: World, guest: Guest | undefined): Promise<void> {
     world.isSettled() &&
     // All run the newer version now, so the cluster moves to its format by itself.
     world.present.every(({ running }) => running?.member.machine.clusterFormat === COMMAND_FORMAT) &&
-    isToldAll(world);
+    haveWatchersCaughtUp(world);
   if (!(await world.until(isCaughtUp, ticksMs(SETTLE_TICKS))))
     world.violations.push(`watches or members stay behind: ${standing(world)}`);
   await collectStates(world);
@@ -200,7 +200,7 @@ function isAnywhere(world: World, key: string): boolean {
 }
 
 /** Reports whether the client that watches all keys has received every event. */
-function isToldAll(world: World): boolean {
+function haveWatchersCaughtUp(world: World): boolean {
   const newest = new Map<number, OpenWatch>(world.records.watches.map((watch) => [watch.client, watch]));
   return [...newest.values()].every((watch) => watch.prefix !== '' || throughOf(watch) >= world.log.last);
 }

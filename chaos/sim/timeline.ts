@@ -68,10 +68,10 @@ function closeUp(picture: Picture): string {
 
 /** Findings of checkers that looked when all was over, at the moment that they speak of. */
 function findingLines(report: RunReport, lines: readonly TraceLine[]): readonly TraceLine[] {
-  const isTold = (text: string): boolean =>
-    lines.some(({ mark, text: told }) => mark?.type === 'violation' && text.startsWith(told.slice(2)));
+  const isInTrace = (text: string): boolean =>
+    lines.some(({ mark, text: traced }) => mark?.type === 'violation' && text.startsWith(traced.slice(2)));
   return report.findings.flatMap(({ checker, text, atMs }) =>
-    atMs === undefined || isTold(text)
+    atMs === undefined || isInTrace(text)
       ? []
       : [{ atMs, text: `x ${checker}: ${text}`, mark: { type: 'violation' } as const }],
   );
@@ -79,10 +79,10 @@ function findingLines(report: RunReport, lines: readonly TraceLine[]): readonly 
 
 function story(lines: readonly TraceLine[]): string {
   const isLong = lines.length > MAX_LINES;
-  const told = lines
+  const traced = lines
     .map((line, i) => ({ ...line, i }))
     .filter(({ mark }) => !isLong || (mark !== undefined && mark.type !== 'call'));
-  const shown = told.slice(-MAX_LINES);
+  const shown = traced.slice(-MAX_LINES);
   const left = lines.length - shown.length;
   const note =
     left === 0

@@ -24,14 +24,14 @@ export interface TraceLine {
  */
 export class Trace {
   readonly #hash = createHash('sha256');
-  readonly #tell: ((line: TraceLine) => void) | undefined;
+  readonly #onLine: ((line: TraceLine) => void) | undefined;
   readonly #isOn: boolean;
   #lines = 0;
 
   /** `onLine` is called with each line as it is written, for a live log. */
-  constructor(options: { readonly hashed?: boolean; readonly tell?: (line: TraceLine) => void } = {}) {
-    this.#tell = options.tell;
-    this.#isOn = options.hashed === true || options.tell !== undefined;
+  constructor(options: { readonly hashed?: boolean; readonly onLine?: (line: TraceLine) => void } = {}) {
+    this.#onLine = options.onLine;
+    this.#isOn = options.hashed === true || options.onLine !== undefined;
   }
 
   get lines(): number {
@@ -44,7 +44,7 @@ export class Trace {
     this.#lines++;
     const line = { atMs, text: text(), mark };
     this.#hash.update(`${line.atMs} ${line.text}\n`);
-    this.#tell?.(line);
+    this.#onLine?.(line);
   }
 
   /** Returns the hash so far, hexadecimal. */

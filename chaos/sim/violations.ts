@@ -36,10 +36,12 @@ export class Violations {
   }
 
   get all(): readonly Violation[] {
-    const told = [...this.#known].map(([text, { atMs, count }]) => ({
+    const listed = [...this.#known].map(([text, { atMs, count }]) => ({
       text: count === 1 ? text : `${text} (${count} times)`,
       atMs,
     }));
-    return this.#more === 0 ? told : [...told, { text: `and ${this.#more} more, of other kinds`, atMs: this.#nowMs() }];
+    return this.#more === 0
+      ? listed
+      : [...listed, { text: `and ${this.#more} more, of other kinds`, atMs: this.#nowMs() }];
   }
 }

@@ -6,7 +6,7 @@ import type { World } from '../sim/world.ts';
 import { attempt } from './calls.ts';
 
 /** More than a member applies before it notifies its watchers. */
-const UNTOLD_REVISIONS = 20;
+const UNREPORTED_REVISIONS = 20;
 
 /**
  * Runs a client that keeps a key alive with a lease for a while, then abandons or revokes the lease. Its other keys
@@ -85,7 +85,7 @@ async function look(world: World, client: number, id: bigint, prng: Prng): Promi
   if (seen === undefined || seen.TTL < 0) return;
   const { TTL: leftSeconds, grantedTTL: grantedSeconds, keys } = seen;
   // The leader's latest changes may not have been published yet.
-  const toRevision = world.log.last + UNTOLD_REVISIONS;
+  const toRevision = world.log.last + UNREPORTED_REVISIONS;
   world.records.leaseLooks.push({ client, id, fromRevision, toRevision, keys, leftSeconds, grantedSeconds });
 }
 

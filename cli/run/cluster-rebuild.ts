@@ -39,7 +39,7 @@ export async function rebuildMember(options: RebuildOptions): Promise<void> {
     await assertWell(options, await others(options, found));
     if (found !== undefined && !isBegun) await remove(options, found);
     successor = found !== undefined && isBegun ? found : await add(options);
-    if (lock !== undefined) await makeRoom(options, successor.ID);
+    if (lock !== undefined) await moveOldDataAside(options, successor.ID);
   } finally {
     await lock?.release();
   }
@@ -54,7 +54,7 @@ export async function rebuildMember(options: RebuildOptions): Promise<void> {
   say(`done: ${members.map(shown).join(', ')}`);
 }
 
-async function makeRoom({ disk, dataDir, walDir, say }: RebuildOptions, id: bigint): Promise<void> {
+async function moveOldDataAside({ disk, dataDir, walDir, say }: RebuildOptions, id: bigint): Promise<void> {
   const aside = await inWords(
     setDirectoryAside(disk, { dataDir, walDir }, id),
     `cannot move the data in ${dataDir} aside`,

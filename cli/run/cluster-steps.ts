@@ -84,18 +84,18 @@ export async function started(
   { ID }: Member,
   how: (members: readonly Member[]) => string,
 ): Promise<void> {
-  let isTold = false;
+  let isAnnounced = false;
   for (const untilMs = Date.now() + timeoutMs; ; await pause(ASK_MS)) {
     const { members } = await inWords(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
     const own = members.find((member) => member.ID === ID);
     if (own === undefined) throw refused(`${ID.toString(16)} was removed in the meantime`);
     if (own.name !== '') {
-      if (isTold) say(`${shown(own)} has started`);
+      if (isAnnounced) say(`${shown(own)} has started`);
       return;
     }
-    if (!isTold) {
+    if (!isAnnounced) {
       say(how(members));
-      isTold = true;
+      isAnnounced = true;
     }
     if (Date.now() > untilMs) throw refused(`${name} did not start in time; start it and run this command again`);
   }

@@ -19,20 +19,20 @@ const NONE: ServiceManager = { ready: () => undefined, reloaded: () => undefined
  */
 export function serviceManager(environment: NodeJS.ProcessEnv, logger: Logger): ServiceManager {
   if ((environment['NOTIFY_SOCKET'] ?? '') === '') return NONE;
-  const tell = (assignments: readonly string[], next?: readonly string[]): void => {
+  const notifySystemd = (assignments: readonly string[], next?: readonly string[]): void => {
     const child = spawn('systemd-notify', [`--pid=${process.pid}`, ...assignments], { stdio: 'ignore' });
     const failed = (why: unknown): void =>
       logger.warn({ why, message: assignments[0] }, 'cannot notify systemd: is systemd-notify installed?');
     child.once('error', (error) => failed(error.message));
     child.once('exit', (code) => {
       if (code !== 0) failed(`exit code ${code}`);
-      else if (next !== undefined) tell(next);
+      else if (next !== undefined) notifySystemd(next);
     });
     child.unref();
   };
   return {
-    ready: () => tell(READY),
-    reloaded: () => tell(['RELOADING=1', `MONOTONIC_USEC=${process.hrtime.bigint() / 1000n}`], READY),
-    stopping: () => tell(['STOPPING=1', 'STATUS=stopping']),
+    ready: () => notifySystemd(READY),
+    reloaded: () => notifySystemd(['RELOADING=1', `MONOTONIC_USEC=${process.hrtime.bigint() / 1000n}`], READY),
+    stopping: () => notifySystemd(['STOPPING=1', 'STATUS=stopping']),
   };
 }

@@ -3,7 +3,7 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 /** The garbage, including buffers, to allow between two full collections. */
 const LEAST_GROWTH_BYTES = 64 * 1024 * 1024;
 /** Maximum growth between full collections, in percent of the heap. */
-const MOST_GROWTH = 400;
+const MAX_GROWTH = 400;
 const SAMPLE_MS = 1000;
 const SAMPLES = 10;
 
@@ -22,7 +22,7 @@ export function setCollector(): void {
  * member's heap is only about 16 MB.
  */
 function letHeapGrow(): void {
-  let growth = MOST_GROWTH;
+  let growth = MAX_GROWTH;
   const set = (): void => setFlagsFromString(`--heap-growing-percent=${growth}`);
   set();
   // The minimum of several samples approximates the heap size directly after a collection.
@@ -40,7 +40,7 @@ function letHeapGrow(): void {
 
 /** Returns the growth percentage, in coarse steps so that it rarely changes. 0 leaves a large heap to V8's default. */
 export function growthFor(heap: number): number {
-  const growth = Math.min(MOST_GROWTH, 100 * Math.floor(LEAST_GROWTH_BYTES / heap));
+  const growth = Math.min(MAX_GROWTH, 100 * Math.floor(LEAST_GROWTH_BYTES / heap));
   return growth < 100 ? 0 : growth;
 }
 

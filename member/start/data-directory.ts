@@ -18,7 +18,7 @@ export function isIgnoredName(name: string): boolean {
   return IGNORED.test(name);
 }
 
-/** The kind of a directory, judged by the names in it. */
+/** The kind of a directory, determined from the names in it. */
 export type DirectoryKind = 'empty' | 'member' | 'etcd' | 'strange';
 
 /**

@@ -37,7 +37,7 @@ export function compareHashes(
     agreeing: idsOf(comparable.filter(({ hash }) => hash === own.hash)),
     differing: idsOf(comparable.filter(({ hash }) => hash !== own.hash)),
     isOutvoted: majority !== undefined && majority !== own.hash,
-    // A member that does not know the voters yet cannot judge.
+    // A member that does not know the voters yet cannot decide.
     isSplit: voters.length > 0 && majority === undefined && votes.length === voters.length,
   };
 }

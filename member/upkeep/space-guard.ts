@@ -29,7 +29,7 @@ export class SpaceGuard {
   #nextCheckMs = 0;
   /** Only one check runs at a time. A duplicate clear in flight could remove an alarm raised after the first. */
   #isChecking = false;
-  #roomSinceMs: number | undefined;
+  #hasSpaceSinceMs: number | undefined;
   #freeBytes: number | undefined;
 
   constructor(options: SpaceGuardOptions) {
@@ -73,11 +73,11 @@ export class SpaceGuard {
       .alarms(AlarmType.NOSPACE)
       .find(({ memberID, automatic }) => memberID === self && automatic);
     if (own === undefined || !this.#hasRoom()) {
-      this.#roomSinceMs = undefined;
+      this.#hasSpaceSinceMs = undefined;
       return;
     }
-    this.#roomSinceMs ??= clock.nowMs();
-    if (clock.nowMs() - this.#roomSinceMs >= limits.clearAlarmMs) await this.#change(self, { active: false });
+    this.#hasSpaceSinceMs ??= clock.nowMs();
+    if (clock.nowMs() - this.#hasSpaceSinceMs >= limits.clearAlarmMs) await this.#change(self, { active: false });
   }
 
   /** Clears the automatic alarms of removed members, which cannot do so themselves. */

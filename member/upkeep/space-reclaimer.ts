@@ -132,7 +132,7 @@ export class SpaceReclaimer {
     const { limits, freeBytes } = this.#options;
     if (storedBytes < limits.copyFromBytes) return false;
     const free = (await freeBytes()) ?? Number.POSITIVE_INFINITY;
-    return free > storedBytes * MEMBER_LIMITS.copyRoomShare + 2 * limits.minFreeDiskBytes;
+    return free > storedBytes * MEMBER_LIMITS.copySpaceFactor + 2 * limits.minFreeDiskBytes;
   }
 
   async #reclaim(revision: Revision): Promise<void> {

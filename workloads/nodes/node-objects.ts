@@ -36,15 +36,15 @@ export function nodeObject(simulated: SimulatedNode, nowMs: number): New<Node> {
   };
 }
 
-const ROOM = { cpu: '16', memory: '64Gi', 'ephemeral-storage': '100Gi', pods: '110' };
+const CAPACITY = { cpu: '16', memory: '64Gi', 'ephemeral-storage': '100Gi', pods: '110' };
 
 export function nodeStatus(simulated: SimulatedNode, before: Node | undefined, nowMs: number): Node['status'] {
   const { name, index } = simulated;
   const extended = extendedIn(before?.status.capacity);
   const version = String(versionDocument()['gitVersion']);
   return {
-    capacity: { ...ROOM, ...extended },
-    allocatable: { ...ROOM, ...extended },
+    capacity: { ...CAPACITY, ...extended },
+    allocatable: { ...CAPACITY, ...extended },
     conditions: conditions(before?.status.conditions ?? [], timestamp(nowMs)),
     addresses: [
       { type: 'InternalIP', address: hostIpOf(index) },

@@ -52,12 +52,13 @@ export function podRunner(nodes: readonly SimulatedNode[], rules: readonly Simul
       const home = byName.get(pod?.spec.nodeName ?? '');
       if (pod === undefined || home === undefined) return;
       if (tools.get(nodeShape, '', home.node.name)?.metadata.annotations?.[POWER] === 'off') return;
-      const told = pod.status.startTime ? {} : annotationsFor(pod, rules);
-      if (Object.keys(told).length > 0) {
+      const added = pod.status.startTime ? {} : annotationsFor(pod, rules);
+      if (Object.keys(added).length > 0) {
         // Copy the settings to the Pod, which controls its simulation from now on. The change wakes the controller
         // again.
-        const tell = ({ metadata }: Pod): void => void (metadata.annotations = { ...metadata.annotations, ...told });
-        await unless(tools.update<Pod>(podShape, pod, tell), isNotFound);
+        const annotate = ({ metadata }: Pod): void =>
+          void (metadata.annotations = { ...metadata.annotations, ...added });
+        await unless(tools.update<Pod>(podShape, pod, annotate), isNotFound);
         return;
       }
       const { index } = home.node;

@@ -14,7 +14,7 @@ export interface PlacedPod {
 }
 
 /** A node with its remaining capacity. */
-export class NodeRoom {
+export class NodeInfo {
   readonly name: string;
   /** Undefined if Pods name a node that does not exist. */
   node: Node | undefined;
@@ -73,18 +73,18 @@ function change(used: Map<string, number>, amounts: Amounts, sign: 1 | -1): void
  * Invariant: a Pod is on the node that its spec names, or on the one that was chosen for it while that is being written.
  */
 export class ClusterView {
-  readonly rooms = new Map<string, NodeRoom>();
+  readonly nodeInfos = new Map<string, NodeInfo>();
   /** Pods with anti-affinity, which must be checked for every new Pod. */
-  readonly repellent = new Map<string, { readonly room: NodeRoom; readonly placed: PlacedPod }>();
-  readonly #places = new Map<string, NodeRoom>();
+  readonly repellent = new Map<string, { readonly nodeInfo: NodeInfo; readonly placed: PlacedPod }>();
+  readonly #places = new Map<string, NodeInfo>();
   /** The nominated node of each waiting Pod, by the Pod's UID. */
-  readonly #nominations = new Map<string, NodeRoom>();
+  readonly #nominations = new Map<string, NodeInfo>();
   /** The nodes as an array; undefined after one was added or removed. */
-  #row: readonly NodeRoom[] | undefined;
+  #row: readonly NodeInfo[] | undefined;
   #turn = 0;
 
-  /** Follows the caches, and calls `onRoom` when an unschedulable Pod may fit. Returns a function that stops it. */
-  follow(caches: Informers, onRoom: () => void): () => void {
+  /** Follows the caches, and calls `onCapacity` when an unschedulable Pod may fit. Returns a function that stops it. */
+  follow(caches: Informers, onCapacity: () => void): () => void {
     const [nodes, pods] = [caches.of(nodeShape), caches.of(podShape)];
     if (nodes === undefined || pods === undefined) return () => undefined;
     for (const node of nodes.list()) this.#setNode(node.metadata.name ?? '', node);
@@ -94,7 +94,7 @@ export class ClusterView {
         const name = (now ?? before)?.metadata.name ?? '';
         this.#setNode(name, now);
         // Pods that are to be spread evenly may have waited for a node that is gone.
-        if (now === undefined || before === undefined || hasChanged(before, now)) onRoom();
+        if (now === undefined || before === undefined || hasChanged(before, now)) onCapacity();
       }),
       pods.listen(({ now, before }) => {
         if (now !== undefined) this.#setPod(now);
@@ -102,7 +102,7 @@ export class ClusterView {
           this.release(before);
           this.nominate(before, undefined);
         }
-        if (hasLeft(before, now) || isNewlyPlaced(before, now) || isOtherNeighbour(before, now)) onRoom();
+        if (hasLeft(before, now) || isNewlyPlaced(before, now) || isOtherNeighbour(before, now)) onCapacity();
       }),
     ];
     return () => {
@@ -111,12 +111,12 @@ export class ClusterView {
   }
 
   /** Yields all nodes, starting after the one where the last search ended. */
-  *inTurn(): Iterable<NodeRoom> {
-    const row = (this.#row ??= [...this.rooms.values()]);
+  *inTurn(): Iterable<NodeInfo> {
+    const row = (this.#row ??= [...this.nodeInfos.values()]);
     for (let seen = 0; seen < row.length; seen++) {
       this.#turn = (this.#turn + 1) % row.length;
-      const room = row[this.#turn];
-      if (room !== undefined) yield room;
+      const nodeInfo = row[this.#turn];
+      if (nodeInfo !== undefined) yield nodeInfo;
     }
   }
 
@@ -127,71 +127,71 @@ export class ClusterView {
     if (before?.name === nodeName) return;
     before?.nominated.delete(uid);
     this.#nominations.delete(uid);
-    const room = nodeName === undefined ? undefined : this.rooms.get(nodeName);
-    if (room === undefined) return;
-    room.nominated.set(uid, placedOf(pod));
-    this.#nominations.set(uid, room);
+    const nodeInfo = nodeName === undefined ? undefined : this.nodeInfos.get(nodeName);
+    if (nodeInfo === undefined) return;
+    nodeInfo.nominated.set(uid, placedOf(pod));
+    this.#nominations.set(uid, nodeInfo);
   }
 
   /** Returns the Pods that wait for their victims to leave. */
   nominees(): readonly Pod[] {
-    return [...this.#nominations].flatMap(([uid, room]) => room.nominated.get(uid)?.pod ?? []);
+    return [...this.#nominations].flatMap(([uid, nodeInfo]) => nodeInfo.nominated.get(uid)?.pod ?? []);
   }
 
   /** Puts a Pod on a node. */
   place(pod: Pod, nodeName: string): void {
     this.release(pod);
-    const room = this.#room(nodeName);
+    const nodeInfo = this.#nodeInfo(nodeName);
     const placed = placedOf(pod);
     const uid = pod.metadata.uid ?? '';
-    room.add(placed);
-    this.#places.set(uid, room);
+    nodeInfo.add(placed);
+    this.#places.set(uid, nodeInfo);
     if (pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length)
-      this.repellent.set(uid, { room, placed });
+      this.repellent.set(uid, { nodeInfo, placed });
   }
 
   /** Takes a Pod off its node. */
   release({ metadata: { uid = '' } }: Pod): void {
-    const room = this.#places.get(uid);
-    if (room === undefined) return;
-    room.remove(uid);
+    const nodeInfo = this.#places.get(uid);
+    if (nodeInfo === undefined) return;
+    nodeInfo.remove(uid);
     this.#places.delete(uid);
     this.repellent.delete(uid);
-    if (room.node === undefined && room.pods.size === 0) this.#forget(room.name);
+    if (nodeInfo.node === undefined && nodeInfo.pods.size === 0) this.#forget(nodeInfo.name);
   }
 
   #setPod(pod: Pod): void {
     if (hasEnded(pod)) this.release(pod);
     this.nominate(pod, pod.spec.nodeName || hasEnded(pod) ? undefined : pod.status.nominatedNodeName);
     if (pod.spec.nodeName && !hasEnded(pod)) {
-      const room = this.#places.get(pod.metadata.uid ?? '');
-      const placed = room?.pods.get(pod.metadata.uid ?? '')?.pod;
+      const nodeInfo = this.#places.get(pod.metadata.uid ?? '');
+      const placed = nodeInfo?.pods.get(pod.metadata.uid ?? '')?.pod;
       // Most changes affect only the status, which uses no capacity.
-      if (room?.name !== pod.spec.nodeName || placed === undefined || !isAlike(placed, pod))
+      if (nodeInfo?.name !== pod.spec.nodeName || placed === undefined || !isAlike(placed, pod))
         this.place(pod, pod.spec.nodeName);
     }
   }
 
   #setNode(name: string, node: Node | undefined): void {
-    const room = this.#room(name);
-    room.node = node;
-    room.allocatable = amountsOf(node?.status.allocatable);
-    if (node === undefined && room.pods.size === 0) this.#forget(name);
+    const nodeInfo = this.#nodeInfo(name);
+    nodeInfo.node = node;
+    nodeInfo.allocatable = amountsOf(node?.status.allocatable);
+    if (node === undefined && nodeInfo.pods.size === 0) this.#forget(name);
   }
 
   #forget(name: string): void {
-    this.rooms.delete(name);
+    this.nodeInfos.delete(name);
     this.#row = undefined;
   }
 
-  #room(name: string): NodeRoom {
-    let room = this.rooms.get(name);
-    if (room === undefined) {
-      room = new NodeRoom(name);
-      this.rooms.set(name, room);
+  #nodeInfo(name: string): NodeInfo {
+    let nodeInfo = this.nodeInfos.get(name);
+    if (nodeInfo === undefined) {
+      nodeInfo = new NodeInfo(name);
+      this.nodeInfos.set(name, nodeInfo);
       this.#row = undefined;
     }
-    return room;
+    return nodeInfo;
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { claimsOf } from '../controllers/storage/pod-claims.ts';
-import { type ClusterView, type NodeRoom, type PlacedPod, portsOf } from './cluster-view.ts';
+import { type ClusterView, type NodeInfo, type PlacedPod, portsOf } from './cluster-view.ts';
 import type { ClaimedDevices } from './devices/claims.ts';
 import { changeBy, isInhabited, type Moves, type Neighbourhood, neighbourhoodOf, repellentsOf } from './neighbours.ts';
 import { untolerated, wantsNode } from './node-match.ts';
@@ -9,7 +9,7 @@ import { domainOf, type NamespaceLabels, type Spread, skewOn, spreadOf } from '.
 import { type ClaimedVolumes, isInZoneOf, volumeRefusals } from './volumes.ts';
 
 /** The state that is computed once for a Pod before the nodes are filtered. */
-export interface Wishes {
+export interface PodRequirements {
   readonly pod: Pod;
   readonly requests: Amounts;
   /** The requests, with small defaults for containers that have none. */
@@ -28,18 +28,18 @@ export interface Wishes {
   readonly filters: readonly Filter[];
 }
 
-export function wishesOf(
+export function requirementsOf(
   view: ClusterView,
   pod: Pod,
-  { labelsOf, volumes, devices }: Pick<Wishes, 'volumes' | 'devices'> & { readonly labelsOf: NamespaceLabels },
-): Wishes {
+  { labelsOf, volumes, devices }: Pick<PodRequirements, 'volumes' | 'devices'> & { readonly labelsOf: NamespaceLabels },
+): PodRequirements {
   const { affinity, topologySpreadConstraints = [] } = pod.spec;
   const [near = [], apart = []] = [affinity?.podAffinity, affinity?.podAntiAffinity].map((rules) =>
     rules?.requiredDuringSchedulingIgnoredDuringExecution?.map((term) =>
       neighbourhoodOf(view, term, { pod, labelsOf }),
     ),
   );
-  const wishes = {
+  const requirements = {
     pod,
     requests: requestsOf(pod.spec),
     modestRequests: requestsOf(pod.spec, { modest: true }),
@@ -54,14 +54,16 @@ export function wishesOf(
     rivals: volumes.exclusive.length === 0 ? [] : placedPods(view).filter((other) => isRival(other, { pod, volumes })),
     devices,
   };
-  const filters = FILTERS.filter(({ concerns: isAsked }) => isAsked?.(wishes) ?? true).map(({ refuses }) => refuses);
-  return { ...wishes, filters };
+  const filters = FILTERS.filter(({ concerns: isAsked }) => isAsked?.(requirements) ?? true).map(
+    ({ refuses }) => refuses,
+  );
+  return { ...requirements, filters };
 }
 
-const placedPods = ({ rooms }: ClusterView): readonly Pod[] =>
-  [...rooms.values()].flatMap(({ pods }) => [...pods.values()].map(({ pod }) => pod));
+const placedPods = ({ nodeInfos }: ClusterView): readonly Pod[] =>
+  [...nodeInfos.values()].flatMap(({ pods }) => [...pods.values()].map(({ pod }) => pod));
 
-const isRival = (other: Pod, { pod, volumes }: Pick<Wishes, 'pod' | 'volumes'>): boolean =>
+const isRival = (other: Pod, { pod, volumes }: Pick<PodRequirements, 'pod' | 'volumes'>): boolean =>
   other.metadata.namespace === pod.metadata.namespace &&
   other.metadata.uid !== pod.metadata.uid &&
   claimsOf(other).some(({ name }) => volumes.exclusive.includes(name));
@@ -72,11 +74,11 @@ export interface Refusal {
   readonly final: boolean;
 }
 
-type Filter = (wishes: Wishes, room: NodeRoom, moves: Moves) => Refusal | undefined;
+type Filter = (requirements: PodRequirements, nodeInfo: NodeInfo, moves: Moves) => Refusal | undefined;
 
 interface FilterEntry {
   /** Reports whether the filter can reject any node for a Pod; default: true. Most Pods need only free capacity. */
-  readonly concerns?: (wishes: Omit<Wishes, 'filters'>) => boolean;
+  readonly concerns?: (requirements: Omit<PodRequirements, 'filters'>) => boolean;
   readonly refuses: Filter;
 }
 
@@ -110,8 +112,8 @@ const FILTERS: readonly FilterEntry[] = [
   },
   {
     concerns: ({ ports }) => ports.length > 0,
-    refuses: ({ pod, ports }, room) =>
-      [...room.pods.values(), ...goingFirst(pod, room)].some((placed) =>
+    refuses: ({ pod, ports }, nodeInfo) =>
+      [...nodeInfo.pods.values(), ...goingFirst(pod, nodeInfo)].some((placed) =>
         placed.ports.some((port) => ports.some((own) => clash(own, port))),
       )
         ? refuse("node(s) didn't have free ports for the requested pod ports", { final: false })
@@ -120,15 +122,15 @@ const FILTERS: readonly FilterEntry[] = [
   { refuses: fitsIn },
   {
     concerns: ({ volumes }) => volumes.exclusive.length > 0,
-    refuses: (wishes, _, moves) =>
-      wishes.rivals.length + changeBy(moves, (other) => isRival(other, wishes)) > 0
+    refuses: (requirements, _, moves) =>
+      requirements.rivals.length + changeBy(moves, (other) => isRival(other, requirements)) > 0
         ? refuse(`node(s) unavailable due to ${EXCLUSIVE_CLAIM} already in-use by another pod`, { final: false })
         : undefined,
   },
   {
     concerns: ({ volumes }) => volumes.exceedsLimit !== undefined,
-    refuses: ({ volumes }, room) =>
-      volumes.exceedsLimit?.(room) ? refuse('node(s) exceed max volume count', { final: false }) : undefined,
+    refuses: ({ volumes }, nodeInfo) =>
+      volumes.exceedsLimit?.(nodeInfo) ? refuse('node(s) exceed max volume count', { final: false }) : undefined,
   },
   {
     concerns: ({ volumes }) => volumes.bound.length + volumes.delayed.length > 0,
@@ -146,12 +148,12 @@ const FILTERS: readonly FilterEntry[] = [
   },
   {
     concerns: ({ spreads }) => spreads.length > 0,
-    refuses: ({ spreads }, room, moves) => {
-      const final = spreads.some((spread) => skewOn(spread, room) === undefined);
+    refuses: ({ spreads }, nodeInfo, moves) => {
+      const final = spreads.some((spread) => skewOn(spread, nodeInfo) === undefined);
       const text = "node(s) didn't match pod topology spread constraints";
       if (final) return refuse(`${text} (missing required label)`, { final });
       const isUneven = spreads.some(
-        (spread) => (skewOn(spread, room, changeBy(moves, spread.matches)) ?? 0) > spread.constraint.maxSkew,
+        (spread) => (skewOn(spread, nodeInfo, changeBy(moves, spread.matches)) ?? 0) > spread.constraint.maxSkew,
       );
       return isUneven ? refuse(text, { final }) : undefined;
     },
@@ -193,10 +195,14 @@ const FILTERS: readonly FilterEntry[] = [
  * Returns undefined if the Pod fits the node. `leaving` lists the Pods that were removed from the node after
  * `requirementsOf`.
  */
-export function refusalOf(wishes: Wishes, room: NodeRoom, leaving: readonly Pod[] = []): Refusal | undefined {
-  const moves = { leaving, arriving: goingFirst(wishes.pod, room).map(({ pod }) => pod) };
-  for (const refuses of wishes.filters) {
-    const refusal = refuses(wishes, room, moves);
+export function refusalOf(
+  requirements: PodRequirements,
+  nodeInfo: NodeInfo,
+  leaving: readonly Pod[] = [],
+): Refusal | undefined {
+  const moves = { leaving, arriving: goingFirst(requirements.pod, nodeInfo).map(({ pod }) => pod) };
+  for (const refuses of requirements.filters) {
+    const refusal = refuses(requirements, nodeInfo, moves);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
@@ -206,7 +212,7 @@ export function refusalOf(wishes: Wishes, room: NodeRoom, leaving: readonly Pod[
  * Returns the Pods nominated for this node with at least this Pod's priority. Source:
  * RunFilterPluginsWithNominatedPods.
  */
-const goingFirst = ({ metadata, spec }: Pod, { nominated }: NodeRoom): readonly PlacedPod[] =>
+const goingFirst = ({ metadata, spec }: Pod, { nominated }: NodeInfo): readonly PlacedPod[] =>
   nominated.size === 0
     ? NONE
     : [...nominated.values()].filter(
@@ -214,9 +220,9 @@ const goingFirst = ({ metadata, spec }: Pod, { nominated }: NodeRoom): readonly 
       );
 const NONE: readonly PlacedPod[] = [];
 
-function fitsIn({ pod, requests }: Wishes, room: NodeRoom): Refusal | undefined {
-  const { allocatable, used, pods } = room;
-  const first = goingFirst(pod, room);
+function fitsIn({ pod, requests }: PodRequirements, nodeInfo: NodeInfo): Refusal | undefined {
+  const { allocatable, used, pods } = nodeInfo;
+  const first = goingFirst(pod, nodeInfo);
   let reasons: string[] | undefined;
   if ((pods.size + first.length + 1) * 1000 > (allocatable.get('pods') ?? 0)) reasons = ['Too many pods'];
   let final = false;

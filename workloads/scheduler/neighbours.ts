@@ -40,9 +40,9 @@ export function repellentsOf(view: ClusterView, pod: Pod, labelsOf: NamespaceLab
       .map(({ topologyKey }) => topologyKey);
   const byKey = new Map<string, Map<string, number>>();
   for (const nominee of view.nominees()) for (const key of keysOf(nominee)) byKey.set(key, new Map());
-  for (const { room, placed } of view.repellent.values())
+  for (const { nodeInfo, placed } of view.repellent.values())
     for (const key of new Set(keysOf(placed.pod))) {
-      const [domain, counts] = [domainOf(room.node, key), byKey.get(key) ?? new Map<string, number>()];
+      const [domain, counts] = [domainOf(nodeInfo.node, key), byKey.get(key) ?? new Map<string, number>()];
       if (domain !== undefined) byKey.set(key, counts.set(domain, (counts.get(domain) ?? 0) + 1));
     }
   return [...byKey].map(([topologyKey, counts]) => {

@@ -3,15 +3,15 @@ import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import type { PodDisruptionBudget } from '../../apiserver/api/policy/pod-disruption-budget.ts';
 import { ownOf } from '../../apiserver/scheme/json.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
-import type { ClusterView, NodeRoom } from './cluster-view.ts';
-import { type Refusal, refusalOf, type Wishes } from './filters.ts';
+import type { ClusterView, NodeInfo } from './cluster-view.ts';
+import { type PodRequirements, type Refusal, refusalOf } from './filters.ts';
 
 /** The reason recorded on a preempted Pod. */
 export const PREEMPTED = 'PreemptionByScheduler';
 
 /** A node and the Pods that must be preempted there for another Pod to fit. */
 export interface Eviction {
-  readonly room: NodeRoom;
+  readonly nodeInfo: NodeInfo;
   /** The most important ones first. */
   readonly victims: readonly Pod[];
   /** How many of them a PodDisruptionBudget would keep. */
@@ -22,8 +22,8 @@ const priorityOf = ({ spec }: Pod): number => spec.priority ?? 0;
 const startMsOf = ({ status }: Pod): number => Date.parse(status.startTime ?? '') || Number.POSITIVE_INFINITY;
 
 /** Reports whether this Pod's victims have yet to leave its nominated node. */
-export const awaitsVictims = ({ rooms }: ClusterView, pod: Pod): boolean =>
-  [...(rooms.get(pod.status.nominatedNodeName ?? '')?.pods.values() ?? [])].some(
+export const awaitsVictims = ({ nodeInfos }: ClusterView, pod: Pod): boolean =>
+  [...(nodeInfos.get(pod.status.nominatedNodeName ?? '')?.pods.values() ?? [])].some(
     ({ pod: other }) =>
       Boolean(other.metadata.deletionTimestamp) &&
       priorityOf(other) < priorityOf(pod) &&
@@ -36,14 +36,14 @@ export const awaitsVictims = ({ rooms }: ClusterView, pod: Pod): boolean =>
  */
 export function leastEviction(
   view: ClusterView,
-  wishes: Wishes,
-  { refusals, budgets }: { readonly refusals: ReadonlyMap<NodeRoom, Refusal>; readonly budgets: Budgets },
+  requirements: PodRequirements,
+  { refusals, budgets }: { readonly refusals: ReadonlyMap<NodeInfo, Refusal>; readonly budgets: Budgets },
 ): Eviction | undefined {
-  if (wishes.pod.spec.preemptionPolicy === 'Never') return undefined;
+  if (requirements.pod.spec.preemptionPolicy === 'Never') return undefined;
   let best: Eviction | undefined;
-  for (const [room, refusal] of refusals) {
+  for (const [nodeInfo, refusal] of refusals) {
     if (refusal.final) continue;
-    const eviction = evictionOn(view, wishes, { room, budgets });
+    const eviction = evictionOn(view, requirements, { nodeInfo, budgets });
     if (eviction !== undefined && (best === undefined || isLess(eviction, best))) best = eviction;
   }
   return best;
@@ -54,12 +54,12 @@ type Budgets = readonly PodDisruptionBudget[];
 /** Returns the fewest and least important Pods whose preemption lets this one fit. It leaves the view unchanged. */
 function evictionOn(
   view: ClusterView,
-  wishes: Wishes,
-  { room, budgets }: { readonly room: NodeRoom; readonly budgets: Budgets },
+  requirements: PodRequirements,
+  { nodeInfo, budgets }: { readonly nodeInfo: NodeInfo; readonly budgets: Budgets },
 ): Eviction | undefined {
-  const lower = [...room.pods.values()]
+  const lower = [...nodeInfo.pods.values()]
     .map(({ pod }) => pod)
-    .filter((pod) => priorityOf(pod) < priorityOf(wishes.pod))
+    .filter((pod) => priorityOf(pod) < priorityOf(requirements.pod))
     .sort((a, b) => priorityOf(b) - priorityOf(a) || startMsOf(a) - startMsOf(b));
   if (lower.length === 0) return undefined;
   const kept = keptByBudgets(lower, budgets);
@@ -69,21 +69,21 @@ function evictionOn(
       view.release(pod);
       gone.add(pod);
     }
-    if (refusalOf(wishes, room, lower) !== undefined) return undefined;
+    if (refusalOf(requirements, nodeInfo, lower) !== undefined) return undefined;
     // Reprieve Pods while capacity lasts: first those that disruption budgets protect, then by priority.
     for (const pod of [...lower.filter((one) => kept.has(one)), ...lower.filter((one) => !kept.has(one))]) {
-      view.place(pod, room.name);
+      view.place(pod, nodeInfo.name);
       gone.delete(pod);
-      if (refusalOf(wishes, room, [...gone]) === undefined) continue;
+      if (refusalOf(requirements, nodeInfo, [...gone]) === undefined) continue;
       view.release(pod);
       gone.add(pod);
     }
     const victims = lower.filter((pod) => gone.has(pod));
     return victims.length === 0
       ? undefined
-      : { room, victims, violations: victims.filter((pod) => kept.has(pod)).length };
+      : { nodeInfo, victims, violations: victims.filter((pod) => kept.has(pod)).length };
   } finally {
-    for (const pod of gone) view.place(pod, room.name);
+    for (const pod of gone) view.place(pod, nodeInfo.name);
   }
 }
 

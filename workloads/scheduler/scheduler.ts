@@ -18,10 +18,10 @@ import { type ControllerRecord, defineController, type Tools } from '../../apise
 import { ifServed, type Key, keyOf, keyText, related, textKey, type Watch } from '../../apiserver/client/watches.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
-import { ClusterView, type NodeRoom } from './cluster-view.ts';
+import { ClusterView, type NodeInfo } from './cluster-view.ts';
 import { CLAIM_ELSEWHERE, claimedDevices } from './devices/claims.ts';
 import { releaseDevices, reserveDevices } from './devices/reservation.ts';
-import { type Refusal, refusalOf, type Wishes, wishesOf } from './filters.ts';
+import { type PodRequirements, type Refusal, refusalOf, requirementsOf } from './filters.ts';
 import { bestOf } from './scores.ts';
 import type { NamespaceLabels } from './topology.ts';
 import { awaitsNode, postpone, refuse, SCHEDULER } from './unschedulable.ts';
@@ -85,23 +85,23 @@ export function schedulerController(clock: Clock): ControllerRecord {
     if (typeof volumes === 'string') return wait(volumes);
     const devices = claimedDevices(pod, tools);
     if (typeof devices === 'string') return wait(devices);
-    const wishes = wishesOf(view, pod, { labelsOf, volumes, devices });
-    const { free, refusals } = sort(view, wishes, chosen.get(keyText(key)) ?? pod.status.nominatedNodeName);
+    const requirements = requirementsOf(view, pod, { labelsOf, volumes, devices });
+    const { free, refusals } = sort(view, requirements, chosen.get(keyText(key)) ?? pod.status.nominatedNodeName);
     if (free.length === 0) {
       waiting.add(keyText(key));
-      await refuse(tools, view, { wishes, refusals });
+      await refuse(tools, view, { requirements, refusals });
       if ([...refusals.values()].some(({ reasons }) => reasons.includes(CLAIM_ELSEWHERE)))
         await releaseDevices(tools, devices, pod);
       return;
     }
-    const room = tools.random.pick(bestOf(free, wishes, { view, labelsOf }));
-    if (volumes.delayed.length > 0 && room.node !== undefined) {
+    const nodeInfo = tools.random.pick(bestOf(free, requirements, { view, labelsOf }));
+    if (volumes.delayed.length > 0 && nodeInfo.node !== undefined) {
       waiting.add(keyText(key));
-      chosen.set(keyText(key), room.name);
-      return bindOn(tools, volumes.delayed, room.node);
+      chosen.set(keyText(key), nodeInfo.name);
+      return bindOn(tools, volumes.delayed, nodeInfo.node);
     }
     chosen.delete(keyText(key));
-    await bind(tools, view, { wishes, room });
+    await bind(tools, view, { requirements, nodeInfo });
   }
 }
 
@@ -146,18 +146,18 @@ function followCluster(waiting: Set<string>, clock: Clock, use: (view: ClusterVi
  */
 function sort(
   view: ClusterView,
-  wishes: Wishes,
+  requirements: PodRequirements,
   meant: string | undefined,
-): { readonly free: readonly NodeRoom[]; readonly refusals: ReadonlyMap<NodeRoom, Refusal> } {
-  const free: NodeRoom[] = [];
-  const refusals = new Map<NodeRoom, Refusal>();
-  const own = meant && view.rooms.get(meant);
-  if (own && own.node !== undefined && refusalOf(wishes, own) === undefined) return { free: [own], refusals };
-  for (const room of view.inTurn()) {
-    if (room.node === undefined) continue;
-    const refusal = refusalOf(wishes, room);
-    if (refusal !== undefined) refusals.set(room, refusal);
-    else if (free.push(room) >= WORKLOAD_LIMITS.comparedNodes) break;
+): { readonly free: readonly NodeInfo[]; readonly refusals: ReadonlyMap<NodeInfo, Refusal> } {
+  const free: NodeInfo[] = [];
+  const refusals = new Map<NodeInfo, Refusal>();
+  const own = meant && view.nodeInfos.get(meant);
+  if (own && own.node !== undefined && refusalOf(requirements, own) === undefined) return { free: [own], refusals };
+  for (const nodeInfo of view.inTurn()) {
+    if (nodeInfo.node === undefined) continue;
+    const refusal = refusalOf(requirements, nodeInfo);
+    if (refusal !== undefined) refusals.set(nodeInfo, refusal);
+    else if (free.push(nodeInfo) >= WORKLOAD_LIMITS.comparedNodes) break;
   }
   return { free, refusals };
 }
@@ -165,10 +165,10 @@ function sort(
 async function bind(
   tools: Tools,
   view: ClusterView,
-  { wishes, room }: { readonly wishes: Wishes; readonly room: NodeRoom },
+  { requirements, nodeInfo }: { readonly requirements: PodRequirements; readonly nodeInfo: NodeInfo },
 ): Promise<void> {
-  const { pod, devices } = wishes;
-  const { node, name: nodeName } = room;
+  const { pod, devices } = requirements;
+  const { node, name: nodeName } = nodeInfo;
   // Count the capacity as used now, before the binding is stored.
   view.place(pod, nodeName);
   const now = timestamp(tools.clock.wallMs());

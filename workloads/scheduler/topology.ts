@@ -4,7 +4,7 @@ import type { PodAffinityTerm, TopologySpreadConstraint } from '../../apiserver/
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import { ownOf } from '../../apiserver/scheme/json.ts';
 import type { LabelSelector } from '../../apiserver/scheme/meta-v1.ts';
-import type { ClusterView, NodeRoom, PlacedPod } from './cluster-view.ts';
+import type { ClusterView, NodeInfo, PlacedPod } from './cluster-view.ts';
 import { untolerated, wantsNode } from './node-match.ts';
 
 /** Rules about the neighbours of a Pod. A domain is a value of a node label: a host, a zone. Source: pkg/scheduler/framework/plugins. */
@@ -58,11 +58,11 @@ export function countByDomain(
   isMeant: (placed: PlacedPod) => boolean,
 ): Map<string, number> {
   const counts = new Map<string, number>();
-  for (const room of view.rooms.values()) {
-    const domain = domainOf(room.node, key);
+  for (const nodeInfo of view.nodeInfos.values()) {
+    const domain = domainOf(nodeInfo.node, key);
     if (domain === undefined) continue;
     let count = counts.get(domain) ?? 0;
-    for (const placed of room.pods.values()) if (isMeant(placed)) count++;
+    for (const placed of nodeInfo.pods.values()) if (isMeant(placed)) count++;
     counts.set(domain, count);
   }
   return counts;
@@ -86,7 +86,7 @@ export function spreadOf(view: ClusterView, pod: Pod, constraint: TopologySpread
   const matches = ({ metadata }: Pod): boolean =>
     metadata.namespace === pod.metadata.namespace && !metadata.deletionTimestamp && selects(selector, metadata.labels);
   const counts = new Map<string, number>();
-  for (const { node, pods } of view.rooms.values()) {
+  for (const { node, pods } of view.nodeInfos.values()) {
     const domain = domainOf(node, constraint.topologyKey);
     if (node === undefined || domain === undefined || !isDomain(constraint, pod, node)) continue;
     let count = counts.get(domain) ?? 0;
@@ -110,7 +110,7 @@ function isDomain(constraint: TopologySpreadConstraint, { spec }: Pod, node: Nod
  * Returns the skew with the Pod on the node and `change` more matching Pods there, or undefined if the node has no
  * domain.
  */
-export function skewOn(spread: Spread, { node }: NodeRoom, change = 0): number | undefined {
+export function skewOn(spread: Spread, { node }: NodeInfo, change = 0): number | undefined {
   const { constraint, counts, least, lacksDomains, self } = spread;
   const domain = domainOf(node, constraint.topologyKey);
   if (domain === undefined) return undefined;

@@ -5,8 +5,8 @@ import { timestamp } from '../../apiserver/client/calls.ts';
 import type { Tools } from '../../apiserver/client/record.ts';
 import { evictPod } from '../controllers/core/pod-control.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
-import type { ClusterView, NodeRoom } from './cluster-view.ts';
-import type { Refusal, Wishes } from './filters.ts';
+import type { ClusterView, NodeInfo } from './cluster-view.ts';
+import type { PodRequirements, Refusal } from './filters.ts';
 import { awaitsVictims, leastEviction, PREEMPTED } from './preemption.ts';
 
 /** Pods that name another scheduler are left alone. */
@@ -22,11 +22,14 @@ export const awaitsNode = ({ spec, metadata }: Pod): boolean =>
 export async function refuse(
   tools: Tools,
   view: ClusterView,
-  { wishes, refusals }: { readonly wishes: Wishes; readonly refusals: ReadonlyMap<NodeRoom, Refusal> },
+  {
+    requirements,
+    refusals,
+  }: { readonly requirements: PodRequirements; readonly refusals: ReadonlyMap<NodeInfo, Refusal> },
 ): Promise<void> {
-  const { pod } = wishes;
+  const { pod } = requirements;
   if (awaitsVictims(view, pod)) return;
-  const eviction = leastEviction(view, wishes, { refusals, budgets: tools.list(budgetShape) });
+  const eviction = leastEviction(view, requirements, { refusals, budgets: tools.list(budgetShape) });
   const message = textOf(refusals, eviction !== undefined);
   // It may still be nominated for a node that another Pod has taken.
   const isNews = !isReported(pod, message) || Boolean(pod.status.nominatedNodeName);
@@ -38,18 +41,18 @@ export async function refuse(
         if (!awaitsNode(draft)) return;
         markUnschedulable(tools, draft, message);
         if (eviction === undefined) delete draft.status.nominatedNodeName;
-        else draft.status.nominatedNodeName = eviction.room.name;
+        else draft.status.nominatedNodeName = eviction.nodeInfo.name;
       },
       { subresource: 'status' },
     );
-    view.nominate(pod, eviction?.room.name);
+    view.nominate(pod, eviction?.nodeInfo.name);
     tools.event(pod, { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', message });
   }
   for (const victim of eviction?.victims ?? []) {
     if (victim.metadata.deletionTimestamp) continue;
     const why = `${SCHEDULER}: preempting to accommodate a higher priority pod`;
     await evictPod(tools, victim, { reason: PREEMPTED, message: why });
-    const text = `Preempted by pod ${pod.metadata.uid} on node ${eviction?.room.name}`;
+    const text = `Preempted by pod ${pod.metadata.uid} on node ${eviction?.nodeInfo.name}`;
     tools.event(victim, { type: 'Normal', reason: 'Preempted', action: 'Preempting', message: text });
   }
 }
@@ -92,7 +95,7 @@ function textOfAll(view: ClusterView, reason: string): string {
 }
 
 /** Source: pkg/scheduler/framework FitError. */
-function textOf(refusals: ReadonlyMap<NodeRoom, Refusal>, helps: boolean): string {
+function textOf(refusals: ReadonlyMap<NodeInfo, Refusal>, helps: boolean): string {
   const all = [...refusals.values()];
   if (all.length === 0) return 'no nodes available to schedule pods';
   const none = `0/${all.length} nodes are available:`;

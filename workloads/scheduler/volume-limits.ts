@@ -6,7 +6,7 @@ import { storageClass as classShape } from '../../apiserver/api/storage/storage-
 import { volumeAttachment } from '../../apiserver/api/storage/volume-attachment.ts';
 import type { Tools } from '../../apiserver/client/record.ts';
 import { claimsOf } from '../controllers/storage/pod-claims.ts';
-import type { NodeRoom } from './cluster-view.ts';
+import type { NodeInfo } from './cluster-view.ts';
 
 interface CsiVolume {
   readonly driver: string;
@@ -17,19 +17,21 @@ interface CsiVolume {
  * Returns a function that reports whether the Pod's volumes would exceed a limit in a node's CSINode, or undefined if
  * the Pod has no CSI volume. Source: pkg/scheduler nodevolumelimits.
  */
-export function volumeLimitCheck(pod: Pod, tools: Tools): ((room: NodeRoom) => boolean) | undefined {
+export function volumeLimitCheck(pod: Pod, tools: Tools): ((nodeInfo: NodeInfo) => boolean) | undefined {
   const own = csiVolumesOf(pod, tools);
   if (own.length === 0) return undefined;
   let attached: ReadonlyMap<string, readonly CsiVolume[]> | undefined;
-  return (room) =>
-    (tools.get(csiNode, '', room.name)?.spec.drivers ?? []).some(({ name, allocatable }) => {
+  return (nodeInfo) =>
+    (tools.get(csiNode, '', nodeInfo.name)?.spec.drivers ?? []).some(({ name, allocatable }) => {
       if (allocatable?.count === undefined) return false;
       const handles = (volumes: readonly CsiVolume[]): readonly string[] =>
         volumes.filter(({ driver }) => driver === name).map(({ volumeHandle }) => volumeHandle);
-      const inUse = new Set(handles([...room.pods.values()].flatMap((placed) => csiVolumesOf(placed.pod, tools))));
+      const inUse = new Set(handles([...nodeInfo.pods.values()].flatMap((placed) => csiVolumesOf(placed.pod, tools))));
       if (handles(own).every((handle) => inUse.has(handle))) return false;
       attached ??= attachedByNode(tools);
-      return new Set([...inUse, ...handles(attached.get(room.name) ?? []), ...handles(own)]).size > allocatable.count;
+      return (
+        new Set([...inUse, ...handles(attached.get(nodeInfo.name) ?? []), ...handles(own)]).size > allocatable.count
+      );
     });
 }
 

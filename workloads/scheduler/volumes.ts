@@ -9,7 +9,7 @@ import { storageClass as classShape } from '../../apiserver/api/storage/storage-
 import type { Tools } from '../../apiserver/client/record.ts';
 import { isDelayed, reserve, reservedFor, SELECTED_NODE, volumesFor } from '../controllers/storage/binding.ts';
 import { claimsOf } from '../controllers/storage/pod-claims.ts';
-import type { NodeRoom } from './cluster-view.ts';
+import type { NodeInfo } from './cluster-view.ts';
 import { fitsSelector } from './node-match.ts';
 import { volumeLimitCheck } from './volume-limits.ts';
 
@@ -23,7 +23,7 @@ export interface ClaimedVolumes {
   readonly delayed: readonly DelayedClaim[];
   /** The names of the ReadWriteOncePod claims. */
   readonly exclusive: readonly string[];
-  readonly exceedsLimit?: ((room: NodeRoom) => boolean) | undefined;
+  readonly exceedsLimit?: ((nodeInfo: NodeInfo) => boolean) | undefined;
 }
 
 interface DelayedClaim {

@@ -32,7 +32,7 @@ export function imagePolicyWebhook({
 }: Pick<AdmissionServices, 'settings' | 'clock'>): AdmissionPlugin {
   const policy = settings.plugins?.imagePolicy;
   const known = new Map<string, Verdict & { readonly untilMs: number }>();
-  const judge = async (spec: Json): Promise<Verdict> => {
+  const askBackend = async (spec: Json): Promise<Verdict> => {
     if (policy === undefined) return { allowed: false, reason: 'no config specified' };
     const key = JSON.stringify(spec);
     const remembered = known.get(key);
@@ -59,7 +59,7 @@ export function imagePolicyWebhook({
       };
       let verdict: Verdict;
       try {
-        verdict = await judge(spec);
+        verdict = await askBackend(spec);
       } catch (error) {
         if (!(error instanceof WebhookFailure)) throw error;
         if (policy?.defaultAllow !== true) throw refused(request, error.message);

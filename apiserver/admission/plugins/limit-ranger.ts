@@ -25,10 +25,10 @@ export function limitRanger({ objects }: Pick<AdmissionServices, 'objects'>): Ad
       for (const { spec } of await rangesOf(request)) setDefaults(pod, spec.limits ?? []);
     },
     async validate(request) {
-      const judge = judgeOf(request);
-      if (judge === undefined || isBeingDeleted(request)) return;
+      const checkLimit = limitCheckOf(request);
+      if (checkLimit === undefined || isBeingDeleted(request)) return;
       for (const { spec } of await rangesOf(request)) {
-        const why = joined((spec.limits ?? []).flatMap(judge));
+        const why = joined((spec.limits ?? []).flatMap(checkLimit));
         if (why !== undefined) throw refused(request, why);
       }
     },
@@ -41,10 +41,10 @@ const limitedPod = (request: AdmissionRequest): Pod | undefined =>
 
 const isBeingDeleted = ({ oldObject }: AdmissionRequest): boolean => Boolean(oldObject?.metadata?.deletionTimestamp);
 
-type Judge = (item: LimitRangeItem) => readonly string[];
+type LimitCheck = (item: LimitRangeItem) => readonly string[];
 
 /** Returns the check for this request, or undefined if LimitRanges do not apply. */
-function judgeOf(request: AdmissionRequest): Judge | undefined {
+function limitCheckOf(request: AdmissionRequest): LimitCheck | undefined {
   const claim = changeOf<PersistentVolumeClaim>(request, 'persistentvolumeclaims')?.object;
   if (claim !== undefined) return (item) => claimProblems(claim, item);
   const pod = limitedPod(request);

@@ -34,7 +34,7 @@ export const validatingPolicies = (services: AdmissionServices): AdmissionPlugin
         deny(one.problem);
         continue;
       }
-      const { failures, annotations, annotationErrors } = await judge(
+      const { failures, annotations, annotationErrors } = await evaluatePolicy(
         one.policy,
         await evaluationOf(one, request, services),
       );
@@ -69,15 +69,15 @@ interface Failure {
   readonly index: number;
 }
 
-interface Judgement {
+interface PolicyResult {
   readonly failures: Failure[];
   readonly annotations: (readonly [key: string, value: string])[];
   readonly annotationErrors: string[];
 }
 
-async function judge({ spec }: Policy, evaluation: Evaluation): Promise<Judgement> {
+async function evaluatePolicy({ spec }: Policy, evaluation: Evaluation): Promise<PolicyResult> {
   const failsClosed = spec.failurePolicy !== 'Ignore';
-  const found: Judgement = { failures: [], annotations: [], annotationErrors: [] };
+  const found: PolicyResult = { failures: [], annotations: [], annotationErrors: [] };
   try {
     if (!(await evaluation.allHold(spec.matchConditions ?? []))) return found;
     const validating = evaluation.withBudget(CEL_LIMITS.objectCost);

@@ -8,7 +8,7 @@ import type { ClusterObjects } from '../services.ts';
 import { type Policy, PREFIX, policyOf, strictnessOf } from './policy.ts';
 import { type Standard, standardText, violationsOf } from './standards.ts';
 
-const MOST_PODS = 3000;
+const MAX_PODS = 3000;
 
 /** Rejects invalid new labels of a Namespace, and warns about existing Pods that violate a stricter standard. */
 export async function checkNamespace(
@@ -59,11 +59,11 @@ function warningsAbout(namespace: string, standard: Standard, pods: readonly Pod
     violationsOf(standard, pod)
       .map(({ reason }) => reason)
       .join(', ');
-  const violating = groupBy(replicasLast(pods).slice(0, MOST_PODS), reasonsOf);
+  const violating = groupBy(replicasLast(pods).slice(0, MAX_PODS), reasonsOf);
   violating.delete('');
   return [
-    ...(pods.length > MOST_PODS
-      ? [`new PodSecurity enforce level only checked against the first ${MOST_PODS} of ${pods.length} existing pods`]
+    ...(pods.length > MAX_PODS
+      ? [`new PodSecurity enforce level only checked against the first ${MAX_PODS} of ${pods.length} existing pods`]
       : []),
     ...(violating.size > 0
       ? [

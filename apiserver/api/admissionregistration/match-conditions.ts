@@ -5,7 +5,7 @@ import { validateExpression } from './expression-rules.ts';
 import { expressionTypes } from './expression-types.ts';
 import type { MatchCondition } from './match-resources.ts';
 
-const MOST_CONDITIONS = 64;
+const MAX_CONDITIONS = 64;
 
 /**
  * Validates the CEL conditions for calling a webhook or policy. `params`: the expressions may refer to a policy's
@@ -17,7 +17,7 @@ export function validateMatchConditions(
   { params }: { readonly params: boolean },
 ): readonly FieldError[] {
   const all = conditions ?? [];
-  const errors = all.length > MOST_CONDITIONS ? [fieldTooMany(field, all.length, MOST_CONDITIONS)] : [];
+  const errors = all.length > MAX_CONDITIONS ? [fieldTooMany(field, all.length, MAX_CONDITIONS)] : [];
   const isRepeated = repeats(all.map(({ name }) => name));
   for (const [i, { name, expression }] of all.entries()) {
     const at = `${field}[${i}]`;

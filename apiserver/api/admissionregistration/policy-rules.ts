@@ -151,7 +151,7 @@ function withoutAuthorizer(environment: Environment): Environment {
   return { ...environment, variables };
 }
 
-const MOST_ANNOTATIONS = 20;
+const MAX_ANNOTATIONS = 20;
 const LONGEST_ANNOTATION_EXPRESSION = 5 * 1024;
 
 export function validateAuditAnnotations(
@@ -161,8 +161,8 @@ export function validateAuditAnnotations(
 ): readonly FieldError[] {
   const field = 'spec.auditAnnotations';
   const errors: FieldError[] = [];
-  if (annotations.length > MOST_ANNOTATIONS)
-    errors.push(fieldInvalid(field, annotations, `must not have more than ${MOST_ANNOTATIONS} auditAnnotations`));
+  if (annotations.length > MAX_ANNOTATIONS)
+    errors.push(fieldInvalid(field, annotations, `must not have more than ${MAX_ANNOTATIONS} auditAnnotations`));
   const isRepeated = repeats(annotations.map(({ key }) => key));
   for (const [i, { key, valueExpression }] of annotations.entries()) {
     const at = `${field}[${i}]`;

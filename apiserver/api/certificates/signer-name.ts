@@ -23,8 +23,12 @@ export function validateSignerName(name: string, field: string): readonly FieldE
 }
 
 /** The error of the first invalid part between dots. */
-function firstProblems(text: string, judge: (part: string) => readonly string[], field: string): readonly FieldError[] {
-  const wrong = text.split('.').find((part) => judge(part).length > 0);
+function firstProblems(
+  text: string,
+  validator: (part: string) => readonly string[],
+  field: string,
+): readonly FieldError[] {
+  const wrong = text.split('.').find((part) => validator(part).length > 0);
   if (wrong === undefined) return [];
-  return judge(wrong).map((why) => fieldInvalid(field, text, `validating label ${JSON.stringify(wrong)}: ${why}`));
+  return validator(wrong).map((why) => fieldInvalid(field, text, `validating label ${JSON.stringify(wrong)}: ${why}`));
 }

@@ -31,7 +31,7 @@ type Part = (typeof PARTS)[number];
 
 function validateItem(item: LimitRangeItem, field: string): Errors {
   const isPod = item.type === 'Pod';
-  const judgeName = isPod || item.type === 'Container' ? validateContainerResourceName : validateResourceName;
+  const validateName = isPod || item.type === 'Container' ? validateContainerResourceName : validateResourceName;
   const errors: FieldError[] = [];
   const names = new Set<string>();
   for (const part of PARTS) {
@@ -43,7 +43,7 @@ function validateItem(item: LimitRangeItem, field: string): Errors {
     }
     if (part === 'maxLimitRequestRatio') errors.push(...validateClaimBounds(item, field));
     for (const name of resources) {
-      errors.push(...judgeName(name, `${field}.${part}[${name}]`));
+      errors.push(...validateName(name, `${field}.${part}[${name}]`));
       names.add(name);
     }
   }

@@ -164,11 +164,11 @@ function validateConfigSource(
 }
 
 function validateConfigMapName(configMap: ConfigMapNodeConfigSource, at: string): readonly FieldError[] {
-  const judges = { namespace: dns1123Label, name: dns1123Subdomain, kubeletConfigKey: configMapKey } as const;
+  const validators = { namespace: dns1123Label, name: dns1123Subdomain, kubeletConfigKey: configMapKey } as const;
   return (['namespace', 'name', 'kubeletConfigKey'] as const).flatMap((part) => {
     const value = configMap[part] ?? '';
     if (value === '') return [fieldRequired(`${at}.${part}`, '')];
-    return judges[part](value).map((text) => fieldInvalid(`${at}.${part}`, value, text));
+    return validators[part](value).map((text) => fieldInvalid(`${at}.${part}`, value, text));
   });
 }
 

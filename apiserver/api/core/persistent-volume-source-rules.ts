@@ -32,22 +32,22 @@ type Errors = readonly FieldError[];
 
 interface SourceRule {
   readonly name: keyof PersistentVolumeSpec;
-  readonly judge: (spec: PersistentVolumeSpec, field: string, volume: string) => Errors;
+  readonly validator: (spec: PersistentVolumeSpec, field: string, volume: string) => Errors;
   /** The name of this source in the error about a second source. */
   readonly also: string;
 }
 
 function source<K extends keyof PersistentVolumeSpec>(
   name: K,
-  judge: (source: NonNullable<PersistentVolumeSpec[K]>, field: string, volume: string) => Errors,
+  validator: (source: NonNullable<PersistentVolumeSpec[K]>, field: string, volume: string) => Errors,
   names: { readonly also?: string; readonly own?: string } = {},
 ): SourceRule {
   return {
     name,
     also: names.also ?? name,
-    judge: (spec, field, volume) => {
+    validator: (spec, field, volume) => {
       const value = spec[name];
-      return value === undefined || value === null ? [] : judge(value, `${field}.${names.own ?? name}`, volume);
+      return value === undefined || value === null ? [] : validator(value, `${field}.${names.own ?? name}`, volume);
     },
   };
 }
@@ -100,7 +100,7 @@ const SOURCES: readonly SourceRule[] = [
 export function validateSources(spec: PersistentVolumeSpec, field: string, volume: string): Errors {
   const errors: FieldError[] = [];
   let found = 0;
-  for (const { name, also, judge } of SOURCES) {
+  for (const { name, also, validator } of SOURCES) {
     if (spec[name] === undefined) continue;
     // kube-apiserver does not reject a FlexVolume combined with another source.
     if (found > 0 && name !== 'flexVolume') {
@@ -108,7 +108,7 @@ export function validateSources(spec: PersistentVolumeSpec, field: string, volum
       continue;
     }
     found++;
-    errors.push(...judge(spec, field, volume));
+    errors.push(...validator(spec, field, volume));
     if (name === 'local' && spec.nodeAffinity === undefined)
       errors.push(fieldRequired(`${field}.nodeAffinity`, 'Local volume requires node affinity'));
   }
@@ -193,7 +193,10 @@ const wholeSecret = ({ name, namespace }: SecretReference, field: string): Error
 ];
 
 function namedSecret({ name = '', namespace = '' }: SecretReference, field: string): Errors {
-  const judge = (value: string, rule: (value: string) => readonly string[], at: string): Errors =>
+  const validator = (value: string, rule: (value: string) => readonly string[], at: string): Errors =>
     value === '' ? [fieldRequired(at, '')] : rule(value).map((text) => fieldInvalid(at, value, text));
-  return [...judge(name, dns1123Subdomain, `${field}.name`), ...judge(namespace, dns1123Label, `${field}.namespace`)];
+  return [
+    ...validator(name, dns1123Subdomain, `${field}.name`),
+    ...validator(namespace, dns1123Label, `${field}.namespace`),
+  ];
 }

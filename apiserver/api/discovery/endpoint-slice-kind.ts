@@ -140,14 +140,14 @@ function fullName(value: string, field: string): readonly FieldError[] {
 
 function validateHints(hints: EndpointHints, field: string): readonly FieldError[] {
   const errors: FieldError[] = [];
-  const judges = { forZones: labelValue, forNodes: dns1123Subdomain } as const;
+  const validators = { forZones: labelValue, forNodes: dns1123Subdomain } as const;
   for (const part of ['forZones', 'forNodes'] as const) {
     const names = (hints[part] ?? []).map(({ name = '' }) => name);
     if (names.length > LIMITS.hints) return [...errors, fieldTooMany(`${field}.${part}`, names.length, LIMITS.hints)];
     for (const [i, name] of names.entries()) {
       const at = `${field}.${part}[${i}].name`;
       if (names.indexOf(name) < i) errors.push(fieldDuplicate(at, name));
-      errors.push(...judges[part](name).map((text) => fieldInvalid(at, name, text)));
+      errors.push(...validators[part](name).map((text) => fieldInvalid(at, name, text)));
     }
   }
   return errors;

@@ -12,7 +12,7 @@ import type {
 
 /** Source: Kubernetes pkg/apis/flowcontrol/{v1/defaults.go,validation}. */
 
-const MOST_QUEUES = 10_000_000;
+const MAX_QUEUES = 10_000_000;
 /** Bits of the hash that chooses the queues of a flow. Source: apiserver pkg/util/shufflesharding. */
 const HASH_BITS = 60;
 const ROUND_TRIP = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares';
@@ -111,7 +111,7 @@ function validateQueuing({ queues, handSize, queueLengthLimit }: QueuingConfigur
   const wrong = (part: string, value: number, why: string) => errors.push(fieldInvalid(`${field}.${part}`, value, why));
   if (queueLengthLimit <= 0) wrong('queueLengthLimit', queueLengthLimit, 'must be positive');
   if (queues <= 0) wrong('queues', queues, 'must be positive');
-  else if (queues > MOST_QUEUES) wrong('queues', queues, `must not be greater than ${MOST_QUEUES}`);
+  else if (queues > MAX_QUEUES) wrong('queues', queues, `must not be greater than ${MAX_QUEUES}`);
   const bits = Math.ceil(Math.log2(queues) * handSize);
   if (handSize <= 0) wrong('handSize', handSize, 'must be positive');
   else if (handSize > queues) wrong('handSize', handSize, `should not be greater than queues (${queues})`);

@@ -36,16 +36,16 @@ import {
 
 /** Validation of a claim's allocation and consumers. Source: Kubernetes pkg/apis/resource/validation. */
 
-const MOST_CONSUMERS = 256;
-const MOST_CONDITIONS = 8;
-const MOST_ADDRESSES = 16;
+const MAX_CONSUMERS = 256;
+const MAX_CONDITIONS = 8;
+const MAX_ADDRESSES = 16;
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 export function validateClaimStatus(next: ResourceClaim, old: ResourceClaim): readonly FieldError[] {
   const { allocation, reservedFor = [], devices } = next.status;
   const allocated = new Set((allocation?.devices.results ?? []).map(deviceKey));
   return [
-    ...validateList(reservedFor, MOST_CONSUMERS, 'status.reservedFor', validateConsumer, ({ uid }) => uid),
+    ...validateList(reservedFor, MAX_CONSUMERS, 'status.reservedFor', validateConsumer, ({ uid }) => uid),
     ...validateList(
       devices,
       -1,
@@ -144,7 +144,7 @@ function validateDeviceStatus(device: AllocatedDeviceStatus, field: string, allo
     ...validateLabelText(name, `${field}.device`),
     ...validateShare(shareID, `${field}.shareID`),
     ...(allocated.has(key) ? [] : [fieldInvalid(field, shown, 'must be an allocated device in the claim')]),
-    ...(found > MOST_CONDITIONS ? [fieldTooMany(`${field}.conditions`, found, MOST_CONDITIONS)] : []),
+    ...(found > MAX_CONDITIONS ? [fieldTooMany(`${field}.conditions`, found, MAX_CONDITIONS)] : []),
     ...validateConditions(conditions, `${field}.conditions`),
     ...(data === undefined ? [] : validateRaw(data, LIMITS.parameterBytes, `${field}.data`)),
     ...(networkData === undefined ? [] : validateNetwork(networkData, `${field}.networkData`)),
@@ -157,7 +157,7 @@ function validateNetwork({ interfaceName = '', hardwareAddress = '', ips }: Netw
     ...(hardwareAddress.length > 128 ? [fieldTooLong(`${field}.hardwareAddress`, 128)] : []),
     ...validateList(
       ips,
-      MOST_ADDRESSES,
+      MAX_ADDRESSES,
       `${field}.ips`,
       (ip, at) => interfaceAddress(at, ip),
       (ip) => ip,

@@ -30,7 +30,7 @@ export const RESOURCE_LIMITS = {
   identifierBytes: 32,
 } as const;
 
-type Judge<T> = (item: T, field: string) => readonly FieldError[];
+type Validator<T> = (item: T, field: string) => readonly FieldError[];
 
 /**
  * Validates the items of a list of limited length; the items of a longer list are not checked. `keyOf`: the key that
@@ -40,12 +40,12 @@ export function validateList<T>(
   items: readonly T[] | undefined | null,
   most: number,
   field: string,
-  judge: Judge<T>,
+  validator: Validator<T>,
   keyOf?: (item: T) => string,
 ): readonly FieldError[] {
   const all = items ?? [];
   if (most >= 0 && all.length > most) return [fieldTooMany(field, all.length, most)];
-  const errors = all.flatMap((item, i) => judge(item, `${field}[${i}]`));
+  const errors = all.flatMap((item, i) => validator(item, `${field}[${i}]`));
   if (keyOf === undefined) return errors;
   const seen = new Set<string>();
   for (const [i, item] of all.entries()) {
@@ -158,7 +158,7 @@ export function validateRaw(value: unknown, mostBytes: number, field: string): r
   return [fieldInvalid(field, '<value omitted>', 'must be a valid JSON object')];
 }
 
-const MOST_BINDING_CONDITIONS = 4;
+const MAX_BINDING_CONDITIONS = 4;
 
 /** Validates the conditions that a device must reach before its Pod is bound, and those that signal failure. */
 export function validateBindingConditions(
@@ -169,8 +169,8 @@ export function validateBindingConditions(
   const [conditions, failures] = [given ?? [], givenFailures ?? []];
   const [good, bad] = [`${field}.bindingConditions`, `${field}.bindingFailureConditions`];
   const errors = [
-    ...validateList(conditions, MOST_BINDING_CONDITIONS, good, validateQualified),
-    ...validateList(failures, MOST_BINDING_CONDITIONS, bad, validateQualified),
+    ...validateList(conditions, MAX_BINDING_CONDITIONS, good, validateQualified),
+    ...validateList(failures, MAX_BINDING_CONDITIONS, bad, validateQualified),
   ];
   const [isConditionRepeated, isFailureRepeated] = [repeats(conditions), repeats(failures)];
   for (const [i, name] of conditions.entries())

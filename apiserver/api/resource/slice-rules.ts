@@ -199,9 +199,9 @@ function validateAttribute(attribute: DeviceAttribute, field: string): readonly 
   ];
   for (const [name, list] of lists) {
     if (list?.length === 0) errors.push(fieldInvalid(`${field}.${name}`, [], 'must not be empty if specified'));
-    const judge = name === 'strings' ? textError : name === 'versions' ? versionErrors : undefined;
+    const validator = name === 'strings' ? textError : name === 'versions' ? versionErrors : undefined;
     for (const [i, item] of (list ?? []).entries())
-      if (judge !== undefined) errors.push(...judge(String(item), `${field}.${name}[${i}]`));
+      if (validator !== undefined) errors.push(...validator(String(item), `${field}.${name}[${i}]`));
   }
   const set = [int, bool, string, version].filter((value) => value !== undefined).length + lists.length;
   if (set !== 1)

@@ -127,8 +127,8 @@ export const validateProvisioner = (name: string, field: string): readonly Field
     ? [fieldRequired(field, '')]
     : qualifiedName(name.toLowerCase()).map((why) => fieldInvalid(field, name.toLowerCase(), why));
 
-const MOST_PARAMETERS = 512;
-const MOST_PARAMETER_BYTES = 256 * 1024;
+const MAX_PARAMETERS = 512;
+const MAX_PARAMETER_BYTES = 256 * 1024;
 
 /** At most 512 of them, in 256 KiB. */
 export function validateParameters(
@@ -136,10 +136,10 @@ export function validateParameters(
   field: string,
 ): readonly FieldError[] {
   const entries = Object.entries(parameters ?? {});
-  if (entries.length > MOST_PARAMETERS) return [fieldTooLong(field, MOST_PARAMETERS)];
+  if (entries.length > MAX_PARAMETERS) return [fieldTooLong(field, MAX_PARAMETERS)];
   const bytes = entries.reduce((sum, [name, value]) => sum + Buffer.byteLength(name) + Buffer.byteLength(value), 0);
   return [
     ...entries.flatMap(([name]) => (name === '' ? [fieldInvalid(field, name, 'field can not be empty.')] : [])),
-    ...(bytes > MOST_PARAMETER_BYTES ? [fieldTooLong(field, MOST_PARAMETER_BYTES)] : []),
+    ...(bytes > MAX_PARAMETER_BYTES ? [fieldTooLong(field, MAX_PARAMETER_BYTES)] : []),
   ];
 }

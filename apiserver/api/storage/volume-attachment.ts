@@ -132,12 +132,12 @@ function validateSource({ persistentVolumeName, inlineVolumeSpec }: VolumeAttach
     : [];
 }
 
-const MOST_METADATA_BYTES = 256 * 1024;
-const MOST_MESSAGE_BYTES = 1024;
+const MAX_METADATA_BYTES = 256 * 1024;
+const MAX_MESSAGE_BYTES = 1024;
 
 function validateMetadata(metadata: Readonly<Record<string, string>>): readonly FieldError[] {
   const bytes = Object.entries(metadata).reduce((sum, entry) => sum + Buffer.byteLength(entry.join('')), 0);
-  return bytes > MOST_METADATA_BYTES ? [fieldTooLong('status.attachmentMetadata', MOST_METADATA_BYTES)] : [];
+  return bytes > MAX_METADATA_BYTES ? [fieldTooLong('status.attachmentMetadata', MAX_METADATA_BYTES)] : [];
 }
 
 function validateError(error: VolumeError | undefined, field: string): readonly FieldError[] {
@@ -145,7 +145,7 @@ function validateError(error: VolumeError | undefined, field: string): readonly 
   const { message = '', errorCode = 0 } = error;
   return [
     // kube-apiserver reports the limit of the metadata here.
-    ...(Buffer.byteLength(message) > MOST_MESSAGE_BYTES ? [fieldTooLong(`${field}.message`, MOST_METADATA_BYTES)] : []),
+    ...(Buffer.byteLength(message) > MAX_MESSAGE_BYTES ? [fieldTooLong(`${field}.message`, MAX_METADATA_BYTES)] : []),
     ...(errorCode < 0
       ? [fieldInvalid(`${field}.errorCode`, errorCode, 'must be between 0 and 2147483647, inclusive')]
       : []),

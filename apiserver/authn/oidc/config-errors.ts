@@ -4,7 +4,7 @@ import { type FieldError, fieldDuplicate, fieldInvalid, fieldRequired, fieldTooM
 import type { AuthenticationConfiguration, JwtAuthenticator } from './config.ts';
 import { mappingErrors, ruleErrors, userRuleErrors } from './mapping-errors.ts';
 
-const MOST_ISSUERS = 64;
+const MAX_ISSUERS = 64;
 
 /**
  * Returns the errors in a configuration. `ownIssuers`: those of service-account tokens, which no other may have.
@@ -14,7 +14,7 @@ export function configurationErrors(
   { jwt = [], anonymous }: AuthenticationConfiguration,
   ownIssuers: readonly string[],
 ): readonly FieldError[] {
-  if (jwt.length > MOST_ISSUERS) return [fieldTooMany('jwt', jwt.length, MOST_ISSUERS)];
+  if (jwt.length > MAX_ISSUERS) return [fieldTooMany('jwt', jwt.length, MAX_ISSUERS)];
   const repeated = (value: string, index: number, of: (one: JwtAuthenticator) => string): boolean =>
     value !== '' && jwt.slice(0, index).some((other) => of(other) === value);
   const urlOf = ({ issuer }: JwtAuthenticator): string => issuer.url;

@@ -50,7 +50,7 @@ interface Clause {
 
 const PARSING = 'could not parse formatting clause: ';
 /** More decimal places than any number has would only waste memory. */
-const MOST_DIGITS = 1000;
+const MAX_DIGITS = 1000;
 
 function interpolated(form: string, size: number, show: (clause: Clause, i: number) => string): string {
   let text = '';
@@ -81,7 +81,7 @@ function clauseAt(form: string, at: number): { readonly clause: Clause; readonly
     const precision = `${PARSING}error while parsing precision: `;
     if (at + all.length >= form.length)
       throw new EvaluationError(`${precision}could not find end of precision specifier`);
-    if (digits === '' || Number(digits) > MOST_DIGITS) {
+    if (digits === '' || Number(digits) > MAX_DIGITS) {
       const why = digits === '' ? 'invalid syntax' : 'value out of range';
       throw new EvaluationError(
         `${precision}error while converting precision to integer: strconv.Atoi: parsing "${digits}": ${why}`,

@@ -44,10 +44,10 @@ function flat(list: List, depth: bigint): Value {
   return new List(level(list.values(), Math.min(Number(depth), 250)));
 }
 
-const MOST_RANGE = 1_000_000n;
+const MAX_RANGE = 1_000_000n;
 
 function range(size: bigint): Value {
-  if (size > MOST_RANGE) throw new EvaluationError(`lists.range(${size}) is too large`);
+  if (size > MAX_RANGE) throw new EvaluationError(`lists.range(${size}) is too large`);
   return new List(Array.from({ length: Math.max(0, Number(size)) }, (_, i) => BigInt(i)));
 }
 

@@ -4,7 +4,7 @@ import {
   dns1123Subdomain,
   labelName,
   labelValue,
-  nameJudge,
+  nameValidator,
   qualifiedName,
   subdomainName,
 } from '../../scheme/names.ts';
@@ -17,13 +17,13 @@ import { urlProblem } from './urls.ts';
 export class Format implements Opaque {
   readonly typeName = 'kubernetes.NamedFormat';
   readonly name: string;
-  readonly judge: (text: string) => readonly string[];
+  readonly validator: (text: string) => readonly string[];
   /** The length of its pattern, by which its cost is counted. */
   readonly patternSize: number;
-  constructor(name: string, patternSize: number, judge: (text: string) => readonly string[]) {
+  constructor(name: string, patternSize: number, validator: (text: string) => readonly string[]) {
     this.name = name;
     this.patternSize = patternSize;
-    this.judge = judge;
+    this.validator = validator;
   }
   equals(other: Format): boolean {
     return this.name === other.name;
@@ -31,9 +31,9 @@ export class Format implements Opaque {
 }
 
 const test = (form: RegExp, why: string) => (text: string) => (form.test(text) ? [] : [why]);
-const label1035 = nameJudge(dns1035Label);
-type Judge = (text: string) => readonly string[];
-const FORMATS: Readonly<Record<string, readonly [patternSize: number, judge: Judge]>> = {
+const label1035 = nameValidator(dns1035Label);
+type Validator = (text: string) => readonly string[];
+const FORMATS: Readonly<Record<string, readonly [patternSize: number, validator: Validator]>> = {
   dns1123Label: [30, dns1123Label],
   dns1123Subdomain: [60, dns1123Subdomain],
   dns1035Label: [30, dns1035Label],
@@ -55,11 +55,11 @@ const FORMATS: Readonly<Record<string, readonly [patternSize: number, judge: Jud
   datetime: [70, (text) => (parseTimestamp(text) === undefined ? ['invalid datetime'] : [])],
 };
 const formats = new Map(
-  Object.entries(FORMATS).map(([name, [patternSize, judge]]) => [name, new Format(name, patternSize, judge)]),
+  Object.entries(FORMATS).map(([name, [patternSize, validator]]) => [name, new Format(name, patternSize, validator)]),
 );
 
-function validate({ judge }: Format, text: string): Optional {
-  const why = judge(text);
+function validate({ validator }: Format, text: string): Optional {
+  const why = validator(text);
   return why.length === 0 ? Optional.none : new Optional(new List(why));
 }
 

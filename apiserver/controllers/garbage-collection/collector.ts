@@ -69,11 +69,11 @@ class GarbageCollector implements ObjectListener {
   async start(): Promise<void> {
     await this.#resources.start();
     this.#isFilled = true;
-    let judged = 0;
+    let checked = 0;
     for (const dependent of [...this.#dependents.all()]) {
-      if (++judged % CONTROLLER_LIMITS.objectsPerTurn === 0) await this.#services.clock.turn();
+      if (++checked % CONTROLLER_LIMITS.objectsPerTurn === 0) await this.#services.clock.turn();
       // An object that was deleted or changed in the meantime was handled by its event.
-      if (this.#dependents.get(dependent.key) === dependent) this.#judge(dependent);
+      if (this.#dependents.get(dependent.key) === dependent) this.#checkOwners(dependent);
     }
   }
 
@@ -89,7 +89,7 @@ class GarbageCollector implements ObjectListener {
     if (deletion === 'foreground') this.#waiting.set(uid, key);
     if (deletion === 'foreground' || deletion === 'orphan') this.#queue.add(key);
     const dependent = this.#dependents.get(key);
-    if (this.#isFilled && dependent !== undefined && deletion === undefined) this.#judge(dependent);
+    if (this.#isFilled && dependent !== undefined && deletion === undefined) this.#checkOwners(dependent);
   }
 
   vanished(key: string, uid: string): void {
@@ -109,7 +109,7 @@ class GarbageCollector implements ObjectListener {
   }
 
   /** Queues an object, unless all its owners are known to exist. */
-  #judge({ key, owners }: Dependent): void {
+  #checkOwners({ key, owners }: Dependent): void {
     const isHeld = owners.every((owner) => this.#owners.isSeen(owner, key) && !this.#waiting.has(owner.uid));
     if (!isHeld) this.#queue.add(key);
   }

@@ -9,9 +9,9 @@ export const delay: ClusterFault = {
     const names = cluster.members.map(({ name }) => name);
     const most = prng.between(20, 300);
     const lastsMs = prng.between(2_000, 8_000);
-    const mend = cluster.network.impair({ from: names, to: names, delayMs: [most / 4, most] });
+    const restore = cluster.network.impair({ from: names, to: names, delayMs: [most / 4, most] });
     const text = `everything between members is late by up to ${most} ms for ${(lastsMs / 1000).toFixed(1)} s`;
-    return { text, member: undefined, lastsMs, heal: mend };
+    return { text, member: undefined, lastsMs, heal: restore };
   },
 };
 
@@ -24,8 +24,8 @@ export const loss: ClusterFault = {
     const names = cluster.members.map(({ name }) => name);
     const share = prng.between(1, 10) / 100;
     const lastsMs = prng.between(2_000, 8_000);
-    const mend = cluster.network.impair({ from: names, to: names, loss: share });
+    const restore = cluster.network.impair({ from: names, to: names, loss: share });
     const text = `${Math.round(share * 100)} % of what members send is lost for ${(lastsMs / 1000).toFixed(1)} s`;
-    return { text, member: undefined, lastsMs, heal: mend };
+    return { text, member: undefined, lastsMs, heal: restore };
   },
 };

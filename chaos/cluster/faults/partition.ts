@@ -15,9 +15,9 @@ export const partition: ClusterFault = {
     const others = names.filter((name) => !group.includes(name));
     if (group.length === 0 || others.length === 0) return undefined;
     const lastsMs = prng.between(2_000, 10_000);
-    const mend = cluster.network.part(group, others);
+    const restore = cluster.network.part(group, others);
     const text = `partition ${group.join(' ')} | ${others.join(' ')} for ${(lastsMs / 1000).toFixed(1)} s`;
-    return { text, member: group.length === 1 ? group[0] : undefined, lastsMs, heal: mend };
+    return { text, member: group.length === 1 ? group[0] : undefined, lastsMs, heal: restore };
   },
 };
 
@@ -34,10 +34,10 @@ export const oneWay: ClusterFault = {
     const isDeaf = prng.chance(0.5);
     const [from, to] = isDeaf ? [others, [member.name]] : [[member.name], others];
     const lastsMs = prng.between(2_000, 10_000);
-    const mend = cluster.network.impair({ from, to, isCut: true });
+    const restore = cluster.network.impair({ from, to, isCut: true });
     const what = isDeaf ? 'nothing reaches' : 'nothing is heard of';
     const text = `${what} ${described(member, leader)} for ${(lastsMs / 1000).toFixed(1)} s`;
-    return { text, member: member.name, lastsMs, heal: mend };
+    return { text, member: member.name, lastsMs, heal: restore };
   },
 };
 

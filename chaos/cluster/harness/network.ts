@@ -68,10 +68,10 @@ export class PeerNetwork {
 
   /** Cuts both directions between two groups. */
   part(group: readonly string[], others: readonly string[]): () => void {
-    const mend = [this.impair({ from: group, to: others, isCut: true })];
-    mend.push(this.impair({ from: others, to: group, isCut: true }));
+    const restore = [this.impair({ from: group, to: others, isCut: true })];
+    restore.push(this.impair({ from: others, to: group, isCut: true }));
     return () => {
-      for (const each of mend) each();
+      for (const each of restore) each();
     };
   }
 

@@ -35,7 +35,7 @@ class Watches implements ClientWork {
     const prefix = PREFIXES[client.id % PREFIXES.length] ?? '';
     const prevKv = client.id % 2 === 0;
     this.#records.push({ client: client.id, prefix, from: 1, told, prevKv });
-    const take = (response: WatchResponse): void => void told.push(toldBy(response));
+    const take = (response: WatchResponse): void => void told.push(messageFrom(response));
     const watcher = new Watcher({ kv: client.kv, prng: client.prng, prefix, prevKv, take });
     const [behind] = await Promise.all([watcher.run(until), this.#write(client, until)]);
     if (behind !== undefined) this.#behind.push(`client ${client.id}: ${behind}`);
@@ -56,7 +56,7 @@ class Watches implements ClientWork {
   }
 }
 
-function toldBy(response: WatchResponse): WatchTold {
+function messageFrom(response: WatchResponse): WatchTold {
   const events = response.events.map((event) => ({ revision: revisionOf(event), change: changeOf(event) }));
   return { events, revision: response.header?.revision ?? 0, isProgress: events.length === 0 };
 }

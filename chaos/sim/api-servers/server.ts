@@ -14,7 +14,7 @@ export interface SimApiServer {
 }
 
 /** Receives an API server's log messages. */
-type Tell = (member: string, message: string, fields: object) => void;
+type LogListener = (member: string, message: string, fields: object) => void;
 
 /**
  * Every API server of a run has the same kind of settings; compaction is so frequent that watches find their revision
@@ -23,8 +23,8 @@ type Tell = (member: string, message: string, fields: object) => void;
 const COMPACTION_MS = 15_000;
 
 /** Starts one on the current run of a member. */
-export function startApiServer(member: SimMember, run: ActiveRun, prng: Prng, tell: Tell): SimApiServer {
-  const log = (fields: object, message: string): void => tell(member.name, message, fields);
+export function startApiServer(member: SimMember, run: ActiveRun, prng: Prng, onLog: LogListener): SimApiServer {
+  const log = (fields: object, message: string): void => onLog(member.name, message, fields);
   const core = buildServerCore({
     ...SETTINGS,
     clock: run.clock,
@@ -35,7 +35,7 @@ export function startApiServer(member: SimMember, run: ActiveRun, prng: Prng, te
     logger: { info: () => undefined, warn: log, error: log },
   });
   // The server retries until the store is available. Requests before that get a corresponding error.
-  core.start(6443).catch((error: unknown) => tell(member.name, 'cannot become ready', { err: error }));
+  core.start(6443).catch((error: unknown) => onLog(member.name, 'cannot become ready', { err: error }));
   return { run, core };
 }
 

@@ -2,7 +2,7 @@ import type { NamedRuleWithOperations } from '../../../apiserver/api/admissionre
 import type { Discovery, ServedKind } from '../../../apiserver/client/api-client.ts';
 
 /** When a rule has named this many kinds, no further ones are looked for. Source: typechecking.go, maxTypesToCheck. */
-const MOST_KINDS = 10;
+const MAX_KINDS = 10;
 
 /**
  * Returns the kinds that the rules of a policy name, by group, version and kind. Rules with a wildcard in their groups
@@ -11,9 +11,9 @@ const MOST_KINDS = 10;
 export function judgedKinds(rules: readonly NamedRuleWithOperations[], discovery: Discovery): readonly ServedKind[] {
   const found = new Set<ServedKind>();
   for (const rule of rules) {
-    const kinds = kindsOf(rule, discovery).slice(0, MOST_KINDS);
+    const kinds = kindsOf(rule, discovery).slice(0, MAX_KINDS);
     for (const kind of kinds) found.add(kind);
-    if (kinds.length === MOST_KINDS) break;
+    if (kinds.length === MAX_KINDS) break;
   }
   return [...found].sort(byKind);
 }

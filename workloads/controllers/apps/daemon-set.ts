@@ -109,7 +109,7 @@ function replacements(
   const wanted = homes.filter((home) => home.wanted);
   const surge = scaled(rollingUpdate?.maxSurge, wanted.length, Math.ceil);
   const allowed = scaled(rollingUpdate?.maxUnavailable ?? 1, wanted.length, Math.ceil);
-  let room = (surge > 0 ? 0 : allowed) - wanted.filter(({ pods }) => !pods.some(serves)).length;
+  let budget = (surge > 0 ? 0 : allowed) - wanted.filter(({ pods }) => !pods.some(serves)).length;
   let extra = surge - wanted.filter(({ pods }) => pods.length > 1).length;
   const create: Node[] = [];
   const remove: Pod[] = [];
@@ -120,9 +120,9 @@ function replacements(
     else if (surge > 0 && extra > 0 && !pods.some(isNew)) {
       create.push(node);
       extra--;
-    } else if (surge === 0 && room > 0) {
+    } else if (surge === 0 && budget > 0) {
       remove.push(...old);
-      room--;
+      budget--;
     }
   }
   return { create, remove };

@@ -97,7 +97,7 @@ async function make(
   } catch (error) {
     if (isAlreadyThere(error)) return settleCollision(tools, one, { name, error });
     if (!isLeavingNamespace(error))
-      await tellFailure(tools, one, `Failed to create new replica set "${name}": ${messageOf(error)}`);
+      await reportFailure(tools, one, `Failed to create new replica set "${name}": ${messageOf(error)}`);
     throw error;
   }
 }
@@ -119,7 +119,7 @@ async function settleCollision(
   throw error;
 }
 
-async function tellFailure(tools: Tools, one: Deployment, message: string): Promise<void> {
+async function reportFailure(tools: Tools, one: Deployment, message: string): Promise<void> {
   const reason = 'ReplicaSetCreateError';
   tools.event(one, { type: 'Warning', reason, message });
   if (!hasDeadline(one)) return;

@@ -40,8 +40,8 @@ export function sizeOfNewest(deployment: Deployment, sets: readonly ReplicaSet[]
   const wanted = replicasOf(deployment);
   if (!isRolling(deployment)) return wanted;
   const allowed = wanted + scaled(deployment.spec.strategy.rollingUpdate?.maxSurge, wanted, Math.ceil);
-  const room = allowed - wantedIn(sets);
-  return room <= 0 ? current : current + Math.min(room, wanted - current);
+  const budget = allowed - wantedIn(sets);
+  return budget <= 0 ? current : current + Math.min(budget, wanted - current);
 }
 
 /** Reports whether the newest ReplicaSet has all of the Deployment's desired replicas. */

@@ -75,8 +75,10 @@ export function countedStatus(
   };
   const status: DeploymentStatus = { observedGeneration: deployment.metadata.generation };
   for (const [name, count] of Object.entries(counts)) if (count > 0) status[name as keyof typeof counts] = count;
-  const isTold = sets.every((set) => !set.status.observedGeneration || set.status.terminatingReplicas !== undefined);
-  if (isTold) status.terminatingReplicas = sum((set) => set.status.terminatingReplicas);
+  const isReported = sets.every(
+    (set) => !set.status.observedGeneration || set.status.terminatingReplicas !== undefined,
+  );
+  if (isReported) status.terminatingReplicas = sum((set) => set.status.terminatingReplicas);
   const { conditions, collisionCount } = deployment.status;
   if (collisionCount !== undefined) status.collisionCount = collisionCount;
   if (conditions !== undefined) status.conditions = [...conditions];

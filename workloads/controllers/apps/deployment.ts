@@ -98,15 +98,15 @@ async function shrinkOld(tools: Tools, one: Deployment, { newest, old, all }: Re
   if (active.length === 0 || newest === undefined) return false;
   const minAvailable = replicasOf(one) - maxUnavailable(one);
   const unavailableNew = replicasOf(newest) - (newest.status.availableReplicas ?? 0);
-  let room = wantedIn(all) - minAvailable - unavailableNew;
-  if (room <= 0) return false;
+  let budget = wantedIn(all) - minAvailable - unavailableNew;
+  if (budget <= 0) return false;
   const sizes = new Map(active.map((set) => [set, replicasOf(set)]));
   const shrink = (set: ReplicaSet, by: number): void => void sizes.set(set, (sizes.get(set) ?? 0) - by);
   for (const set of active) {
-    const unhealthy = Math.min(room, replicasOf(set) - (set.status.availableReplicas ?? 0));
+    const unhealthy = Math.min(budget, replicasOf(set) - (set.status.availableReplicas ?? 0));
     if (unhealthy <= 0) continue;
     shrink(set, unhealthy);
-    room -= unhealthy;
+    budget -= unhealthy;
   }
   let surplus = availableIn(all) - minAvailable;
   for (const set of active) {

@@ -17,7 +17,7 @@ import { controllerReference } from '../claim.ts';
 export const claimName = (set: StatefulSet, template: string, ordinal: number): string =>
   `${template}-${set.metadata.name}-${ordinal}`;
 
-export const tell = (tools: Tools, set: StatefulSet, reason: string, message: string): void =>
+export const recordEvent = (tools: Tools, set: StatefulSet, reason: string, message: string): void =>
   tools.event(set, { type: reason.startsWith('Failed') ? 'Warning' : 'Normal', reason, message });
 
 /** Wakes the sets whose Pods may lack a claim that is gone. */
@@ -69,7 +69,7 @@ export async function createClaims(
       isAlreadyThere,
     );
     const message = `Create Claim ${name} Pod ${podName} in StatefulSet ${set.metadata.name} success`;
-    if (created !== undefined) tell(tools, set, 'SuccessfulCreate', message);
+    if (created !== undefined) recordEvent(tools, set, 'SuccessfulCreate', message);
   }
   return leaving;
 }

@@ -5,7 +5,7 @@ import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { messageOf, podOf } from '../core/pod-control.ts';
 import { REVISION_HASH, templateIn } from './revision-history.ts';
-import { claimName, createClaims, tell } from './stateful-claims.ts';
+import { claimName, createClaims, recordEvent } from './stateful-claims.ts';
 
 /** The Pods of a StatefulSet, each with a number, a name and claims of its own. Source: pkg/controller/statefulset/stateful_pod_control.go. */
 
@@ -27,7 +27,12 @@ export async function createMember(
     const leaving = await createClaims(tools, set, { ordinal, pod: undefined });
     if (leaving !== undefined) {
       const why = `pvc ${leaving} is being deleted`;
-      tell(tools, set, 'FailedCreate', `Create Pod ${name} in StatefulSet ${set.metadata.name} failed error: ${why}`);
+      recordEvent(
+        tools,
+        set,
+        'FailedCreate',
+        `Create Pod ${name} in StatefulSet ${set.metadata.name} failed error: ${why}`,
+      );
       return;
     }
     const template = templateIn(revision);
@@ -47,11 +52,11 @@ export async function createMember(
     template.spec.subdomain = set.spec.serviceName ?? '';
     const { metadata } = podOf(statefulSet, set, template);
     await tools.create<Pod>(podShape, { metadata: { ...metadata, name }, spec: template.spec });
-    tell(tools, set, 'SuccessfulCreate', `Create Pod ${name} in StatefulSet ${set.metadata.name} successful`);
+    recordEvent(tools, set, 'SuccessfulCreate', `Create Pod ${name} in StatefulSet ${set.metadata.name} successful`);
   } catch (error) {
     // The Pod before it may not be gone from the store yet.
     if (isAlreadyThere(error)) return;
-    tell(
+    recordEvent(
       tools,
       set,
       'FailedCreate',
@@ -64,7 +69,7 @@ export async function createMember(
 /** Deletes a Pod; its claims stay, or go with it when they belong to it. */
 export async function deleteMember(tools: Tools, set: StatefulSet, pod: Pod): Promise<void> {
   await tools.remove(podShape, pod);
-  tell(
+  recordEvent(
     tools,
     set,
     'SuccessfulDelete',

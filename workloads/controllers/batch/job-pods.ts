@@ -78,14 +78,14 @@ export async function createMissing(
     tools.again(pauseMs);
     return 0;
   }
-  const wishes =
+  const newPods =
     job.spec.completionMode === 'Indexed'
       ? ripe(tools, freeIndexes(job, status, [...active, ...ending]).slice(0, missing), { replaced, nowMs }).map(
           (index) => indexedPod(job, index, replaced.get(index)),
         )
       : new Array(missing).fill(0).map(() => podWith(job));
-  await slowStart(wishes, (pod) => createPod(tools, job, pod));
-  return wishes.length;
+  await slowStart(newPods, (pod) => createPod(tools, job, pod));
+  return newPods.length;
 }
 
 /** Returns the indexes whose last Pod failed long enough ago. */

@@ -58,7 +58,7 @@ export const jobController = defineController({
         tools.update<Job>(jobShape, job, (draft) => void (draft.status = status), { subresource: 'status' }),
         isNotFound,
       );
-    if (isOver && end !== undefined) tellEnd(tools, job, end);
+    if (isOver && end !== undefined) recordEnd(tools, job, end);
     const counted = new Set([...succeeded, ...failed]);
     const isFree = (pod: Pod): boolean =>
       counted.has(pod.metadata.uid ?? '') || (hasEnded(pod) && isIgnored(pod) && !isReplaced(pod));
@@ -77,7 +77,7 @@ function finish(status: JobStatus, { target, last }: End, nowMs: number): void {
   if (last === 'Complete') status.completionTime = timestamp(nowMs);
 }
 
-function tellEnd(tools: Tools, job: Job, { target: { reason, message }, last }: End): void {
+function recordEnd(tools: Tools, job: Job, { target: { reason, message }, last }: End): void {
   if (last === 'Complete') tools.event(job, { type: 'Normal', reason: 'Completed', message: 'Job completed' });
   else tools.event(job, { type: 'Warning', reason, message });
 }

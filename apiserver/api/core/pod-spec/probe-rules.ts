@@ -25,14 +25,14 @@ export const validateProbes = (container: Container, graceSeconds: number | unde
         ];
   const once = ({ successThreshold = 0 }: Probe, place: string): Errors =>
     successThreshold === 1 ? [] : [fieldInvalid(`${place}.successThreshold`, successThreshold, 'must be 1')];
-  const judge = (probe: Probe | undefined, name: string, more: typeof once): Errors =>
+  const validator = (probe: Probe | undefined, name: string, more: typeof once): Errors =>
     probe === undefined
       ? []
       : [...validateProbe(probe, graceSeconds, `${field}.${name}`), ...more(probe, `${field}.${name}`)];
   return [
-    ...judge(livenessProbe, 'livenessProbe', once),
-    ...judge(readinessProbe, 'readinessProbe', grace),
-    ...judge(startupProbe, 'startupProbe', once),
+    ...validator(livenessProbe, 'livenessProbe', once),
+    ...validator(readinessProbe, 'readinessProbe', grace),
+    ...validator(startupProbe, 'startupProbe', once),
   ];
 };
 
@@ -61,18 +61,18 @@ function validateHandler(
   field: string,
 ): Errors {
   const { exec, httpGet, tcpSocket, grpc, sleep } = handler;
-  const judges: readonly (readonly [name: string, judge: ((place: string) => Errors) | undefined])[] = [
+  const validators: readonly (readonly [name: string, validator: ((place: string) => Errors) | undefined])[] = [
     ['exec', exec && ((place) => ((exec.command ?? []).length === 0 ? [fieldRequired(`${place}.command`, '')] : []))],
     ['httpGet', httpGet && ((place) => validateHttpGet(httpGet, place))],
     ['tcpSocket', tcpSocket && ((place) => portNumberOrName(tcpSocket.port, `${place}.port`))],
     ['grpc', grpc && ((place) => portNumber(grpc.port, `${place}.port`))],
     ['sleep', sleep && ((place) => validateSleep(sleep.seconds, graceSeconds, place))],
   ];
-  const given = judges.filter(([, judge]) => judge !== undefined);
+  const given = validators.filter(([, validator]) => validator !== undefined);
   if (given.length === 0) return [fieldRequired(field, 'must specify a handler type')];
-  return given.flatMap(([name, judge], i) =>
+  return given.flatMap(([name, validator], i) =>
     i === 0
-      ? (judge?.(`${field}.${name}`) ?? [])
+      ? (validator?.(`${field}.${name}`) ?? [])
       : [fieldForbidden(`${field}.${name}`, 'may not specify more than 1 handler type')],
   );
 }

@@ -41,16 +41,16 @@ export function validateResources(
   nameRule: NameRule = validateContainerResourceName,
 ): Errors {
   const errors: FieldError[] = [];
-  const judge = (part: 'limits' | 'requests', name: string, amount: string, more: Errors): void => {
+  const validator = (part: 'limits' | 'requests', name: string, amount: string, more: Errors): void => {
     const place = `${field}.${part}[${name}]`;
     errors.push(...nameRule(name, place), ...validateResourceAmount(name, amount, place), ...more);
     if (isHugePage(name) && !isWholePages(name, amount))
       errors.push(fieldInvalid(place, amount, `${amount} is not positive integer multiple of ${name}`));
   };
-  for (const name of Object.keys(limits).sort()) judge('limits', name, limits[name] ?? '', []);
+  for (const name of Object.keys(limits).sort()) validator('limits', name, limits[name] ?? '', []);
   for (const name of Object.keys(requests).sort()) {
     const amount = requests[name] ?? '';
-    judge('requests', name, amount, validateAgainstLimit(name, amount, ownOf(limits, name), field));
+    validator('requests', name, amount, validateAgainstLimit(name, amount, ownOf(limits, name), field));
   }
   const all = [...Object.keys(limits), ...Object.keys(requests)];
   if (all.some(isHugePage) && !all.includes('cpu') && !all.includes('memory'))

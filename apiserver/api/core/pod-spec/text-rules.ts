@@ -6,14 +6,14 @@ import { noBacksteps } from '../volume-source-rules.ts';
 
 export type Errors = readonly FieldError[];
 
-const judged =
-  (judge: (value: string) => readonly string[]) =>
+const fieldValidator =
+  (validator: (value: string) => readonly string[]) =>
   (value: string, field: string): Errors =>
-    judge(value).map((why) => fieldInvalid(field, value, why));
+    validator(value).map((why) => fieldInvalid(field, value, why));
 
-export const label = judged(dns1123Label);
-export const subdomain = judged(dns1123Subdomain);
-export const qualified = judged(qualifiedName);
+export const label = fieldValidator(dns1123Label);
+export const subdomain = fieldValidator(dns1123Subdomain);
+export const qualified = fieldValidator(qualifiedName);
 
 /** Validates a relative path that must not leave its base directory. */
 export const descendingPath = (path: string, field: string): Errors => [

@@ -66,7 +66,7 @@ export function validateVolumes(
 }
 
 type SourceName = Exclude<keyof Volume, 'name'>;
-type Judge<K extends SourceName> = (
+type Validator<K extends SourceName> = (
   source: NonNullable<Volume[K]>,
   field: string,
   volume: Volume,
@@ -76,21 +76,23 @@ interface Row {
   readonly name: SourceName;
   /** The source's name in messages, if kube-apiserver uses a different one there. */
   readonly refusedAs: string;
-  readonly judge: (volume: Volume, field: string, place: Place) => Errors;
+  readonly validator: (volume: Volume, field: string, place: Place) => Errors;
 }
 
 function row<K extends SourceName>(
   name: K,
-  judge: Judge<K>,
-  names: { refusedAs?: string; judgedAs?: string } = {},
+  validator: Validator<K>,
+  names: { refusedAs?: string; validatedAs?: string } = {},
 ): Row {
-  const { refusedAs = name, judgedAs = name } = names;
+  const { refusedAs = name, validatedAs = name } = names;
   return {
     name,
     refusedAs,
-    judge: (volume, field, place) => {
+    validator: (volume, field, place) => {
       const source = volume[name];
-      return source === undefined ? [] : judge(source as NonNullable<Volume[K]>, `${field}.${judgedAs}`, volume, place);
+      return source === undefined
+        ? []
+        : validator(source as NonNullable<Volume[K]>, `${field}.${validatedAs}`, volume, place);
     },
   };
 }
@@ -115,7 +117,7 @@ const SOURCES: readonly Row[] = [
     ...requiredText(repository, `${field}.repository`),
     ...descendingPath(directory, `${field}.directory`),
   ]),
-  row('gcePersistentDisk', validateGceDisk, { judgedAs: 'persistentDisk' }),
+  row('gcePersistentDisk', validateGceDisk, { validatedAs: 'persistentDisk' }),
   row('awsElasticBlockStore', validateAwsDisk),
   row('secret', ({ secretName, defaultMode, items = [] }, field) => [
     ...requiredText(secretName, `${field}.secretName`),
@@ -169,7 +171,7 @@ function validateSource(volume: Volume, field: string, place: Place): Errors {
   if (first === undefined) return [fieldRequired(field, 'must specify a volume type')];
   const why = 'may not specify more than 1 volume type';
   return [
-    ...first.judge(volume, field, place),
+    ...first.validator(volume, field, place),
     ...others.map(({ refusedAs }) => fieldForbidden(`${field}.${refusedAs}`, why)),
   ];
 }

@@ -5,7 +5,7 @@ import { groupBy, isAmong } from '../scheme/lists.ts';
 import type { NoPort } from './node-ports.ts';
 
 /** A node port that a Service needs. `port` 0: any. */
-export interface PortWish {
+export interface PortRequest {
   readonly port: number;
   /** Writes the port into the Service. */
   readonly fill: (port: number) => void;
@@ -16,9 +16,9 @@ export interface PortWish {
 /**
  * Returns the ports that a new Service needs. Source: Kubernetes registry/core/service/storage/alloc.go initNodePorts.
  */
-export function wishesOfNew(service: Service): readonly PortWish[] {
+export function portRequestsOfNew(service: Service): readonly PortRequest[] {
   const { ports = [] } = service.spec;
-  const wishes: PortWish[] = [];
+  const requests: PortRequest[] = [];
   // A port that is open for two protocols has one node port.
   const shared = new Map<number, { readonly port: number; readonly members: ServicePort[] }>();
   const chosen = groupBy(
@@ -37,22 +37,22 @@ export function wishesOfNew(service: Service): readonly PortWish[] {
     const requested = chosen.get(number)?.[0]?.nodePort ?? 0;
     const added = { port: group === undefined ? requested : own, members: [port] };
     if (group === undefined) shared.set(number, added);
-    wishes.push(wishFor(service, i, added));
+    requests.push(requestFor(service, i, added));
   }
-  return [...wishes, ...(needsHealthCheck(service) ? [healthCheckWish(service)] : [])];
+  return [...requests, ...(needsHealthCheck(service) ? [healthCheckRequest(service)] : [])];
 }
 
 /** Returns the ports that a changed Service needs in addition to its own. */
-export function wishesOfChanged(next: Service, old: Service): readonly PortWish[] {
+export function portRequestsOfChanged(next: Service, old: Service): readonly PortRequest[] {
   const known = new Set(nodePortsOf(old));
-  const wishes: PortWish[] = [];
+  const requests: PortRequest[] = [];
   for (const [i, port] of usesNodePorts(next) ? (next.spec.ports ?? []).entries() : []) {
     const own = port.nodePort ?? 0;
     if (own === 0 ? !getsNodePorts(next) : known.has(own)) continue;
     if (own !== 0) known.add(own);
-    wishes.push(wishFor(next, i, { port: own, members: [port] }));
+    requests.push(requestFor(next, i, { port: own, members: [port] }));
   }
-  return [...wishes, ...(needsHealthCheck(next) && !needsHealthCheck(old) ? [healthCheckWish(next)] : [])];
+  return [...requests, ...(needsHealthCheck(next) && !needsHealthCheck(old) ? [healthCheckRequest(next)] : [])];
 }
 
 /** Returns the ports that a changed Service no longer needs. */
@@ -69,11 +69,11 @@ export const allPortsOf = (service: Service): readonly number[] => [
   ...(needsHealthCheck(service) && service.spec.healthCheckNodePort ? [service.spec.healthCheckNodePort] : []),
 ];
 
-function wishFor(
+function requestFor(
   { metadata }: Service,
   i: number,
   { port, members }: { readonly port: number; readonly members: readonly ServicePort[] },
-): PortWish {
+): PortRequest {
   return {
     port,
     fill: (given) => {
@@ -88,7 +88,7 @@ function wishFor(
   };
 }
 
-function healthCheckWish({ spec }: Service): PortWish {
+function healthCheckRequest({ spec }: Service): PortRequest {
   const port = spec.healthCheckNodePort ?? 0;
   const what = port === 0 ? 'a HealthCheck NodePort 0' : `requested HealthCheck NodePort ${port}`;
   return {
