@@ -113,8 +113,9 @@ test('a cluster whose disk was rolled back starts a new timeline, and the old on
   await cluster.start();
   const after = follow(t, cluster, store);
   await after.put('a', 'new');
+  // Until it leads, the member takes the archive to be ahead of it in the old timeline.
+  await until(() => after.archiver.status().timeline === 2);
   await after.archived();
-  assert.equal(after.archiver.status().timeline, 2);
   assert.deepEqual([await latest(store, 1), await latest(store, 2)], ['a=lost', 'a=new']);
 });
 
