@@ -27,7 +27,7 @@ export interface RequestInfo {
   readonly subresource: string;
   /** The name in the path, or the one name that the field selector of a list or watch requires. */
   readonly name: string;
-  /** The segments of the path from the resource on. */
+  /** The path segments, starting with the resource. */
   readonly parts: readonly string[];
   readonly fieldSelector: string;
   readonly labelSelector: string;

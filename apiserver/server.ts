@@ -11,7 +11,7 @@ export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem'> {
   readonly bindAddress: string;
   /** The port to listen on. With 0, a free port is chosen. */
   readonly port: number;
-  /** With the CA that verifies client certificates. */
+  /** The TLS settings, including the CA that verifies client certificates. */
   readonly tls: ServingTls & { readonly clientCa: string };
   /** Lets a standby take over the controllers as soon as their server exits. Absent: it waits for the lease. */
   readonly presence?: (port: number) => Presence;

@@ -16,7 +16,7 @@ import {
 
 /** Frames are gathered in pieces of this size. */
 const SLAB_BYTES = 64 * 1024;
-/** Credit is given back to the server when it has used this much. */
+/** Flow-control credit is returned to the server once it has used this much. */
 const CREDIT_BYTES = 1024 * 1024;
 const NOTHING = Buffer.alloc(0);
 
@@ -39,7 +39,7 @@ export abstract class FrameConnection implements FrameSink {
   #uncreditedBytes = 0;
   isClosed = false;
 
-  /** `socket` is connected, and has agreed on HTTP/2. */
+  /** `socket` must be connected and have negotiated HTTP/2. */
   protected constructor(socket: Socket) {
     this.#socket = socket;
     socket.setNoDelay(true);

@@ -31,7 +31,7 @@ export interface Names {
   readonly growth: readonly string[];
 }
 
-/** Each selects all names that begin with it and a hyphen. */
+/** Name prefixes. Each selects all names that begin with it and a hyphen. */
 const GROUPS: readonly string[] = ['fresh', 'tool', 'growth'];
 
 /** The options of the command line. */

@@ -27,7 +27,7 @@ export interface Comparison {
    * compilation.
    */
   readonly warmUps?: { readonly keelson: readonly number[]; readonly etcd: readonly number[] };
-  /** Where the CPU of Keelson's members went, in a run that is not among these. */
+  /** The CPU breakdown of Keelson's members, measured in a separate run. */
   readonly cpu?: CpuShares;
   /** The throughput of members without a store under the same load. */
   readonly bare?: Bound;
@@ -68,7 +68,7 @@ export const MEASURES = {
 /** Above this share of a core, the generator rather than the server is considered the bottleneck. */
 export const GENERATOR_BOUND = 0.85;
 
-/** Undefined when there is nothing to compare with. */
+/** Returns the ratios between the sides, or undefined if there is nothing to compare with. */
 export function ratios(comparison: Comparison, measure: (run: MeasuredRun) => number): Spread | undefined {
   return pairRatios(comparison.keelson.map(measure), comparison.etcd.map(measure));
 }
@@ -146,7 +146,7 @@ export function boundText(bound: Bound | undefined): string {
   return bound?.toEtcd === undefined ? '' : marked(spreadText(bound.toEtcd), bound.isDisturbed === true);
 }
 
-/** From the first second of a warm-up to its cheapest. */
+/** Formats a warm-up's cost, from its first second to its cheapest. */
 export function warmUpText(costs: readonly number[]): string {
   if (costs.length === 0) return '–';
   return `${(costs[0] ?? 0).toFixed(1)} → ${Math.min(...costs).toFixed(1)} us`;

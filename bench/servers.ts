@@ -23,7 +23,7 @@ export interface Side {
   stop(): Promise<void>;
 }
 
-/** Keelson and, unless it is alone, etcd. */
+/** Returns the sides to measure: Keelson, and etcd unless `against` is `none`. */
 export function sidesAgainst(against: 'etcd' | 'none'): readonly Side['name'][] {
   return against === 'etcd' ? ['keelson', 'etcd'] : ['keelson'];
 }
@@ -32,9 +32,9 @@ export interface KeelsonOptions {
   readonly members: number;
 }
 
-/** Where the sides are. */
+/** The environment in which the sides run. */
 export interface Stage {
-  /** On the disk that the members use. */
+  /** A directory on the disk that the members use. */
   readonly folder: string;
   /**
    * Starts Keelson members that write CPU profiles to `profileFolder` on request (`profile/hook.ts`), calls `use` and

@@ -33,7 +33,7 @@ const ONE: Size = { connections: 1, clients: 1 };
 const MANY: Size = { connections: 10, clients: 100 };
 const CROWD: Size = { connections: 100, clients: 1000 };
 
-/** 8 bytes, as in etcd's own benchmark. */
+/** Returns an 8-byte key, as in etcd's own benchmark. */
 const keyOf = (n: number): string => String(n % KEYS).padStart(8, '0');
 
 /** Messages that are encoded before the run, in an order that jumps about. */
@@ -154,7 +154,7 @@ function tool(
 
 const TOOL_PUT = ['--sequential-keys', `--key-space-size=${KEYS}`, '--key-size=8', `--val-size=${VALUE_BYTES}`];
 
-/** On members that have been warmed up. */
+/** The workloads that run on warmed-up members. */
 const WARM: readonly Workload[] = [
   unary('put', '/etcdserverpb.KV/Put', {
     sizes: [ONE, MANY, CROWD],
@@ -185,7 +185,7 @@ const FRESH: ReadonlySet<string> = new Set(
   ['put', 'range', 'txn-put', 'lease-keep-alive'].flatMap((name) => [name, `tool-${name}`]),
 );
 
-/** 8-byte keys, 256-byte values. */
+/** All workloads. They use 8-byte keys and 256-byte values. */
 export const WORKLOADS: readonly Workload[] = [
   ...WARM,
   ...WARM.filter(({ name }) => FRESH.has(name)).map((warm) => ({ ...warm, name: `fresh-${warm.name}`, isFresh: true })),

@@ -5,7 +5,7 @@ import type { RemoteClient } from './remote-client.ts';
 
 /** The documents of an aggregated API server about one group and version. */
 export interface RemoteDocuments {
-  /** In the format of APIGroupDiscoveryList. */
+  /** The resources, in the format of APIGroupDiscoveryList. */
   readonly resources: readonly JsonObject[];
   /** Undefined if the server publishes none. */
   readonly openApiV3: JsonObject | undefined;

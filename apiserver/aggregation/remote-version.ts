@@ -4,7 +4,7 @@ import type { JsonObject } from '../scheme/json.ts';
 export interface RemoteVersion {
   readonly group: string;
   readonly version: string;
-  /** In the format of APIGroupDiscoveryList. */
+  /** The resources, in the format of APIGroupDiscoveryList. */
   readonly resources: readonly JsonObject[];
   /** Whether the server is unreachable and this is its last known state. */
   readonly isStale: boolean;

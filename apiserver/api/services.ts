@@ -17,7 +17,7 @@ import type { ReviewHandler } from './review.ts';
  * than the object.
  */
 export interface BuiltInServices {
-  /** serviceaccounts/token. */
+  /** Serves the serviceaccounts/token subresource. */
   readonly createToken: CreateToken;
   readonly reviewToken: ReviewHandler<TokenReview>;
   readonly reviewSelf: ReviewHandler<SelfSubjectReview>;

@@ -11,7 +11,7 @@ import { fieldElement } from './path-element.ts';
 const SCALE_VERSION = 'autoscaling/v1';
 const IN_SCALE: FieldSet = namedFields('spec.replicas');
 
-/** Where the replicas of an object are: `spec.replicas`. */
+/** The path of an object's replica count, such as `spec.replicas`. */
 type Place = string;
 const pathOf = (place: Place): readonly string[] => place.split('.').map(fieldElement);
 

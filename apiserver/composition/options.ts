@@ -69,7 +69,7 @@ export interface ServerSettings {
   readonly serviceAccounts: {
     readonly signing: VerifyingKey;
     readonly verifying: readonly VerifyingKey[];
-    /** The first one signs. */
+    /** The token issuers. The first one is used for new tokens. */
     readonly issuers: readonly string[];
     readonly apiAudiences: readonly string[];
     /** 0 means no limit. */

@@ -6,7 +6,7 @@ import { tokenWebhook } from '../authn/token-webhook.ts';
 import type { WebhookTarget } from '../webhooks/kubeconfig-file.ts';
 import { WebhookServer } from '../webhooks/webhook-server.ts';
 
-/** Services outside this server that know which user a token belongs to. */
+/** External services that authenticate tokens. */
 export interface RemoteIdentitySettings {
   /** Token issuers. If absent, none can be added later either. */
   readonly jwt?: AuthenticationConfiguration['jwt'];

@@ -66,7 +66,7 @@ function maintain<T extends Kept>(name: string, object: T, spec: T['spec']): boo
   const isExplicit = annotation === 'true' || annotation === 'false';
   // Without the annotation, an object that was never modified is managed automatically.
   const isAutomatic = MANDATORY.includes(name) || (isExplicit ? annotation === 'true' : metadata.generation === 1);
-  // The exempt level may be changed by the administrator; validation fixes all else of the mandatory objects.
+  // The administrator may change the exempt level; validation keeps the rest of the mandatory objects fixed.
   const isOutdated = isAutomatic && !(name === 'exempt' && 'exempt' in spec) && !same(object.spec, spec);
   if (annotation === String(isAutomatic) && !isOutdated) return false;
   metadata.annotations = { ...metadata.annotations, [AUTO_UPDATE]: String(isAutomatic) };

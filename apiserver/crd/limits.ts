@@ -1,6 +1,6 @@
 /** Limits of custom resource definitions. */
 
-/** Versions of one CRD. */
+/** Maximum number of versions per CRD. */
 export const MAX_VERSIONS = 100;
 /** Nesting of a schema; deeper ones are rejected. */
 export const MAX_SCHEMA_DEPTH = 128;

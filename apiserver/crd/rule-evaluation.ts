@@ -28,7 +28,7 @@ interface Evaluation {
   readonly budget: Budget;
   readonly errors: FieldError[];
   readonly ratchets: boolean;
-  /** No further rule is run. */
+  /** Once set, no further rule is evaluated. */
   over: boolean;
 }
 

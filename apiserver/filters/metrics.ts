@@ -19,7 +19,7 @@ interface Row {
   readonly total: Counter.Internal;
   readonly duration: HistogramRow;
   readonly indicator: HistogramRow;
-  /** Only reads have one. */
+  /** The response size histogram. Only reads have one. */
   readonly size: HistogramRow | undefined;
 }
 

@@ -61,7 +61,7 @@ export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
   return objectReply({ ...call, definition: shown.definition }, created ? 201 : 200, shown.read(object), output);
 }
 
-/** Errors: ApiError 400. */
+/** Parses an apply patch. Errors: ApiError 400. */
 function readPatch(body: Buffer): { readonly patch: KubeObject; readonly faults: readonly string[] } {
   let parsed: ReturnType<typeof parseBody>;
   try {

@@ -52,7 +52,7 @@ export async function patch(call: ResourceCall): Promise<Reply> {
   return objectReply({ ...call, definition: kind }, 200, view.read(object), output);
 }
 
-/** Errors: ApiError 415. */
+/** Returns the request's patch type. Errors: ApiError 415. */
 function patchTypeOf({ definition, headers }: ResourceCall): string {
   const type = mediaTypeName(headers['content-type']);
   const accepted = [JSON_PATCH, MERGE_PATCH, ...(definition.strategicMerge ? [STRATEGIC] : [])];

@@ -10,7 +10,7 @@ export function flag(query: URLSearchParams, name: string): boolean | undefined 
   return text === null ? undefined : text.toLowerCase() !== 'false' && text !== '0';
 }
 
-/** Undefined when absent or empty. Errors: ApiError 400. */
+/** Parses an integer parameter. Returns undefined if it is absent or empty. Errors: ApiError 400. */
 export function integer(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name);
   if (text === null || text === '') return undefined;

@@ -10,7 +10,7 @@ import { parseLabelSelector } from '../selectors/label-selector.ts';
 export interface Selection {
   /** The requested version. The fields that a selector sees may differ between versions. */
   readonly apiVersion: string;
-  /** '' = all namespaces. */
+  /** The namespace, or empty for all namespaces. */
   readonly namespace: string;
   /** The one name that can match, when the field selector demands one. */
   readonly name: string | undefined;

@@ -25,7 +25,7 @@ import { writeReply } from './write-reply.ts';
 export interface ServeOptions {
   readonly handler: (request: ApiRequest) => Promise<Reply>;
   readonly host: string;
-  /** 0 = any free port. */
+  /** The port to listen on. With 0, a free port is chosen. */
   readonly port: number;
   /** If absent, the server uses plain HTTP/1.1, for tests or behind a proxy. */
   readonly tls?: ServingTls;

@@ -41,7 +41,7 @@ export class OpenApi {
   readonly #clock: Clock;
   readonly #remotes: RemoteDocumentSource | undefined;
   #generation = '';
-  /** By path below /openapi/v3/. */
+  /** The resources of each document, by path below /openapi/v3/. */
   #sources = new Map<string, readonly ResourceDefinition[] | JsonObject>();
   #documents = new Map<
     string,

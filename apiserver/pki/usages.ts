@@ -17,7 +17,7 @@ const KEY_USAGES: Readonly<Record<string, number>> = {
   'decipher only': 0b0_0000_0001,
 };
 
-/** In the order in which they appear in a certificate. */
+/** The extended key usages, in the order in which they appear in a certificate. */
 const EXTENDED_USAGES: readonly (readonly [name: string, oid: string])[] = [
   ['any', '2.5.29.37.0'],
   ['server auth', '1.3.6.1.5.5.7.3.1'],

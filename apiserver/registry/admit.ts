@@ -8,9 +8,9 @@ import { type RegistryParts, subresourceOf, type WriteTarget } from './write-tar
 /** The states of an object that admission sees for a write. */
 export interface AdmittedChange {
   readonly operation: 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
-  /** Undefined with DELETE. */
+  /** The new object. Undefined for DELETE. */
   readonly object?: KubeObject;
-  /** Undefined with CREATE. */
+  /** The old object. Undefined for CREATE. */
   readonly old?: KubeObject;
   readonly deletion?: DeleteOptions;
 }

@@ -6,7 +6,7 @@ export interface Column {
   readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'date';
   readonly format?: string;
   readonly description: string;
-  /** 0 is always shown, above 0 only with -o wide. */
+  /** Columns with priority 0 are always shown, others only with -o wide. */
   readonly priority: number;
   /** Its cells are sent without the column, as kube-apiserver does for one kind; kubectl does not show them. */
   readonly isUnnamed?: boolean;

@@ -49,7 +49,7 @@ export function planDeletion(
 
 const isNamespace = ({ group, kind }: ResourceDefinition): boolean => group === '' && kind === 'Namespace';
 
-/** Errors: ApiError 409. */
+/** Checks the preconditions of a deletion. Errors: ApiError 409. */
 export function checkDeletePreconditions(
   definition: ResourceDefinition,
   old: KubeObject,

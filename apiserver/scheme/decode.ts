@@ -21,7 +21,7 @@ import { parseYaml, yamlText } from './yaml-text.ts';
 export type MediaType = 'json' | 'yaml' | 'protobuf';
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict';
 
-/** The kind that a body must have; a ResourceDefinition is one. */
+/** The kind that a body must have. A ResourceDefinition satisfies this interface. */
 export interface WantedKind {
   readonly group: string;
   readonly version: string;

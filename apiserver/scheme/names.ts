@@ -104,7 +104,7 @@ export function qualifiedName(value: string): readonly string[] {
   return errors;
 }
 
-/** Values of labels. */
+/** Validates a label value. */
 export function labelValue(value: string): readonly string[] {
   const errors = value.length > MAX_LABEL ? [tooLong(MAX_LABEL)] : [];
   if (value !== '' && !QUALIFIED_RE.test(value)) {

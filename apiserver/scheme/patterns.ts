@@ -16,7 +16,7 @@ function re2(): Library {
   return library;
 }
 
-/** By pattern: its program, or the compiler's error. */
+/** The compiled program or the compile error, by pattern. */
 const compiled = new Map<string, RE2JS | string>();
 
 /** Returns the error of Go's compiler for an invalid pattern, or undefined for a valid one. */

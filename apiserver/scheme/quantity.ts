@@ -5,7 +5,7 @@ import { SCHEME_LIMITS } from './limits.ts';
  * that it is written as it was given. Source: apimachinery pkg/api/resource.
  */
 export interface Quantity {
-  /** In units of 10^-9. */
+  /** The value in units of 10^-9. */
   readonly nanos: bigint;
   readonly format: 'decimal' | 'binary' | 'exponent';
 }
@@ -64,7 +64,7 @@ function readQuantity(text: string): Quantity | undefined {
   return { nanos: sign === '-' ? -bounded : bounded, format };
 }
 
-/** Their canonical texts. */
+/** The cached canonical text of each quantity. */
 const texts = new WeakMap<Quantity, string>();
 
 /** The canonical text: no fraction, the largest suffix that keeps it whole. */
@@ -119,6 +119,6 @@ const roundedUp = (value: bigint, by: bigint): bigint => (value + by - 1n) / by;
 
 const MILLI = NANOS / 1000n;
 
-/** In whole thousandths, as the amounts of resources are kept. */
+/** Rounds up to whole thousandths, the precision in which resource amounts are kept. */
 export const roundUpToMilli = (quantity: Quantity): Quantity =>
   quantity.nanos % MILLI === 0n ? quantity : { ...quantity, nanos: roundedUp(quantity.nanos, MILLI) * MILLI };

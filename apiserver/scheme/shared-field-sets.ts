@@ -133,7 +133,7 @@ function endOfObject(text: string, start: number): number {
   return -1;
 }
 
-/** False when the marks are not where they should be. */
+/** Restores the field sets. Returns false if the marks are not in the expected places. */
 function restore(value: Json, sets: readonly JsonObject[]): boolean {
   const metadata = isObject(value) ? value['metadata'] : undefined;
   const entries = isObject(metadata) ? metadata['managedFields'] : undefined;

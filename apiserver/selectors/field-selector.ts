@@ -20,7 +20,7 @@ export function parseFieldSelector(text: string): FieldSelector {
     .map((term) => parseTerm(term, text));
 }
 
-/** Returns the value that a requirement of the selector demands of `field`, undefined when it demands none. */
+/** Returns the value that the selector requires for `field`, or undefined if it requires none. */
 export function requiredValue(selector: FieldSelector, field: string): string | undefined {
   return selector.find((requirement) => requirement.equal && requirement.field === field)?.value;
 }

@@ -24,7 +24,7 @@ export interface Finding extends Problem {
 export interface StoreCheck {
   /** The number of objects that were checked. */
   readonly objects: number;
-  /** In key order. */
+  /** The findings, in key order. */
   readonly findings: readonly Finding[];
 }
 

@@ -19,7 +19,7 @@ export function encodeContinue({ start, revision }: ContinuePoint): string {
   return Buffer.from(JSON.stringify(token)).toString('base64url');
 }
 
-/** Errors: ApiError 400. */
+/** Decodes a continue token. Errors: ApiError 400. */
 export function decodeContinue(text: string): ContinuePoint {
   const token = parse(text);
   if (token['v'] !== 'meta.k8s.io/v1') {

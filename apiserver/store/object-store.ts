@@ -35,7 +35,7 @@ export interface StoredPage {
   /** The store's revision this page is a snapshot of. */
   readonly revision: number;
   readonly more: boolean;
-  /** All keys of the range, from `start` on. */
+  /** The number of keys in the range, from `start` on. */
   readonly count: number;
 }
 

@@ -22,7 +22,7 @@ export interface UnreadableReport {
 export interface ReporterOptions {
   readonly kv: KvClient;
   readonly clock: Clock;
-  /** Names this API server. */
+  /** The identity of this API server. */
   readonly identity: string;
   readonly unreadable: () => readonly Unreadable[];
   readonly signal: AbortSignal;

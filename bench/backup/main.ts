@@ -27,7 +27,7 @@ const PARTS = { writes: measureWrites, restore: measureRestore };
 const QUOTA = `--quota-backend-bytes=${16 * 1024 ** 3}`;
 const LONG = { timeoutMs: 1_800_000 };
 
-/** `args`: the command line from `backup` on. Returns the exit code. */
+/** Runs the backup benchmark and returns the exit code. `args` is the command line from `backup` on. */
 export async function benchBackup(args: readonly string[]): Promise<number> {
   const options = Object.fromEntries(Object.keys(DEFAULTS).map((name) => [name, { type: 'string' } as const]));
   const { values, positionals } = parseArgs({ args: args.slice(1), options, strict: false });

@@ -7,7 +7,7 @@ import type { SchedulingRun } from './scheduling.ts';
 
 export interface ClusterRun {
   readonly readyMs: number;
-  /** From the call of `startCluster()` on; null: there was none. */
+  /** The time since the call of `startCluster()`, or null if it was not called. */
   readonly callMs: number | null;
   readonly cpuSeconds: number;
   readonly residentBytes: number;

@@ -8,7 +8,7 @@ import type { Usage } from '../usage.ts';
 /** The scheduling throughput, and the cost per Pod. */
 export interface SchedulingRun {
   readonly podsPerSecond: number;
-  /** CPU of all processes of the cluster for each Pod. */
+  /** The CPU time of all cluster processes, per Pod. */
   readonly cpuMsPerPod: number;
 }
 
@@ -27,7 +27,7 @@ export interface SchedulingLoad {
   readonly run: (scale: SchedulingScale) => Promise<SchedulingRun>;
 }
 
-/** All Pods must have a node by then. */
+/** The deadline by which all Pods must have a node. */
 const LIMIT_MS = 120_000;
 const POLL_MS = 50;
 /** A scheduler that must pause has stopped by then. */
@@ -204,7 +204,7 @@ async function scheduled(
   }
 }
 
-/** Each event of a watch is one line. */
+/** Splits a watch stream into lines, one per event. */
 function linesOf(onLine: (line: string) => void): (piece: Buffer) => void {
   let rest = '';
   return (piece) => {

@@ -10,7 +10,7 @@ export interface RunningCluster {
   readonly usage: () => Usage;
   /** Undefined if this side has no controllers that run Deployments. */
   readonly kubeconfig: string | undefined;
-  /** In an embedded cluster: from the call of `startCluster()` on. Milliseconds. */
+  /** For an embedded cluster, the milliseconds since the call of `startCluster()`. */
   readonly callMs?: number;
   stop(): Promise<unknown>;
 }

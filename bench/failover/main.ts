@@ -22,7 +22,7 @@ const FAULTS = [
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-/** `args`: the command line from `failover` on. Returns the exit code. */
+/** Runs the failover benchmark and returns the exit code. `args` is the command line from `failover` on. */
 export async function benchFailover(args: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({
     args: args.slice(1),

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { leaderOf, type Store } from '../../test/kit/etcd.ts';
 
 const WRITE_EVERY_MS = 10;
-/** Longer than two election timeouts. */
+/** The observation period, which is longer than two election timeouts. */
 const OBSERVE_MS = 3500;
 const WRITE_TIMEOUT_MS = 4000;
 /** Time for a restarted member to reconnect and catch up. */

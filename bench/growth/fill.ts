@@ -13,7 +13,7 @@ const CONNECTIONS = 16;
 
 /** Returns key number `n`. Keys sort by number, and none sorts after `ALL`. */
 export const keyOf = (n: number): string => String(n).padStart(8, '0');
-/** All keys. */
+/** The range of all keys. */
 export const ALL = { key: '0', rangeEnd: ':' } as const;
 
 /** Puts keys 0 to `count`, each with a value of its own of 256 bytes. Rejects when a transaction fails. */

@@ -12,7 +12,7 @@ const MAX_ROUNDS = 3;
 const SETTLE_MS = 1000;
 const MAX_SETTLES = 20;
 const LITTLE = 1.02;
-/** By then, V8 has returned all the memory that it will. */
+/** The idle time after which V8 has released all the memory that it will release. */
 const IDLE_MS = 45_000;
 
 /**

@@ -3,7 +3,7 @@ import { VALUE_BYTES } from './fill.ts';
 import { type GrowthRow, type Stage, take } from './row.ts';
 
 const STREAMS = 10;
-/** About as many events each time. */
+/** Loads that each produce about the same number of events. */
 const LOADS = [
   { watchers: 100, puts: 5000 },
   { watchers: 10_000, puts: 50 },

@@ -18,7 +18,7 @@ interface OpenRequest {
 export interface ApiTarget {
   readonly host: string;
   readonly port: number;
-  /** '' with a client certificate. */
+  /** The bearer token. Empty if a client certificate is used. */
   readonly token: string;
   /** A client certificate and its key, as PEM. */
   readonly cert?: string;

@@ -20,11 +20,11 @@ export interface ApiComparison {
   readonly runs: Readonly<Record<SideName, readonly ApiRun[]>>;
 }
 
-/** One start of an API server on a store that runs. */
+/** One start of an API server on a running store. */
 export interface StartRun {
   readonly readyMs: number;
   readonly cpuSeconds: number;
-  /** Resident, some seconds after it was ready. */
+  /** Resident memory a few seconds after the server became ready. */
   readonly idleBytes: number;
 }
 

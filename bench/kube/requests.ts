@@ -11,7 +11,7 @@ export interface PlannedRequest {
 export interface RequestLoad {
   readonly target: ApiTarget;
   readonly connections: number;
-  /** Closed loops, spread over the connections. */
+  /** The number of closed-loop clients, spread over the connections. */
   readonly clients: number;
   readonly seconds: number;
   /** The n-th request of a loop. */

@@ -31,7 +31,7 @@ export function saveKube(folder: string, newer: KubeResults): void {
   writeFileSync(join(folder, 'kube.svg'), picture(results));
 }
 
-/** Further right is better in each panel. */
+/** Draws the results. In each panel, further right is better. */
 function picture({ machine, loads, starts }: KubeResults): string {
   const bars = (measure: (run: ApiRun) => number, isCost: boolean): Bar[] =>
     loads.flatMap(({ workload, runs }) => {

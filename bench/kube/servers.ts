@@ -13,7 +13,7 @@ import { ApiConnection, type ApiTarget } from './api-connection.ts';
 export type SideName = 'keelson' | 'kubernetes';
 
 export interface SideOptions {
-  /** Store members; both sides have as many. */
+  /** The number of store members, which is the same on both sides. */
   readonly members: number;
   /** Where Keelson's API server leaves a profile of its CPU (V8's format) when it stops; undefined: nowhere. */
   readonly profileFolder?: string | undefined;

@@ -25,7 +25,7 @@ export async function runWatchLists(load: {
   return result;
 }
 
-/** False when the watch ends before the state is complete. */
+/** Reads the initial state from a watch. Returns false if the watch ends before the state is complete. */
 function initialState(connection: ApiConnection, path: string): Promise<boolean> {
   return new Promise((resolve) => {
     let last = Buffer.alloc(0);

@@ -13,7 +13,7 @@ export interface WatchFanOut {
   readonly contentType?: string;
   /** The watchers take protobuf. */
   readonly isProtobuf?: boolean;
-  /** Spread over the connections. */
+  /** The number of watchers, spread over the connections. */
   readonly watchers: number;
   readonly connections: number;
   /** Objects that are updated in turn; they exist. */
@@ -84,7 +84,7 @@ export async function runWatchFanOut(load: WatchFanOut): Promise<MeteredResult> 
 const SETTLE_MS = 500;
 const PROTOBUF = 'application/vnd.kubernetes.protobuf;stream=watch,application/vnd.kubernetes.protobuf';
 
-/** In JSON each event is one line. */
+/** Counts JSON events, which are one line each. */
 function countLines(piece: Buffer): number {
   let lines = 0;
   for (let at = piece.indexOf(0x0a); at >= 0; at = piece.indexOf(0x0a, at + 1)) lines++;

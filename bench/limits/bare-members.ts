@@ -7,7 +7,7 @@ export const WAITS = ['nobody', 'leader', 'majority', 'disks'] as const;
 export type WaitsFor = (typeof WAITS)[number];
 
 export interface BareOptions {
-  /** On the disk that members use. */
+  /** A directory on the disk that the members use. */
   readonly folder: string;
   readonly members: number;
   readonly waitsFor: WaitsFor;

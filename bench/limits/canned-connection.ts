@@ -13,7 +13,7 @@ import {
 
 /** `:status: 200` and `content-type: application/grpc`, without which etcd's own client rejects a response. */
 const HEADERS = Buffer.concat([Buffer.from([0x88, 0x0f, 0x10, 0x10]), Buffer.from('application/grpc', 'latin1')]);
-/** `grpc-status: 0`, a literal that enters no table. */
+/** `grpc-status: 0`, as a literal that is not added to the dynamic table. */
 const OK_TRAILERS = Buffer.concat([
   Buffer.from([0x00, 0x0b]),
   Buffer.from('grpc-status', 'latin1'),

@@ -21,7 +21,7 @@ const HELP = `keelson bench request-cost: the API server's CPU for one request, 
 Exits with 1 when a ratio is above ${MAX_RATIO}. Dimensions:
 ${DIMENSIONS.map(({ name }) => `  ${name}\n`).join('')}`;
 
-/** `args`: the command line from `request-cost` on. Returns the exit code. */
+/** Runs the request cost benchmark and returns the exit code. `args` is the command line from `request-cost` on. */
 export async function benchRequestCost(args: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({ args: args.slice(1), strict: false });
   const chosen = DIMENSIONS.filter(({ name }) => positionals.length === 0 || positionals.includes(name));

@@ -77,7 +77,7 @@ interface Frame<State> {
   /** Where the search resumes after backtracking. */
   readonly resumeUnknown: number;
   readonly beforeUnknown: State | undefined;
-  /** Nothing else needed to be tried in its place. */
+  /** Whether this was the only candidate at its position. */
   readonly isForced: boolean;
 }
 
@@ -105,7 +105,7 @@ class Search<State, Input, Output> {
   readonly #stack: Frame<State>[] = [];
   readonly #recordAt: number;
   #state: State;
-  /** When the last operation placed is of unknown outcome: the state before it. */
+  /** The state before the last placed operation, if that operation's outcome is unknown. */
   #beforeUnknown: State | undefined;
   #depth = -1;
   #longest: readonly number[] = [];

@@ -45,7 +45,7 @@ export class RaftInvariants {
   readonly #members = new Map<string, Seen>();
   /** The committed entries by index. */
   readonly #committed = new Map<number, Committed>();
-  /** By index and term: the term of the entry before. */
+  /** The term of the preceding entry, by index and term. */
   readonly #before = new Map<string, { readonly term: number; readonly member: string }>();
   readonly #violations: string[] = [];
 

@@ -3,7 +3,7 @@ export interface Change {
   readonly key: string;
   readonly value: string | undefined;
   readonly previous: string | undefined;
-  /** For a put: the lease that the key is attached to; 0 or undefined: none. */
+  /** The lease that a put attaches the key to. 0 or undefined means no lease. */
   readonly lease?: bigint;
 }
 

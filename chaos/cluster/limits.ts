@@ -21,7 +21,7 @@ export const CLUSTER_LIMITS = {
    */
   watchMs: 20_000,
   watchQuietMs: 2_000,
-  /** Before another stream takes the place of one that has ended. */
+  /** The delay before an ended watch stream is replaced. */
   watchAgainMs: 20,
   /** The probe's timeout per attempt, and its pause after a response. */
   probeTimeoutMs: 500,

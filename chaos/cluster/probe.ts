@@ -24,7 +24,7 @@ export interface GapFigures {
   readonly max: number;
 }
 
-/** One way in, and a write through it. */
+/** An entry point to the cluster, and a write through it. */
 export interface Knock {
   readonly pauseMs: number;
   /** Writes, and reports whether the write was acknowledged in time. */

@@ -18,9 +18,9 @@ import { settle } from './settle.ts';
 import { Watchman } from './watchman.ts';
 import type { StoreWorkloadOptions } from './workloads/options.ts';
 
-/** One run of chaos. */
+/** The options of one chaos run. */
 export interface RunOptions {
-  /** Exists, is empty, and is removed by the caller. */
+  /** An existing, empty directory. The caller removes it. */
   readonly directory: string;
   readonly members: number;
   readonly seed: number;

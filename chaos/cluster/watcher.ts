@@ -97,7 +97,7 @@ export class Watcher {
     }
   }
 
-  /** False when the watch has ended. */
+  /** Handles a response. Returns false if the watch has ended. */
   #receive(response: WatchResponse): boolean {
     if (response.canceled) return false;
     if (response.created) return true;

@@ -6,7 +6,7 @@ import type { World } from '../sim/world.ts';
  */
 export type Fault = (world: World, prng: Prng) => string | undefined;
 
-/** One kind of fault, with its ways to break and to repair. */
+/** A kind of fault, with the ways to inject and repair it. */
 export interface FaultKind {
   readonly faults: readonly Fault[];
   readonly repairs: readonly Fault[];

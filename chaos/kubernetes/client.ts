@@ -15,7 +15,7 @@ import { type HttpResult, TlsTransport, type Transport } from './transport.ts';
 import { type KubeWatch, type WatchClose, watchLines } from './watch.ts';
 import type { ClusterUnderTest } from './workload.ts';
 
-/** One kind of objects and where it is served. */
+/** A kind of object and the path at which it is served. */
 export interface KubeResource {
   /** `/api/v1`, `/apis/GROUP/VERSION`. */
   readonly root: string;
@@ -29,12 +29,12 @@ export const LEASES: KubeResource = { root: '/apis/coordination.k8s.io/v1', plur
 /** The outcome of a call. */
 export type Outcome<T> =
   | { readonly type: 'done'; readonly value: T }
-  /** It surely changed nothing. Code 0: no API server could be reached. */
+  /** The request certainly changed nothing. Code 0 means that no API server was reachable. */
   | { readonly type: 'refused'; readonly status: KubeStatus }
   /** No response shows whether the request took effect. */
   | { readonly type: 'unknown'; readonly why: string };
 
-/** One object's place; `name` empty: the collection. */
+/** The location of an object, or of its collection if `name` is empty. */
 export interface Place {
   readonly resource: KubeResource;
   /** Empty for cluster-scoped objects. */
@@ -44,7 +44,7 @@ export interface Place {
 
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** For the whole call; the limit's unless it is shorter. */
+  /** The timeout of the whole call. It can only shorten the default limit. */
   readonly timeoutMs?: number;
 }
 

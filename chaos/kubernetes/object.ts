@@ -13,7 +13,7 @@ export interface KubeObject {
 /** One page of a list. */
 export interface KubePage {
   readonly resourceVersion: number;
-  /** Empty on the last one. */
+  /** The continue token. Empty on the last page. */
   readonly continue: string;
   readonly items: readonly KubeObject[];
 }

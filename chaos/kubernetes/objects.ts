@@ -43,7 +43,7 @@ export class ObjectsWorkload implements ClusterWorkload {
   readonly #options: Required<ObjectsOptions>;
   readonly #history = new ObjectHistory();
   readonly #oddities: string[] = [];
-  /** All that were ever worked on. */
+  /** The names of all objects that were ever used. */
   readonly #names = new Set<string>();
   #startedMs = 0;
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The time source of a cluster's clients: real or simulated. */
 export interface ClientTime {
-  /** Milliseconds; later calls never give less. */
+  /** Returns monotonic time in milliseconds. */
   nowMs(): number;
   /** Milliseconds since 1970. */
   wallMs(): number;

@@ -14,7 +14,7 @@ export interface HttpCall {
 /** The outcome of a call: a response, or none. */
 export type HttpResult =
   | { readonly type: 'answer'; readonly status: number; readonly body: string }
-  /** `wasSent`: the server may have got it. */
+  /** `wasSent` is true if the server may have received the request. */
   | { readonly type: 'failed'; readonly wasSent: boolean; readonly why: string };
 
 /** How a streamed response ended. */

@@ -5,9 +5,9 @@ import type { Model, Part } from './model.ts';
 export type ObjectInput =
   | { readonly type: 'get'; readonly name: string }
   | { readonly type: 'create'; readonly name: string; readonly value: string }
-  /** On the strength of the resourceVersion under which `expected` was read. */
+  /** An update conditional on the resourceVersion at which `expected` was read. */
   | { readonly type: 'update'; readonly name: string; readonly expected: string; readonly value: string }
-  /** `expected` undefined: any version. */
+  /** A deletion. If `expected` is undefined, any version is deleted. */
   | { readonly type: 'delete'; readonly name: string; readonly expected: string | undefined };
 
 /** The response: 2xx, or the reason of the rejection. */

@@ -160,7 +160,7 @@ function holds(state: StoreState, compare: Compare): boolean {
   return rows.every(([, row]) => satisfies(compare, orderOf(compare, row)));
 }
 
-/** Negative, zero or positive as the key's property is less, equal or greater. */
+/** Compares the key's property with the operand, and returns a negative number, zero or a positive number. */
 function orderOf({ target, targetUnion: wanted }: Compare, row: KeyState | undefined): number {
   switch (target) {
     case CompareTarget.VERSION:

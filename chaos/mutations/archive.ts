@@ -1,6 +1,6 @@
 import { type Mutation, planted } from './mutation.ts';
 
-/** Planted bugs of continuous backup. */
+/** Planted bugs in continuous backup. */
 export const ARCHIVE_MUTATIONS: readonly Mutation[] = [
   planted('archive-followers-keep-nothing', {
     story: 'followers drop entries that are not archived yet, so a new leader cannot continue the log',

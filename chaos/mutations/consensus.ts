@@ -1,6 +1,6 @@
 import { type Mutation, planted } from './mutation.ts';
 
-/** Planted bugs of consensus. */
+/** Planted bugs in consensus. */
 export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
   planted('commit-of-an-old-term', {
     story: 'Raft paper, figure 8: a leader counts copies of entries of earlier terms',

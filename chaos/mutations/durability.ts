@@ -1,6 +1,6 @@
 import { type Mutation, planted } from './mutation.ts';
 
-/** Planted bugs of writing to a disk and reading it again. */
+/** Planted bugs in writing to disk and reading back. */
 export const DURABILITY_MUTATIONS: readonly Mutation[] = [
   planted('lost-hard-state', {
     story: 'Raft paper §5.2: term and vote are not written, a member that restarts votes again in a term',

@@ -1,6 +1,6 @@
 import { type Mutation, planted } from './mutation.ts';
 
-/** Planted bugs of leases, and of the locks that depend on them. */
+/** Planted bugs in leases and in the locks that depend on them. */
 export const LEASE_MUTATIONS: readonly Mutation[] = [
   planted('lease-ends-at-a-change-of-leader', {
     story: 'a new leader counts from the time of the grant instead of giving the full TTL again',

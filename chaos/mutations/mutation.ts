@@ -2,7 +2,7 @@ import type { ProfileName } from '../profiles/names.ts';
 
 /** One change of one compiled file. */
 export interface Edit {
-  /** Below the compiled tree. */
+  /** The file's path relative to the compiled tree. */
   readonly file: string;
   /** Occurs exactly once in the file. */
   readonly find: string;
@@ -12,9 +12,9 @@ export interface Edit {
 /** A known bug, as edits to compiled files. It is never shipped. */
 export interface Mutation {
   readonly name: string;
-  /** Where the field has met it, or which rule it breaks. */
+  /** Where the bug has occurred in practice, or which rule it breaks. */
   readonly story: string;
-  /** Several where more than one guard keeps it out. */
+  /** The edits that plant the bug. There are several if more than one guard prevents it. */
   readonly edits: readonly Edit[];
   /** The profile in which the bug is hunted; `mixed` when no special one is needed. */
   readonly profile: ProfileName;

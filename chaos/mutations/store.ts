@@ -1,6 +1,6 @@
 import { type Mutation, planted } from './mutation.ts';
 
-/** Planted bugs of the store: transactions, compaction, hashes. */
+/** Planted bugs in the store: transactions, compaction, hashes. */
 export const STORE_MUTATIONS: readonly Mutation[] = [
   planted('txn-half-applied', {
     story: 'a transaction stops in the middle',

@@ -30,7 +30,7 @@ export class MutableTree {
     symlinkSync(join(process.cwd(), 'node_modules'), join(this.#root, 'node_modules'));
   }
 
-  /** The tree as it is: without any bug planted. */
+  /** The root of the unmodified tree, without planted bugs. */
   get root(): string {
     return this.#root;
   }

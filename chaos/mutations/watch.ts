@@ -1,6 +1,6 @@
 import { type Mutation, planted } from './mutation.ts';
 
-/** Planted bugs of watches. */
+/** Planted bugs in watches. */
 export const WATCH_MUTATIONS: readonly Mutation[] = [
   planted('watch-loses-an-event-when-slow', {
     story: 'etcd #17529: a watcher whose client does not read resumes after the revision that did not fit',

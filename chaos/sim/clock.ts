@@ -107,7 +107,7 @@ export class SimClock implements Clock {
     });
   }
 
-  /** False when nothing is due until `untilMs`. */
+  /** Fires the next timer. Returns false if none is due by `untilMs`. */
   #fireNext(untilMs: number): boolean {
     for (let timer = this.#heap[0]; timer !== undefined && timer.atMs <= untilMs; timer = this.#heap[0]) {
       this.#pop();

@@ -4,7 +4,7 @@ import { PROFILE_NAMES, type ProfileName, profileNamed } from '../profiles/names
 export interface Request {
   readonly first: number;
   readonly last: number;
-  /** Real milliseconds after which no seed is begun any more. */
+  /** Real milliseconds after which no new seed is started. */
   readonly limitMs: number;
   readonly jobs: number;
   readonly plan: { readonly hours?: number; readonly profile?: ProfileName };

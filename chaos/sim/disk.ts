@@ -226,7 +226,7 @@ export class SimDisk implements Disk {
     this.capacityBytes = this.#options.capacityBytes ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Nothing is injected just now. */
+  /** Whether no fault is currently injected. */
   get isSound(): boolean {
     const isFull = this.capacityBytes !== (this.#options.capacityBytes ?? Number.POSITIVE_INFINITY);
     return this.#failures.length === 0 && this.#readFlips === undefined && !isFull;

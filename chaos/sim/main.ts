@@ -52,7 +52,7 @@ async function runMany(request: Request): Promise<number> {
   return progress.failed > 0 ? 1 : 0;
 }
 
-/** Draws a run; without its lines it is run once more, for them. */
+/** Draws a run. If its trace lines are not given, reruns the seed to collect them. */
 async function draw(report: RunReport, request: Request, lines: readonly TraceLine[] | undefined): Promise<void> {
   const { seed } = report.plan;
   const file = request.timeline ?? `sim-${seed}.html`;

@@ -2,7 +2,7 @@ import type { Request } from './command-line.ts';
 import type { Swept } from './sweep.ts';
 
 /** Real milliseconds between two lines of progress. */
-const TELL_EVERY_MS = 5000;
+const PRINT_EVERY_MS = 5000;
 
 /** Counts a sweep's progress, and prints it periodically. */
 export class Progress {
@@ -51,7 +51,7 @@ export class Progress {
 
   #print(): void {
     const nowMs = performance.now();
-    if (nowMs - this.#printedMs < TELL_EVERY_MS) return;
+    if (nowMs - this.#printedMs < PRINT_EVERY_MS) return;
     this.#printedMs = nowMs;
     this.#write(`… ${this.summary()}${this.#remaining(nowMs - this.#startMs)}\n`);
   }

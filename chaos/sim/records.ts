@@ -15,7 +15,7 @@ export interface Call {
   readonly client: number;
   readonly member: string;
   readonly input: KvInput;
-  /** Virtual time at which it began. */
+  /** The virtual start time. */
   readonly startMs: number;
   readonly start: number;
   end: number;

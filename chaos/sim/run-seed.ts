@@ -42,7 +42,7 @@ export interface RunReport {
   readonly revision: number;
   /** Virtual time that passed. */
   readonly simulatedMs: number;
-  /** Empty when all is well. */
+  /** The violations found. Empty if the run passed. */
   readonly findings: readonly Finding[];
 }
 

@@ -12,7 +12,7 @@ import type { SimClock } from './clock.ts';
 import { SimDisk } from './disk.ts';
 import type { SimNetwork } from './network.ts';
 
-/** Calling back by it costs less than by queueMicrotask(), which Node traces. */
+/** Scheduling a callback on this promise is cheaper than queueMicrotask(), which Node traces. */
 const SETTLED = Promise.resolve();
 
 /** The client interfaces in the member's process. */
@@ -22,7 +22,7 @@ export type MemberClient = ReturnType<typeof localClient>;
 export interface MemberRun {
   readonly number: number;
   isOver: boolean;
-  /** Its disk failed it, on purpose: it may stop by itself. */
+  /** Whether a disk fault was injected, which allows the member to stop by itself. */
   isExcused: boolean;
   /** Settles when the process is gone. */
   readonly died: Promise<undefined>;
@@ -90,7 +90,7 @@ export class SimMember {
   isRetired = false;
   /** It had another disk for a while: the cluster may have been founded with either. */
   hasChangedDisks = false;
-  /** Some run of it took part in the cluster. */
+  /** Whether any run of the member has taken part in the cluster. */
   hasTakenPart = false;
   #isBackendFailing = false;
   #runs = 0;
@@ -128,7 +128,7 @@ export class SimMember {
     return this.#storage.backends;
   }
 
-  /** Its disk was replaced by an empty one, and has not been put back. */
+  /** Whether the member's disk was replaced by an empty one and not yet restored. */
   get isEmptied(): boolean {
     return this.#takenOut !== undefined;
   }

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads';
 import type { Request } from './command-line.ts';
 import { type RunReport, runSeed } from './run-seed.ts';
 
-/** One seed of a sweep that is done. */
+/** A completed seed of a sweep. */
 export interface Swept {
   readonly report: RunReport;
   /** The elapsed real time. */
@@ -19,7 +19,7 @@ export type WorkerNews =
   | ({ readonly type: 'done' } & Swept);
 
 export interface SweepOptions extends Pick<Request, 'first' | 'last' | 'limitMs' | 'jobs' | 'plan'> {
-  /** Virtual time has passed in some seed that is not done yet. */
+  /** Called when virtual time has passed in a seed that is still running. */
   readonly onPassed: (simulatedMs: number) => void;
 }
 

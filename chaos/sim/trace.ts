@@ -12,7 +12,7 @@ export type TraceMark =
   | { readonly type: 'call'; readonly client: number; readonly startMs: number; readonly isKnown: boolean }
   | { readonly type: 'violation' };
 
-/** One line of a run's story. Milliseconds of virtual time. */
+/** One line of a run's trace. Times are in virtual milliseconds. */
 export interface TraceLine {
   readonly atMs: number;
   readonly text: string;

@@ -22,7 +22,7 @@ import { type ActiveRun, type MemberRun, SimMember } from './sim-member.ts';
 import { Trace, type TraceMark } from './trace.ts';
 import { Violations } from './violations.ts';
 
-/** So small that nearly every transaction arrives in fragments at watchers that request fragmentation. */
+/** A fragment size so small that nearly every transaction is fragmented for watchers that request it. */
 const FRAGMENT_BYTES = 150;
 
 /** The interval of progress notifications to idle watchers. */
@@ -135,7 +135,7 @@ export class World {
       this.violations.push(`revision ${revision}: the keys of ${name} are not those of ${known.name}`);
   }
 
-  /** Has the member assert the invariants of its in-memory state. */
+  /** Makes the member assert the invariants of its in-memory state. */
   checkMember({ name, running }: SimMember): void {
     try {
       running?.member.check();

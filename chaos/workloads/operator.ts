@@ -20,7 +20,7 @@ class Operator {
   readonly #joining = new Set<SimMember>();
   #count = 0;
   #nextChangeMs: number;
-  /** Until then the member list may differ from the requested one. */
+  /** The time until which the member list may differ from the requested one. */
   #doubtMs = 0;
 
   constructor(world: World, prng: Prng) {

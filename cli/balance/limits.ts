@@ -1,8 +1,8 @@
 /** Limits of the balancer. Times are in milliseconds. */
 export const BALANCE_LIMITS = {
-  /** Further clients are disconnected at once. */
+  /** Maximum number of connections. Further clients are disconnected immediately. */
   maxConnections: 10_000,
-  /** Further learned servers are ignored. */
+  /** Maximum number of servers. Further discovered servers are ignored. */
   maxServers: 64,
   /** The next server is tried when one has not accepted a connection in this time. */
   connectMs: 1_000,

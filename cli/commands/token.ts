@@ -6,7 +6,7 @@ import { columns } from '../run/columns.ts';
 import { UsageError } from '../usage-error.ts';
 import { addOutput, say } from './output.ts';
 
-/** No token is of use after its CA has ended. */
+/** A token is useless after its CA has expired. */
 const MAX_TTL_MS = 87_600 * 3_600_000;
 
 const CREATE_FLAGS: readonly Flag[] = [

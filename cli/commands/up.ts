@@ -86,7 +86,7 @@ const PASSED: readonly Flag[] = grouped(APISERVER_FLAGS.filter(({ name }) => !OW
 
 const MAIN = fileURLToPath(new URL('../main.js', import.meta.url));
 const isDetached = process.env[DETACHED] !== undefined;
-/** Where a detached cluster reports once its terminal is gone. */
+/** The file to which a detached cluster logs once its terminal is gone. */
 let logPath: string | undefined;
 
 /** `keelson up`: a local cluster. */

@@ -42,7 +42,7 @@ import { namedCertificates, tuningOf } from './tuning-options.ts';
 export interface ApiServerSettings {
   readonly bindAddress: string;
   readonly port: number;
-  /** Absolute. Certificates and keys that no flag names are created here. */
+  /** The absolute directory in which certificates and keys that no flag names are created. */
   readonly certDir: string;
   /** Path of the administrator's kubeconfig; undefined if none is written. */
   readonly adminKubeconfig: string | undefined;

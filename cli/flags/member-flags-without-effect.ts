@@ -85,7 +85,7 @@ const REFUSED: readonly (readonly [name: string, only: readonly string[], why: s
   ].map((name) => [name, [''], NO_DISCOVERY] as const),
 ];
 
-/** Both kinds. */
+/** All flags that have no effect, of both kinds. */
 export const FLAGS_WITHOUT_EFFECT: readonly Flag[] = [
   ...IDLE.map(
     ([name, isSwitch, why]): Flag => ({ name, help: '', idle: true, why, ...(isSwitch ? {} : { value: 'VALUE' }) }),

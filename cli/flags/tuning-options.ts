@@ -6,7 +6,7 @@ import { UsageError } from '../usage-error.ts';
 import { readPem } from './files.ts';
 import type { FlagReader } from './flag.ts';
 
-/** Twice this still fits a timer. */
+/** The largest timeout. Twice this value still fits in a timer. */
 const MAX_TIMEOUT_SECONDS = 1_000_000;
 
 /** Reads the timeouts and limits of an API server. Errors: UsageError. */

@@ -12,7 +12,7 @@ import { sizeText } from './size-text.ts';
 
 /** The output of `keelson status --json`. */
 export interface ClusterStatus {
-  /** Hexadecimal, like all IDs here. */
+  /** The cluster ID. Like all IDs here, it is hexadecimal. */
   readonly clusterId: string;
   /** The leader's name, or null if the members know of no leader. */
   readonly leader: string | null;

@@ -49,7 +49,7 @@ export class SupervisedChild {
     return this.#options.logPath;
   }
 
-  /** 0 while it is not running. */
+  /** The process ID, or 0 while the process is not running. */
   get pid(): number {
     return this.#child?.pid ?? 0;
   }

@@ -26,7 +26,7 @@ export interface LocalClusterOptions {
   readonly storePki: StorePki;
   /** The compiled main.js. */
   readonly script: string;
-  /** Further flags of every API server. */
+  /** Additional flags of every API server. */
   readonly apiServerArgs: readonly string[];
   /** Additional flags of every member. */
   readonly memberArgs: readonly string[];

@@ -4,7 +4,7 @@ import { writePrivate } from '../../apiserver/pki/store.ts';
 export interface Endpoints {
   readonly members: readonly {
     readonly name: string;
-    /** Hexadecimal, as etcdctl prints it. */
+    /** The ID in hexadecimal, as etcdctl prints it. */
     readonly id: string;
     readonly pid: number;
     readonly dataDir: string;

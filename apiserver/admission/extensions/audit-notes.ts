@@ -12,7 +12,7 @@ import type { AdmissionRequest } from '../plugin.ts';
 export interface Registered {
   readonly name: string;
   readonly configuration: string;
-  /** Its index among all webhooks of its type. */
+  /** The webhook's index among all webhooks of its type. */
   readonly index: number;
 }
 

@@ -28,7 +28,7 @@ export const ruleFields = fields({
   }),
 });
 
-/** RuleWithOperations */
+/** The fields of a RuleWithOperations. */
 export const ruleWithOperationsFields = fields({
   operations: list(
     1,

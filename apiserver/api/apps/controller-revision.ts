@@ -44,7 +44,7 @@ function validateData(data: ControllerRevision['data']): readonly FieldError[] {
   return isObject(data) ? [] : [fieldRequired('data', 'data must be a valid JSON object')];
 }
 
-/** `daemonset.apps/name`. */
+/** Returns the controller's name in the form `daemonset.apps/name`. */
 function controllerName({ ownerReferences = [] }: ObjectMeta): string {
   const owner = ownerReferences.find(({ controller }) => controller === true);
   if (owner === undefined) return '<none>';

@@ -11,7 +11,7 @@ export interface CronField {
 export type CronSchedule =
   | { readonly everyMs: number }
   | (Readonly<Record<'minutes' | 'hours' | 'days' | 'months' | 'weekdays', CronField>> & {
-      /** From a `TZ=` or `CRON_TZ=` prefix. */
+      /** The time zone from a `TZ=` or `CRON_TZ=` prefix. */
       readonly zone: string | undefined;
     });
 

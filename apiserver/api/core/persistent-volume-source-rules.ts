@@ -52,7 +52,7 @@ function source<K extends keyof PersistentVolumeSpec>(
   };
 }
 
-/** In the order in which kube-apiserver checks them. */
+/** The volume sources, in the order in which kube-apiserver checks them. */
 const SOURCES: readonly SourceRule[] = [
   source('hostPath', validateHostPath),
   source('gcePersistentDisk', validateGceDisk, { own: 'persistentDisk' }),

@@ -257,7 +257,7 @@ export const csiPersistentVolumeSource = shape(
 );
 export type CSIPersistentVolumeSource = Infer<typeof csiPersistentVolumeSource>;
 
-/** PersistentVolumeSource */
+/** The fields of a PersistentVolumeSource. */
 export const persistentVolumeSourceFields = fields({
   gcePersistentDisk: message(
     1,

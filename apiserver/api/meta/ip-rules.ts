@@ -35,7 +35,7 @@ function ipFault(value: string): string | undefined {
   return ip.isMapped ? 'must not be an IPv4-mapped IPv6 address' : undefined;
 }
 
-/** As `legacyIp`, for CIDRs. */
+/** Like `legacyIp`, for CIDRs. */
 export function legacyCidr(field: string, value: string, existing: readonly string[] = []): readonly FieldError[] {
   if (isAmong(existing, value)) return [];
   const range = parseCidr(value);
@@ -102,7 +102,7 @@ export function ipWarnings(field: string, value: string): readonly string[] {
   return [`${field}: IPv6 address "${value}" should be in RFC 5952 canonical format ("${text}")`];
 }
 
-/** As `ipWarnings`, for CIDRs. */
+/** Like `ipWarnings`, for CIDRs. */
 export function cidrWarnings(field: string, value: string): readonly string[] {
   const range = parseCidr(value);
   if (range === undefined) return [];

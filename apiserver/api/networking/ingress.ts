@@ -74,7 +74,7 @@ export const httpIngressRuleValue = shape(
 );
 export type HTTPIngressRuleValue = Infer<typeof httpIngressRuleValue>;
 
-/** IngressRuleValue */
+/** The fields of an IngressRuleValue. */
 export const ingressRuleValueFields = fields({
   http: message(1, httpIngressRuleValue, 'Routes HTTP requests to backends by URL path.', { optional: true }),
 });

@@ -8,7 +8,7 @@ import { nameWithAnyPrefix, same } from '../meta/rules.ts';
 import { deviceSelector, opaqueDeviceConfiguration } from './device-selectors.ts';
 import { RESOURCE_LIMITS, validateConfiguration, validateList, validateSelectors } from './rules.ts';
 
-/** DeviceConfiguration */
+/** The fields of a DeviceConfiguration. */
 export const deviceConfigurationFields = fields({
   opaque: message(1, opaqueDeviceConfiguration, 'Configuration for one driver, in a format that the driver defines.', {
     optional: true,

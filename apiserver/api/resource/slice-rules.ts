@@ -32,7 +32,7 @@ import {
 
 const LIMITS = {
   devices: 128,
-  /** With taints, counters or lists as attributes. */
+  /** The limit if devices have taints, counters or list attributes. */
   richDevices: 64,
   counterSets: 8,
   countersPerSet: 32,

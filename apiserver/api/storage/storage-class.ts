@@ -130,7 +130,7 @@ export const validateProvisioner = (name: string, field: string): readonly Field
 const MAX_PARAMETERS = 512;
 const MAX_PARAMETER_BYTES = 256 * 1024;
 
-/** At most 512 of them, in 256 KiB. */
+/** Validates the parameters: at most 512, with a total size of at most 256 KiB. */
 export function validateParameters(
   parameters: Readonly<Record<string, string>> | undefined,
   field: string,

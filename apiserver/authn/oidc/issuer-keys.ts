@@ -6,7 +6,7 @@ import { OIDC_LIMITS } from './limits.ts';
 
 export interface IssuerOptions {
   readonly url: string;
-  /** Where the discovery document is; '' for its usual place. */
+  /** The URL of the discovery document. If empty, the standard location is used. */
   readonly discoveryUrl: string;
   /** PEM; '' for the system's certificate authorities. */
   readonly ca: string;

@@ -10,7 +10,7 @@ export interface QueueSettings {
   readonly lengthLimit: number;
 }
 
-/** A request that waits. */
+/** A queued request. */
 export interface Waiting {
   readonly seats: number;
   readonly flow: string;

@@ -16,7 +16,7 @@ export const isWebSocketRequest = ({ upgrade, connection }: IncomingHttpHeaders)
 export interface Protocols {
   /** A bearer token. */
   readonly token: string | undefined;
-  /** The others, in order. */
+  /** The other subprotocols, in order. */
   readonly names: readonly string[];
 }
 

@@ -8,7 +8,7 @@ import { firstOf, identity, type Prefixed, type ValueTransformer } from './trans
 /** Returns the transformer for a resource's stored values. */
 export type TransformerOf = (resource: GroupResource) => ValueTransformer;
 
-/** Nothing is encrypted. */
+/** A transformer that encrypts nothing. */
 export const unencrypted: TransformerOf = () => identity;
 
 /** Reads an EncryptionConfiguration. Errors: ConfigFileError with the words of a kube-apiserver. */

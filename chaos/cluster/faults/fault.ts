@@ -5,7 +5,7 @@ import type { ChaosProcess } from '../harness/process.ts';
 /** The cluster that a fault acts on. */
 export interface FaultScene {
   readonly cluster: ChaosCluster;
-  /** One beside each member, in their order; empty when the run has none. */
+  /** One API server per member, in member order. Empty if the run has none. */
   readonly apiServers: readonly ChaosProcess[];
   readonly prng: Prng;
   /** The current leader, as far as the members' statuses show it. */

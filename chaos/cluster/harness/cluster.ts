@@ -15,7 +15,7 @@ import { SmallDisk } from './small-disk.ts';
 export interface ChaosMember {
   readonly name: string;
   readonly clientUrl: string;
-  /** Under which others reach it; with proxies it listens on another one. */
+  /** The URL at which peers reach the member. With proxies, it listens on a different one. */
   readonly peerUrl: string;
   readonly listenPeerUrl: string;
   readonly dataDir: string;
@@ -25,7 +25,7 @@ export interface ChaosMember {
   readonly disk: SmallDisk | undefined;
   /** The reason why the member may exit by itself at the moment, such as an injected disk fault. */
   excuse: string | undefined;
-  /** It was there when the cluster was founded; a later one joins. */
+  /** Whether the member founded the cluster, as opposed to joining it later. */
   isFounder: boolean;
 }
 
@@ -154,7 +154,7 @@ export class ChaosCluster {
   }
 }
 
-/** Where a member is. */
+/** A member's name and location. */
 type Place = Pick<ChaosMember, 'name' | 'clientUrl' | 'peerUrl' | 'listenPeerUrl' | 'dataDir' | 'disk'>;
 
 const portOf = (url: string): number => Number(new URL(url).port);

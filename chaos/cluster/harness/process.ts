@@ -35,7 +35,7 @@ export class ChaosProcess {
     return this.#options.logPath;
   }
 
-  /** 0 while it is down. */
+  /** The process ID, or 0 while the process is down. */
   get pid(): number {
     return this.#child?.pid ?? 0;
   }

@@ -6,7 +6,7 @@ import { CLUSTER_LIMITS } from '../limits.ts';
 
 const execute = promisify(execFile);
 
-/** Less than this cannot be given to a file. */
+/** The smallest unit that can be allocated to a file. */
 const BLOCK_BYTES = 4096;
 
 /**
@@ -14,7 +14,7 @@ const BLOCK_BYTES = 4096;
  * the rest of the machine. Needs root.
  */
 export class SmallDisk {
-  /** Where it is mounted. */
+  /** The mount point. */
   readonly path: string;
   /** The number of ballast files. */
   #files = 0;
@@ -23,7 +23,7 @@ export class SmallDisk {
     this.path = path;
   }
 
-  /** One for each of `count` members, or none at all. Errors: SmallDiskError. */
+  /** Creates one disk for each of `count` members, or none if any fails. Errors: SmallDiskError. */
   static async makeAll(directory: string, count: number): Promise<readonly SmallDisk[]> {
     const made: SmallDisk[] = [];
     try {
@@ -74,7 +74,7 @@ export class SmallDisk {
     return bavail * bsize;
   }
 
-  /** All processes with open files there must have ended before. */
+  /** Unmounts the disk. All processes with open files on it must have exited. */
   async unmount(): Promise<void> {
     await execute('umount', [this.path]);
   }
@@ -84,7 +84,7 @@ export class SmallDisk {
   }
 }
 
-/** This machine does not let us mount a file system. */
+/** Thrown if this machine does not allow mounting a file system. */
 export class SmallDiskError extends Error {
   override readonly name = 'SmallDiskError';
 }

@@ -55,7 +55,7 @@ class Locks implements ClientWork {
     return checkLocks(onlyKey(log, LOCK), this.#writes);
   }
 
-  /** False when the lock is lost. */
+  /** Writes while holding the lock. Returns false if the lock is lost. */
   async #writeUnder(client: ChaosClient, { owner, token }: Held, value: string): Promise<boolean> {
     const outcome = await client.call((kv, options) =>
       kv.txn({ compare: [createdAt(LOCK, token)], success: [putOp(GUARDED, value)], failure: [getOp(LOCK)] }, options),

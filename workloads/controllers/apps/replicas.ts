@@ -31,7 +31,7 @@ export interface ReplicasFacts<T extends Replicated> {
   readonly component: string;
   readonly shape: Shape<T>;
   readonly selectorOf: (set: T) => LabelSelector | undefined | null;
-  /** Its status counts the Pods that are being deleted. */
+  /** Whether the status counts the Pods that are being deleted. */
   readonly countsTerminating: boolean;
 }
 

@@ -10,7 +10,7 @@ export interface Measure {
   readonly resource: string;
   /** The only container to count. If undefined, all containers count. */
   readonly container: string | undefined;
-  /** Percent of the request, or thousandths of the unit. */
+  /** The target, in percent of the request or in thousandths of the unit. */
   readonly target: { readonly utilization: number } | { readonly value: number };
 }
 

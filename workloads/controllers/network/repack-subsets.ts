@@ -3,7 +3,7 @@ import type { EndpointAddress, EndpointPort, EndpointSubset } from '../../../api
 /** The ports that the same addresses offer. */
 export interface PortGroup {
   readonly ports: readonly EndpointPort[];
-  /** Each address once: those that are ready come first. */
+  /** The distinct addresses, ready ones first. */
   readonly addresses: readonly { readonly address: EndpointAddress; readonly isReady: boolean }[];
 }
 

@@ -62,7 +62,7 @@ export const referenceTo = ({ metadata }: Pod) => ({
   uid: metadata.uid ?? '',
 });
 
-/** Labels of the Service without those that are the controllers' own. */
+/** Returns the Service's labels without those that the controllers manage. */
 export function labelsOf({ metadata }: Service, own: readonly string[]): Record<string, string> {
   return Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([key]) => !own.includes(key)));
 }

@@ -36,7 +36,7 @@ function overlapOf(a: ContainerPort, b: ContainerPort): string | undefined {
   return portA === portB && (ipA === '') !== (ipB === '') ? 'dangerously ambiguous' : undefined;
 }
 
-/** As Go's %+v prints the struct. */
+/** Formats a port as Go's %+v prints the struct. */
 const goText = ({ name = '', hostPort = 0, containerPort, protocol = '', hostIP = '' }: ContainerPort): string =>
   `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
 

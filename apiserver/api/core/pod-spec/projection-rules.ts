@@ -59,7 +59,7 @@ export function validateProjected({ defaultMode, sources }: ProjectedVolumeSourc
 interface ProjectionContext {
   /** The field path of the volume. */
   readonly field: string;
-  /** The source in it. */
+  /** The field path of the source within the volume. */
   readonly place: string;
   /** The errors when the path is already in use; `shown`: the path as the message shows it. */
   readonly once: (path: string, shown: string) => Errors;
