@@ -20,7 +20,7 @@ export const CONTROLLER_LIMITS = {
   /** The longest that an unrenewed kube-controller-manager lease is honored. */
   longestLeaseSeconds: 600,
   /** An object that another controller reverts this many times is left to that controller. */
-  mendingTurns: 3,
+  repairTurns: 3,
   /** The retry delay for a failed key. It doubles each time, up to the maximum. */
   firstRetryMs: 50,
   longestRetryMs: 15_000,

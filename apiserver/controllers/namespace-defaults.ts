@@ -106,8 +106,8 @@ class Rivals {
     const last = this.#found.get(namespace);
     const turns = last?.text === text ? last.turns + 1 : 1;
     this.#found.set(namespace, { text, turns });
-    const isRival = turns > CONTROLLER_LIMITS.mendingTurns;
-    if (turns === CONTROLLER_LIMITS.mendingTurns + 1)
+    const isRival = turns > CONTROLLER_LIMITS.repairTurns;
+    if (turns === CONTROLLER_LIMITS.repairTurns + 1)
       this.#onError(
         `another controller writes ${ROOT_CA_NAME} in namespace ${namespace}: it is left as it is`,
         undefined,

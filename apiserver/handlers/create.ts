@@ -2,7 +2,7 @@ import { forbidden, noSuchPath } from '../errors.ts';
 import { groupResource, nameOf } from '../registry/object-meta.ts';
 import type { WriteOptions } from '../registry/registry.ts';
 import { applyAllDefaults } from '../registry/stored-form.ts';
-import { decodeBody, judgeFaults, type WantedKind } from '../scheme/decode.ts';
+import { applyFieldValidation, decodeBody, type WantedKind } from '../scheme/decode.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { clusterOf } from './cluster.ts';
@@ -65,7 +65,7 @@ export async function readObject(
 ): Promise<KubeObject> {
   const type = negotiateBody(call.headers['content-type'], wanted.builtIn);
   const body = await call.body();
-  const object = judgeFaults(decodeBody(body, type, wanted), fieldValidation, wanted, (text) =>
+  const object = applyFieldValidation(decodeBody(body, type, wanted), fieldValidation, wanted, (text) =>
     call.context.warn(text),
   );
   note(call, wanted, object);

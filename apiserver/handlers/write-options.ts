@@ -1,6 +1,12 @@
 import { ApiError, type FieldError, fieldForbidden, fieldNotSupported, fieldRequired, invalid } from '../errors.ts';
 import type { DeleteOptions, WriteOptions } from '../registry/registry.ts';
-import { decodeBody, type FieldValidation, fieldValidationOf, judgeFaults, parseBody } from '../scheme/decode.ts';
+import {
+  applyFieldValidation,
+  decodeBody,
+  type FieldValidation,
+  fieldValidationOf,
+  parseBody,
+} from '../scheme/decode.ts';
 import { decodeEnvelope } from '../scheme/envelope.ts';
 import { type Json, textAt } from '../scheme/json.ts';
 import { deleteOptions as deleteOptionsSchema } from '../scheme/meta-v1.ts';
@@ -74,7 +80,7 @@ function fromBody(call: ResourceCall, body: Buffer): Options {
   // The shape is the same in every group and version, and clients name any of them. Source: meta/internalversion
   // addToGroupVersion.
   const wanted = { ...DELETE_KIND, ...groupVersionIn(body, type) };
-  const options = judgeFaults(decodeBody(body, type, wanted), 'Ignore', wanted, () => undefined);
+  const options = applyFieldValidation(decodeBody(body, type, wanted), 'Ignore', wanted, () => undefined);
   call.context.audit?.requestObject(options);
   return options as Options;
 }

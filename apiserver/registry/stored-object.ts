@@ -12,7 +12,7 @@ import { noteRawTexts } from '../scheme/raw-extension.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { parseWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { unknownFields } from '../scheme/unknown-fields.ts';
-import { findProperty, liesAt, skipValue } from '../store/json-bytes.ts';
+import { findProperty, skipValue, startsWithAt } from '../store/json-bytes.ts';
 import { UnreadableValue } from '../store/unreadable.ts';
 import type { ResourceDefinition } from './definition.ts';
 
@@ -53,7 +53,7 @@ export function readStoredObject(storage: ResourceDefinition, value: Buffer): St
  * JSON of a kube-apiserver never is: it ends with a line break.
  */
 export function isCurrentForm(storage: ResourceDefinition, value: Buffer): boolean {
-  if (!storage.builtIn || !liesAt(value, headOf(storage), 0)) return false;
+  if (!storage.builtIn || !startsWithAt(value, headOf(storage), 0)) return false;
   if (value.at(-1) !== CLOSE_OBJECT || skipValue(value, 0) !== value.length) return false;
   if (storage.kind !== 'CustomResourceDefinition') return true;
   const spec = findProperty(value, 0, 'spec');

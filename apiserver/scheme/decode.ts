@@ -126,7 +126,7 @@ function keepReset({ metadata }: KubeObject): void {
  * Applies a request's fieldValidation to the faults that were found. Errors: ApiError 400 `strict decoding error: …`
  * with Strict.
  */
-export function judgeFaults(
+export function applyFieldValidation(
   decoded: Decoded,
   fieldValidation: FieldValidation,
   wanted: WantedKind,

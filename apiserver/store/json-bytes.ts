@@ -21,7 +21,7 @@ export function findProperty(bytes: Buffer, start: number, name: string): Span |
   let position = start + 1;
   while (bytes[position] === QUOTE) {
     const keyEnd = skipString(bytes, position);
-    const found = keyEnd - position - 2 === name.length && liesAt(bytes, name, position + 1);
+    const found = keyEnd - position - 2 === name.length && startsWithAt(bytes, name, position + 1);
     const valueStart = keyEnd + 1;
     const valueEnd = skipValue(bytes, valueStart);
     if (found) return { start: valueStart, end: valueEnd };
@@ -31,7 +31,7 @@ export function findProperty(bytes: Buffer, start: number, name: string): Span |
 }
 
 /** Reports whether the bytes from `start` on begin with `text`, which is ASCII. */
-export function liesAt(bytes: Buffer, text: string, start: number): boolean {
+export function startsWithAt(bytes: Buffer, text: string, start: number): boolean {
   for (let i = 0; i < text.length; i++) if (bytes[start + i] !== text.charCodeAt(i)) return false;
   return true;
 }

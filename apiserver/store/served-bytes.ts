@@ -1,7 +1,7 @@
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { rawPathsOf, writeWithRawTexts } from '../scheme/raw-extension.ts';
 import { writeWithFieldSets } from '../scheme/shared-field-sets.ts';
-import { findProperty, liesAt, type Span, skipValue } from './json-bytes.ts';
+import { findProperty, type Span, skipValue, startsWithAt } from './json-bytes.ts';
 
 /**
  * The two forms of an object in bytes. *Stored*: `{"kind":…,"apiVersion":…,"metadata":{…},…}` without a
@@ -92,9 +92,9 @@ const API_VERSION = '","apiVersion":"';
  * otherwise.
  */
 function metadataAt(bytes: Buffer): number {
-  if (!liesAt(bytes, KIND, 0)) return -1;
+  if (!startsWithAt(bytes, KIND, 0)) return -1;
   const kindEnd = skipValue(bytes, KIND.length - 1) - 1;
-  if (!liesAt(bytes, API_VERSION, kindEnd)) return -1;
+  if (!startsWithAt(bytes, API_VERSION, kindEnd)) return -1;
   const versionEnd = skipValue(bytes, kindEnd + API_VERSION.length - 1) - 1;
-  return liesAt(bytes, METADATA, versionEnd + 2) ? versionEnd + 2 : -1;
+  return startsWithAt(bytes, METADATA, versionEnd + 2) ? versionEnd + 2 : -1;
 }

@@ -1,6 +1,6 @@
 import { escaped } from '../report/svg.ts';
 import { type Call, type CpuProfile, callTree } from './cpu-profile.ts';
-import { type Part, partOf } from './rooms.ts';
+import { type Part, partOf } from './parts.ts';
 
 /** Calls of a smaller share of the whole are left out: they could not be seen. */
 const LEAST_SHARE = 0.0005;

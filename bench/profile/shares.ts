@@ -1,5 +1,5 @@
 import { type Call, callTree } from './cpu-profile.ts';
-import { noTimes, PARTS, type PartTimes, partsOf, sharesOf } from './rooms.ts';
+import { noTimes, PARTS, type PartTimes, partsOf, sharesOf } from './parts.ts';
 import type { TakenProfile } from './take.ts';
 
 /** The sum of the members' profiles. */

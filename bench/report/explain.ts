@@ -1,4 +1,4 @@
-import { PARTS } from '../profile/rooms.ts';
+import { PARTS } from '../profile/parts.ts';
 import {
   boundText,
   type Comparison,

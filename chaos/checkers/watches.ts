@@ -11,7 +11,7 @@ export interface WatchEvent {
 }
 
 /** One response of a watch; fragments that belong together count as one. */
-export interface WatchTold {
+export interface WatchMessage {
   readonly events: readonly WatchEvent[];
   /** The revision in the response header. */
   readonly revision: number;
@@ -25,7 +25,7 @@ export interface WatchRecord {
   readonly prefix: string;
   /** The requested start revision. */
   readonly from: number;
-  readonly told: readonly WatchTold[];
+  readonly received: readonly WatchMessage[];
   readonly prevKv: boolean;
   readonly noPut?: boolean;
   readonly noDelete?: boolean;
@@ -55,8 +55,8 @@ export function checkWatches(
 }
 
 /** Returns the revision up to which the watch has received all events. */
-export function throughOf({ from, told }: WatchRecord): number {
-  return told.reduce((through, { revision }) => Math.max(through, revision), from - 1);
+export function throughOf({ from, received }: WatchRecord): number {
+  return received.reduce((through, { revision }) => Math.max(through, revision), from - 1);
 }
 
 /** Reports whether the watch's prefix and filters select this change. */
@@ -65,11 +65,11 @@ function isWanted({ prefix, noPut, noDelete }: WatchRecord, { key, value }: Chan
 }
 
 /** Checks that events are ordered and unique, and that none precedes the start. */
-function checkOrder({ client, from, told }: WatchRecord): Violations {
+function checkOrder({ client, from, received }: WatchRecord): Violations {
   const violations: string[] = [];
   let last = from;
   const seen = new Set<string>();
-  for (const { revision, change } of told.flatMap(({ events }) => events)) {
+  for (const { revision, change } of received.flatMap(({ events }) => events)) {
     if (revision < from) violations.push(`watch of client ${client}: told ${revision}, though it begins at ${from}`);
     else if (revision < last) violations.push(`watch of client ${client}: unordered, ${revision} after ${last}`);
     const name = `${revision} ${change.key} ${change.value}`;
@@ -83,7 +83,7 @@ function checkOrder({ client, from, told }: WatchRecord): Violations {
 /** Checks that all matching events of a revision arrive in one response. */
 function checkAtomic(log: RevisionLog, watch: WatchRecord): Violations {
   const violations: string[] = [];
-  for (const { events } of watch.told) {
+  for (const { events } of watch.received) {
     const counts = new Map<number, number>();
     for (const { revision } of events) counts.set(revision, (counts.get(revision) ?? 0) + 1);
     for (const [revision, count] of counts) {
@@ -101,12 +101,12 @@ function checkAtomic(log: RevisionLog, watch: WatchRecord): Violations {
  * Checks that no event at or below a bookmark's revision follows it, that a bookmark never precedes the start revision
  * or events already sent, and that headers never lag behind their events.
  */
-function checkBookmarks({ client, from, told }: WatchRecord): Violations {
+function checkBookmarks({ client, from, received }: WatchRecord): Violations {
   const violations: string[] = [];
   const name = `watch of client ${client}`;
   let marked = 0;
   let newest = 0;
-  for (const { events, revision, isProgress } of told) {
+  for (const { events, revision, isProgress } of received) {
     for (const event of events) {
       if (event.revision <= marked) violations.push(`${name}: event ${event.revision} after a bookmark for ${marked}`);
       if (event.revision > revision) violations.push(`${name}: event ${event.revision} under the header ${revision}`);
@@ -125,14 +125,14 @@ function checkBookmarks({ client, from, told }: WatchRecord): Violations {
  * values.
  */
 function checkReliable(log: RevisionLog, watch: WatchRecord, compactions: ReadonlySet<number>): Violations {
-  const { client, from, told, prevKv } = watch;
+  const { client, from, received, prevKv } = watch;
   const through = throughOf(watch);
   const expected: string[] = [];
   for (let revision = from; revision <= through; revision++) {
     for (const change of log.changesAt(revision) ?? [])
       if (isWanted(watch, change)) expected.push(textOf(revision, change, prevKv));
   }
-  const got = told.flatMap(({ events }) =>
+  const got = received.flatMap(({ events }) =>
     events.map(({ revision, change }) => {
       const mayLack = prevKv && change.previous === undefined && compactions.has(revision);
       const original = mayLack ? log.changesAt(revision)?.find(({ key }) => key === change.key) : undefined;
@@ -151,7 +151,7 @@ function checkReliable(log: RevisionLog, watch: WatchRecord, compactions: Readon
 function checkExact(log: RevisionLog, watch: WatchRecord, compactions: ReadonlySet<number>): Violations {
   const violations: string[] = [];
   const name = `watch of client ${watch.client}`;
-  for (const { revision, change, kv, previousKv } of watch.told.flatMap(({ events }) => events)) {
+  for (const { revision, change, kv, previousKv } of watch.received.flatMap(({ events }) => events)) {
     const { key } = change;
     // A key that changes twice in a revision is described by its last change alone.
     const isOnly = (log.changesAt(revision) ?? []).filter((other) => other.key === key).length === 1;

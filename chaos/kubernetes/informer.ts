@@ -3,7 +3,7 @@ import type { HeldObject, InformerStep } from '../checkers/informers.ts';
 import type { KubeClient, Place } from './client.ts';
 import { KUBE_LIMITS } from './limits.ts';
 import type { KubeObject } from './object.ts';
-import type { WatchClose, WatchTold } from './watch.ts';
+import type { WatchClose, WatchMessage } from './watch.ts';
 
 /**
  * How a cache is filled: one list from the API server's cache, a list in pages, or a watch that begins with the state.
@@ -88,26 +88,26 @@ export class Informer {
       resourceVersionMatch: 'NotOlderThan',
       ...(this.#isExpired || this.#revision === 0 ? {} : { resourceVersion: String(this.#revision) }),
     };
-    const onTold = (message: WatchTold): void => {
+    const onMessage = (message: WatchMessage): void => {
       if (this.#isFilled) this.#take(message);
       else if (message.type === 'bookmark') {
         if (message.endsInitial) this.#fill([...gathered.values()], message.resourceVersion);
       } else if (message.kind === 'DELETED') gathered.delete(message.object.name);
       else gathered.set(message.object.name, heldOf(message.object));
     };
-    return this.#open(query, onTold, signal);
+    return this.#open(query, onMessage, signal);
   }
 
   #open(
     query: Readonly<Record<string, string>>,
-    onTold: (message: WatchTold) => void,
+    onMessage: (message: WatchMessage) => void,
     signal: AbortSignal,
   ): Promise<WatchClose> {
     this.#watches++;
     const seconds = this.#prng.between(KUBE_LIMITS.minWatchSeconds, KUBE_LIMITS.maxWatchSeconds);
     return this.#api.watch(
       this.#place,
-      { query, seconds, onTold: (message) => !signal.aborted && onTold(message) },
+      { query, seconds, onMessage: (message) => !signal.aborted && onMessage(message) },
       signal,
     );
   }
@@ -129,7 +129,7 @@ export class Informer {
     this.#isExpired = false;
   }
 
-  #take(message: WatchTold): void {
+  #take(message: WatchMessage): void {
     if (message.type === 'bookmark') {
       this.steps.push({ type: 'bookmark', revision: message.resourceVersion });
       this.#revision = message.resourceVersion;

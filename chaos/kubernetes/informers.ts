@@ -77,7 +77,7 @@ export class InformersWorkload implements ClusterWorkload {
   }
 
   /** Returns the totals of all caches: changes and bookmarks received, watches started, and watches expired. */
-  told(): { readonly steps: number; readonly watches: number; readonly expirations: number } {
+  statistics(): { readonly steps: number; readonly watches: number; readonly expirations: number } {
     const sum = (of: (informer: Informer) => number): number =>
       this.#caches.reduce((total, { informer }) => total + of(informer), 0);
     return {

@@ -2,7 +2,7 @@ import { type KubeObject, type KubeStatus, objectOf, parseFields, statusOf } fro
 import type { StreamEnd } from './transport.ts';
 
 /** An event of a watch stream. */
-export type WatchTold =
+export type WatchMessage =
   | { readonly type: 'event'; readonly kind: EventKind; readonly object: KubeObject }
   /** All events up to `resourceVersion` were delivered. `endsInitial` marks the end of the initial state. */
   | { readonly type: 'bookmark'; readonly resourceVersion: number; readonly endsInitial: boolean };
@@ -21,14 +21,14 @@ export type WatchClose =
 
 export interface KubeWatch {
   readonly query: Readonly<Record<string, string>>;
-  readonly onTold: (message: WatchTold) => void;
+  readonly onMessage: (message: WatchMessage) => void;
 }
 
 const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
 
 /** Reads a watch: JSON values, one a line. Source: Kubernetes API, WatchEvent. */
 export async function watchLines(
-  { onTold }: KubeWatch,
+  { onMessage }: KubeWatch,
   open: (onLine: (line: string) => void) => Promise<StreamEnd>,
 ): Promise<WatchClose> {
   let error: WatchClose | undefined;
@@ -38,7 +38,7 @@ export async function watchLines(
     const message = parseMessage(line);
     if (message === undefined) error = { type: 'garbled', line: line.slice(0, 200) };
     else if (message.type === 'error') error = { type: 'refused', status: message.status };
-    else onTold(message);
+    else onMessage(message);
   });
   if (error !== undefined) return error;
   switch (end.type) {
@@ -51,7 +51,9 @@ export async function watchLines(
   }
 }
 
-function parseMessage(line: string): WatchTold | { readonly type: 'error'; readonly status: KubeStatus } | undefined {
+function parseMessage(
+  line: string,
+): WatchMessage | { readonly type: 'error'; readonly status: KubeStatus } | undefined {
   const fields = parseFields(line);
   const kind = fields?.['type'];
   if (kind === 'ERROR') return { type: 'error', status: statusOf(fields?.['object'], 500) };

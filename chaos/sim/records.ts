@@ -6,7 +6,7 @@ import type { ReadRecord } from '../checkers/reads.ts';
 import type { Change } from '../checkers/revision-log.ts';
 import type { StateReport } from '../checkers/same-state.ts';
 import type { TxnRecord } from '../checkers/transactions.ts';
-import type { WatchEvent, WatchRecord, WatchTold } from '../checkers/watches.ts';
+import type { WatchEvent, WatchMessage, WatchRecord } from '../checkers/watches.ts';
 import type { KvInput, KvOutput } from '../models/kv.ts';
 import { rowOf } from '../models/txn.ts';
 
@@ -43,7 +43,7 @@ export interface OpenLease extends LeaseRecord {
 
 /** A watch under observation. */
 export interface OpenWatch extends WatchRecord {
-  readonly told: WatchTold[];
+  readonly received: WatchMessage[];
   compactedTo: number | undefined;
 }
 

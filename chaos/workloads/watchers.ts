@@ -79,7 +79,7 @@ function begin(
 ): OpenWatch {
   const { prefix, prevKv = false, noPut = false, noDelete = false, fromTheFuture } = of.kind;
   const from = fromTheFuture === true ? world.log.last + of.prng.between(1, 12) : Math.max(2, of.compacted);
-  const watch: OpenWatch = { client, prefix, prevKv, noPut, noDelete, from, told: [], compactedTo: undefined };
+  const watch: OpenWatch = { client, prefix, prevKv, noPut, noDelete, from, received: [], compactedTo: undefined };
   world.records.watches.push(watch);
   return watch;
 }
@@ -136,6 +136,6 @@ function take(watch: OpenWatch, response: WatchResponse, fragments: Event[]): bo
   fragments.push(...response.events);
   if (response.fragment) return true;
   const events = fragments.splice(0).map(watchEventOf);
-  watch.told.push({ events, revision: response.header?.revision ?? 0, isProgress: events.length === 0 });
+  watch.received.push({ events, revision: response.header?.revision ?? 0, isProgress: events.length === 0 });
   return true;
 }

@@ -16,6 +16,7 @@ import { type TransformerOf, unencrypted } from '../../apiserver/store/encryptio
 import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { nodeRandom } from '../../io/node/random.ts';
 import { workloads } from '../../workloads/workloads.ts';
 import type { ApiServerSettings } from '../flags/apiserver-options.ts';
 import type { Logger } from '../log.ts';
@@ -23,7 +24,7 @@ import { UsageError } from '../usage-error.ts';
 import { openAudit } from './audit.ts';
 import { warnOfDates } from './certificate-dates.ts';
 import { compareCredentials, credentialsOf } from './compare-credentials.ts';
-import { machineClock, machineRandom } from './machine.ts';
+import { machineClock } from './machine.ts';
 import { presenceOf } from './presence.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
 import { reread } from './reread.ts';
@@ -60,7 +61,7 @@ export async function runApiServer(
     storeServers,
     clock = machineClock,
     storeClock = machineClock,
-    random = machineRandom,
+    random = nodeRandom,
     keys: given,
     ownRoutes,
   }: RunOptions = {},

@@ -35,7 +35,7 @@ export async function rebuildMember(options: RebuildOptions): Promise<void> {
   try {
     say('checking the cluster ...');
     const found = await present(options);
-    const isBegun = found !== undefined && isNewLife(found, lock === undefined);
+    const isBegun = found !== undefined && isReplacement(found, lock === undefined);
     await assertWell(options, await others(options, found));
     if (found !== undefined && !isBegun) await remove(options, found);
     successor = found !== undefined && isBegun ? found : await add(options);
@@ -78,7 +78,7 @@ async function present({ cluster, peerUrl, name }: RebuildOptions): Promise<Memb
  * Reports whether this command added the member and it either has not started yet or runs on the directory that this
  * command created. A member that ran under its new ID and has stopped counts as damaged again.
  */
-function isNewLife({ name }: Member, isRunning: boolean): boolean {
+function isReplacement({ name }: Member, isRunning: boolean): boolean {
   return name === '' || isRunning;
 }
 

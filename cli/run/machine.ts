@@ -1,6 +1,5 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { nodeRandom } from '../../io/node/random.ts';
 
 /** Node fires timers with a longer delay immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
@@ -14,5 +13,3 @@ export const machineClock: Clock = {
     return () => clearTimeout(timer);
   },
 };
-
-export const machineRandom = nodeRandom;

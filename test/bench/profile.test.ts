@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { callTree } from '../../bench/profile/cpu-profile.ts';
 import { flameGraph } from '../../bench/profile/flame-graph.ts';
-import { partOf, partsOf, sharesOf } from '../../bench/profile/rooms.ts';
+import { partOf, partsOf, sharesOf } from '../../bench/profile/parts.ts';
 import { sharesOfCpu } from '../../bench/profile/shares.ts';
 import { profileOf } from './profiles.ts';
 

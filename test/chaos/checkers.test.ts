@@ -8,7 +8,7 @@ import { checkReads, type ReadRecord } from '../../chaos/checkers/reads.ts';
 import { type Change, type KeyState, RevisionLog } from '../../chaos/checkers/revision-log.ts';
 import { checkRevisions, type SeenRevision } from '../../chaos/checkers/revisions.ts';
 import { checkSameState, type StateReport } from '../../chaos/checkers/same-state.ts';
-import { checkWatches, type WatchRecord, type WatchTold } from '../../chaos/checkers/watches.ts';
+import { checkWatches, type WatchMessage, type WatchRecord } from '../../chaos/checkers/watches.ts';
 
 /** a=1, then b=1 and c=1 together, then a=2, then b is deleted: revisions 2 to 5. */
 const HISTORY: readonly (readonly Change[])[] = [
@@ -76,17 +76,17 @@ expectAll('revisions', [
   ['one revision for two writes', checkRevisions([seen(1, 4, 5, true), seen(2, 3, 5, true)]), 'was given to'],
 ]);
 
-const event = (revision: number, i = 0): WatchTold['events'][number] => ({
+const event = (revision: number, i = 0): WatchMessage['events'][number] => ({
   revision,
   change: HISTORY[revision - 2]?.[i] as Change,
 });
-const told = (revision: number, ...events: WatchTold['events']): WatchTold => ({
+const told = (revision: number, ...events: WatchMessage['events']): WatchMessage => ({
   events,
   revision,
   isProgress: events.length === 0,
 });
-const watch = (...responses: readonly WatchTold[]): readonly WatchRecord[] => [
-  { client: 1, prefix: '', from: 2, prevKv: true, told: responses },
+const watch = (...responses: readonly WatchMessage[]): readonly WatchRecord[] => [
+  { client: 1, prefix: '', from: 2, prevKv: true, received: responses },
 ];
 const wrongPrevious = { revision: 4, change: { key: 'a', value: '3', previous: '3' } };
 
@@ -123,7 +123,7 @@ const exact = (kv: KeyState | undefined, previousKv: KeyState | undefined): read
     log(),
     watch(told(2, event(2)), told(3, event(3), event(3, 1)), told(4, { ...event(4), kv, previousKv })),
   );
-const without = (changes: Partial<WatchRecord>, ...responses: readonly WatchTold[]): readonly string[] =>
+const without = (changes: Partial<WatchRecord>, ...responses: readonly WatchMessage[]): readonly string[] =>
   checkWatches(
     log(),
     watch(...responses).map((record) => ({ ...record, ...changes })),

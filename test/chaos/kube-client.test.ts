@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { ensurePki, type Pki, servingCertificate } from '../../apiserver/pki/store.ts';
 import { CONFIG_MAPS, KubeClient } from '../../chaos/kubernetes/client.ts';
-import type { WatchTold } from '../../chaos/kubernetes/watch.ts';
+import type { WatchMessage } from '../../chaos/kubernetes/watch.ts';
 
 /**
  * The outcomes that the workloads treat as done, refused and unknown; a mistake here would make every check worthless.
@@ -132,8 +132,8 @@ test('a watch reports its events and how it ended', { timeout: 10_000 }, async (
   ];
   for (const [answer, type, count] of ends) {
     const client = clientOf(urls(), answer);
-    const told: WatchTold[] = [];
-    const watch = { query: {}, seconds: 1, onTold: (each: WatchTold) => told.push(each) };
+    const told: WatchMessage[] = [];
+    const watch = { query: {}, seconds: 1, onMessage: (each: WatchMessage) => told.push(each) };
     const close = await client.watch(PLACE, watch, new AbortController().signal);
     assert.equal(close.type, type);
     assert.deepEqual(

@@ -108,7 +108,7 @@ test('objects, informers, leader election and namespaces while API servers and m
     for (const line of await workload.check(target)) violations.push(`${workload.name}: ${line}`);
     t.diagnostic(`${workload.name}: ${JSON.stringify(workload.count())}`);
   }
-  t.diagnostic(`${kills} kills; informers: ${JSON.stringify(informers.told())}; ${election.terms()} terms`);
+  t.diagnostic(`${kills} kills; informers: ${JSON.stringify(informers.statistics())}; ${election.terms()} terms`);
   assert.deepEqual(violations, []);
   for (const workload of workloads)
     assert.ok(

@@ -27,7 +27,7 @@ const TEMPLATES: Readonly<Record<string, (object: KubeObject) => Template>> = {
   'jobs.batch': inSpec,
   'cronjobs.batch': (object) => (object as CronJob).spec.jobTemplate.spec.template,
 };
-const JUDGED_SUBRESOURCES = ['', 'ephemeralcontainers', 'resize'];
+const CHECKED_SUBRESOURCES = ['', 'ephemeralcontainers', 'resize'];
 
 /**
  * Holds the Pods of a namespace to the Pod Security Standard that its labels name, and warns about templates that would
@@ -70,7 +70,7 @@ export function podSecurity({
 
 /** Returns the Pod of a request that creates one or changes its images; other changes cannot make it less secure. */
 function changedPod(request: AdmissionRequest): Pod | undefined {
-  const change = changeOf<Pod>(request, 'pods', JUDGED_SUBRESOURCES);
+  const change = changeOf<Pod>(request, 'pods', CHECKED_SUBRESOURCES);
   const imagesOf = ({ spec }: Pod) => containersOf(spec).map(([{ name, image }]) => [name, image]);
   return change?.old !== undefined && same(imagesOf(change.object), imagesOf(change.old)) ? undefined : change?.object;
 }

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { utf8Bytes } from '../../../base/bytes.ts';
 import { EMPTY_PUT_REQUEST, type WatchResponse } from '../../../proto/gen/etcd.ts';
 import type { Violations } from '../../checkers/operation.ts';
-import { checkWatches, type WatchRecord, type WatchTold } from '../../checkers/watches.ts';
+import { checkWatches, type WatchMessage, type WatchRecord } from '../../checkers/watches.ts';
 import type { ClusterUnderTest, ClusterWorkload } from '../../kubernetes/workload.ts';
 import { changeOf, revisionOf } from '../../sim/records.ts';
 import type { ChaosClient } from '../clients.ts';
@@ -31,11 +31,11 @@ class Watches implements ClientWork {
   }
 
   async run(client: ChaosClient, until: AbortSignal): Promise<void> {
-    const told: WatchTold[] = [];
+    const received: WatchMessage[] = [];
     const prefix = PREFIXES[client.id % PREFIXES.length] ?? '';
     const prevKv = client.id % 2 === 0;
-    this.#records.push({ client: client.id, prefix, from: 1, told, prevKv });
-    const take = (response: WatchResponse): void => void told.push(messageFrom(response));
+    this.#records.push({ client: client.id, prefix, from: 1, received, prevKv });
+    const take = (response: WatchResponse): void => void received.push(messageFrom(response));
     const watcher = new Watcher({ kv: client.kv, prng: client.prng, prefix, prevKv, take });
     const [behind] = await Promise.all([watcher.run(until), this.#write(client, until)]);
     if (behind !== undefined) this.#behind.push(`client ${client.id}: ${behind}`);
@@ -56,7 +56,7 @@ class Watches implements ClientWork {
   }
 }
 
-function messageFrom(response: WatchResponse): WatchTold {
+function messageFrom(response: WatchResponse): WatchMessage {
   const events = response.events.map((event) => ({ revision: revisionOf(event), change: changeOf(event) }));
   return { events, revision: response.header?.revision ?? 0, isProgress: events.length === 0 };
 }

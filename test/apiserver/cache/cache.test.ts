@@ -13,7 +13,7 @@ import { CachePool } from '../../../apiserver/registry/cache-pool.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import { machineRandom } from '../../../cli/run/machine.ts';
+import { nodeRandom } from '../../../io/node/random.ts';
 import { makeRegistry } from '../kit/api.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
@@ -362,7 +362,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     const failures: string[] = [];
     const onError = (_: string, error: unknown): void => void failures.push(String(error));
     const store = new ObjectStore(kv, { clock });
-    const caches = new CachePool({ store, catalog, clock, random: machineRandom, onError });
+    const caches = new CachePool({ store, catalog, clock, random: nodeRandom, onError });
     open.push(() => caches.close());
     const cache = caches.get(configMaps);
     await clock.advance(CACHE_LIMITS.freshTimeoutMs);

@@ -162,7 +162,7 @@ describe('a new cluster', () => {
     const insist = (): void =>
       maps.put({ ...structuredClone(maps.get('a', 'kube-root-ca.crt')?.object()), data: { 'ca.crt': 'theirs' } });
     await eventually(() => pem() === 'ours', 'default objects');
-    for (let turn = 0; turn < CONTROLLER_LIMITS.mendingTurns; turn++) {
+    for (let turn = 0; turn < CONTROLLER_LIMITS.repairTurns; turn++) {
       insist();
       await eventually(() => pem() === 'ours', 'mended');
     }

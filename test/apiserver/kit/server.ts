@@ -6,7 +6,8 @@ import type { IpRange } from '../../../apiserver/api/meta/ip.ts';
 import { signingKey, verifyingKey } from '../../../apiserver/authn/token-keys.ts';
 import { createCa, issueClient, issueServing } from '../../../apiserver/pki/certificate.ts';
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../../apiserver/server.ts';
-import { machineClock, machineRandom } from '../../../cli/run/machine.ts';
+import { machineClock } from '../../../cli/run/machine.ts';
+import { nodeRandom } from '../../../io/node/random.ts';
 import { workloads } from '../../../workloads/workloads.ts';
 import { MemoryKv } from './memory-kv.ts';
 
@@ -70,7 +71,7 @@ export async function startWholeServer(
   const quiet = { info: () => undefined, warn: () => undefined, error: () => undefined };
   const server = await startApiServer({
     clock: machineClock,
-    random: machineRandom,
+    random: nodeRandom,
     identity: 'test',
     kv: wanted.kv ?? new MemoryKv(),
     storePrefix: '/registry',

@@ -4,10 +4,10 @@ import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import { containerPort } from '../../../apiserver/api/core/pod-spec/containers.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import {
+  applyFieldValidation,
   conform,
   decodeBody,
   fieldValidationOf,
-  judgeFaults,
   type WantedKind,
 } from '../../../apiserver/scheme/decode.ts';
 import { decodeEnvelope, encodeEnvelope } from '../../../apiserver/scheme/envelope.ts';
@@ -55,12 +55,12 @@ test('unknown and duplicate fields are dropped and reported', () => {
   const warn = (text: string): void => {
     warnings.push(text);
   };
-  judgeFaults(decoded, 'Ignore', configMap, warn);
+  applyFieldValidation(decoded, 'Ignore', configMap, warn);
   assert.equal(warnings.length, 0);
-  judgeFaults(decoded, 'Warn', configMap, warn);
+  applyFieldValidation(decoded, 'Warn', configMap, warn);
   assert.deepEqual(warnings, faults);
   assert.equal(
-    refusal(() => judgeFaults(decoded, 'Strict', configMap, () => undefined)),
+    refusal(() => applyFieldValidation(decoded, 'Strict', configMap, () => undefined)),
     `ConfigMap in version "v1" cannot be handled as a ConfigMap: strict decoding error: ${faults.join(', ')}`,
   );
 });

@@ -7,7 +7,7 @@ import type {
   ValidatingAdmissionPolicySpec,
 } from '../../../apiserver/api/admissionregistration/validating-admission-policy.ts';
 import { expressionWarnings } from '../../../workloads/controllers/admissionregistration/expression-warnings.ts';
-import { judgedKinds } from '../../../workloads/controllers/admissionregistration/judged-kinds.ts';
+import { matchedKinds } from '../../../workloads/controllers/admissionregistration/matched-kinds.ts';
 import { fakeCluster } from '../../apiserver/controllers/fake-registry.ts';
 import { type Answer, startWholeServer, type WholeServer } from '../../apiserver/kit/server.ts';
 
@@ -22,7 +22,7 @@ const rule = (group: string, ...resources: readonly string[]): NamedRuleWithOper
 describe('the kinds that a policy judges', () => {
   const { catalog } = fakeCluster();
   const kinds = (...rules: readonly NamedRuleWithOperations[]): readonly string[] =>
-    judgedKinds(rules, catalog).map(({ kind }) => kind);
+    matchedKinds(rules, catalog).map(({ kind }) => kind);
   const core = [
     'configmaps',
     'endpoints',

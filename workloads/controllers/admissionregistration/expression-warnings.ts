@@ -8,7 +8,7 @@ import { ExpressionError } from '../../../apiserver/cel/errors.ts';
 import { compileExpression } from '../../../apiserver/cel/program.ts';
 import { typeOfKind } from '../../../apiserver/cel/schema-types.ts';
 import type { Discovery, ServedKind } from '../../../apiserver/client/api-client.ts';
-import { judgedKinds } from './judged-kinds.ts';
+import { matchedKinds } from './matched-kinds.ts';
 
 /** The variables of a policy's expressions when it validates objects of one kind. */
 interface KindTypes {
@@ -26,7 +26,7 @@ export function expressionWarnings(
 ): readonly ExpressionWarning[] {
   const params = paramKindOf(spec, discovery);
   const known = params === undefined ? {} : { params: typeOfKind(params.schema, params.kind) };
-  const types = judgedKinds(spec.matchConstraints?.resourceRules ?? [], discovery).map((kind) => ({
+  const types = matchedKinds(spec.matchConstraints?.resourceRules ?? [], discovery).map((kind) => ({
     kind,
     environment: policyTypes(spec, { ...known, object: typeOfKind(kind.schema, kind.kind) }),
   }));

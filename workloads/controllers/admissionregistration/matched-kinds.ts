@@ -8,7 +8,7 @@ const MAX_KINDS = 10;
  * Returns the kinds that the rules of a policy name, by group, version and kind. Rules with a wildcard in their groups
  * or versions are left out; so are resources with one, subresources and resources that are not served.
  */
-export function judgedKinds(rules: readonly NamedRuleWithOperations[], discovery: Discovery): readonly ServedKind[] {
+export function matchedKinds(rules: readonly NamedRuleWithOperations[], discovery: Discovery): readonly ServedKind[] {
   const found = new Set<ServedKind>();
   for (const rule of rules) {
     const kinds = kindsOf(rule, discovery).slice(0, MAX_KINDS);
