@@ -90,7 +90,7 @@ function zoom(from, share) {
     e.style.left = (100 * (left - from)) / share + '%';
     e.style.width = (100 * width) / share + '%';
   }
-  // Callers span the whole view. Start them at its edge, so that their names stay readable.
+  // What called the one in view covers it: it begins at the edge, so that its name can be read.
   for (const [e, left, width] of boxes) if (left <= from && left + width >= from + share - 1e-5) { e.style.left = '0'; e.style.width = '100%'; }
 }
 document.getElementById('graph').onclick = ({ target }) => {
