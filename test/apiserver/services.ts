@@ -1,6 +1,6 @@
 import type { BuiltInServices } from '../../apiserver/api/services.ts';
 
-/** Services that answer every question with itself. */
+/** Services that return every request as its own response. */
 export const echoServices: BuiltInServices = {
   createToken: async (request) => request,
   reviewToken: async (review) => review,

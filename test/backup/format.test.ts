@@ -66,7 +66,7 @@ test('a later format asks for an upgrade', async () => {
   await assert.rejects(opened([object], []), { code: 'NEWER' });
 });
 
-test('key files as people save them give the same key', () => {
+test('key files in common text encodings yield the same key', () => {
   const secret = Buffer.alloc(32, 0xfb);
   const text = secret.toString('base64');
   const files = [
@@ -84,7 +84,7 @@ test('key files as people save them give the same key', () => {
   }
 });
 
-test('times as people type them', () => {
+test('times in common input formats', () => {
   const nowMs = Date.parse('2026-03-01T12:00:00Z');
   const cases: readonly (readonly [string, string | undefined])[] = [
     ['2026-03-01T10:30:00Z', '2026-03-01T10:30:00Z'],

@@ -36,7 +36,7 @@ test('S3 addresses come from the URL and the variables', () => {
   }
 });
 
-test('S3 profiles are read from files as people save them, and again after a rotation', async () => {
+test('S3 profiles are read from files in common text encodings, and again after a rotation', async () => {
   const home = join(folder.path, 'home');
   const environment = { HOME: home, AWS_PROFILE: 'prod' };
   assert.throws(() => s3Settings(new URL('s3://b'), environment), /no S3 credentials.*profile "prod"/);
@@ -89,7 +89,7 @@ test('S3 retries temporary failures, and reports others without their message', 
   await assert.rejects(store.put('a', []), /\/b\/a: S3 responded with 403 SignatureDoesNotMatch$/);
 });
 
-test('S3 does without conditional writes where they are not implemented', async (t) => {
+test('S3 works without conditional writes where they are not implemented', async (t) => {
   const conditions: unknown[] = [];
   const store = await scripted(t, [
     failure(501, 'NotImplemented'),
@@ -102,7 +102,7 @@ test('S3 does without conditional writes where they are not implemented', async 
   assert.deepEqual(conditions, [undefined]);
 });
 
-test('S3 continues a download that broke off', async (t) => {
+test('S3 resumes an interrupted download', async (t) => {
   const store = await scripted(t, [
     (response) => response.writeHead(200, { 'content-length': 6 }).write('abc', () => response.socket?.end()),
     (response, { headers: { range } }) =>

@@ -38,7 +38,7 @@ test('a listener that is added or removed while others are called, or afterwards
   assert.deepEqual(told, ['first']);
 });
 
-test('a place that became free is taken again', () => {
+test('a freed slot is reused', () => {
   const { told, listener } = recorder();
   const signal = new Cancellation();
   const gone = listener('gone');

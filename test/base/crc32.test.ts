@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { crc32 } from '../../base/crc32.ts';
 
-test('the check value of the standard, and pieces chain', () => {
+test('matches the check value of the standard, and chains across chunks', () => {
   const digits = new TextEncoder().encode('123456789');
   assert.equal(crc32(digits), 0xcbf43926);
   assert.equal(crc32(digits.subarray(4), crc32(digits.subarray(0, 4))), 0xcbf43926);

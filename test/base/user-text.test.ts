@@ -33,7 +33,7 @@ const REFUSED: readonly (readonly [string, Buffer, RegExp])[] = [
   ['binary', Buffer.from('ab\n\0c'), /^line 2 has a zero byte: this is not a text file$/],
 ];
 for (const [name, bytes, why] of REFUSED)
-  test(`refused: ${name}`, () => {
+  test(`rejected: ${name}`, () => {
     const read = userText(bytes);
     assert.match('fault' in read ? read.fault : '', why);
   });

@@ -41,14 +41,14 @@ for (const [args, message] of [
   [['--against', 'zookeeper'], /--against must be etcd or none/],
   [['--quick'], /--quick/],
 ] as const)
-  test(`${args.join(' ')} is refused`, () => {
+  test(`${args.join(' ')} is rejected`, () => {
     assert.throws(
       () => optionsOf([...args], KNOWN),
       (error) => error instanceof UsageError && message.test(error.message),
     );
   });
 
-test('help is asked for, and names the loads', () => {
+test('help lists the loads', () => {
   assert.equal(optionsOf(['--help'], KNOWN), undefined);
   assert.match(help(KNOWN), /Loads: put, range\nParts of growth: growth-reads, growth-puts\n$/);
 });

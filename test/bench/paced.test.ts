@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pacedP99 } from '../../bench/growth/paced.ts';
 
-/** A gRPC server that answers each call when and how `answer` says: resolves with a status. */
+/** Starts a gRPC server that responds to each call when `answer` resolves, with the status that it returns. */
 async function served(answer: () => Promise<number>, use: (url: string) => Promise<void>): Promise<void> {
   const server: Http2Server = createServer();
   server.on('stream', (stream) => {
@@ -29,7 +29,7 @@ async function served(answer: () => Promise<number>, use: (url: string) => Promi
 const load = (url: string) => ({ urls: [url], message: () => new Uint8Array(8), perSecond: 500 });
 const nothing = async (): Promise<void> => undefined;
 
-test('a server that stands still is late for all that was due meanwhile', async () => {
+test('a stalled server is late for all requests that were due during the stall', async () => {
   let stall: Promise<unknown> | undefined;
   const answer = async (): Promise<number> => {
     await stall;
@@ -44,7 +44,7 @@ test('a server that stands still is late for all that was due meanwhile', async 
   });
 });
 
-test('a put that is refused at once has waited to the end all the same', async () => {
+test('a put that is rejected immediately still counts as waiting to the end', async () => {
   let calls = 0;
   await served(
     async () => (calls++ % 2 === 0 ? 8 : 0),

@@ -127,7 +127,7 @@ test('in the picture further right is better for rates and for costs alike', () 
   assert.match(svg, /a &lt;CPU&gt;/);
 });
 
-test('bars begin at 1x, and their colour says whether it is better', () => {
+test('bars begin at 1x, and their colour shows whether the result is better', () => {
   const bars = [
     { label: 'twice', min: 1.5, median: 2, max: 3 },
     { label: 'half', min: 0.4, median: 0.5, max: 0.6 },

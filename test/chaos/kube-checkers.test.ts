@@ -22,7 +22,7 @@ function expectAll(name: string, lines: readonly (readonly [string, readonly str
   }
 }
 
-// Objects, as a history. Every operation is over before the next one begins unless it says otherwise.
+// Objects, as a history. Unless stated otherwise, each operation ends before the next one begins.
 
 const create = (value: string): ObjectInput => ({ type: 'create', name: 'o', value });
 const update = (expected: string, value: string): ObjectInput => ({ type: 'update', name: 'o', expected, value });

@@ -89,7 +89,8 @@ for (const [name, operations, expected] of CASES) {
 }
 
 /**
- * Clients on a store that answers as it should; `unknown` of the answers get lost, and of those half never happened.
+ * Simulates clients on a correct store; `unknown` of the responses are lost, and half of those operations never
+ * happened.
  */
 function history(seed: number, options: { operations: number; clients: number; keys: number; unknown: number }) {
   const prng = new Prng(seed);
@@ -169,7 +170,7 @@ function bruteForce(operations: readonly KvOperation[]): boolean {
   return search(operations, model.initial);
 }
 
-test('linearizability: agrees with trying every order, on right and on spoilt histories', () => {
+test('linearizability: agrees with trying every order, on valid and on corrupted histories', () => {
   const seen = { true: 0, false: 0 };
   for (let seed = 1; seed <= 400; seed++) {
     const operations = history(seed, { operations: 9, clients: 3, keys: 1 + (seed % 2), unknown: 0.25 });

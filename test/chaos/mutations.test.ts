@@ -23,7 +23,7 @@ const QUICK = [
   ['watch-of-the-future-told-old-events', 'watches'],
 ] as const;
 
-test('those that are planted are found; a tree that does not run finds nothing', { timeout: 300_000 }, async () => {
+test('planted bugs are found; a tree that does not run finds nothing', { timeout: 300_000 }, async () => {
   const tree = new MutableTree(COMPILED);
   try {
     for (const [name, checker] of QUICK) {

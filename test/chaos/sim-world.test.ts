@@ -114,7 +114,7 @@ test('bytes on a cut link wait until it is healed, or the connection is reset', 
   assert.deepEqual(log.slice(1).sort(), ['a: connection timed out', 'b: connection timed out']);
 });
 
-test('a way may be cut in one direction only', async () => {
+test('a link may be cut in one direction only', async () => {
   const { clock, network, connect, accepted, log } = await world();
   const connection = await connect();
   network.cut(['b'], ['a']);
@@ -125,7 +125,7 @@ test('a way may be cut in one direction only', async () => {
   assert.deepEqual(log, ['there']);
 });
 
-test('a lost chunk resets the connection; a killed host takes its ends and its listeners', async () => {
+test('a lost chunk resets the connection; killing a host closes its connections and listeners', async () => {
   const { clock, network, connect, log } = await world();
   const lossy = await connect();
   network.setLoss(1);
@@ -143,7 +143,7 @@ test('a lost chunk resets the connection; a killed host takes its ends and its l
   await assert.rejects(connect(), hasCode('REFUSED'));
 });
 
-test('write says no while too much is under way', async () => {
+test('write returns false while too much data is in flight', async () => {
   const { clock, connect } = await world();
   const connection = await connect();
   let drains = 0;
@@ -196,7 +196,7 @@ test('a disk crash keeps synced data, and only whole sectors of the rest', async
   assert.ok(outcomes.size >= 6, [...outcomes].join(' '));
 });
 
-test('a name that was not synced may be gone, a synced one stays, and a rename is whole', async () => {
+test('an unsynced name may be lost, a synced one stays, and a rename is atomic', async () => {
   const outcomes = new Set<string>();
   for (let seed = 0; seed < 30; seed++) {
     const disk = new SimDisk({ prng: new Prng(seed) });

@@ -144,7 +144,7 @@ for (const [name, one, word] of CASES) {
   });
 }
 
-test('a compare of a range holds when every key satisfies it, and for none at all as for one that is not there', () => {
+test('a compare of a range holds when every key satisfies it; an empty range counts as a missing key', () => {
   const run = (compare: Compare, revision: number): boolean =>
     runTxn(txn([compare], []), { state: log().stateAt(revision), revision: 9, past: () => new Map() }).answer.succeeded;
   assert.equal(run(created('a', 2, 'z'), 2), true);
@@ -152,12 +152,12 @@ test('a compare of a range holds when every key satisfies it, and for none at al
   assert.equal(run(created('x', 0, 'z'), 3), true);
 });
 
-test('which transactions made their revision', () => {
+test('which transactions created their revision', () => {
   assert.equal(madeRevision(log(), record(WRITE, 3)), true);
   assert.equal(madeRevision(log(), record(READ, 3)), false);
 });
 
-test('a refused transaction has left nothing', () => {
+test('a rejected transaction has no effect', () => {
   assert.deepEqual(checkRefused(log(), [{ client: 1, values: ['9'] }]), []);
   assert.match(checkRefused(log(), [{ client: 1, values: ['2'] }]).join(), /2 is there at revision 3/);
 });

@@ -34,7 +34,7 @@ describe('the flags of the audit log', { timeout: 60_000 }, () => {
     return openAudit(audit, logger as unknown as Parameters<typeof openAudit>[1]);
   };
 
-  it('lead to a file and to a webhook, and both have every event when the server has stopped', async () => {
+  it('write to a file and to a webhook, and both have every event when the server has stopped', async () => {
     const hook = await startWebhook((_, response) => sendJson(response, {}));
     await writeFile(path('webhook'), hook.kubeconfig);
     const audit = await open({
@@ -62,7 +62,7 @@ describe('the flags of the audit log', { timeout: 60_000 }, () => {
     assert.deepEqual(warnings, [{ faults: ['unknown field "stage"'] }]);
   });
 
-  it('are refused when the file cannot be written', () =>
+  it('are rejected when the file cannot be written', () =>
     assert.rejects(
       open({ 'audit-log-path': path('policy.yaml/audit.log') }),
       (error) => error instanceof UsageError && /--audit-log-path: cannot write \S+: E/.test(error.message),

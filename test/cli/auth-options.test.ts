@@ -34,7 +34,7 @@ const secret = file('secret', 'a secret of some length that is shared');
 
 test('without flags: simple tokens for five minutes', () => assert.deepEqual(auth({}), DEFAULT_AUTH));
 
-test('simple tokens that live longer, and a dearer hash', () => {
+test('simple tokens with a longer lifetime, and a costlier hash', () => {
   assert.deepEqual(auth({ 'auth-token': 'simple', 'auth-token-ttl': '60', 'bcrypt-cost': '12' }), {
     tokens: { type: 'simple', ttlMs: 60_000 },
     bcryptCost: 12,
@@ -86,7 +86,7 @@ const REFUSED: readonly (readonly [Readonly<Record<string, string>>, RegExp])[] 
   [{ 'bcrypt-cost': 'high' }, /--bcrypt-cost/],
 ];
 for (const [flags, text] of REFUSED) {
-  test(`refused: ${JSON.stringify(flags).replaceAll(folder, '')}`, () => {
+  test(`rejected: ${JSON.stringify(flags).replaceAll(folder, '')}`, () => {
     assert.throws(
       () => auth(flags),
       (error: unknown) => error instanceof UsageError && text.test(error.message) && !error.message.includes('\n'),

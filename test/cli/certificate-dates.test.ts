@@ -6,7 +6,7 @@ import { Authority, type Identity } from '../kit/authority.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { start } from '../kit/process.ts';
 
-/** A server that starts with a certificate which all clients refuse says so itself. */
+/** A server that starts with a certificate that all clients will reject warns about it. */
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 let expired: Identity;
@@ -48,7 +48,7 @@ test('a member and an API server warn of an expired certificate', { timeout: 60_
   }
 });
 
-test('a valid certificate brings no warning', { timeout: 60_000 }, async () => {
+test('a valid certificate causes no warning', { timeout: 60_000 }, async () => {
   const [client, peer] = await freePorts(2);
   const url = `https://127.0.0.1:${client}`;
   const member = start(process.execPath, [

@@ -31,7 +31,7 @@ const ROWS: readonly (readonly [line: readonly string[], offered: readonly strin
   ],
 ];
 
-/** How a shell is asked without a terminal: its completion functions are called as it calls them. */
+/** Queries a shell without a terminal, by calling its completion functions as the shell would. */
 const ASK: Readonly<Record<Shell, (script: string, line: readonly string[]) => readonly string[]>> = {
   bash: (script, line) => [
     '-c',

@@ -101,32 +101,36 @@ async function answersUntilEnd(node: Node, process_: Running): Promise<readonly 
   return answers;
 }
 
-test('a majority that comes back empty founds nothing; with its data back the cluster goes on', TIMEOUT, async () => {
-  const cluster = await nodes('m', 3);
-  const [m1, m2, m3] = cluster as [Node, Node, Node];
-  const first = cluster.map((node) => run(node, cluster));
-  await put(m1, 'before');
-  // It knows that the write is committed, and will when it is started again.
-  await put(m3, 'before');
-  await stop(...first);
-  for (const node of [m1, m2]) await rename(node.dataDir, `${node.dataDir}.away`);
-  const again = cluster.map((node) => run(node, cluster)) as [Running, Running, Running];
-  const answers = await Promise.all([answersUntilEnd(m1, again[0]), answersUntilEnd(m2, again[1])]);
-  assert.deepEqual(answers.flat(), [], 'an empty member answers nothing');
-  for (const process_ of again.slice(0, 2)) {
-    assert.match(process_.errors(), /has already been bootstrapped, and its data directory is empty/);
-    const last = process_.errors().trimEnd().split('\n').at(-1) ?? '';
-    assert.match(last, /"level":"error".*keelson cluster rebuild --endpoints/, 'the last line names the reason');
-  }
-  assert.equal(await read(m3, { serializable: true }), 'before');
-  for (const node of [m1, m2]) {
-    await rm(node.dataDir, { recursive: true });
-    await rename(`${node.dataDir}.away`, node.dataDir);
-    run(node, cluster);
-  }
-  await put(m2, 'after');
-  for (const node of cluster) assert.equal(await read(node, { serializable: false }), 'after');
-});
+test(
+  'a majority that returns empty founds no cluster; with its data restored the cluster continues',
+  TIMEOUT,
+  async () => {
+    const cluster = await nodes('m', 3);
+    const [m1, m2, m3] = cluster as [Node, Node, Node];
+    const first = cluster.map((node) => run(node, cluster));
+    await put(m1, 'before');
+    // It knows that the write is committed, and still will after a restart.
+    await put(m3, 'before');
+    await stop(...first);
+    for (const node of [m1, m2]) await rename(node.dataDir, `${node.dataDir}.away`);
+    const again = cluster.map((node) => run(node, cluster)) as [Running, Running, Running];
+    const answers = await Promise.all([answersUntilEnd(m1, again[0]), answersUntilEnd(m2, again[1])]);
+    assert.deepEqual(answers.flat(), [], 'an empty member answers nothing');
+    for (const process_ of again.slice(0, 2)) {
+      assert.match(process_.errors(), /has already been bootstrapped, and its data directory is empty/);
+      const last = process_.errors().trimEnd().split('\n').at(-1) ?? '';
+      assert.match(last, /"level":"error".*keelson cluster rebuild --endpoints/, 'the last line names the reason');
+    }
+    assert.equal(await read(m3, { serializable: true }), 'before');
+    for (const node of [m1, m2]) {
+      await rm(node.dataDir, { recursive: true });
+      await rename(`${node.dataDir}.away`, node.dataDir);
+      run(node, cluster);
+    }
+    await put(m2, 'after');
+    for (const node of cluster) assert.equal(await read(node, { serializable: false }), 'after');
+  },
+);
 
 test(
   'the first member of a cluster that grew comes back empty, with flags that name itself alone',

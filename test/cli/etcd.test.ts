@@ -147,7 +147,7 @@ suite('a program called etcd', { skip }, () => {
     assert.match(await readFile(join(folder.path, 'etcd.log'), 'utf8'), /ready to serve client requests/);
     assert.ok((await readdir(walDir)).length > 0);
     assert.ok(!(await readdir(dataDir)).includes('wal'));
-    // Without its log the directory must not pass for an empty one.
+    // Without its log the directory must not be mistaken for an empty one.
     const lost = await run(etcd, [
       '--name=from-file',
       `--data-dir=${dataDir}`,

@@ -132,9 +132,9 @@ describe('a member', () => {
     [{ 'client-cert-auth': 'maybe' }, /must be true or false/],
   ];
   for (const [flags, text] of rows)
-    it(`refuses ${JSON.stringify(flags)}`, () => refused(() => memberOptions(given(flags)), text));
+    it(`rejects ${JSON.stringify(flags)}`, () => refused(() => memberOptions(given(flags)), text));
 
-  it('asks of a member that has data no --initial-cluster that names it', () => {
+  it('does not require --initial-cluster to name a member that has data', () => {
     file('FORMAT', 'keelson 5\n');
     const flags = { ...base, 'data-dir': folder };
     assert.equal(memberOptions(given({ ...flags, name: 'renamed' })).config.name, 'renamed');
@@ -142,11 +142,11 @@ describe('a member', () => {
     assert.deepEqual(moved.config.advertisePeerUrls, ['http://c:2380']);
   });
 
-  it('takes the command line and the environment', () => {
+  it('reads the command line and the environment', () => {
     const { settings } = memberSettings(MEMBER_FLAGS, given({ name: 'flag' }), { ETCD_SNAPSHOT_COUNT: '7' });
     assert.deepEqual([settings.get('name'), settings.get('snapshot-count')], ['flag', '7']);
   });
-  it('takes a file instead of both', () => {
+  it('reads a file instead of both', () => {
     const path = file(
       'etcd.yaml',
       'name: file\ninitial-cluster-token: t\nheartbeat-interval: 200\nelection-timeout: 2000\nlisten-client-urls: http://127.0.0.1:1\nclient-transport-security:\n  client-cert-auth: false\n',
@@ -164,7 +164,7 @@ describe('a member', () => {
     ['- a', /must hold settings by name/],
     ['a: [', /is not YAML/],
   ] as const) {
-    it(`refuses the file ${text}`, () =>
+    it(`rejects the file ${text}`, () =>
       refused(() => memberSettings(MEMBER_FLAGS, given({ 'config-file': file('bad.yaml', text) }), {}), refusal));
   }
 });
@@ -185,7 +185,7 @@ describe('an API server', () => {
       'role-aggregation',
     ]);
   });
-  it('knows controllers by their former names, too', () => {
+  it('accepts the former names of controllers', () => {
     const controllers = (text: string) => apiServerSettings(given({ controllers: text })).controllers;
     assert.deepEqual(controllers('namespace-furniture'), ['namespace-defaults']);
     assert.ok(!controllers('*,-namespace-furniture').includes('namespace-defaults'));
@@ -211,7 +211,7 @@ describe('an API server', () => {
     assert.deepEqual(settings.idle, []);
     assert.deepEqual(settings.authorizationModes, ['Node', 'RBAC']);
   });
-  it('knows the identity headers also without a CA of front proxies', () => {
+  it('recognizes the identity headers even without a front proxy CA', () => {
     const { frontProxy } = apiServerSettings(given({ 'requestheader-group-headers': 'X-Teams' }));
     assert.deepEqual([frontProxy.identityHeaders.groupHeaders, frontProxy.requestHeaders], [['X-Teams'], undefined]);
   });
@@ -286,7 +286,7 @@ describe('an API server', () => {
     [{ 'service-account-max-token-expiration': '10m' }, /must be at least 1h/],
   ];
   for (const [flags, text] of rows)
-    it(`refuses ${JSON.stringify(flags)}`, () => refused(() => apiServerSettings(given(flags)), text));
+    it(`rejects ${JSON.stringify(flags)}`, () => refused(() => apiServerSettings(given(flags)), text));
   it('needs a store', () => {
     refused(() => storeSettings(new Map()), /--etcd-servers must be specified/);
     refused(

@@ -39,7 +39,7 @@ describe("a command line is read as Go's flag package reads it", () => {
     [['--auto-tls=perhaps'], 'invalid boolean value "perhaps" for -auto-tls: must be true or false'],
   ];
   for (const [args, message] of refusals)
-    it(`refuses ${args.join(' ')}`, () =>
+    it(`rejects ${args.join(' ')}`, () =>
       assert.throws(() => parseGoFlags(FLAGS, args), { name: 'UsageError', message }));
 
   it('asks for help and for the version', () => {
@@ -52,7 +52,7 @@ describe('settings have one source', () => {
   const settingsOf = (args: readonly string[], environment: Readonly<Record<string, string>> = {}) =>
     memberSettings(MEMBER_FLAGS, parseGoFlags(MEMBER_FLAGS, args).given, environment);
 
-  it('a variable beside its flag is refused, as by etcd', () =>
+  it('a variable together with its flag is rejected, as by etcd', () =>
     assert.throws(() => settingsOf(['--name', 'a'], { ETCD_NAME: 'b' }), {
       message:
         'conflicting environment variable ETCD_NAME is shadowed by corresponding command-line flag (either unset environment variable or disable flag)',
@@ -67,7 +67,7 @@ describe('settings have one source', () => {
     );
   });
 
-  it('old names mean the new ones, and do not stand beside them', () => {
+  it('old names are aliases of the new ones, and cannot be combined with them', () => {
     const { settings } = settingsOf(['--experimental-watch-progress-notify-interval=5s']);
     assert.equal(memberOptions(settings).config.watchProgressIntervalMs, 5_000);
     assert.throws(

@@ -51,7 +51,7 @@ suite('programs called etcd and kube-apiserver', () => {
       ]);
       try {
         await server.waitFor(/wrote a kubeconfig/, 40_000);
-        // Before the roles of the start are read, the probe is forbidden; envtest asks again, too.
+        // The probe is forbidden until the bootstrap roles are loaded; envtest retries too.
         for (let tries = 0; (await statusOf(`https://127.0.0.1:${secure}/readyz`)) !== 200; tries++) {
           assert.ok(tries < 100, 'the API server does not get ready');
           await delay(100);
@@ -78,7 +78,9 @@ function statusOf(url: string): Promise<number | undefined> {
   });
 }
 
-/** The names of the queues of controllers that an API server counts: of those that run. */
+/**
+ * Returns the names of the controller queues in an API server's metrics, which are those of the running controllers.
+ */
 async function queuesOf(kubeconfig: string): Promise<readonly string[]> {
   const { clusters, users } = yaml().parse(await readFile(kubeconfig, 'utf8')) as {
     clusters: { cluster: Record<string, string> }[];

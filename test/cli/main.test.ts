@@ -85,7 +85,7 @@ describe('an error is one line with exit code 2, and nothing is written', () => 
   }
 });
 
-it('a port in use is named with its flag, before a directory is made', async () => {
+it('a port in use is named with its flag, before a directory is created', async () => {
   const other = createServer();
   await new Promise<void>((done) => void other.listen(0, '127.0.0.1', done));
   const address = other.address();
@@ -151,7 +151,7 @@ describe('the plan of a local cluster', () => {
       { name: 'm3', clientPort: 2399, peerPort: 2400, securePort: 2401, apiPort: 6445 },
     ]);
   });
-  it('is not one of another version when it only cannot be read', async () => {
+  it('is not attributed to another version when it is merely unreadable', async () => {
     const dataDir = await mkdtemp(join(folder, 'plan-'));
     await mkdir(join(dataDir, 'cluster.json'));
     await assert.rejects(planCluster({ ...request, dataDir }), /cannot read \S+cluster\.json: EISDIR/);

@@ -133,7 +133,7 @@ const REFUSED: readonly (readonly [content: string | Buffer, RegExp])[] = [
   [Buffer.from('name: a\n# für uns', 'latin1'), /\.yaml: line 2 is not UTF-8 .*: save it as UTF-8$/],
 ];
 for (const [content, why] of REFUSED)
-  test(`refused: ${JSON.stringify(content.toString('latin1'))}`, () => {
+  test(`rejected: ${JSON.stringify(content.toString('latin1'))}`, () => {
     const path = saved(content);
     assert.throws(
       () => {

@@ -4,7 +4,7 @@ import type { Logger } from '../../cli/log.ts';
 import { factLog } from '../../cli/run/member-log.ts';
 import type { MemberFact } from '../../member/observer.ts';
 
-/** The lines of these facts, which happen so many seconds after the start. */
+/** Returns the log lines for these facts, each at the given number of seconds after the start. */
 function linesOf(facts: readonly (readonly [seconds: number, fact: MemberFact])[]): readonly string[] {
   const lines: string[] = [];
   let nowMs = 0;
@@ -21,7 +21,7 @@ function linesOf(facts: readonly (readonly [seconds: number, fact: MemberFact])[
   return lines;
 }
 
-test('a member that is lost is a warning, one that has not come yet is none', () => {
+test('a lost member causes a warning, but one that has not started yet does not', () => {
   const disconnected = { type: 'disconnected', peer: 1n, reason: 'ECONNRESET' } as const;
   assert.deepEqual(
     linesOf([

@@ -6,11 +6,11 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
 
-/** Has a program believe that it runs on another version. */
+/** Makes a program believe that it runs on another version. */
 const asVersion = (version: string): string =>
   `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`;
 
-test('an installed package says on an older Node which one it needs', { timeout: 30_000 }, async (t) => {
+test('on an older Node, an installed package reports the version that it needs', { timeout: 30_000 }, async (t) => {
   const folder = await temporaryFolder();
   t.after(() => folder.remove());
   await cp('bin', join(folder.path, 'bin'), { recursive: true }); // without tools/, as a package has it

@@ -10,7 +10,7 @@ interface Line {
   readonly repeated?: number;
 }
 
-test('a member that is refused again and again makes one line a minute, with advice', () => {
+test('a member that is rejected repeatedly logs one line a minute, with advice', () => {
   const lines: Line[] = [];
   const logger = { warn: (fields: Line) => void lines.push(fields) } as unknown as Logger;
   let nowMs = 0;

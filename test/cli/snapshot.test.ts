@@ -50,7 +50,7 @@ async function saved(name: string, database: Buffer): Promise<string> {
   return path;
 }
 
-test('save: the file is its owner’s alone, an existing one stays, nothing is left of one that fails', async () => {
+test('save: only the owner can read the file, an existing one stays, and a failure leaves nothing', async () => {
   assert.equal((await stat(backup)).mode & 0o777, 0o600);
   const before = await readFile(backup);
   const again = await keelson('snapshot', 'save', backup, '--endpoints', server.url);
@@ -218,7 +218,7 @@ test('a rejection is one line and an exit code, and writes nothing', async () =>
   assert.deepEqual(await readdir(folder.path), before);
 });
 
-/** A head in the middle of its column, as wide as the widest cell: a hash has leading zeros now and then. */
+/** Centres a heading in a column as wide as the widest cell; a hash sometimes has leading zeros. */
 function centred(text: string, width: number): string {
   const left = Math.floor((width - text.length) / 2);
   return text.padStart(left + text.length).padEnd(width);

@@ -5,7 +5,7 @@ import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts'
 import { temporaryFolder } from '../kit/cluster.ts';
 import { startKeelson } from '../kit/etcd.ts';
 
-test('a client with a user goes on when authentication is enabled, and before that', { timeout: 60_000 }, async () => {
+test('a client with a user works before and after authentication is enabled', { timeout: 60_000 }, async () => {
   const folder = await temporaryFolder();
   const store = await startKeelson(folder.path, 1);
   const endpoints = store.clientUrls;

@@ -11,7 +11,7 @@ import {
   encodeRangeResponse,
 } from '../../proto/gen/etcd.ts';
 
-/** One server stands still on connections that look well, as a stopped process does; the other one answers. */
+/** One server stalls on connections that look healthy, as a stopped process does; the other one responds. */
 
 interface Served {
   readonly server: Http2Server;
@@ -53,7 +53,7 @@ after(() => {
   for (const { server } of [still, well]) server.close();
 });
 
-test('a read leaves a server that stands still, and writes keep away from it', { timeout: 20_000 }, async () => {
+test('a read fails over from a stalled server, and writes avoid it', { timeout: 20_000 }, async () => {
   const client = connectKvClient({ endpoints: [still.url, well.url] });
   try {
     const read = () =>
@@ -76,7 +76,7 @@ test('a read leaves a server that stands still, and writes keep away from it', {
   }
 });
 
-test('a store that is only slow is waited for in the end', { timeout: 20_000 }, async () => {
+test('a store that is merely slow is eventually waited for', { timeout: 20_000 }, async () => {
   const client = connectKvClient({ endpoints: [still.url, still.url] });
   try {
     const [startedMs, before] = [Date.now(), still.calls];
@@ -90,7 +90,7 @@ test('a store that is only slow is waited for in the end', { timeout: 20_000 }, 
   }
 });
 
-test('the token of a user is not waited for longer than the call may take', { timeout: 20_000 }, async () => {
+test('the wait for a token does not exceed the deadline of the call', { timeout: 20_000 }, async () => {
   const user = { username: 'root', password: 'secret' };
   const client = connectKvClient({ endpoints: [still.url], user });
   try {

@@ -4,7 +4,7 @@ import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
 import { GrpcCode, STATUS_TABLE, statusOf, storeErrorOf } from '../../client/status.ts';
 
 suite('errors on the wire', () => {
-  test('every refusal comes back as the same code', () => {
+  test('every error round-trips with the same code', () => {
     for (const code of Object.keys(STATUS_TABLE) as StoreErrorCode[]) {
       const status = statusOf(new StoreError(code));
       assert.equal(storeErrorOf(status.code, status.text).code, code);

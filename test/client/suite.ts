@@ -148,7 +148,7 @@ export function kvClientSuite(name: string, start: () => Promise<KvClientUnderTe
     assert.equal((await kv().range({ ...EMPTY_RANGE_REQUEST, key: 'txn/c' })).count, 1);
   });
 
-  test(`${name}: refusals carry their codes`, TIMEOUT, async () => {
+  test(`${name}: errors carry their codes`, TIMEOUT, async () => {
     const { header } = await kv().put(put('refuse/a', '1'));
     const current = header?.revision ?? 0;
     const rows: readonly (readonly [StoreErrorCode, () => Promise<unknown>])[] = [
@@ -183,7 +183,7 @@ export function kvClientSuite(name: string, start: () => Promise<KvClientUnderTe
     for (const [code, call] of rows) await assert.rejects(call, { name: 'StoreError', code }, `expected ${code}`);
   });
 
-  test(`${name}: compaction forgets older revisions and keeps the newest state`, TIMEOUT, async () => {
+  test(`${name}: compaction discards older revisions and keeps the newest state`, TIMEOUT, async () => {
     const { header } = await kv().put(put('compact/a', '1'));
     const old = header?.revision ?? 0;
     await kv().put(put('compact/a', '2'));
@@ -293,7 +293,7 @@ export function kvClientSuite(name: string, start: () => Promise<KvClientUnderTe
   });
 
   test(
-    `${name}: a watch behind the compact revision is created, then cancelled with where history begins`,
+    `${name}: a watch behind the compact revision is created, then cancelled with that revision`,
     TIMEOUT,
     async () => {
       const { header } = await kv().put(put('behind/a', '1'));
@@ -322,7 +322,7 @@ export function kvClientSuite(name: string, start: () => Promise<KvClientUnderTe
     assert.ok((await kv().hashKv({ revision: 0 })).hash > 0);
   });
 
-  test(`${name}: a call that is given up ends at once`, TIMEOUT, async () => {
+  test(`${name}: an aborted call ends immediately`, TIMEOUT, async () => {
     const abort = new AbortController();
     abort.abort();
     const call = kv().range({ ...EMPTY_RANGE_REQUEST, key: 'abort/a' }, { signal: abort.signal });

@@ -19,9 +19,9 @@ export interface AuthStep {
   readonly request: Uint8Array;
   /** The credentials of the call: `NAME:PASSWORD`, `token:TEXT`, or none. */
   readonly as: string | undefined;
-  /** Code and text of ours, where it is meant to differ from etcd 3.5. */
+  /** Our code and message, where they are meant to differ from etcd 3.5. */
   readonly differs: string | undefined;
-  /** How to look at an answer that went well. */
+  /** Describes a successful response. */
   readonly describe: (bytes: Uint8Array) => unknown;
 }
 
@@ -48,7 +48,7 @@ export function comparable(result: (RawResult & { readonly answer: unknown }) | 
   return result?.code === 0 ? { code: 0, answer: result.answer } : { code: result?.code, text: result?.text };
 }
 
-/** Speaks to one server, in several names. */
+/** Sends requests to one server, as several users. */
 export class Speaker {
   readonly #raw: RawGrpc;
   readonly #tokens = new Map<string, string>();
@@ -104,8 +104,8 @@ const DENIED = '7 etcdserver: permission denied';
 const NAMELESS = '3 etcdserver: user name is empty';
 
 /**
- * In this order; each server has seen all before. The one role is r: a*, reading and writing; b, reading; w, writing;
- * from z on, reading.
+ * The steps run in order on each server. The only role is r: read and write a*, read b, write w, and read from z
+ * onward.
  */
 export const AUTH_STEPS: readonly AuthStep[] = [
   step('status of nothing', A.AuthStatus, {}),
@@ -161,7 +161,7 @@ export const AUTH_STEPS: readonly AuthStep[] = [
   step('wrong password', A.Authenticate, { name: 'eve', password: 'wrong' }),
   step('no such user', A.Authenticate, { name: 'ghost', password: 'pw' }),
   step('an empty password that is right', A.Authenticate, { name: 'empty', password: '' }),
-  // etcd 3.5: code Unknown and a text of its own, from which one learns that the user is there.
+  // etcd 3.5 returns code Unknown and its own message, which reveals that the user exists.
   step(
     'who has no password',
     A.Authenticate,
@@ -225,7 +225,7 @@ export const AUTH_STEPS: readonly AuthStep[] = [
   step('compact, as eve', KVService.Compact, { revision: 1, physical: false }, { ...eve, differs: DENIED }),
   step('server status, as nobody', MaintenanceService.Status, {}, { differs: NAMELESS }),
   step('alarms, as nobody', MaintenanceService.Alarm, { action: 0, memberID: 0n, alarm: 0 }, { differs: NAMELESS }),
-  // etcd 3.5 refuses these with code Unknown and a text of its own, 3.6 as we do.
+  // etcd 3.5 rejects these with code Unknown and its own message; 3.6 behaves as we do.
   step('hash, as eve', MaintenanceService.HashKV, { revision: 0 }, { ...eve, differs: DENIED }),
   step('hash, as nobody', MaintenanceService.HashKV, { revision: 0 }, { differs: NAMELESS }),
   step('defragment, as eve', MaintenanceService.Defragment, {}, { ...eve, differs: DENIED }),

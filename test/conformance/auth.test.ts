@@ -68,7 +68,7 @@ async function refused(text: string, ...args: string[]): Promise<void> {
   assert.match(result.stdout + result.stderr, new RegExp(`etcdserver: ${text}`), `etcdctl ${args.join(' ')}`);
 }
 
-test('the same requests come to the same codes and texts as with etcd', { timeout: 120_000 }, async () => {
+test('the same requests return the same codes and messages as with etcd', { timeout: 120_000 }, async () => {
   const etcd = await startRealEtcd(join(folder.path, 'etcd'));
   const differences: unknown[] = [];
   const speakers = [new Speaker(clientUrl(0)), new Speaker(etcd.clientUrls[0] ?? '')] as const;

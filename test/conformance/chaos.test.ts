@@ -8,7 +8,7 @@ import { runChaos } from '../../chaos/cluster/run.ts';
 import { WORKLOADS } from '../../chaos/cluster/workloads/catalogue.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
-/** A short chaos on real processes: `npm run chaos` is the long one. */
+/** A short chaos run on real processes; `npm run chaos` is the long one. */
 
 const SEED = Number(process.env['KEELSON_TEST_SEED'] ?? 7);
 const SEQUENCE = [kill, kill, pause, kill, partition, killAll];

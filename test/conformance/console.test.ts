@@ -8,7 +8,7 @@ import { Browser, chromium } from '../kit/browser.ts';
 import { Cluster, client, Kubectl, temporaryFolder } from '../kit/cluster.ts';
 import { eventually } from '../kit/process.ts';
 
-/** To be looked at after the test. */
+/** Screenshots for inspection after the test. */
 const PICTURES = join(import.meta.dirname, '..', '..', '..', '.build', 'console');
 const WIDE = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 844 };
@@ -59,7 +59,7 @@ describe('the console in a browser', {
     await folder?.remove();
   });
 
-  it('shows that writes go on when the leader is killed, and the member coming back', async () => {
+  it('shows that writes continue when the leader is killed, and the member returning', async () => {
     await browser.waitFor(/3 of 3 members are reachable; the leader is m\d/);
     const leader = await browser.evaluate<string>(`document.querySelector('tr.leader th').textContent`);
     await browser.waitFor(/Of the last \d+ writes/);
@@ -67,7 +67,7 @@ describe('the console in a browser', {
     await browser.click(`Kill ${leader}`);
     await browser.waitFor(new RegExp(`Killed ${leader}`));
     await picture('members');
-    // The member may be back before the page has seen that it was gone; that another term began shows that it was.
+    // The member may return before the page notices that it was down; a new term proves that it was.
     await browser.waitFor(
       new RegExp(`3 of 3 members are reachable; the leader is m\\d\\. Term (?!${term}\\b)\\d`),
       60_000,
@@ -90,7 +90,7 @@ describe('the console in a browser', {
     await browser.waitFor(/3 of 3 members[\s\S]*(?:is ready[\s\S]*){3}Writes succeed/, 60_000);
   });
 
-  it('shows why an action failed until the next one, while the page goes on to be live', async () => {
+  it('shows why an action failed until the next one, while the page stays live', async () => {
     await browser.evaluate(`{
       const real = fetch;
       window.refreshes = 0;
@@ -109,7 +109,7 @@ describe('the console in a browser', {
     await browser.waitFor(/members are reachable/);
   });
 
-  it('leads by keyboard from a Deployment to its history, and restores a version', async () => {
+  it('navigates by keyboard from a Deployment to its history, and restores a version', async () => {
     await browser.click('Objects');
     await browser.waitFor(/ReplicaSet web-\w+[\s\S]*Pod web-\w+/);
     await picture('objects');
@@ -175,7 +175,7 @@ describe('the console in a browser', {
     await browser.waitFor(/ClusterRole system:controller/);
   });
 
-  it('masks a Secret until its values are asked for, and lists problems', async () => {
+  it('masks a Secret until its values are requested, and lists problems', async () => {
     await kubectl.ok(['create', 'secret', 'generic', 'hidden', '--from-literal=word=abc']);
     await browser.evaluate(`location.hash = '#/api/v1/namespaces/default/secrets/hidden'`);
     await browser.waitFor(/word: •+/);
@@ -190,7 +190,7 @@ describe('the console in a browser', {
     await kubectl.ok(['delete', 'pod', 'stuck']);
   });
 
-  it('keeps an object that is deleted in sight, and shows the choice that was made last', async () => {
+  it('keeps a deleted object visible, and shows the most recent selection', async () => {
     await kubectl.ok(['create', 'configmap', 'short-lived', '--from-literal=colour=red']);
     await kubectl.ok(['patch', 'configmap', 'short-lived', '-p', '{"data":{"colour":"blue"}}']);
     await browser.evaluate(`location.hash = '#/api/v1/namespaces/default/configmaps/short-lived'`);
@@ -199,7 +199,7 @@ describe('the console in a browser', {
     const first = await browser.evaluate<string>(age);
     const isOlder = async () => ((await browser.evaluate<string>(age)) === first ? undefined : true);
     await eventually('the version is older', isOlder, { timeoutMs: 20_000 });
-    // The answer about the first choice comes after that about the second.
+    // The response for the first selection arrives after that for the second.
     await browser.evaluate(`{
       const real = fetch;
       window.late = 0;
@@ -240,7 +240,7 @@ describe('the console in a browser', {
     assert.doesNotMatch(await browser.evaluate('document.body.innerText'), /no API server answers/);
   });
 
-  it('leads a user of one namespace there, and to any other by its name', async () => {
+  it('takes a user of one namespace there, and to any other by its name', async () => {
     await kubectl.ok(['create', 'namespace', 'team']);
     await kubectl.ok(['create', 'serviceaccount', 'dev', '--namespace=team']);
     await kubectl.ok(['create', 'rolebinding', 'dev', '--clusterrole=view', '--serviceaccount=team:dev', '-n', 'team']);

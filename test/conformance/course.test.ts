@@ -10,8 +10,8 @@ const DEPLOYMENT = `deployments/${APP}`;
 const IMAGE = `gcr.io/google-samples/${APP}`;
 
 /**
- * The commands of the tutorial "Learn Kubernetes Basics" in their order, with the output that it shows. POD stands for
- * the name of the first Pod. Output may need a moment to be so.
+ * The commands of the tutorial "Learn Kubernetes Basics" in order, with the output that it shows. POD stands for the
+ * name of the first Pod. The output may take a moment to match.
  */
 const COURSE: readonly (readonly [command: string, output: RegExp])[] = [
   ['get nodes', /^NAME +STATUS +ROLES +AGE +VERSION\nnode-1 +Ready +/],

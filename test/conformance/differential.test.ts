@@ -25,7 +25,7 @@ import { TXN_STEPS } from './differential/steps/txn.ts';
 import { WATCH_STEPS } from './differential/steps/watch.ts';
 import { WIRE_STEPS } from './differential/steps/wire.ts';
 
-/** The same requests to a real etcd and to Keelson; every answer is compared field by field. */
+/** Sends the same requests to a real etcd and to Keelson, and compares every response field by field. */
 
 const TIMEOUT = { timeout: 60_000 };
 const shown = new Set<Difference>();
@@ -51,7 +51,7 @@ after(async () => {
   await folder?.remove();
 });
 
-/** Another one, or more with commas between: KEELSON_SEED. */
+/** KEELSON_SEED sets another seed, or several separated by commas. */
 const SEEDS = (process.env['KEELSON_SEED'] ?? '1,2,3,4,5,6').split(',').map(Number);
 const RANDOM_STEPS = 150;
 
@@ -65,7 +65,7 @@ const CHAPTERS: readonly (readonly [name: string, steps: Steps])[] = [
   ['maintenance', MAINTENANCE_STEPS],
 ];
 
-/** Steps that need not know the revision at which they begin, or do. */
+/** A list of steps, or a function of the revision at which they begin. */
 type Steps = readonly Step[] | ((at: number) => readonly Step[]);
 
 for (const [chapter, steps] of CHAPTERS) {
@@ -77,7 +77,7 @@ for (const [chapter, steps] of CHAPTERS) {
 }
 
 for (const seed of SEEDS) {
-  test(`requests by chance, seed ${seed}`, TIMEOUT, async () => {
+  test(`random requests, seed ${seed}`, TIMEOUT, async () => {
     const at = await sameRevision();
     for (const step of randomSteps(new Prng(seed), at, RANDOM_STEPS)) await compare(step);
     const startRevision = (await sameRevision()) - 40;
@@ -86,7 +86,7 @@ for (const seed of SEEDS) {
   });
 }
 
-test('beside the API: health checks with and without alarms, and where nothing is', TIMEOUT, async (chapter) => {
+test('outside the API: health checks with and without alarms, and unknown paths', TIMEOUT, async (chapter) => {
   for (const alarm of [AlarmType.NONE, AlarmType.NOSPACE, AlarmType.CORRUPT]) {
     await compare(ask('raise', MaintenanceService.Alarm, { action: AlarmAction.ACTIVATE, memberID: 1n, alarm }));
     for (const row of HTTP_ROWS) {
@@ -113,7 +113,7 @@ test('members of three', { timeout: 120_000 }, async (chapter) => {
   const three = await startMembers(3);
   const sides = { ours: await Side.connect(three.urls), theirs: await Side.connect(etcds.clientUrls) };
   try {
-    // Until all have been connected for etcd's HealthInterval, changes are refused.
+    // Changes are rejected until all members have been connected for etcd's HealthInterval.
     await delay(8_000);
     for (const step of MEMBER_STEPS) {
       const { name } = typeof step === 'function' ? step(sides.ours) : step;

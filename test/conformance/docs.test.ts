@@ -13,7 +13,7 @@ const skip = Object.values(PROGRAMS).includes(undefined)
   ? 'etcdctl and kubectl are not there: npm run acceptance'
   : false;
 
-/** A command of a page with the lines that the page shows as its answer. */
+/** A command of a page, with the output lines that the page shows. */
 interface Step {
   readonly command: string;
   readonly shown: readonly string[];

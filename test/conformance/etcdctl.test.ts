@@ -79,7 +79,7 @@ test('watch: now, from the past, and from before a compaction', async () => {
   ]);
   try {
     await past.waitFor(/PUT\nw\/a\n1\n/, 5_000);
-    // `watch` prints nothing when it is ready: writes go on until it shows one.
+    // `watch` prints nothing when it is ready, so keep writing until it shows a write.
     for (let i = 0; !/PUT/.test(now.output()) && i < 50; i++) await ok('put', 'w/ready', String(i));
     await ok('put', 'w/b', '2');
     await ok('del', 'w/b');
@@ -139,7 +139,7 @@ test('member list, endpoint status, health and hashkv of all three', async () =>
   assert.equal(new Set(hashes.map((h) => h.HashKV.hash)).size, 1, 'the same history hashes the same');
 });
 
-test('errors carry etcd’s texts', async () => {
+test('errors carry etcd’s messages', async () => {
   assert.match(
     (await cluster.etcdctl(['put', 'x', '1', '--lease=1234abcd'])).stderr,
     /etcdserver: requested lease not found/,

@@ -92,7 +92,7 @@ describe('an admission webhook', () => {
     ['python', () => [python().command, [join(SCRIPTS, 'webhook.py')], { env: python().env }]],
   ];
   for (const [language, command] of LANGUAGES)
-    it(`written in ${language} changes and refuses`, async () => {
+    it(`written in ${language} mutates and rejects`, async () => {
       const { keyPem, certificatePem } = issueServing(ca, { commonName: 'hook' }, ['127.0.0.1'], Date.now());
       const [certificate, key] = [join(folder.path, `${language}.crt`), join(folder.path, `${language}.key`)];
       await Promise.all([writeFile(certificate, certificatePem), writeFile(key, keyPem)]);
@@ -105,7 +105,7 @@ describe('an admission webhook', () => {
         await kubectl.ok(['apply', ...stdin], configurations(language, url, ca.certificatePem));
         const create = (name: string, colour: string) =>
           kubectl.try(['-n', `hooked-${language}`, 'create', 'cm', name, `--from-literal=colour=${colour}`]);
-        // An API server learns of webhooks a moment after they are made.
+        // An API server learns of webhooks shortly after they are created.
         const refused = await eventually(
           'a refusal',
           async () => {

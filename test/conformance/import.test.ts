@@ -8,7 +8,7 @@ import { type RealEtcd, startRealEtcd } from '../kit/etcd.ts';
 import { eventually, type Running, type RunResult, run, start } from '../kit/process.ts';
 import { authOf, guard, type Store } from './snapshot-auth.ts';
 
-/** A data directory of a real etcd is taken over whole, or refused with a reason. */
+/** The data directory of a real etcd is imported in full, or rejected with a reason. */
 
 let folder: { readonly path: string; remove(): Promise<void> };
 const running: { stop(signal?: NodeJS.Signals): Promise<unknown> }[] = [];
@@ -107,7 +107,7 @@ test('everything of an etcd that has stopped, users included', { timeout: 180_00
   await there.stop();
 });
 
-test('etcd 3.4, whose database says less of how far it is', { timeout: 120_000 }, async () => {
+test('etcd 3.4, whose database records less about its progress', { timeout: 120_000 }, async () => {
   const { store } = await etcd('old', clientAt('etcd-3.4/usr/bin/etcd'));
   await fill(store);
   const content = await contentOf(store);
@@ -127,7 +127,7 @@ test('data that is only in the log of a killed etcd is not silently omitted', { 
   await store.ctl('put', 'late', '1');
   await store.ctl('put', 'late', '2');
   await Promise.all(own.processes.map((process_) => process_.stop('SIGKILL')));
-  await cp(join(folder.path, 'earlier.db'), join(files, 'snap', 'db')); // as if the last commit had not come
+  await cp(join(folder.path, 'earlier.db'), join(files, 'snap', 'db')); // as if the last commit had not happened
   const refused = await keelson('snapshot', 'import', '--from', 'killed/m0', '--data-dir', 'from-killed');
   assert.match(refused.stderr, /etcd did not stop cleanly: \d+ changes are in its log and not in its database/);
   assert.equal(refused.code, 1);

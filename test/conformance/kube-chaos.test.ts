@@ -57,8 +57,8 @@ async function underTest(): Promise<ClusterUnderTest> {
 }
 
 /**
- * In turn an API server and a member, any of them; the supervisor starts it again, and only then comes the next:
- * however slow the machine, the rest goes on. It takes its time, and longer when there were too few kills in it.
+ * Kills an API server and a member in turn, any of them. The next kill waits for the supervisor's restart, so the rest
+ * keeps running however slow the machine is. Runs for the planned time, and longer if there were too few kills.
  */
 async function killSome({ credentials }: ClusterUnderTest): Promise<number> {
   const prng = new Prng(SEED);

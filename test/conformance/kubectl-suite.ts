@@ -355,7 +355,7 @@ source: {component: suite}
     await refused(['top', 'pods'], /^error: Metrics API not available\n$/);
   });
 
-  test(`${label}: delete waits, a namespace takes its content along`, async () => {
+  test(`${label}: delete waits, and deleting a namespace deletes its content`, async () => {
     assert.equal(
       await k('delete', 'cm', 'plain'),
       `configmap "plain" deleted${(await kubectl().ok(['version', '--client'])).includes('v1.32') ? '' : ` from ${ns} namespace`}\n`,

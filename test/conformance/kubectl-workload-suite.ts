@@ -27,7 +27,7 @@ export function kubectlWorkloadSuite(label: string, kubectl: () => Kubectl): voi
   const rolledOut = async (what: string): Promise<void> =>
     assert.match(await k('rollout', 'status', what, '--timeout=60s'), /successfully rolled out|roll out complete/);
 
-  test(`${label}: a Deployment is made, restarted, paused, resumed and scaled`, async () => {
+  test(`${label}: a Deployment is created, restarted, paused, resumed and scaled`, async () => {
     await kubectl().ok(['create', 'namespace', ns]);
     await k('create', 'deployment', 'web', '--image=nginx', '--replicas=2', '--port=80');
     await rolledOut('deployment/web');
@@ -65,7 +65,7 @@ export function kubectlWorkloadSuite(label: string, kubectl: () => Kubectl): voi
     await k('delete', 'hpa', 'web');
   });
 
-  test(`${label}: a Job is made from a CronJob and runs to its end`, async () => {
+  test(`${label}: a Job is created from a CronJob and runs to completion`, async () => {
     await kubectl().ok(['-n', ns, 'apply', '-f', '-'], CRON_JOB);
     assert.equal(await k('create', 'job', 'now', '--from=cronjob/nightly'), 'job.batch/now created\n');
     assert.equal(await k('get', 'job', 'now', '-o', 'jsonpath={.metadata.ownerReferences[0].kind}'), 'CronJob');
@@ -99,7 +99,7 @@ export function kubectlWorkloadSuite(label: string, kubectl: () => Kubectl): voi
     assert.match(await kubectl().ok(['explain', 'job.spec', '--recursive']), /backoffLimit\s+<integer>/);
   });
 
-  test(`${label}: a node is emptied as far as disruption budgets allow`, async () => {
+  test(`${label}: a node is drained as far as disruption budgets allow`, async () => {
     const [node = ''] = (await k('get', 'pods', '-l', 'app=web', '-o', 'jsonpath={.items[*].spec.nodeName}')).split(
       ' ',
     );
@@ -130,7 +130,7 @@ export function kubectlWorkloadSuite(label: string, kubectl: () => Kubectl): voi
     assert.match(await k('auth', 'whoami', robot), new RegExp(`system:serviceaccount:${ns}:default`));
   });
 
-  test(`${label}: everything is shown and goes with the namespace`, async () => {
+  test(`${label}: everything is shown, and is deleted with the namespace`, async () => {
     const all = await k('get', 'all');
     for (const kind of ['pod/web-', 'service/web', 'deployment.apps/web', 'replicaset.apps/web-'])
       assert.ok(all.includes(kind), `${kind} is missing in\n${all}`);

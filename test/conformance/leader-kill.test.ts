@@ -7,7 +7,8 @@ import { eventually } from '../kit/process.ts';
 import { type Acknowledged, contentOf, Writers } from '../kit/writers.ts';
 
 /**
- * The leader is killed with SIGKILL under load; nothing acknowledged is lost, watches go on, writes go on within 3 s.
+ * The leader is killed with SIGKILL under load; nothing acknowledged is lost, watches continue, and writes resume
+ * within 3 s.
  */
 
 let folder: { readonly path: string; remove(): Promise<void> };

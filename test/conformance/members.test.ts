@@ -72,7 +72,7 @@ function etcdctl(names: readonly string[], args: readonly string[]): Promise<Run
   return run(client('ETCDCTL'), [`--endpoints=${endpoints(...names)}`, ...args], { timeoutMs: 20_000 });
 }
 
-/** Until it says yes: changes of members are refused while connections are young. */
+/** Retries until it succeeds: membership changes are rejected while connections are new. */
 async function etcdctlOk(names: readonly string[], args: readonly string[]): Promise<string> {
   return eventually(
     `etcdctl ${args.join(' ')}`,
@@ -194,7 +194,7 @@ test(
   },
 );
 
-test('a member is updated; a removed one stops, and stays out when it is started again', TIMEOUT, async () => {
+test('a member is updated; a removed one stops, and cannot rejoin when it is started again', TIMEOUT, async () => {
   const writers = new Writers([nodeOf('m1').clientUrl, nodeOf('m2').clientUrl], { writers: 4, prefix: 'remove/' });
   try {
     const m4 = nodeOf('m4');
@@ -216,7 +216,7 @@ test('a member is updated; a removed one stops, and stays out when it is started
   }
 });
 
-test('a member that lost its data directory may not come back as if nothing had happened', TIMEOUT, async () => {
+test('a member that lost its data directory cannot simply rejoin', TIMEOUT, async () => {
   const m3 = nodeOf('m3');
   await m3.process.stop('SIGKILL');
   const cluster = ['m1', 'm2', 'm3'].map((name) => `${name}=${nodeOf(name).peerUrl}`).join(',');
@@ -254,7 +254,7 @@ test('a dead member is replaced by one command, under writes', TIMEOUT, async ()
   }
 });
 
-test('a leader that is alive is replaced: it hands over, and goes last', TIMEOUT, async () => {
+test('a running leader is replaced: it transfers leadership, and leaves last', TIMEOUT, async () => {
   const leader = await leaderOf('m1', 'm2', 'm5');
   const others = ['m1', 'm2', 'm5'].filter((name) => name !== leader);
   const writers = new Writers(
@@ -295,7 +295,7 @@ test('a leader that is alive is replaced: it hands over, and goes last', TIMEOUT
 test('with one member down, no member can be added and no needed member removed', TIMEOUT, async () => {
   const names = (await list('m6')).map(({ name }) => name);
   const [down = ''] = names.filter((name) => name !== 'm6');
-  await delay(5_500); // connections count when they have lasted
+  await delay(5_500); // connections count only once they are old enough
   await nodeOf(down).process.stop('SIGKILL');
   const added = await etcdctl(['m6'], ['member', 'add', 'm9', '--peer-urls=http://127.0.0.1:1']);
   assert.match(added.stderr, /Unavailable desc = etcdserver: unhealthy cluster/);

@@ -86,7 +86,7 @@ const WANTED: readonly Row[] = [
   ['process_virtual_memory_bytes', 'gauge', [], POSITIVE],
 ];
 
-/** The one of the mixin that neither has before something fails. */
+/** The one metric of the mixin that neither store has before a failure. */
 const FAILED_SENDS = 'etcd_network_peer_sent_failures_total';
 
 suite('metrics', () => {
@@ -201,7 +201,7 @@ async function scrape(url: string): Promise<Metrics> {
     );
     metrics.set(name, metric);
   }
-  // A histogram is judged by its number of samples.
+  // A histogram is checked by its number of samples.
   for (const [name, metric] of metrics) if (metric.type === 'histogram') metric.values = [counted(text, name)];
   return metrics;
 }

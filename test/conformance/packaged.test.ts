@@ -56,7 +56,7 @@ for (const version of NODES) {
   });
 }
 
-test('a program starts a cluster of its own, and its types are there', { timeout: 300_000 }, async () => {
+test('a program starts a cluster of its own, and its types are available', { timeout: 300_000 }, async () => {
   const folder = join(scratch, 'app');
   const text = `import { type Cluster, startCluster } from 'keelson';
 const cluster: Cluster = await startCluster({ members: 3 });
@@ -86,7 +86,7 @@ test('a member that npx started ends with npx', { timeout: 120_000 }, async () =
   await until(async () => !(await isHealthy(client)));
 });
 
-/** Writes, kills with SIGKILL while it writes on, starts again, reads. */
+/** Writes, sends SIGKILL during the writes, restarts, and reads. */
 async function survivesKill(node: string): Promise<void> {
   const client = await freeUrl();
   const flags = await memberFlags(`data-${client.slice(-5)}`, client);

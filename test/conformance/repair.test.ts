@@ -93,7 +93,7 @@ async function exitOf({ child }: Running): Promise<number> {
   return eventually('the end of the process', () => child.exitCode ?? undefined, { timeoutMs: 60_000 });
 }
 
-test('a damaged log: the member names the command, which takes up where it was stopped', TIMEOUT, async () => {
+test('a damaged log: the member names the command, which resumes after an interruption', TIMEOUT, async () => {
   await put('m3', 100);
   await running.get('m3')?.stop();
   const wal = join(folder.path, 'm3', 'wal');
@@ -118,15 +118,19 @@ test('a damaged log: the member names the command, which takes up where it was s
   await assertEqual();
 });
 
-test('a damaged database: the member takes the state of another one by itself, and says so', TIMEOUT, async () => {
-  await put('m2', 300);
-  await running.get('m2')?.stop();
-  const database = join(folder.path, 'm2', 'backend', '1');
-  const files = (await readdir(database)).filter((name) => name.startsWith('MANIFEST'));
-  for (const name of files) await flip(join(database, name), 0.3);
-  const process_ = spawn('m2');
-  await process_.waitFor(/"rebuilt"/, 60_000);
-  assert.match(process_.errors(), /backend\/damaged-1/);
-  await put('m2', 5);
-  await assertEqual();
-});
+test(
+  'a damaged database: the member fetches the state of another one automatically, and logs it',
+  TIMEOUT,
+  async () => {
+    await put('m2', 300);
+    await running.get('m2')?.stop();
+    const database = join(folder.path, 'm2', 'backend', '1');
+    const files = (await readdir(database)).filter((name) => name.startsWith('MANIFEST'));
+    for (const name of files) await flip(join(database, name), 0.3);
+    const process_ = spawn('m2');
+    await process_.waitFor(/"rebuilt"/, 60_000);
+    assert.match(process_.errors(), /backend\/damaged-1/);
+    await put('m2', 5);
+    await assertEqual();
+  },
+);

@@ -10,13 +10,13 @@ export interface Store {
   stop(): Promise<unknown>;
 }
 
-/** The same store in root's name. */
+/** Returns the same store, accessed as root. */
 export const asRoot = (store: Store): Store => ({
   ...store,
   ctl: (...args) => store.ctl('--user=root:secret', ...args),
 });
 
-/** Users and roles, and authentication enabled: from then on only root may look at everything. */
+/** Creates users and roles, and enables authentication: from then on only root may read everything. */
 export async function guard(store: Store): Promise<Store> {
   for (const user of ['root:secret', 'alice:wonder', 'bob:builder']) await store.ctl('user', 'add', user);
   await store.ctl('user', 'add', 'by-certificate', '--no-password');

@@ -193,7 +193,7 @@ test('etcd -> Keelson -> etcd: the same history, hash, leases and users each tim
   await back.stop();
 });
 
-/** The answer of the Hash call. */
+/** Returns the result of the Hash call. */
 async function hashOfEverything(
   { url }: Store,
   user?: { readonly username: string; readonly password: string },
@@ -253,7 +253,7 @@ test('`keelson snapshot save` saves a real etcd, too', { timeout: 60_000 }, asyn
   await etcd.stop();
 });
 
-test('saved under load, a snapshot is whole, and writes go on meanwhile', { timeout: 120_000 }, async () => {
+test('a snapshot saved under load is complete, and writes continue in the meantime', { timeout: 120_000 }, async () => {
   const store = await restored('keelson', path('origin.db'), 'loaded', ['--bump-revision', '0']);
   const writers = new Writers([store.url], { writers: 4, prefix: 'load/' });
   try {

@@ -18,7 +18,7 @@ before(async () => {
 });
 after(() => folder?.remove());
 
-test('keelson up goes on, and comes up again, when authentication is enabled', { timeout: 180_000 }, async () => {
+test('keelson up keeps running, and restarts, when authentication is enabled', { timeout: 180_000 }, async () => {
   const dataDir = join(folder.path, 'up');
   const cluster = await Cluster.start(dataDir, ['--members', '1']);
   const ROOT = '--user=root:root-PaSsWoRd';
@@ -45,7 +45,7 @@ test('keelson up goes on, and comes up again, when authentication is enabled', {
   }
 });
 
-test('an API server on a real etcd that wants client certificates of users', { timeout: 120_000 }, async () => {
+test('an API server on a real etcd that requires client certificates of users', { timeout: 120_000 }, async () => {
   const authority = await Authority.create(folder.path, 'store');
   const server = await authority.issue('server', { commonName: 'etcd', names: ['IP:127.0.0.1'] });
   const root = await authority.issue('root', { commonName: 'root' });
@@ -89,7 +89,7 @@ test('an API server on a real etcd that wants client certificates of users', { t
     } finally {
       await apiserver.stop();
     }
-    // Without a certificate it says why it is not ready, and never is.
+    // Without a certificate it never becomes ready, and reports why.
     const refused = start(process.execPath, serverArgs([]));
     try {
       await refused.waitFor(/certificate required|Unavailable|unavailable|UNAVAILABLE|not ready|refused/i, 20_000);

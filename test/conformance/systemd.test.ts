@@ -47,7 +47,7 @@ for (const kind of ['in the file system', 'abstract']) {
       for (const line of messages) {
         const { pid, text } = JSON.parse(line) as { readonly pid: number; readonly text: string };
         assert.match(text, new RegExp(`(?:^|\n)MAINPID=${member.pid}(?:\n|$)`));
-        // Root may speak for another process, which NotifyAccess=main takes.
+        // Root may send on behalf of another process, which NotifyAccess=main accepts.
         if (process.getuid?.() === 0 && !text.includes('STOPPING')) assert.equal(pid, member.pid);
       }
     } finally {

@@ -28,7 +28,7 @@ test('the commands of the page on TLS work when they are pasted', { timeout: 180
       await readFile(PAGE, 'utf8'),
     );
     const blocks = [...page.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = '']) => block);
-    // A reader takes a moment after starting a server; here it takes until the server's port is open.
+    // A reader pauses after starting a server; the test waits until the server's port is open.
     const waitFor = (port: number | undefined): string =>
       `for i in $(seq 300); do (exec 3<>/dev/tcp/127.0.0.1/${port}) 2>/dev/null && break; sleep 0.2; done; sleep 3\n`;
     const script = blocks.map((block) => {

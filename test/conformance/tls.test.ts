@@ -43,7 +43,7 @@ before(async () => {
 after(() => folder.remove());
 
 /**
- * The flags of a server, the credentials of a client, and whether it is let in; `etcd`: where a real etcd 3.5.16
+ * The flags of a server, the credentials of a client, and whether it is accepted; `etcd` notes where a real etcd 3.5.16
  * decides otherwise, and why.
  */
 interface Row {
@@ -146,7 +146,7 @@ for (const { flags, rows } of SERVERS) {
   });
 }
 
-test('TLS at a port that speaks none, and a certificate made by itself', { timeout: 60_000 }, async () => {
+test('TLS on a plaintext port, and a self-signed certificate', { timeout: 60_000 }, async () => {
   const [port = 0, peer] = await freePorts(2);
   for (const scheme of ['http', 'https']) {
     const url = `${scheme}://127.0.0.1:${port}`;
@@ -230,7 +230,7 @@ async function knock(port: number, by: 'grpc' | 'http', row: Row): Promise<strin
 }
 
 async function knockByGrpc(port: number, options: ConnectionOptions): Promise<string> {
-  // A socket of our own, since Node's HTTP/2 keeps alerts to itself.
+  // Use our own socket, since Node's HTTP/2 hides TLS alerts.
   const socket = connectTls({ port, host: '127.0.0.1', ALPNProtocols: ['h2'], ...options });
   const failed = new Promise<string>((resolve) => {
     socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));

@@ -56,7 +56,7 @@ test('a new image is rolled out, undone and scaled', async () => {
   await kubectl.ok(['wait', 'deployment/web', '--for=jsonpath={.status.availableReplicas}=5', '--timeout=60s']);
 });
 
-test('logs and commands say that the node is simulated', async () => {
+test('logs and commands report that the node is simulated', async () => {
   const pod = (await read('pods', '-l', 'app=web', '-o', 'name')).split('\n')[0] ?? '';
   assert.match(await kubectl.ok(['logs', pod]), /^node-\d is a simulated node: \w+ runs nothing there\.\n$/);
   const { code, stderr } = await kubectl.try(['exec', pod, '--', 'true']);
@@ -64,7 +64,7 @@ test('logs and commands say that the node is simulated', async () => {
   assert.match(stderr, /is simulated: no container runs there/);
 });
 
-test('a rollout goes on when the leader of the store is killed', async () => {
+test('a rollout continues when the leader of the store is killed', async () => {
   await kubectl.ok(['create', 'deployment', 'steady', '--image=one', '--replicas=20']);
   await rolledOut('steady');
   await kubectl.ok(['set', 'image', 'deployment/steady', 'one=two']);
@@ -76,7 +76,7 @@ test('a rollout goes on when the leader of the store is killed', async () => {
   assert.deepEqual(sets.split(' ').sort(), ['0', '20'], 'all Pods belong to the new revision');
 });
 
-test('a deleted Deployment takes its Pods with it', async () => {
+test('deleting a Deployment deletes its Pods', async () => {
   await kubectl.ok(['delete', 'deployment', 'web']);
   await kubectl.ok(['wait', 'pods', '-l', 'app=web', '--for=delete', '--timeout=60s']);
   assert.equal(await read('rs', '-l', 'app=web', '-o', 'name'), '');

@@ -88,7 +88,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     assert.equal((await ask(`${running.url}/../package.json`)).status, 404);
   });
 
-  it('answers neither to other names nor to other sites', async () => {
+  it('rejects other host names and other origins', async () => {
     const session = `${running.url}/api/session`;
     const { headers } = page;
     const isRefused = async (more: Readonly<Record<string, string>>, method: 'GET' | 'POST' = 'GET'): Promise<void> => {
@@ -115,7 +115,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     assert.deepEqual(killed, []);
   });
 
-  it('signs one browser in with a link, and wants the cookie and the key', async () => {
+  it('signs one browser in with a link, and requires the cookie and the key', async () => {
     await assert.rejects(Page.signIn(running.url, { link: firstLink }), /401 .*used already/);
     assert.equal(links.length, 1);
     const second = await Page.signIn(running.url, { link: links[0] ?? '' });
@@ -213,7 +213,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     }
   });
 
-  it('says which API server is silent', async () => {
+  it('reports which API server is unresponsive', async () => {
     const silent = createServer(() => {});
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;

@@ -13,7 +13,7 @@ import { storeState } from '../../console/store/members.ts';
 import { EMPTY_STATUS_RESPONSE, type StatusResponse } from '../../proto/gen/etcd.ts';
 
 describe('the difference of two texts', () => {
-  it('leads from one to the other', () => {
+  it('transforms one into the other', () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c', ''), { minLength: 1, maxLength: 12 });
     fc.assert(
       fc.property(text, text, (old, now) => {
@@ -74,7 +74,7 @@ describe('the changes of a version', () => {
   });
 });
 
-it('a restored version has the identity of the object that is there', () => {
+it('a restored version has the identity of the existing object', () => {
   const old = object({ data: { a: '1' } }, '5', [{ manager: 'x' }]);
   const current = { metadata: { name: 'web', uid: 'u', resourceVersion: '9' } };
   assert.deepEqual(restored(old, current, '9'), {
@@ -119,7 +119,7 @@ it('a member that has just started and knows no leader yet hides none', () => {
   assert.equal(storeState(members, [status(1n, 0n), 'no answer', status(3n, 2n)]).leader, null);
 });
 
-it('objects stand below their owners, and a circle of owners loses none', () => {
+it('objects are listed under their owners, and none is lost in an ownership cycle', () => {
   const found = (uid: string, kind: string, ...owners: string[]): Found => ({
     node: { uid, kind, name: uid, namespace: '', path: '', created: '', deleting: false, columns: [], events: [] },
     owners,

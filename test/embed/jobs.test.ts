@@ -4,7 +4,7 @@ import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { ask } from './ask.ts';
 
-/** Jobs whose Pods fail, on a clock that the test moves: pauses between tries take no time. */
+/** Jobs whose Pods fail, on a clock that the test advances, so that backoff takes no time. */
 describe('a Job with failing Pods', { timeout: 120_000 }, () => {
   let cluster: Cluster;
   before(async () => {
@@ -48,7 +48,7 @@ describe('a Job with failing Pods', { timeout: 120_000 }, () => {
     assert.equal(status.conditions.at(-1).reason, 'MaxFailedIndexesExceeded');
   });
 
-  it('pauses longer after each failure, and says once that it gave up', async () => {
+  it('backs off longer after each failure, and reports once that it gave up', async () => {
     const { status } = await run('twice', { backoffLimit: 1 }, failing, 10);
     assert.equal(status.conditions, undefined, 'it waits for the second try');
     await cluster.advance(20_000);
@@ -62,7 +62,7 @@ describe('a Job with failing Pods', { timeout: 120_000 }, () => {
     );
   });
 
-  it('deletes the Pods that still run at its deadline, and says so once', async () => {
+  it('deletes the Pods that still run at its deadline, and reports that once', async () => {
     const slow = { 'simulation.keelson/run-seconds': '600' };
     const { status } = await run('late', { activeDeadlineSeconds: 5 }, slow, 15);
     assert.deepEqual(

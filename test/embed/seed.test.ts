@@ -32,7 +32,7 @@ spec:
 const OWN =
   /kube-root-ca\.crt|extension-apiserver-authentication|default\/kubernetes$|^\/keelson\/registry\/controllers/;
 
-/** Every object of a cluster after eleven minutes, as the store has it: content, and the revisions that wrote it. */
+/** Returns every stored object of a cluster after eleven minutes, with the revisions that wrote it. */
 async function lifeOf(seed: number): Promise<readonly string[]> {
   const cluster = await startCluster({ seed, nodes: 2 });
   try {
@@ -67,7 +67,7 @@ test('a seed repeats every object, its names and times, and the order of all wri
   assert.notDeepEqual(podsOf(await lifeOf(8)), podsOf(first));
 });
 
-test('a seed that repeats nothing is refused', async () => {
+test('a seed that cannot make the run repeatable is rejected', async () => {
   await assert.rejects(startCluster({ seed: 1.5 }), /seed must be a whole number from 0 to 4294967295, not 1.5/);
   await assert.rejects(startCluster({ seed: 1, members: 3 }), /one member/);
   await assert.rejects(startCluster({ seed: 1, dataDir: '/tmp/kept' }), /without a dataDir/);

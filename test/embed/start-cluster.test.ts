@@ -76,7 +76,7 @@ test('a cluster in memory writes no key of its own to a disk', TIMEOUT, async (t
   assert.deepEqual(await readdir(dirname(cluster.kubeconfig)), ['kubeconfig']);
 });
 
-test('a program can start and stop clusters without end: a stopped one leaves the memory', TIMEOUT, async () => {
+test('a program can start and stop clusters indefinitely: a stopped one is garbage collected', TIMEOUT, async () => {
   const stopped = async (): Promise<WeakRef<Cluster>> => {
     const cluster = await startCluster({ nodes: 0 });
     await cluster.stop();
@@ -90,7 +90,7 @@ test('a program can start and stop clusters without end: a stopped one leaves th
   assert.equal(cluster.deref(), undefined);
 });
 
-test('clusters beside each other share nothing', TIMEOUT, async (t) => {
+test('concurrent clusters share nothing', TIMEOUT, async (t) => {
   const [one, two] = await Promise.all([started(t, { nodes: 0 }), started(t, { nodes: 0 })]);
   await one.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'only-here' } });
   assert.equal((await ask(one.kubeconfig, 'GET', '/api/v1/namespaces/only-here')).status, 200);
@@ -166,7 +166,7 @@ test('a user of a cluster has the permissions that roles grant', TIMEOUT, async 
   );
 });
 
-test('a cluster in a directory is there again', TIMEOUT, async (t) => {
+test('a cluster in a directory survives a restart', TIMEOUT, async (t) => {
   const dataDir = await mkdtemp(join(tmpdir(), 'keelson-kept-'));
   const first = await startCluster({ dataDir, nodes: 0 });
   await first.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'kept' } });
@@ -176,7 +176,7 @@ test('a cluster in a directory is there again', TIMEOUT, async (t) => {
   assert.equal((await ask(second.kubeconfig, 'GET', '/api/v1/namespaces/kept')).status, 200);
 });
 
-test('options that make no cluster are refused', async () => {
+test('invalid cluster options are rejected', async () => {
   await assert.rejects(startCluster({ members: 0 }), /members must be a whole number from 1 to 9, not 0/);
   await assert.rejects(startCluster({ nodes: 10_001 }), /nodes must be a whole number from 0 to 10000, not 10001/);
   await assert.rejects(startCluster({ flags: { 'no-such-flag': 1 } }), /no-such-flag/);
@@ -186,7 +186,7 @@ test('options that make no cluster are refused', async () => {
 test('an hour of a CronJob passes while the test waits', TIMEOUT, async (t) => {
   const cluster = await started(t);
   const everyMs = 20 * 60_000;
-  // Well behind a time of the schedule: the last Job of the hour has time to end.
+  // Well past a scheduled time, so that the last Job of the hour can finish.
   await cluster.advance(everyMs - (cluster.now().getTime() % everyMs) + 60_000);
   await cluster.apply(`
     apiVersion: batch/v1

@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { CLIENT_PREFACE, ErrorCode, Flag, FrameType } from '../../http2/protocol.ts';
 
-/** A frame as it came. */
+/** A frame as it was received. */
 export interface Frame {
   readonly type: number;
   readonly flags: number;
@@ -32,7 +32,7 @@ export function headerBlock(fields: readonly (readonly [string, string])[]): Buf
   return Buffer.concat(fields.map(([name, value]) => Buffer.concat([Buffer.of(0), text(name), text(value)])));
 }
 
-/** An integer as HPACK has it, with nothing in the bits before it. */
+/** Encodes an HPACK integer, with the bits before its prefix unset. */
 export function integer(value: number, prefixBits: number): Buffer {
   const max = 2 ** prefixBits - 1;
   if (value < max) return Buffer.of(value);
@@ -59,7 +59,7 @@ export function settings(...values: readonly (readonly [number, number])[]): Buf
   return frame(FrameType.SETTINGS, 0, 0, payload);
 }
 
-/** The fields of a call, with others over them or after them; an empty value drops a field. */
+/** Returns the fields of a call, with overrides and additions; an empty value drops a field. */
 export function callFields(path: string, others: Readonly<Record<string, string>> = {}): [string, string][] {
   const fields: Record<string, string> = {
     ':method': 'POST',
@@ -126,7 +126,7 @@ export class FrameClient {
     this.#socket.resume();
   }
 
-  /** Waits for the first frame that `is` true of, among those that came already and those to come. */
+  /** Waits for the first frame, past or future, for which `is` returns true. */
   async wait(is: (frame: Frame) => boolean): Promise<Frame | undefined> {
     const untilMs = Date.now() + 5_000;
     for (;;) {
@@ -153,7 +153,7 @@ export class FrameClient {
     return found?.payload.readUInt32BE(0);
   }
 
-  /** Waits until the stream has ended well or badly; false when the connection has. */
+  /** Waits until the stream ends, normally or not; returns false if the connection ends. */
   async ended(streamId: number): Promise<boolean> {
     const end = await this.wait(
       ({ type, flags, streamId: id }) =>
@@ -164,7 +164,7 @@ export class FrameClient {
     return end !== undefined;
   }
 
-  /** The bytes that DATA frames brought on a stream. */
+  /** Returns the payload of the DATA frames on a stream. */
   dataOf(streamId: number): Buffer {
     return Buffer.concat(
       this.frames.filter(({ type, streamId: id }) => type === FrameType.DATA && id === streamId).map((f) => f.payload),
@@ -226,7 +226,7 @@ export class FrameClient {
   }
 }
 
-/** The name of an error code, for messages that can be read. */
+/** Returns the name of an error code, for readable messages. */
 export function codeName(code: number | undefined): string {
   return Object.entries(ErrorCode).find(([, value]) => value === code)?.[0] ?? String(code);
 }

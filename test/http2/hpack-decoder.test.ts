@@ -132,7 +132,7 @@ suite('HPACK: invalid input', () => {
     });
   }
 
-  test('a header list that is too long is cut, and the table is right afterwards', () => {
+  test('a header list that is too long is truncated, and the table stays consistent', () => {
     const decoder = new HpackDecoder();
     const insert = Buffer.concat([hex('40 01 61'), integer(2_000, 7), Buffer.alloc(2_000, 'x')]);
     decoder.decode(insert, 0, insert.length);
@@ -144,7 +144,7 @@ suite('HPACK: invalid input', () => {
     assert.equal(decoder.isTooLarge, false);
   });
 
-  test('noise is a list of fields or a ConnectionError', () => {
+  test('random bytes decode to a list of fields or a ConnectionError', () => {
     const decoder = new HpackDecoder();
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {

@@ -21,7 +21,7 @@ class Told implements StreamUser {
   ended = false;
   gone: ErrorCode | undefined;
   rooms = 0;
-  /** Set by a test that takes its time. */
+  /** Set by a test that simulates a slow reader. */
   isPaused = false;
   readonly #session: () => Session;
   readonly #stream: () => Stream;
@@ -31,7 +31,7 @@ class Told implements StreamUser {
     this.#stream = stream;
     this.#onChange = onChange;
   }
-  /** Bytes that have come. */
+  /** Number of bytes received. */
   received = 0;
   get body(): Buffer {
     return Buffer.concat(this.chunks);
@@ -63,7 +63,7 @@ class Told implements StreamUser {
 suite('two sessions', () => {
   let server: Server;
   let serverSession: Session | undefined;
-  /** The streams that the server was asked for. */
+  /** The streams that the server received. */
   let asked: { readonly stream: Stream; readonly told: Told }[] = [];
   /** The server's reaction to an event of a stream. */
   let serve: (session: Session, stream: Stream, told: Told) => void = () => undefined;
@@ -167,7 +167,7 @@ suite('two sessions', () => {
   };
 
   for (const size of [0, 1, 16_383, 16_384, 16_385, 65_536, 1_000_000, 5_000_000]) {
-    test(`${size} bytes go there and back`, TIMEOUT, async () => {
+    test(`${size} bytes make a round trip`, TIMEOUT, async () => {
       serve = echo;
       const { session } = await client();
       const body = Buffer.alloc(size, 'keelson ');
@@ -193,7 +193,7 @@ suite('two sessions', () => {
     session.destroy();
   });
 
-  test('one stream more than the server takes is refused', TIMEOUT, async () => {
+  test('a stream beyond the server’s limit is refused', TIMEOUT, async () => {
     serve = () => undefined;
     const { session } = await client();
     for (let i = 0; i < 10; i++) request(session);
@@ -227,7 +227,7 @@ suite('two sessions', () => {
     session.destroy();
   });
 
-  test('parts that no frame fits go out in order', TIMEOUT, async () => {
+  test('parts larger than a frame are sent in order', TIMEOUT, async () => {
     const parts = Array.from({ length: 3_000 }, (_, i) =>
       Buffer.alloc((i * 37) % 1_500, String.fromCharCode(97 + (i % 26))),
     );
@@ -261,7 +261,7 @@ suite('two sessions', () => {
     session.destroy();
   });
 
-  test('a draining server lets streams finish, and then the connection goes', TIMEOUT, async () => {
+  test('a draining server lets streams finish, and then closes the connection', TIMEOUT, async () => {
     serve = () => undefined;
     const { session, state } = await client();
     const { told } = request(session, Buffer.from('late'));
@@ -311,7 +311,7 @@ suite('two sessions', () => {
     );
   }
 
-  test("the answer to a ping after DATA leaves with the next call's answer, or soon", TIMEOUT, async () => {
+  test('the ack of a ping after DATA is sent with the next response, or soon', TIMEOUT, async () => {
     serve = (session, stream, told) => {
       if (told.ended) setImmediate(() => echo(session, stream, told));
     };
@@ -334,7 +334,7 @@ suite('two sessions', () => {
     frames.close();
   });
 
-  test('answers that come after their calls were cancelled cost the server nothing', TIMEOUT, async () => {
+  test('responses to cancelled calls cost the server nothing', TIMEOUT, async () => {
     const MANY = 2 * HTTP2_LIMITS.abuseBurst;
     let answers = 0;
     serve = (from, stream) => {
@@ -352,7 +352,7 @@ suite('two sessions', () => {
     session.destroy();
   });
 
-  test('a connection that breaks takes its streams along', TIMEOUT, async () => {
+  test('a broken connection ends its streams', TIMEOUT, async () => {
     serve = () => undefined;
     const { session, state } = await client();
     const { told } = request(session);
@@ -364,7 +364,7 @@ suite('two sessions', () => {
   });
 
   test(
-    'a connection whose socket is gone when it is taken over ends like any other, and its owner hears so afterwards',
+    'a connection whose socket is already closed ends like any other, and its owner is notified afterwards',
     TIMEOUT,
     async () => {
       const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');

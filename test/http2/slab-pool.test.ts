@@ -7,7 +7,7 @@ import { collect } from '../kit/collect.ts';
 
 const { maxFreeSlabs, maxSpareSlabs } = HTTP2_LIMITS;
 
-/** A pool, and a burst that takes so many slabs, gives them back, and answers how many of them were new. */
+/** Creates a pool, and returns a function that takes `count` slabs, releases them, and returns how many were new. */
 function bursts(): (count: number) => number {
   const pool = new SlabPool();
   const seen = new WeakSet<object>();
@@ -27,7 +27,7 @@ test('a second burst uses the slabs of the first, up to a bound', () => {
   assert.deepEqual([burst(count), burst(count)], [count, 5]);
 });
 
-test('a collection takes the spare slabs, and leaves the usual ones', async () => {
+test('a garbage collection frees the spare slabs, and keeps the usual ones', async () => {
   const burst = bursts();
   burst(maxFreeSlabs + 10);
   await nextTurn();

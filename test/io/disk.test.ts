@@ -70,7 +70,7 @@ test('the disk in memory does the same', () => diskSuite(createMemoryDisk(), '/'
 
 test('the simulated disk does the same', () => diskSuite(new SimDisk({ prng: new Prng(1) }), '/'));
 
-test('a directory is made although another process removes its parent meanwhile', () =>
+test('a directory is created although another process removes its parent concurrently', () =>
   inTemporaryDirectory(async (root) => {
     for (let i = 0; i < 200; i++) {
       const parent = join(root, `${i}`);
@@ -114,7 +114,7 @@ test('a failed atomic write leaves the old file and nothing beside it', () =>
     assert.deepEqual(await readdir(root), ['taken']);
   }));
 
-test('the lock of a living process is respected, that of a dead one taken over', { timeout: 20_000 }, () =>
+test('the lock of a live process is respected, and that of a dead one is taken over', { timeout: 20_000 }, () =>
   inTemporaryDirectory(async (root) => {
     const child = fork(fileURLToPath(new URL('./locker.js', import.meta.url)), [root]);
     await once(child, 'message');
@@ -130,7 +130,7 @@ test('the lock of a living process is respected, that of a dead one taken over',
   }),
 );
 
-test('a lock with a living pid but of an earlier process, a torn one, and one of an earlier boot are stale', () =>
+test('a lock with a reused pid, a torn one, and one of an earlier boot are stale', () =>
   inTemporaryDirectory(async (root) => {
     const stale = [
       JSON.stringify({ pid: process.pid, start: '1', boot: '', token: 'x' }),

@@ -70,16 +70,20 @@ test('a process that hangs holds its directory', TIMEOUT, async () => {
   await killed(holder);
 });
 
-test('of processes that come at once, after one that was killed, at most one gets the directory', TIMEOUT, async () => {
-  for (let round = 0; round < 2; round++) {
-    const dir = await directory(`crowd-${round}`);
-    await killed(await locker(dir));
-    const all = await Promise.all(Array.from({ length: 4 }, () => locker(dir)));
-    const winners = all.filter(({ said }) => said === 'locked');
-    assert.ok(winners.length <= 1, all.map(({ said }) => said).join('\n'));
-    await Promise.all(winners.map(killed));
-  }
-});
+test(
+  'of processes that start at once after the holder was killed, at most one gets the directory',
+  TIMEOUT,
+  async () => {
+    for (let round = 0; round < 2; round++) {
+      const dir = await directory(`crowd-${round}`);
+      await killed(await locker(dir));
+      const all = await Promise.all(Array.from({ length: 4 }, () => locker(dir)));
+      const winners = all.filter(({ said }) => said === 'locked');
+      assert.ok(winners.length <= 1, all.map(({ said }) => said).join('\n'));
+      await Promise.all(winners.map(killed));
+    }
+  },
+);
 
 test('of many tries in one process exactly one succeeds', TIMEOUT, async () => {
   const dir = await directory('tries');

@@ -1,6 +1,6 @@
 import { nodeDisk } from '../../io/node/disk.ts';
 
-/** A process that takes a directory and keeps it until it is killed; it says `locked`, or why it did not get it. */
+/** A process that locks a directory until it is killed; it prints `locked`, or the reason for its failure. */
 const said = await nodeDisk.lock(process.argv[2] ?? '').then(
   () => 'locked',
   (error: unknown) => (error instanceof Error ? error.message : String(error)),

@@ -48,7 +48,7 @@ test('bytes go both ways, in order', { timeout: 10_000 }, async () => {
   await listener.close();
 });
 
-test('write says no above the high-water mark, and drain comes', { timeout: 10_000 }, async () => {
+test('write returns false above the high-water mark, and drain follows', { timeout: 10_000 }, async () => {
   const { listener, connection, accepted } = await pair(createNodeNetwork({ highWaterBytes: 100_000 }));
   const drained = new Promise<void>((resolve) => connection.onDrain(resolve));
   let sent = 0;
@@ -114,7 +114,9 @@ test('addresses', () => {
     assert.throws(() => parseAddress(bad), hasCode('BAD_ADDRESS'));
 });
 
-test('the clock moves on, its timers fire and can be cancelled; chance differs', { timeout: 10_000 }, async () => {
+test('the clock advances, its timers fire and can be cancelled; random values differ', {
+  timeout: 10_000,
+}, async () => {
   const start = nodeClock.nowMs();
   const cancel = nodeClock.after(5, () => assert.fail('was cancelled'));
   cancel();

@@ -7,7 +7,7 @@ const TURN_MS = windowMs / 64;
 const QUICK_MS = windowMs / 2;
 const SLOW_MS = 10 * windowMs;
 
-/** For how long a thread polls before each of the messages that come after these pauses. */
+/** Returns how long a thread polls before each of the messages that arrive after these pauses. */
 function polledMs(pausesMs: readonly number[]): readonly number[] {
   let nowMs = 0;
   const turns: (() => void)[] = [];
@@ -30,7 +30,7 @@ const times = (count: number, ...pausesMs: readonly number[]): readonly number[]
   Array.from({ length: count }, () => pausesMs).flat();
 const whether = (pausesMs: readonly number[]): readonly boolean[] => polledMs(pausesMs).map((ms) => ms > 0);
 
-test('a thread polls once some messages have come at once', () => {
+test('a thread polls once some messages have arrived quickly', () => {
   assert.deepEqual(whether(times(missCost + 2, QUICK_MS)), [...times(missCost, 0).map(Boolean), true, true]);
 });
 
@@ -39,7 +39,7 @@ test('it never polls for messages that take longer than the window, or that come
     assert.equal(whether(pausesMs).includes(true), false);
 });
 
-test('a message that does not come costs one window, and polling goes on after it', () => {
+test('a message that does not arrive costs one window, and polling continues after it', () => {
   const [lateMs = 0, nextMs = 0] = polledMs([...times(maxCredit, QUICK_MS), SLOW_MS, QUICK_MS]).slice(-2);
   assert.ok(Math.abs(lateMs - windowMs) < 2 * TURN_MS, `${lateMs} ms`);
   assert.ok(nextMs > 0);

@@ -46,7 +46,7 @@ suite('which clients TLS accepts', { skip }, () => {
   });
   after(() => folder.remove());
 
-  /** A server that greets the clients that it lets in, and a function that connects to it. */
+  /** Starts a server that greets accepted clients, and returns a function that connects to it. */
   async function doorOf(more: Partial<TlsSettings>, options: Partial<SecureServerOptions> = {}): Promise<Door> {
     const facts: TlsFact[] = [];
     const rejected: RejectedConnection[] = [];
@@ -104,7 +104,7 @@ suite('which clients TLS accepts', { skip }, () => {
     door.close();
   });
 
-  test('a connection ends when the certificate that let it in runs out', TIMEOUT, async () => {
+  test('a connection ends when its client certificate expires', TIMEOUT, async () => {
     const brief = await authority.issue('brief', { commonName: 'brief', notAfter: inSeconds(3) });
     const rejected: RejectedConnection[] = [];
     const source = new TlsSource(settings);
@@ -134,7 +134,7 @@ suite('which clients TLS accepts', { skip }, () => {
     listener.close();
   });
 
-  test('names and host names can be demanded', TIMEOUT, async () => {
+  test('names and host names can be required', TIMEOUT, async () => {
     const rows: readonly (readonly [Partial<TlsSettings>, Identity, boolean])[] = [
       [{ allowedNames: ['bob', 'alice'] }, alice, true],
       [{ allowedNames: ['bob'] }, alice, false],
@@ -152,7 +152,7 @@ suite('which clients TLS accepts', { skip }, () => {
     }
   });
 
-  test('a member may only come from an address that its certificate is for', TIMEOUT, async () => {
+  test('a member may connect only from an address that its certificate covers', TIMEOUT, async () => {
     const wild = await authority.issue('wild', { commonName: 'w', names: ['DNS:*.example'] });
     const elsewhere = await authority.issue('elsewhere', { commonName: 'e', names: ['IP:10.9.8.7'] });
     const resolver: Resolver = {
@@ -199,7 +199,7 @@ suite('which clients TLS accepts', { skip }, () => {
     for (let i = 0; i < list.length; i++) revokedSerials(list.subarray(0, i)); // never throws
   });
 
-  test('new files are used by the next handshake; files that do not fit change nothing', TIMEOUT, async () => {
+  test('new files are used by the next handshake; mismatched files change nothing', TIMEOUT, async () => {
     const files = { certFile: join(folder.path, 'live.crt'), keyFile: join(folder.path, 'live.key') };
     const trustedCaFile = join(folder.path, 'live-ca.crt');
     await Promise.all([copyFile(server.cert, files.certFile), copyFile(server.key, files.keyFile)]);
@@ -225,11 +225,11 @@ suite('which clients TLS accepts', { skip }, () => {
     door.close();
   });
 
-  test('handshakes that hang are ended, and do not keep others out', TIMEOUT, async () => {
+  test('stalled handshakes are closed, and do not block others', TIMEOUT, async () => {
     const door = await doorOf({}, { handshakeTimeoutMs: 400, maxHandshakes: 20 });
     const hanging = Array.from({ length: 60 }, () => connectTcp(door.port, '127.0.0.1'));
     for (const socket of hanging) socket.on('error', () => undefined);
-    hanging[59]?.write(Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00])); // begins to say hello
+    hanging[59]?.write(Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00])); // starts a ClientHello
     await Promise.all(hanging.map((socket) => once(socket, 'connect')));
     await eventually('all but the newest are ended', () => (door.rejected.length >= 40 ? true : undefined), {
       timeoutMs: 2_000,
@@ -277,7 +277,7 @@ suite('which clients TLS accepts', { skip }, () => {
     assert.match(JSON.stringify(cipherOf('TLS_NULL')), /unexpected TLS cipher suite/);
   });
 
-  test('between members both ends are looked at', TIMEOUT, async () => {
+  test('both ends of a connection between members are verified', TIMEOUT, async () => {
     const crlFile = join(folder.path, 'peers.crl');
     const revoked = await authority.issue('revoked', { commonName: 'member', names: ['IP:127.0.0.1'] });
     await authority.revoke(revoked);
@@ -316,7 +316,7 @@ suite('which clients TLS accepts', { skip }, () => {
     await listener.close();
   });
 
-  test('a server that does not finish its handshake is left', TIMEOUT, async () => {
+  test('a server that does not finish its handshake is abandoned', TIMEOUT, async () => {
     const silent = await nodeNetwork.listen('127.0.0.1:0', () => undefined);
     const network = createNodeNetwork({ tls: new TlsSource(settings) });
     await assert.rejects(network.connect(silent.address, { timeoutMs: 100 }), { code: 'TIMEOUT' });
@@ -360,7 +360,7 @@ function knock(options: ConnectionOptions): Promise<Knock> {
   });
 }
 
-/** Whether a client may begin again on a connection of TLS 1.2. */
+/** Reports whether a client may renegotiate a TLS 1.2 connection. */
 async function renegotiates(port: number, options: ConnectionOptions): Promise<boolean> {
   const socket = connect({ port, host: '127.0.0.1', maxVersion: 'TLSv1.2', ...options });
   socket.on('error', () => undefined);

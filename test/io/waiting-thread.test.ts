@@ -42,7 +42,7 @@ test('it pauses after a write beyond its credit', () => {
   assert.equal(thread.mayWait(1, tookMs + restMs), true);
 });
 
-/** The share of the time that an idle thread waits when writes take these times in turn, one behind the other. */
+/** Returns the fraction of time that an idle thread waits when consecutive writes take these times in turn. */
 function waitedShare(timesMs: readonly number[]): number {
   const { thread, now } = toldThread();
   for (let i = 0; i < 20_000; i++) {
@@ -56,7 +56,7 @@ function waitedShare(timesMs: readonly number[]): number {
   return now.activeMs / now.atMs;
 }
 
-test('a slow write among quick ones does not make it rest', () => {
+test('a slow write among quick ones does not make it pause', () => {
   assert.equal(waitedShare([...new Array<number>(20).fill(slowMs / 4), 8 * slowMs]), 1);
 });
 

@@ -174,7 +174,7 @@ for (const [name, operation, ...expected] of TABLE) {
     const results: string[] = [];
     for (const user of ['nobody', 'bob', 'alice', 'root']) {
       if (name === "revoke others' lease" && user === 'root')
-        results.push('ok'); // it stays for the others
+        results.push('ok'); // keep it for the others
       else results.push(await comesTo(operation(who[user])));
     }
     assert.deepEqual(results, expected);
@@ -205,13 +205,13 @@ for (const [from, to, ...expected] of WATCHES) {
   });
 }
 
-test('a watcher with a token that is none', async () => {
+test('a watcher with an invalid token', async () => {
   for (const token of ['', 'x', 'abcdefghijklmnop.5', 'abcdefghijklmnop.99999999', 'a'.repeat(100_000)]) {
     assert.equal(await watchComesTo(kv, { key: 'a1', rangeEnd: '' }, { credentials: { token } }), NO_TOKEN);
   }
 });
 
-test('tokens that are none', async () => {
+test('invalid tokens', async () => {
   const real = who['alice']?.credentials?.token ?? '';
   const [secret = '', index = ''] = real.split('.');
   const forged = ['', ' ', '.', `${secret}`, `${secret}.${Number(index) + 1}`, `${secret}.0`, `${real} `, `${real}.1`];

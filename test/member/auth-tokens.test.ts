@@ -79,7 +79,7 @@ test('a token stays valid as long as it is used', TIMEOUT, () =>
   }),
 );
 
-test('every member knows a token and every change, also when the leader is gone', TIMEOUT, () =>
+test('every member knows a token and every change, even after the leader fails', TIMEOUT, () =>
   withCluster(3, CHEAP_AUTH, async (cluster, leader) => {
     const followers = cluster.names.filter((name) => name !== leader);
     const [here = '', there = ''] = followers;
@@ -110,7 +110,7 @@ test('every member knows a token and every change, also when the leader is gone'
   }),
 );
 
-test('a member that was away so long that it gets a snapshot knows users, roles, and no token', TIMEOUT, async () => {
+test('a member that catches up from a snapshot has users and roles, but no tokens', TIMEOUT, async () => {
   const limits = { compactEveryEntries: 20, catchUpEntries: 5, followerLogBytes: 0 };
   const cluster = await RealCluster.create(3, { auth: CHEAP_AUTH, limits });
   try {
@@ -125,7 +125,7 @@ test('a member that was away so long that it gets a snapshot knows users, roles,
     await cluster.start(away);
     const kv = cluster.public(away);
     await until(async () => (await comesTo(kv.range({ ...a1, serializable: true }))) === 'AUTH_USER_EMPTY');
-    // It serves from the snapshot a little before it says so: the file is removed first.
+    // It serves from the snapshot shortly before it reports that, because the file is removed first.
     await until(() => cluster.facts.get(away)?.some(({ type }) => type === 'snapshotInstalled'));
     assert.equal(await comesTo(kv.range(a1, alice)), 'AUTH_INVALID_TOKEN');
     const again = await login(cluster.auth(away), 'alice');
@@ -217,7 +217,7 @@ test('signed tokens', TIMEOUT, () =>
   }),
 );
 
-test('a member with the public key alone takes tokens and makes none', TIMEOUT, () =>
+test('a member with only the public key verifies tokens and issues none', TIMEOUT, () =>
   withCluster(
     1,
     { ...JWT, tokens: { type: 'jwt', signMethod: 'ES256', ttlMs: 1000, verifyKey: publicKey } },
@@ -231,7 +231,7 @@ test('a member with the public key alone takes tokens and makes none', TIMEOUT, 
   ),
 );
 
-test('a name in a certificate counts where no token is shown', TIMEOUT, () =>
+test('the name in a certificate is used if no token is presented', TIMEOUT, () =>
   withCluster(1, CHEAP_AUTH, async (cluster, name) => {
     const kv = cluster.public(name);
     const named = (certificateName: string, token?: string): CallOptions => ({
@@ -251,7 +251,7 @@ test('a name in a certificate counts where no token is shown', TIMEOUT, () =>
   }),
 );
 
-test('passwords wait in a line of bounded length', TIMEOUT, () =>
+test('password checks wait in a bounded queue', TIMEOUT, () =>
   withCluster(1, CHEAP_AUTH, async (cluster, name) => {
     const auth = cluster.auth(name);
     const results = await Promise.all(

@@ -45,7 +45,7 @@ class World {
 
   static async open(): Promise<World> {
     const world = new World(await new MemoryBackends().open('/db', 'revisionsFirst'));
-    await world.put(1); // nothing was written for long: it goes at once
+    await world.put(1); // after a long idle period, the write starts immediately
     assert.equal(world.batches.length, 1);
     return world;
   }
@@ -73,7 +73,7 @@ class World {
   }
 }
 
-/** Everything that needs no time has been done. */
+/** Resolves when all work that needs no time is done. */
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 
 const deletes = (count: number): BackendOp[] =>
@@ -87,7 +87,7 @@ test('a reported batch counts as written, so the log is shortened by the last ba
   assert.deepEqual(world.toldAt, [1, 4]);
 });
 
-test('a few writes gather for the whole pause', async () => {
+test('a few writes are batched for the whole pause', async () => {
   const world = await World.open();
   await world.put(10);
   world.clock.pass(backendPauseMs - 1);
@@ -98,7 +98,7 @@ test('a few writes gather for the whole pause', async () => {
   assert.equal(world.batches.length, 2);
 });
 
-test('many gather for the least pause, writes and deletes alike', async () => {
+test('many are batched for the minimum pause, writes and deletes alike', async () => {
   const world = await World.open();
   await world.put(backendBatchOps);
   world.clock.pass(backendLeastPauseMs - 1);

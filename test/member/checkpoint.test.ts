@@ -37,7 +37,7 @@ class One {
     return this.cluster.member('m1').stop();
   }
 
-  /** Whether the latest start took the checkpoint. */
+  /** Whether the latest start loaded the checkpoint. */
   get tookIt(): boolean | undefined {
     const started = this.cluster.facts.get('m1')?.findLast((fact) => fact.type === 'started');
     return started?.type === 'started' ? started.fromCheckpoint : undefined;
@@ -80,7 +80,7 @@ test('the next start loads the checkpoint of a clean stop once, and gets the sam
   assert.deepEqual(await one.state(), later);
 });
 
-test('a damaged checkpoint, or one of an earlier state, is as good as none', TIMEOUT, async () => {
+test('a damaged checkpoint, or one of an earlier state, is ignored', TIMEOUT, async () => {
   const one = await One.running();
   await one.write(50);
   await one.stop();
@@ -119,7 +119,7 @@ test('a damaged checkpoint, or one of an earlier state, is as good as none', TIM
   }
 });
 
-test('a checkpoint of another member is not taken', TIMEOUT, async () => {
+test('a checkpoint of another member is ignored', TIMEOUT, async () => {
   const [one, other] = [await One.running(), await One.running()];
   await one.write(10);
   await other.write(10);

@@ -34,7 +34,7 @@ test('a member is idle after a period without requests if it has only patient wa
   assert.equal(clientActivity.tick(), false);
 });
 
-test('a member is quiet once a whole tick has passed without a question', () => {
+test('a member is quiet once a whole tick has passed without a request', () => {
   const clientActivity = new ClientActivity({ watchers: () => 1, patientWatchers: 0 });
   clientActivity.tick();
   assert.equal(clientActivity.isQuiet, false);
@@ -44,7 +44,7 @@ test('a member is quiet once a whole tick has passed without a question', () => 
   assert.equal(clientActivity.isQuiet, false);
 });
 
-/** Three members, of which clients ask the leader only; and a follower from which entries are held back by now. */
+/** Starts three members whose clients use only the leader, and waits until entries are held back from one follower. */
 async function oneHeldBack(config: Partial<MemberConfig> = {}): Promise<{
   readonly cluster: RealCluster;
   readonly leader: string;

@@ -6,7 +6,7 @@ import { RealCluster, until } from './kit.ts';
 const TIMEOUT = { timeout: 60_000 };
 
 test(
-  'members of two versions take part side by side; the format rises when the last one is upgraded',
+  'members of two versions run side by side; the format is raised when the last one is upgraded',
   TIMEOUT,
   async (t) => {
     const cluster = await RealCluster.create(3, { limits: { stateHashMs: 50 } });

@@ -72,7 +72,7 @@ test('all members are killed and started again: nothing acknowledged is lost, an
 });
 
 test(
-  'a member that was away longer than the log reaches back gets a snapshot, and its watchers miss nothing',
+  'a member that falls behind the start of the log gets a snapshot, and its watchers miss nothing',
   TIMEOUT,
   async () => {
     const cluster = await runningCluster(3, {
@@ -146,7 +146,7 @@ test('a single member serves at once, and locks its directory', TIMEOUT, async (
   assert.equal(await read(cluster, 'm1', 'a'), 'b');
 });
 
-test('leases run out, are renewed through any member, and survive a change of leader', TIMEOUT, async () => {
+test('leases expire, are renewed through any member, and survive a change of leader', TIMEOUT, async () => {
   const cluster = await runningCluster(3);
   const leader = await cluster.leader();
   const [follower = ''] = othersThan(cluster, leader);
@@ -167,7 +167,7 @@ test('leases run out, are renewed through any member, and survive a change of le
   assert.equal((await cluster.client(follower).leaseTimeToLive({ ID, keys: false })).TTL, -1);
 });
 
-test('requests that are too large, and writes beyond the quota, are refused', TIMEOUT, async () => {
+test('requests that are too large, and writes beyond the quota, are rejected', TIMEOUT, async () => {
   const cluster = await runningCluster(1, {
     quotaBytes: 3000,
     limits: { maxRequestBytes: 2000, spaceCheckMs: 50, clearAlarmMs: 200 },
@@ -192,7 +192,7 @@ test('requests that are too large, and writes beyond the quota, are refused', TI
   await client.put({ ...EMPTY_PUT_REQUEST, key: 'd' });
 });
 
-test('a log on a disk of its own: that disk being nearly full is an alarm, too', TIMEOUT, async () => {
+test('a nearly full disk that holds only the log also raises an alarm', TIMEOUT, async () => {
   const cluster = await RealCluster.create(1, { limits: { spaceCheckMs: 20 } });
   const config = cluster.config('m1');
   const walDir = `${config.dataDir}-log`;
@@ -219,7 +219,7 @@ test('an alarm that a client raised stays until a client clears it, also through
   await put(cluster, first, 'a', 'b');
 });
 
-test('once an alarm is over, no member refuses a write for it, however far it is behind', TIMEOUT, async () => {
+test('once an alarm is cleared, no member rejects a write for it, however far it is behind', TIMEOUT, async () => {
   const cluster = await runningCluster(3);
   const leader = await cluster.leader();
   const [follower = ''] = othersThan(cluster, leader);
@@ -231,7 +231,7 @@ test('once an alarm is over, no member refuses a write for it, however far it is
   }
 });
 
-test('history is compacted by itself', TIMEOUT, async () => {
+test('history is compacted automatically', TIMEOUT, async () => {
   const cluster = await runningCluster(3, { autoCompaction: { mode: 'periodic', retentionMs: 300 } });
   const [name = ''] = cluster.names;
   for (let i = 0; i < 20; i++) await put(cluster, name, 'a', String(i));
@@ -293,7 +293,7 @@ test(
 );
 
 test(
-  'a full disk stops the member, which acknowledges nothing that it could not keep; the others go on',
+  'a full disk stops the member, which acknowledges nothing that it could not store; the others continue',
   TIMEOUT,
   async () => {
     const cluster = await runningCluster(3);
@@ -363,7 +363,7 @@ test(
 );
 
 test(
-  'a leader that joined while a member was away brings it up to date, though it has never heard of that leader',
+  'a leader that joined while a member was down brings it up to date, though the member does not know it',
   TIMEOUT,
   async () => {
     const cluster = await runningCluster(3);
@@ -371,7 +371,7 @@ test(
     const [away = ''] = othersThan(cluster, leader);
     await cluster.kill(away);
     const peerURLs = [`http://127.0.0.1:${await freePort()}`];
-    // Not through the API, which adds no member while another one is away.
+    // Not through the API, which adds no member while another one is down.
     const ID = addedMemberId(peerURLs, 'test', Date.now());
     const record = { ID, name: '', peerURLs, clientURLs: [], isLearner: true };
     const propose = cluster.member(leader);

@@ -28,7 +28,7 @@ function noticing(): { readonly clock: HandClock; readonly notices: CommitNotice
   return { clock, sent, notices: new CommitNotices({ clock, send: (messages) => sent.push(...messages) }) };
 }
 
-test('a notice waits, the newest of each follower, and goes when its time is up', () => {
+test('the newest notice for each follower waits, and is sent when its time is up', () => {
   const { clock, notices, sent } = noticing();
   notices.send([append(2, 5), append(3, 5), heartbeat]);
   notices.send([append(2, 6)]);
@@ -39,7 +39,7 @@ test('a notice waits, the newest of each follower, and goes when its time is up'
   assert.equal(sent.length, 3);
 });
 
-test('entries bring the commit, and the notice is not sent any more', () => {
+test('entries carry the commit index, and the notice is then dropped', () => {
   const { clock, notices, sent } = noticing();
   notices.send([append(2, 5)]);
   notices.send([append(2, 5, [ENTRY])]);
@@ -47,7 +47,7 @@ test('entries bring the commit, and the notice is not sent any more', () => {
   assert.deepEqual(sent, [append(2, 5, [ENTRY])]);
 });
 
-test('a notice has its own time, whatever the timer was set for; one that takes the place of another has the time of the first', () => {
+test('a notice has its own deadline, whatever the timer was set for; a replacement keeps the deadline of the first', () => {
   const { clock, notices, sent } = noticing();
   const time = MEMBER_LIMITS.commitNoticeMs;
   notices.send([append(2, 5)]);

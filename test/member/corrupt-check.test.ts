@@ -100,7 +100,7 @@ for (const [what, change] of [
       const { id: memberID, machine, replica } = cluster.member(damaged);
       const [other = ''] = healthy;
       await cluster.client(other).alarm({ action: AlarmAction.DEACTIVATE, memberID, alarm: AlarmType.CORRUPT });
-      await until(() => accused(cluster, other).includes(memberID)); // it insists
+      await until(() => accused(cluster, other).includes(memberID)); // the member raises the alarm again
       await until(() => accused(cluster, damaged).includes(memberID));
       await replica.writer.reached(machine.applied);
       await cluster.kill(damaged);
@@ -146,7 +146,7 @@ test(
   },
 );
 
-test('members that are well are compared again and again, and nothing follows', TIMEOUT, async (t) => {
+test('healthy members are compared repeatedly without any consequence', TIMEOUT, async (t) => {
   const cluster = await running(t, 3, { initial: true, everyMs: 200, compactedEveryMs: 100 });
   const name = await cluster.leader();
   for (let i = 0; i < 300; i++) {
@@ -193,7 +193,7 @@ async function running(t: TestContext, size: number, corruptChecks: CorruptCheck
   return cluster;
 }
 
-/** Stops a member and has `change` done to the rows of its database, as if the disk had done it. */
+/** Stops a member and applies `change` to the rows of its database, to simulate disk corruption. */
 async function alter(
   cluster: RealCluster,
   name: string,

@@ -6,7 +6,7 @@ import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts'
 import { RealCluster, until } from './kit.ts';
 
 const TIMEOUT = { timeout: 60_000 };
-/** Formats of versions before, and the forms of their backends. */
+/** Formats of earlier versions, and the forms of their backends. */
 const BEFORE = [
   { format: 2, form: 'checked' },
   { format: 3, form: 'ordered' },

@@ -42,7 +42,7 @@ class Loop {
     assert.notEqual(this.driver.append({ type: 'normal', data: Buffer.from(text) }), undefined);
   }
 
-  /** Takes the turns that were asked for by now; returns how many. */
+  /** Runs the turns that are scheduled so far, and returns their number. */
   async turn(): Promise<number> {
     const turns = this.#turns;
     this.#turns = [];

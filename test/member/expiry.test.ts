@@ -41,7 +41,7 @@ test('each wait ends at its own deadline, whatever the order in which they began
   assert.deepEqual(ended, [0, 50, 50, 300, 700]);
 });
 
-test('waits that are over in time cost one timer together, and the rest still end', () => {
+test('waits that finish in time share one timer, and the rest still expire', () => {
   const clock = new HandClock();
   const { begin, ended, waits } = waiting(clock);
   for (let i = 0; i < 1000; i++) waits.delete(begin(100 + i));
@@ -68,7 +68,7 @@ test('after it was stopped nothing fires, and a new wait is watched again', () =
 test('a clock that is slightly behind when the timer fires delays a wait only briefly', () => {
   const hand = new HandClock();
   let timers = 0;
-  // A timer measures the delay, the reading goes by a quartz of its own, that is slow.
+  // Timers measure the delay, but clock readings come from a separate, slower source.
   const slow: Clock = {
     turn: async () => {},
     nowMs: () => hand.nowMs() * 0.9,

@@ -4,7 +4,7 @@ import { startMember } from '../../member/member.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
 import { RealCluster, realIo, until } from './kit.ts';
 
-test('a member of a lost cluster goes on alone with all that was acknowledged', { timeout: 60_000 }, async () => {
+test('a member of a lost cluster continues alone with all acknowledged writes', { timeout: 60_000 }, async () => {
   const cluster = await RealCluster.create(3);
   try {
     await cluster.start();

@@ -10,7 +10,7 @@ import { HandClock } from './hand-clock.ts';
 
 const LEADER = 2n as MemberId;
 
-/** A lease that has run out; asked for alone, the leader waits until it is gone. */
+/** An expired lease; when it is renewed alone, the leader waits until it is revoked. */
 const RUN_OUT = 7n;
 
 /** Returns renewals with a leader that returns the id as the TTL, and the requests that the leader received. */
@@ -40,39 +40,39 @@ function renewals(options: { readonly takesMany: boolean; readonly fails?: boole
   };
 }
 
-test('renewals of one turn go to the leader together, and each gets its own answer', async () => {
+test('renewals of one turn go to the leader together, and each gets its own response', async () => {
   const { renew, sizes } = renewals({ takesMany: true });
   assert.deepEqual(await renew([5n, 3n, 9n]), [5, 3, 9]);
   assert.deepEqual(await renew([4n]), [4]);
   assert.deepEqual(sizes(), [3, 1]);
 });
 
-test('a lease that has run out but is still there is asked for alone, and holds up no other', async () => {
+test('an expired lease that still exists is renewed alone, and delays no other', async () => {
   const { renew, sizes } = renewals({ takesMany: true });
   assert.deepEqual(await renew([5n, RUN_OUT]), [5, 0]);
   assert.deepEqual(sizes(), [2, 'alone']);
 });
 
-test('a client that is in a hurry cuts no other short', async () => {
+test('a client with a short deadline does not shorten those of others', async () => {
   const { renewWithin, timeouts } = renewals({ takesMany: true });
   await Promise.all([renewWithin(5), renewWithin(1000), renewWithin(10)]);
   assert.deepEqual(timeouts, [1000]);
 });
 
-test('a leader of an older version is asked one by one', async () => {
+test('a leader of an older version gets renewals one by one', async () => {
   const { renew, sizes } = renewals({ takesMany: false });
   await renew([5n, 3n]);
   assert.deepEqual(sizes(), ['alone', 'alone']);
 });
 
-test('no message carries more than so many', async () => {
+test('the number of renewals in a message is bounded', async () => {
   const { renew, sizes } = renewals({ takesMany: true });
   const ids = Array.from({ length: MEMBER_LIMITS.maxRenewalsPerCall + 1 }, (_, i) => BigInt(i + 100));
   assert.deepEqual(await renew(ids), ids.map(Number));
   assert.deepEqual(sizes(), [MEMBER_LIMITS.maxRenewalsPerCall, 1]);
 });
 
-test('all that left together fail together', async () => {
+test('renewals that were sent together fail together', async () => {
   const { renew } = renewals({ takesMany: true, fails: true });
   const outcomes = await Promise.allSettled([renew([1n]), renew([2n])]);
   assert.deepEqual(

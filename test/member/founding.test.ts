@@ -18,7 +18,7 @@ async function put(cluster: RealCluster, name: string, key: string): Promise<voi
   );
 }
 
-/** Whether this member has the key, as far as it knows by itself. */
+/** Reports whether this member has the key in its local state. */
 async function has(cluster: RealCluster, name: string, key: string): Promise<boolean> {
   const { kvs } = await cluster.client(name).range({ ...EMPTY_RANGE_REQUEST, key, serializable: true });
   return kvs.length > 0;
@@ -104,7 +104,7 @@ test(
   },
 );
 
-test('founders that wait say how to go on: a missing one is started, another cluster joined', () => {
+test('waiting founders explain how to proceed: start a missing one, or join another cluster', () => {
   const founder = { ID: 1n, name: 'm2', peerURLs: ['http://b:2380'], clientURLs: [], isLearner: false };
   const advice = (why: string | undefined): string => missingText([{ founder, why }]).reason;
   for (const why of [undefined, 'connect ECONNREFUSED']) assert.match(advice(why), /Start it, or leave it out/);
@@ -112,7 +112,7 @@ test('founders that wait say how to go on: a missing one is started, another clu
     assert.match(advice(why), /start this member with --initial-cluster-state existing/);
 });
 
-test('all come back empty: another cluster, which does not take in a member of the first', TIMEOUT, async () => {
+test('all return empty: they form a new cluster, which rejects a member of the first', TIMEOUT, async () => {
   const cluster = await RealCluster.create(3);
   await cluster.start();
   await put(cluster, 'm1', 'old');

@@ -1,11 +1,11 @@
 import type { Clock } from '../../io/interfaces.ts';
 
-/** A clock that goes only as far as a test says. */
+/** A clock that advances only when a test advances it. */
 export class HandClock implements Clock {
   #nowMs = 0;
   #timers: { readonly atMs: number; readonly fire: () => void }[] = [];
 
-  /** How many timers wait. */
+  /** The number of pending timers. */
   get timers(): number {
     return this.#timers.length;
   }

@@ -17,7 +17,7 @@ function reads() {
   return { all, applied, asked, barrier, clock, lone };
 }
 
-test('a read that no leader took is asked again as soon as there is one, and once', async () => {
+test('a read that no leader accepted is retried once, as soon as there is a leader', async () => {
   const { all, asked, barrier, clock } = reads();
   const read = barrier();
   all.dropped(1n);
@@ -32,7 +32,7 @@ test('a read that no leader took is asked again as soon as there is one, and onc
   assert.equal(clock.timers, 0);
 });
 
-test('a read that is under way, and a member without reads, ask nothing when the leader changes', async () => {
+test('a read in flight, and a member without reads, send nothing when the leader changes', async () => {
   const { all, asked, barrier } = reads();
   all.leaderChanged();
   assert.deepEqual(asked, []);

@@ -40,7 +40,7 @@ async function longestLog(liveBytes: number, entryBytes: number): Promise<{ byte
   return { bytes: most * entryBytes, entries: most };
 }
 
-test('the log of a small store weighs little, and that of a large one may weigh more', async () => {
+test('the log of a small store stays small, and that of a large one may be larger', async () => {
   const small = await longestLog(20 * MIB, 28 * KIB);
   assert.ok(small.bytes < 9 * MIB, `${small.bytes} bytes`);
   assert.ok(small.bytes > 4 * MIB, 'members that are a little behind are served from it');
@@ -48,7 +48,7 @@ test('the log of a small store weighs little, and that of a large one may weigh 
   assert.ok(large.bytes > 64 * MIB && large.bytes < 100 * MIB, `${large.bytes} bytes`);
 });
 
-test('of small entries as many stay as followers are promised', async () => {
+test('with small entries, the log keeps as many as followers are promised', async () => {
   const { entries } = await longestLog(20 * MIB, 300);
   assert.ok(entries >= 15_000 && entries < 15_100, `${entries} entries`);
 });

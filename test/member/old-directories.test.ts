@@ -21,7 +21,7 @@ const names = (await readdir(DIRECTORIES)).filter((name) => name.endsWith('.json
 assert.ok(names.length >= 9);
 
 for (const name of names) {
-  test(`${name.replace('.json.br', '')}: all that an earlier build wrote is there`, { timeout: 60_000 }, async (t) => {
+  test(`${name.replace('.json.br', '')}: all data of an earlier build is readable`, { timeout: 60_000 }, async (t) => {
     const { state, files }: OldDirectory = JSON.parse(
       brotliDecompressSync(await readFile(join(DIRECTORIES, name))).toString(),
     );

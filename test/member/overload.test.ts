@@ -35,7 +35,7 @@ test('without a quorum, reads beyond the bound are rejected; the others complete
     const outcomes = Promise.all(Array.from({ length: 150 }, read));
     await back();
     const codes = await outcomes;
-    // One of them may be asked about while the others wait.
+    // One of them may be in flight while the others wait.
     const refused = codes.filter((code) => code === 'TOO_MANY_REQUESTS').length;
     assert.ok(refused === 49 || refused === 50, `${refused} refused`);
     assert.equal(codes.filter((code) => code === 'ok').length, 150 - refused);
@@ -60,7 +60,7 @@ test('when applying is far behind, new proposals are rejected, and no accepted o
   await withCluster(1, { limits }, body, setUp);
 });
 
-/** More than the backend may lag behind, then small puts until one is refused. */
+/** Writes more than the backend may lag behind, then small puts until one is rejected. */
 async function overwhelm(
   cluster: RealCluster,
 ): Promise<{ readonly large: readonly Promise<string>[]; readonly small: readonly Promise<string>[] }> {
@@ -122,7 +122,7 @@ async function outcomeOf(work: Promise<unknown>): Promise<string> {
   }
 }
 
-/** Exactly the puts that were acknowledged are there. */
+/** Asserts that exactly the acknowledged puts are stored. */
 async function assertKept(client: KvClient, codes: readonly string[]): Promise<void> {
   for (const [i, code] of codes.entries()) {
     const { kvs } = await client.range({ ...EMPTY_RANGE_REQUEST, key: `k${i}` });

@@ -7,7 +7,7 @@ import { PasswordCheck } from '../../member/auth/password-check.ts';
 import type { User } from '../../proto/gen/etcd.ts';
 
 const COST = 4;
-/** The form of a hash of `COST` that bcrypt works through; it refuses anything else at once. */
+/** The form of a hash of `COST` that bcrypt fully processes; it rejects anything else immediately. */
 const WHOLE_HASH = /^\$2[aby]\$04\$[./A-Za-z0-9]{53}$/;
 
 const userOf = (name: string, hash: string, noPassword = false): User => ({
@@ -17,7 +17,7 @@ const userOf = (name: string, hash: string, noPassword = false): User => ({
   options: { noPassword },
 });
 
-test('every refused login costs one comparison of the same work, whatever the reason', async () => {
+test('every rejected login costs one comparison of the same work, whatever the reason', async () => {
   const real = createNodePasswords();
   const compared: string[] = [];
   const passwords: Passwords = {

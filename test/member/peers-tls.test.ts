@@ -15,7 +15,9 @@ import { RealCluster, realIo, until } from './kit.ts';
 const skip = spawnSync('openssl', ['version']).status !== 0;
 
 suite('members with TLS', { skip }, () => {
-  test('go on while every certificate and the CA are replaced; a stranger stays out', { timeout: 90_000 }, async () => {
+  test('keep running while every certificate and the CA are replaced; a non-member is rejected', {
+    timeout: 90_000,
+  }, async () => {
     const folder = await temporaryFolder();
     const cluster = await RealCluster.create(3);
     const [first, second] = [await Authority.create(folder.path, 'a'), await Authority.create(folder.path, 'b')];
@@ -45,7 +47,7 @@ suite('members with TLS', { skip }, () => {
       const leader = await cluster.leader();
       await cluster.client(leader).put(putOf('a', '1'));
 
-      // Trust both, show the new one, trust the new one alone; each step is seen by connections made after it.
+      // Trust both, present the new one, then trust only the new one; each step applies to later connections.
       await writeFile(trusted, Buffer.concat([await readFile(first.ca), await readFile(second.ca)]));
       await install(await second.issue('m', isMember));
       await copyFile(second.ca, trusted);

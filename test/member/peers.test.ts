@@ -12,7 +12,7 @@ import { decodePeerFrame, encodePeerFrame, type PeerFrame } from '../../proto/ge
 import type { Entry, Message } from '../../raft/types.ts';
 import { freePort, RealCluster, until } from './kit.ts';
 
-test('frames come out as they went in, however the stream is cut', () => {
+test('frames round-trip, however the stream is split', () => {
   const prng = new Prng(1);
   const payloads = Array.from({ length: 200 }, () =>
     Uint8Array.from({ length: prng.between(0, 300) }, () => prng.between(0, 255)),
@@ -34,7 +34,7 @@ test('frames come out as they went in, however the stream is cut', () => {
   );
 });
 
-test('a frame that is too long or damaged is refused', () => {
+test('a frame that is too long or damaged is rejected', () => {
   for (const revision of [0, 1]) {
     assert.throws(
       () => new FrameReader(10).read(Buffer.concat(framed(revision, new Uint8Array(11)))),
@@ -49,7 +49,7 @@ test('a frame that is too long or damaged is refused', () => {
   }
 });
 
-test('every message of consensus survives the wire', () => {
+test('every consensus message round-trips', () => {
   const address = { from: 1n as MemberId, to: 2n as MemberId, term: 3 as Term };
   const index = 7 as Index;
   const conf = {
@@ -221,7 +221,7 @@ test('members connect at the first attempt when all of them listen', { timeout: 
   );
 });
 
-test('an address that cannot be had is an error, and no other is listened at then', { timeout: 20_000 }, async () => {
+test('an address that cannot be bound is an error, and no other is left listening', { timeout: 20_000 }, async () => {
   const [cluster, other] = [await RealCluster.create(1), await RealCluster.create(1)];
   await other.start();
   const [first = '', taken = ''] = [cluster.initial[0]?.peerUrls[0], other.initial[0]?.peerUrls[0]];
@@ -245,7 +245,7 @@ function accepts(address: string): Promise<boolean> {
   });
 }
 
-test('members of two revisions take part side by side: the newer one says no more than the older one understands', {
+test('members of two revisions run side by side: the newer one sends only messages that the older one understands', {
   timeout: 30_000,
 }, async () => {
   const cluster = await RealCluster.create(3);

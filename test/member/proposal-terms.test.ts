@@ -61,7 +61,7 @@ test('a command in flight is proposed again when an entry of a later term is app
   assert.deepEqual(follower.sentInTerms(), [1, 2]);
 });
 
-test('a command that was appended behind the end of its term does not wait for its index', async () => {
+test('a command that was appended after the end of its term does not wait for its index', async () => {
   const follower = await followerWithCommand();
   await follower.answer(0, at(9, 1));
   await follower.applyOther(at(5, 2));

@@ -94,7 +94,7 @@ for (const [format, isNew] of [
   });
 }
 
-test('proposals of one turn go to the leader together, and one by one to a leader that does not know better', async () => {
+test('proposals of one turn go to the leader together, and one by one to a leader without batching', async () => {
   const sizes = async (takesMany: boolean): Promise<readonly number[]> => {
     const forwarded: number[] = [];
     const clock = new HandClock();

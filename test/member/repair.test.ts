@@ -71,7 +71,7 @@ async function damageDatabase(dataDir: string): Promise<void> {
 }
 
 test(
-  'a follower that diverged fences itself, the others go on; started again it takes their state and is cleared',
+  'a diverged follower fences itself while the others continue; on restart it fetches their state and is cleared',
   TIMEOUT,
   async (t) => {
     const cluster = await running(t);
@@ -106,7 +106,7 @@ test(
   },
 );
 
-test('a leader that diverged leaves office and fences itself, not the healthy majority', TIMEOUT, async (t) => {
+test('a diverged leader steps down and fences itself, not the healthy majority', TIMEOUT, async (t) => {
   const cluster = await running(t);
   await putAll(cluster, 5);
   await until(() => cluster.names.every((name) => cluster.member(name).machine.stateHash.decided !== undefined));
@@ -147,7 +147,7 @@ test(
   },
 );
 
-test('a row that rots under a running member is not served: the member fences itself', TIMEOUT, async (t) => {
+test('a row that is corrupted under a running member is not served: the member fences itself', TIMEOUT, async (t) => {
   const cluster = await running(t, { limits: { ...LIMITS, stateHashMs: 600_000 } });
   await putAll(cluster, 3);
   const leader = await cluster.leader();

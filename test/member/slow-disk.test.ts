@@ -7,7 +7,7 @@ import { RealCluster, until } from './kit.ts';
 
 const TIMEOUT = { timeout: 60_000 };
 
-/** A disk whose log can be made to hang: writes and syncs wait until it goes on. */
+/** A disk whose log can be made to hang: writes and syncs wait until it resumes. */
 class HangingDisk {
   #gate: Promise<void> = Promise.resolve();
   #goOn: () => void = () => undefined;
@@ -54,7 +54,7 @@ class HangingDisk {
   }
 }
 
-test('a leader whose disk hangs leaves office, and writes go on through another one', TIMEOUT, async (t) => {
+test('a leader whose disk hangs steps down, and writes continue through another one', TIMEOUT, async (t) => {
   const cluster = await RealCluster.create(3, { tickMs: 50 });
   const disks = new Map(cluster.names.map((name) => [name, new HangingDisk()]));
   for (const [name, { disk }] of disks) cluster.disks.set(name, disk);

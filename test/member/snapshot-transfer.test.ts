@@ -17,7 +17,7 @@ const SNAPSHOTS = '/data/snapshots';
 const CHUNK_BYTES = 500;
 const FROM_START = { index: 0 as Index, offset: 0, maxBytes: CHUNK_BYTES, minIndex: 0 as Index };
 
-/** A member as far as snapshots go: it has applied a lease and `puts` puts. */
+/** Returns the parts of a member that snapshots need, after it has applied a lease and `puts` puts. */
 async function memberWith(puts: number) {
   const disk = new SimDisk({ prng: new Prng(1) });
   const clock = new HandClock();
@@ -105,7 +105,7 @@ test('a snapshot file is removed when it has not been read for a while', async (
   assert.equal(leader.clock.timers, 0);
 });
 
-test('a snapshot that the log has overtaken is forgotten, whole or not', async () => {
+test('a snapshot that the log has overtaken is discarded, complete or not', async () => {
   const [leader, follower] = [await memberWith(100), await memberWith(0)];
   const meta = (await leader.transfer.readFor(FROM_START))?.meta;
   assert.ok(meta !== undefined);

@@ -6,13 +6,13 @@ import type { AlarmChange } from '../../proto/gen/command.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
 import type { ActiveAlarm, Machine } from '../../storage/machine/machine.ts';
 
-/** A store whose size and disk the test sets, and time that it lets pass. */
+/** A store whose size, disk and clock the test controls. */
 class Fake {
   nowMs = 0;
   usedBytes = 0;
   freeBytes = 1_000_000;
   isLeader = true;
-  /** How long the log takes, in real time: none of the time that the test lets pass. */
+  /** How long the log takes, in real time rather than on the test's clock. */
   logMs = 0;
   alarms: readonly ActiveAlarm[] = [];
   readonly changes: string[] = [];
@@ -85,7 +85,7 @@ test('a log that hangs while an alarm is cleared: it is cleared once, and one th
   );
 });
 
-test('a disk that is nearly full counts as full, until there is twice as much', async () => {
+test('a nearly full disk counts as full until it has twice as much free space', async () => {
   const fake = new Fake();
   fake.freeBytes = 499;
   await fake.pass(1000);

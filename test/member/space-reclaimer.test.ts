@@ -67,7 +67,7 @@ test('large values are not divided: each piece would rewrite them all', { timeou
   }
 });
 
-test('a compaction that wins little rewrites nothing', { timeout: 30_000 }, async () => {
+test('a compaction that frees little rewrites nothing', { timeout: 30_000 }, async () => {
   const cluster = await RealCluster.create(1);
   try {
     await cluster.start();
@@ -89,7 +89,7 @@ for (const [how, copyFromBytes] of [
   ['by deleting', Number.POSITIVE_INFINITY],
   ['by copying', 0],
 ] as const)
-  test(`a physical compaction leaves no useless row, and all others, ${how}`, { timeout: 30_000 }, () =>
+  test(`a physical compaction removes all dead rows and keeps the others, ${how}`, { timeout: 30_000 }, () =>
     compactPhysically(copyFromBytes),
   );
 

@@ -40,7 +40,7 @@ function starting(self: number, { listenTicks = 0 } = {}) {
   };
 }
 
-test('the first of the founders stands as soon as it and another reach each other', async () => {
+test('the first founder campaigns as soon as it is connected to another', async () => {
   const { election, connect, campaigns, settle } = starting(1);
   election.tick();
   connect(2);
@@ -52,7 +52,7 @@ test('the first of the founders stands as soon as it and another reach each othe
   assert.equal(campaigns(), 1);
 });
 
-test('the others give each one before them a tick; a leader that may be there gets some more', () => {
+test('the others wait a tick for each founder before them, and longer if a leader may exist', () => {
   for (const [self, listenTicks, ticks] of [
     [1, 0, 1],
     [2, 0, 2],

@@ -21,7 +21,7 @@ const CLOCK: Clock = {
   },
 };
 
-/** `count` pieces in a file that has no name any more, as a start leaves it. */
+/** Stores `count` pieces in an unlinked file, as a start leaves it. */
 async function stored(count: number): Promise<{
   readonly disk: SimDisk;
   readonly file: DiskFile;
@@ -77,7 +77,7 @@ test('all unrequested values are read, and the file is closed', async () => {
   assert.equal(pieces[3]?.bytes, early, 'who has a view of the values keeps it');
 });
 
-test('values that were whole and are not any more are never given: the member hears of it', async () => {
+test('values that became corrupt are never returned, and the member is notified', async () => {
   for (const ask of [true, false]) {
     const { disk, pieces, values } = await stored(3);
     disk.rot(PATH, PIECE_BYTES + 7, 4);

@@ -5,7 +5,7 @@ import { Reader } from '../../proto/reader.ts';
 import { collect } from '../kit/collect.ts';
 import { optimised } from '../kit/optimised.ts';
 
-test('a full collection between two messages leaves the optimised code of the reader', () => {
+test('a full garbage collection between two messages does not deoptimise the reader', () => {
   const bytes = encodePutRequest({ ...EMPTY_PUT_REQUEST, key: 'k', lease: -1n });
   const isOptimised = optimised(Reader.prototype.tag, () => decodePutRequest(bytes));
   collect();

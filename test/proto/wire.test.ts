@@ -65,12 +65,12 @@ suite('the wire format', () => {
     });
   });
 
-  test('transactions may nest as deep as etcd lets them, and no further than the limit', () => {
+  test('transactions may nest as deep as etcd allows, and no further than the limit', () => {
     assert.doesNotThrow(() => decodeTxnRequest(encodeTxnRequest(nested(128))));
     assert.throws(() => decodeTxnRequest(encodeTxnRequest(nested(400))), { code: 'DEPTH' });
   });
 
-  test('lengths of every size around the borders of a varint come back', () => {
+  test('lengths around the boundaries of a varint round-trip', () => {
     for (const size of [0, 1, 63, 64, 65, 126, 127, 128, 129, 16_383, 16_384, 70_000, 2_200_000]) {
       const request: TxnRequest = { compare: [], success: [putOf(new Uint8Array(size).fill(7))], failure: [] };
       const op = decodeTxnRequest(encodeTxnRequest(request)).success[0]?.request;
@@ -85,7 +85,7 @@ suite('the wire format', () => {
     assert.deepEqual(Uint8Array.from(first), copy);
   });
 
-  test('64-bit numbers keep their ends', () => {
+  test('64-bit numbers keep their extreme values', () => {
     const roundTrip = (value: number): number =>
       decode(
         encode(value, (writer, number) => writer.int64(8, number)),

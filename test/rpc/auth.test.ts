@@ -82,8 +82,8 @@ const bytesFor = <Request>(
 ): readonly [string, Uint8Array] => [method.path, method.encodeRequest(request)];
 
 /**
- * Requests that are well formed, so that nothing but the missing name can be wrong with them; for other methods the
- * empty one is.
+ * Well-formed requests, so that only the missing user can be wrong with them; for other methods the empty request is
+ * well formed.
  */
 const REQUESTS = new Map<string, Uint8Array>([
   bytesFor(KVService.Range, a1),
@@ -153,7 +153,7 @@ for (const transport of ['own', 'grpc-js'] satisfies readonly TransportName[]) {
   });
 }
 
-/** The text of a refusal; of a watch that of its first answer. */
+/** Returns the error message; for a watch, that of its first response. */
 function refusalIn(path: string, { text, messages }: RawResult): string {
   if (path !== WatchService.Watch.path) return text;
   const [message] = messages;
@@ -272,7 +272,7 @@ suite('certificates', { skip: spawnSync('openssl', ['version']).status !== 0 }, 
     }
   }
 
-  test('JSON over HTTP is not in the name of the certificate', TIMEOUT, async () => {
+  test('JSON over HTTP is not authenticated by the certificate', TIMEOUT, async () => {
     const tls = new TlsSource(settings);
     const server = await serve({ tls, trustsCertificates: true, listenUrls: ['https://127.0.0.1:0'] });
     const text = await new Promise<string>((resolve, reject) => {

@@ -2,14 +2,14 @@ import { constants } from 'node:http2';
 import type { Method } from '../../proto/method.ts';
 import { framed, RawGrpc, resultOf } from './raw-grpc.ts';
 
-/** A call under way. */
+/** A call in flight. */
 export interface Pending<Response> {
   readonly answer: Promise<Response>;
-  /** As a client does that goes away. */
+  /** Cancels the call, as a client that disconnects does. */
   cancel(): void;
 }
 
-/** The error of a refused call. */
+/** The error of a rejected call. */
 export class Refused extends Error {
   readonly code: number;
 
@@ -33,7 +33,7 @@ export class MethodClient {
       if (code !== 0 || message === undefined) throw new Refused(code ?? -1, text);
       return method.decodeResponse(message);
     });
-    answer.catch(() => undefined); // The caller may look at it.
+    answer.catch(() => undefined); // The caller may still await it.
     stream.end(framed(method.encodeRequest(request)));
     return { answer, cancel: () => stream.close(constants.NGHTTP2_CANCEL) };
   }

@@ -94,7 +94,7 @@ const LOCK = { name: 'q', lease: 7n };
 const CAMPAIGN = { name: 'q', lease: 7n, value: EMPTY_BYTES };
 
 suite('locks and elections when things go wrong', () => {
-  test('compaction behind a wait: the queue is looked at again', async () => {
+  test('after a compaction during a wait, the queue is read again', async () => {
     const queue = new Queue();
     queue.watches.push([{ ...EMPTY_WATCH_RESPONSE, canceled: true, compactRevision: 20 }]);
     queue.watches.push([
@@ -110,7 +110,7 @@ suite('locks and elections when things go wrong', () => {
     ['canceled', [{ ...EMPTY_WATCH_RESPONSE, canceled: true }], 'etcdserver: watch canceled'],
   ];
   for (const [name, failure, text] of failures) {
-    test(`a watch that fails (${name}) ends the wait, and the place is given back`, async () => {
+    test(`a watch that fails (${name}) ends the wait, and the place in the queue is released`, async () => {
       for (const attempt of [
         (kv: KvClient) => call(kv, LockService.Lock, LOCK),
         (kv: KvClient) => call(kv, ElectionService.Campaign, CAMPAIGN),
@@ -141,7 +141,7 @@ suite('locks and elections when things go wrong', () => {
     });
   }
 
-  test('a place that cannot be given back is left to its lease', async () => {
+  test('a place that cannot be released is left to its lease', async () => {
     const queue = new Queue();
     queue.watches.push(new StoreError('NO_LEADER'));
     let transactions = 0;
@@ -151,7 +151,7 @@ suite('locks and elections when things go wrong', () => {
     await assert.rejects(call(queue.kv, LockService.Lock, LOCK), { message: 'etcdserver: no leader' });
   });
 
-  test('a name that is too large is refused before anything is written', async () => {
+  test('a name that is too large is rejected before anything is written', async () => {
     const queue = new Queue();
     const name = 'n'.repeat(RPC_LIMITS.maxRequestBytes);
     await assert.rejects(call(queue.kv, LockService.Lock, { name, lease: 7n }), {

@@ -110,7 +110,7 @@ eachTransport('locks and elections on three members', {}, (_, transport) => {
     await assert.rejects(waiting.answer, { code: GrpcCode.UNKNOWN, message: 'mutex: session is expired' });
   });
 
-  test('a lease that is not there', TIMEOUT, async () => {
+  test('a missing lease', TIMEOUT, async () => {
     const refusal = { code: GrpcCode.UNKNOWN, message: 'etcdserver: requested lease not found' };
     await assert.rejects(at(0).call(LockService.Lock, { name: 'no', lease: 4711n }), refusal);
     const request = { name: 'no', lease: 4711n, value: EMPTY_BYTES };

@@ -24,7 +24,7 @@ function serve(more: Partial<EtcdServerOptions>): ReturnType<typeof serveEtcd> {
 }
 
 suite('flags that configure the edge', () => {
-  test('names that are not ours are not answered to: DNS rebinding', TIMEOUT, async () => {
+  test('foreign host names are rejected, against DNS rebinding', TIMEOUT, async () => {
     const server = await serve({ hostWhitelist: ['127.0.0.1', 'store.example'] });
     const [url = '', metrics = ''] = [...server.urls, ...server.metricsUrls];
     const rows: readonly (readonly [string, number])[] = [
@@ -60,7 +60,7 @@ suite('flags that configure the edge', () => {
   });
 
   for (const transport of ['own', 'grpc-js'] satisfies readonly TransportName[]) {
-    test(`${transport}: calls at once on a connection, within our own bound`, TIMEOUT, async () => {
+    test(`${transport}: concurrent calls on a connection, within our own bound`, TIMEOUT, async () => {
       for (const [maxStreams, granted] of [
         [7, 7],
         [4_294_967_295, CONNECTION_DEFAULTS.maxStreams],

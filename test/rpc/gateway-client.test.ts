@@ -14,7 +14,7 @@ interface KeyValueJson {
   readonly lease?: string;
 }
 
-/** A client as those for the gateway are written: it knows paths, base64 and JSON, and nothing of gRPC. */
+/** A typical gateway client: it knows paths, base64 and JSON, but not gRPC. */
 class GatewayClient {
   readonly #url: string;
 
@@ -42,7 +42,7 @@ class GatewayClient {
     return kvs.map(({ value = '' }) => decode(value));
   }
 
-  /** True when the key was not there and is now. */
+  /** Returns true if the key did not exist and was created. */
   async create(key: string, value: string, lease: string): Promise<boolean> {
     const { succeeded = false } = await this.post<{ succeeded?: boolean }>('/kv/txn', {
       compare: [{ key: encode(key), result: 'EQUAL', target: 'CREATE', create_revision: 0 }],

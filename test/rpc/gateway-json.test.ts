@@ -11,7 +11,7 @@ import { base64Of, integerOf } from '../../rpc/gateway/values.ts';
 import { jsonFromMessage } from '../../rpc/gateway/wire-to-json.ts';
 import { arbitraryMessage, encodePlain, loadTables, messageTypes } from '../proto/reflection.ts';
 
-/** Where the scanner finds ends in a text that comes in pieces, as texts of the values. */
+/** Returns the values that the scanner finds in a text that arrives in chunks. */
 function scanned(text: string, cuts: readonly number[]): string[] {
   const bytes = Buffer.from(text);
   const found: string[] = [];
@@ -84,7 +84,7 @@ suite('messages in JSON', () => {
   const root = loadTables();
   const types = messageTypes(root).filter(({ name }) => Object.hasOwn(JSON_MESSAGES, name));
 
-  test('every message of the public API goes to JSON and back', () => {
+  test('every message of the public API round-trips through JSON', () => {
     for (const type of types) {
       fc.assert(
         fc.property(arbitraryMessage(type), (plain) => {

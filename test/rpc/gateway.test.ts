@@ -32,7 +32,7 @@ async function withServer(overrides: Partial<KvClient>, use: (served: FakeServer
   }
 }
 
-/** Watchers that are there until they are cancelled; with `flood`, each is sent large events without end. */
+/** Watchers that exist until they are cancelled; with `flood`, each receives an endless stream of large events. */
 class Watchers implements WatchStream {
   readonly created: WatchCreateRequest[] = [];
   readonly canceled: number[] = [];
@@ -159,7 +159,7 @@ suite('the JSON gateway', () => {
     }),
   );
 
-  test('a client that goes cancels its call', TIMEOUT, async () => {
+  test('a client that disconnects cancels its call', TIMEOUT, async () => {
     let started = false;
     let ended = false;
     const range: KvClient['range'] = (_request, options) => {
@@ -178,7 +178,7 @@ suite('the JSON gateway', () => {
     });
   });
 
-  test('a request that is too large is refused, by gRPC or before', TIMEOUT, () =>
+  test('a request that is too large is rejected, by gRPC or earlier', TIMEOUT, () =>
     withServer({}, async ({ url }) => {
       const large = await exchange(`${url}/v3/kv/put`, { body: `{"value":"${'A'.repeat(4_000_000)}"}` });
       assert.equal(large.status, 429);
@@ -198,7 +198,7 @@ suite('the JSON gateway', () => {
     }),
   );
 
-  test('requests of a stream are served as they come, and answers as there are', TIMEOUT, async () => {
+  test('requests and responses of a stream are processed as they arrive', TIMEOUT, async () => {
     const watchers = new Watchers(false);
     await withServer({ watch: () => watchers }, async ({ url }) => {
       let got = '';
@@ -231,7 +231,7 @@ suite('the JSON gateway', () => {
     });
   });
 
-  test('a client that does not read is not pulled for', TIMEOUT, async () => {
+  test('responses are not pulled for a client that does not read', TIMEOUT, async () => {
     const watchers = new Watchers(true);
     await withServer({ watch: () => watchers }, async ({ url }) => {
       const sent = openPost(`${url}/v3/watch`, (response) => void response.pause());
@@ -254,7 +254,7 @@ suite('the JSON gateway', () => {
     });
   });
 
-  test('a stream that fails says so: in its last line, or as the answer', TIMEOUT, () =>
+  test('a failed stream reports the error in its last line, or as the response', TIMEOUT, () =>
     withServer(
       {
         leaseKeepAlive: (id) =>
@@ -331,7 +331,7 @@ suite('the JSON gateway', () => {
     }),
   );
 
-  test('values are base64, and text in lines can stand in HTML', TIMEOUT, () =>
+  test('values are base64, and text in lines is safe in HTML', TIMEOUT, () =>
     withServer(
       {
         range: () => {

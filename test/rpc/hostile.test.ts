@@ -178,13 +178,13 @@ eachTransport('requests that are not what they should be', {}, (serveFake) => {
     socket.destroy();
   });
 
-  test('only the defect was logged', () => {
+  test('only the internal error was logged', () => {
     assert.equal(fake.defects.length, 1);
   });
 });
 
 eachTransport('what is checked before every call', {}, (serveFake) => {
-  test('a caller may insist on a leader', TIMEOUT, async () => {
+  test('a caller may require a leader', TIMEOUT, async () => {
     const fake = await serveFake(fakeKv(), { hasLeader: () => false, isLearner: () => false });
     const raw = new RawGrpc(fake.url);
     const body = framed(encodeRangeRequest({ ...EMPTY_RANGE_REQUEST, key: 'a' }));

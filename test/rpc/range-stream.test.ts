@@ -21,7 +21,7 @@ const KEYS = 300;
 const ALL: RangeRequest = { ...EMPTY_RANGE_REQUEST, key: 's/', rangeEnd: 's0' };
 const BIG: RangeRequest = { ...EMPTY_RANGE_REQUEST, key: 'big/', rangeEnd: 'big0' };
 
-/** RangeStream of a member, asked in its own process and over gRPC. */
+/** RangeStream of a member, called in process and over gRPC. */
 for (const where of ['here', ...TRANSPORT_NAMES] as const) {
   suite(`a range in pieces, ${where === 'here' ? where : `over gRPC (${where})`}`, () => {
     let cluster: RealCluster;
@@ -104,7 +104,7 @@ for (const where of ['here', ...TRANSPORT_NAMES] as const) {
 
     // Over gRPC the rest may be on its way by then.
     if (where === 'here')
-      test('it breaks off when its revision is compacted', TIMEOUT, async () => {
+      test('it fails when its revision is compacted', TIMEOUT, async () => {
         const stream = kv.rangeStream(BIG)[Symbol.asyncIterator]();
         await stream.next();
         const { header } = (await put('s/000', 'now')) as RangeResponse;
@@ -124,7 +124,7 @@ for (const where of ['here', ...TRANSPORT_NAMES] as const) {
       [{ minModRevision: 3 }, 'UNIMPLEMENTED', 'RangeStream does not support revision filters'],
       [{ revision: 1_000_000 }, 'FUTURE_REVISION', ''],
     ] as const) {
-      test(`refused: ${JSON.stringify(request)}`, TIMEOUT, async () => {
+      test(`rejected: ${JSON.stringify(request)}`, TIMEOUT, async () => {
         await assert.rejects(piecesOf(kv.rangeStream({ ...ALL, ...request })), (error) => {
           assert.ok(error instanceof StoreError);
           assert.equal(error.code, code);

@@ -9,7 +9,7 @@ export interface RawResult {
   readonly messages: readonly Buffer[];
 }
 
-/** A connection that speaks gRPC by hand, well or badly. */
+/** A connection that writes raw gRPC, valid or not. */
 export class RawGrpc {
   readonly session: ClientHttp2Session;
 
@@ -18,7 +18,7 @@ export class RawGrpc {
     this.session.on('error', () => undefined);
   }
 
-  /** Opens a call; `headers` over the usual ones. */
+  /** Opens a call; `headers` override the defaults. */
   open(path: string, headers: Readonly<Record<string, string>> = {}): ClientHttp2Stream {
     const stream = this.session.request({
       ':method': 'POST',

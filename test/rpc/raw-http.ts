@@ -34,7 +34,7 @@ export function exchange(url: string, options: RawRequest): Promise<RawAnswer> {
   });
 }
 
-/** A request and the first lines of its answer, or all of it when it ends before; then the client goes. */
+/** Sends a request, reads the first lines of its response (all of it if it is shorter), and disconnects. */
 export function lines(
   url: string,
   options: RawRequest & { readonly count: number; readonly timeoutMs: number },

@@ -45,7 +45,7 @@ eachTransport('the snapshot call', {}, (serveFake) => {
     }
   });
 
-  test('a snapshot that fails on its way says why; a caller may give up', TIMEOUT, async () => {
+  test('a snapshot that fails midway reports why; a caller may cancel', TIMEOUT, async () => {
     const kv = fakeKv({
       async *snapshot(options): AsyncGenerator<SnapshotResponse, void> {
         yield { header: undefined, remainingBytes: 9, blob: Buffer.alloc(3), version: '' };

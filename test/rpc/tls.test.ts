@@ -105,7 +105,7 @@ eachTransport('TLS on the client port', { skip }, (_, transport) => {
     await server.close();
   });
 
-  test('a client certificate can be demanded', TIMEOUT, async () => {
+  test('a client certificate can be required', TIMEOUT, async () => {
     const server = await serve(true);
     const url = server.urls[0] ?? '';
     const known = connectKvClient({ endpoints: [url], tls: { ca, ...identity } });
@@ -128,7 +128,7 @@ eachTransport('TLS on the client port', { skip }, (_, transport) => {
     await server.close();
   });
 
-  test('an address that cannot be had is an error of the start', TIMEOUT, async () => {
+  test('an address that cannot be bound fails the start', TIMEOUT, async () => {
     const server = await serve(false);
     const taken = server.urls[0] ?? '';
     const quiet = (): void => undefined;

@@ -45,7 +45,7 @@ class Flood implements WatchStream {
 
 eachTransport('a watch through the server', {}, (serveFake) => {
   test(
-    'a client that does not read is not pulled for, and gets everything in order when it does',
+    'responses are not pulled for a client that does not read, and all arrive in order when it does',
     TIMEOUT,
     async () => {
       const flood = new Flood();
@@ -79,7 +79,7 @@ eachTransport('a watch through the server', {}, (serveFake) => {
     },
   );
 
-  test('a client that goes away ends the stream of the store', TIMEOUT, async () => {
+  test('a client that disconnects ends the stream of the store', TIMEOUT, async () => {
     const streams = [new Flood(), new Flood()];
     let next = 0;
     const fake = await serveFake(fakeKv({ watch: () => streams[next++] ?? new Flood() }));

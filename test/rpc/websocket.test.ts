@@ -106,7 +106,7 @@ suite('the gateway over WebSockets', () => {
     ['another version', { 'Sec-WebSocket-Version': '12' }],
     ['a key that is none', { 'Sec-WebSocket-Key': 'short' }],
   ] as const) {
-    test(`${name}: refused`, TIMEOUT, async () => {
+    test(`${name}: rejected`, TIMEOUT, async () => {
       const { handshake } = await talk('/v3/watch', { headers, send: [], count: 0, untilClosed: true });
       assert.match(handshake, /^http\/1\.1 400 bad request/);
     });
@@ -124,7 +124,7 @@ suite('the gateway over WebSockets', () => {
     assert.match(range.body, /"count":"1"/);
   });
 
-  test('a client that goes ends its call', TIMEOUT, async () => {
+  test('a client that disconnects ends its call', TIMEOUT, async () => {
     await talk('/v3/watch', { send: [{ bytes: clientFrame(create(0)) }], count: 1 });
     const deadline = Date.now() + 5_000;
     const streams = (): number => cluster.member('m1').watches.hub.stats.streams;
@@ -132,7 +132,7 @@ suite('the gateway over WebSockets', () => {
     assert.equal(streams(), 0);
   });
 
-  test('nothing of this was a defect', () => assert.deepEqual(server.defects, []));
+  test('none of this logged an internal error', () => assert.deepEqual(server.defects, []));
 });
 
 test('the identity of the client', () => {

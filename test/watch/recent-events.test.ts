@@ -7,7 +7,7 @@ import { preparedEvent, sizeOfEvent, type WatchEvent } from '../../watch/watch-e
 
 const BOUNDS = { maxRevisions: Number.MAX_SAFE_INTEGER, maxBytes: Number.MAX_SAFE_INTEGER };
 
-/** Events as the store makes them: views into memory that they share with others. */
+/** Returns events as the store creates them: views into shared memory. */
 function eventsOf(prng: Prng): readonly WatchEvent[] {
   return Array.from({ length: prng.between(1, prng.between(0, 20) === 0 ? 300 : 3) }, () => {
     const text = new Uint8Array(utf8Bytes(`shared memory of ${prng.uint32()}, in which the views lie`));
@@ -41,7 +41,7 @@ test('published events are kept, within the bounds', () => {
   }
 });
 
-test('the newest revision stays, however large; a slice ends after the bytes it may have', () => {
+test('the newest revision stays, however large; a slice ends at its byte limit', () => {
   const recent = new RecentEvents(0, { recentRevisions: 10, recentBytes: 100 });
   const event = (bytes: number): WatchEvent => ({
     key: 'k',

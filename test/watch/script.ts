@@ -131,7 +131,7 @@ export class WatchWorld implements Scripted {
     return said.join('\n');
   }
 
-  /** As the backend does, it gives previous values only when they were asked for. */
+  /** Like the backend, returns previous values only on request. */
   #supply({ from, to, maxRevisions, prevKv }: Extract<CatchUp, { type: 'read' }>): string {
     const through = Math.min(to, from + maxRevisions - 1);
     const batches = this.history

@@ -99,7 +99,7 @@ describe('NamespaceLifecycle', () => {
       else await assert.rejects(run, (error: unknown) => error instanceof ApiError && error.message === refusal);
     });
   }
-  it('says why in a cause', async () => {
+  it('reports the reason in a cause', async () => {
     const { mutate } = chain({ going: namespace('Terminating') }, {});
     await assert.rejects(mutate(request('CREATE', 'configmaps', 'going', 'x')), (error: unknown) => {
       assert.ok(error instanceof ApiError);
@@ -113,7 +113,7 @@ describe('NamespaceLifecycle', () => {
 });
 
 describe('plugins by flag', () => {
-  it('are in force in the order of the chain', () => {
+  it('are enabled in the order of the chain', () => {
     const namesOf = (enable: readonly string[], disable: readonly string[]) =>
       entriesInForce({ enable, disable }).map(({ name }) => name);
     const usual = namesOf([], []);
@@ -139,7 +139,7 @@ describe('plugins by flag', () => {
   ];
   for (const [enable, disable, error] of rows)
     it(`${enable} ${disable}`, () => assert.equal(pluginFlagsError({ enable, disable }), error));
-  it('NamespaceAutoProvision makes the namespace first', async () => {
+  it('NamespaceAutoProvision creates the namespace first', async () => {
     const { mutate, created } = chain({}, { nope: namespace('Active') }, ['NamespaceAutoProvision']);
     await mutate(request('CREATE', 'configmaps', 'nope', 'x'));
     assert.deepEqual(created, ['nope']);

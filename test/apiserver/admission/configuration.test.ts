@@ -30,7 +30,7 @@ users: [{name: me, user: {token: hush}}]
 `;
 
 describe('the configuration file of admission plugins', () => {
-  it('holds settings in place, or names their files', () => {
+  it('holds settings inline, or names their files', () => {
     assert.deepEqual(read({ '/etc/admission.yaml': events('[{type: Server, qps: 5, burst: 10}]') }), {
       eventLimits: [{ type: 'Server', qps: 5, burst: 10 }],
     });
@@ -94,7 +94,7 @@ plugins:
     ['imagePolicy: {kubeConfigFile: none}', /cannot read \/etc\/none/],
   ];
   for (const [text, why] of wrong)
-    it(`is refused in one line: ${why.source.slice(0, 60)}`, () => {
+    it(`is rejected in one line: ${why.source.slice(0, 60)}`, () => {
       assert.throws(
         () => read({ '/etc/admission.yaml': text }),
         (error) => error instanceof ConfigurationError && why.test(error.message) && !error.message.includes('\n'),
@@ -142,7 +142,7 @@ describe('plugins that are configured', { timeout: 60_000 }, () => {
 
   const pod = (name: string, image: string) => ({ metadata: { name }, spec: { containers: [{ name: 'a', image }] } });
 
-  it('ask a webhook about images, once for the same ones', async () => {
+  it('query a webhook about images, once for the same images', async () => {
     const path = '/api/v1/namespaces/default/pods';
     assert.equal((await server.send('POST', path, pod('good', 'fine'))).code, 201);
     assert.equal((await server.send('POST', path, pod('good-too', 'fine'))).code, 201);
@@ -155,7 +155,7 @@ describe('plugins that are configured', { timeout: 60_000 }, () => {
     ]);
   });
 
-  it('turn away a flood of events', async () => {
+  it('reject a flood of events', async () => {
     const codes: number[] = [];
     for (let i = 0; i < 5; i++) {
       const involvedObject = { kind: 'Pod', namespace: 'default', name: 'x' };

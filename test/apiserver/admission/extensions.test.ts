@@ -154,7 +154,7 @@ describe('webhooks and policies', () => {
       });
   });
 
-  it('a validating webhook refuses with its own words', () =>
+  it('a validating webhook rejects with its own message', () =>
     withHook('Validating', { path: '/deny' }, async () => {
       const { code, body } = await create(map('denied'));
       assert.equal(code, 403);
@@ -192,7 +192,7 @@ describe('webhooks and policies', () => {
     });
   });
 
-  it('a dry run is refused where a webhook has side effects', async () => {
+  it('a dry run is rejected if a webhook has side effects', async () => {
     await withHook('Validating', { sideEffects: 'NoneOnDryRun' }, async () =>
       assert.equal((await create(map('dry'))).code, 201),
     );
@@ -233,7 +233,7 @@ describe('webhooks and policies', () => {
     }
   }
 
-  it('a validating policy judges with parameters and variables', async () => {
+  it('a validating policy evaluates parameters and variables', async () => {
     await api.send('POST', MAPS, map('limits', { most: '2' }));
     const spec = {
       paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
@@ -269,7 +269,7 @@ describe('webhooks and policies', () => {
     });
   });
 
-  it('the conditions of a mutating policy judge the object before its first mutation', async () => {
+  it('the conditions of a mutating policy see the object before its first mutation', async () => {
     const set = (key: string) => ({
       patchType: 'JSONPatch',
       jsonPatch: { expression: `[JSONPatch{op: 'add', path: '/data/${key}', value: '1'}]` },

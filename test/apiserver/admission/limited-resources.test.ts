@@ -80,7 +80,7 @@ describe('plugins with the configuration of kube-apiserver', { timeout: 60_000 }
     );
   });
 
-  it('refuse Pods of a scope that no quota has', async () => {
+  it('reject Pods of a scope that no quota has', async () => {
     const pod = (priorityClassName: string) => ({ containers: [{ name: 'a', image: 'x' }], priorityClassName });
     const critical = pod('system-cluster-critical');
     assert.equal(
@@ -93,7 +93,7 @@ describe('plugins with the configuration of kube-apiserver', { timeout: 60_000 }
     assert.equal(await created('pods', 'a', critical), 'created');
   });
 
-  it('show webhooks the credentials that are meant for them', async () => {
+  it('present to each webhook the credentials that are configured for it', async () => {
     const hook = {
       name: 'judge.example.com',
       clientConfig: { url: webhook.url, caBundle: Buffer.from(webhook.caPem).toString('base64') },
@@ -108,7 +108,7 @@ describe('plugins with the configuration of kube-apiserver', { timeout: 60_000 }
   });
 });
 
-it('the names of users say for which webhooks they are', () => {
+it('user names select the webhooks that they apply to', () => {
   const users = Object.fromEntries(
     ['a.shop.svc:443', 'b.shop.svc', '*.shop.svc', '*.svc:8443', 'me'].map((name) => [name, { authorization: name }]),
   );

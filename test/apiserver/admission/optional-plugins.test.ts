@@ -78,7 +78,7 @@ describe('PodSecurity', () => {
   });
 });
 
-it('PodNodeSelector takes an empty annotation for no selector, and any name for a label', async () => {
+it('PodNodeSelector treats an empty annotation as no selector, and accepts any label name', async () => {
   const annotations = { 'scheduler.alpha.kubernetes.io/node-selector': '' };
   const { request } = requestOf('pods', pod({ nodeSelector: { constructor: 'a' } }));
   await podNodeSelector(servicesOf({ nodeSelectors: { clusterDefaultNodeSelector: 'b=c' } }, { annotations })).mutate?.(

@@ -20,7 +20,7 @@ interface Asked {
   readonly body: string;
 }
 
-/** Answers as metrics-server does. */
+/** Responds as metrics-server does. */
 const DOCUMENTS: Readonly<Record<string, JsonObject>> = {
   [METRICS]: {
     kind: 'APIResourceList',
@@ -124,7 +124,7 @@ describe('an aggregated API server', () => {
     }
   }
 
-  it('is not available without its Service, and says why', async () => {
+  it('is not available without its Service, and reports why', async () => {
     const made = await api.send('POST', SERVICES, apiService());
     assert.equal(made.code, 201, JSON.stringify(made.body));
     const { message } = await untilAvailable('False', 'ServiceNotFound');
@@ -136,7 +136,7 @@ describe('an aggregated API server', () => {
     assert.deepEqual(group.versions, [{ version: 'v1beta1', resources: [], freshness: 'Stale' }]);
   });
 
-  it('is asked once its Service is there', async () => {
+  it('is called once its Service exists', async () => {
     const made = await api.send('POST', '/api/v1/namespaces/kube-system/services', {
       metadata: { name: 'metrics' },
       spec: { type: 'ExternalName', externalName: '127.0.0.1' },
@@ -161,7 +161,7 @@ describe('an aggregated API server', () => {
     assert.equal(request.headers['x-own'], 'kept');
   });
 
-  it('gets bodies, and its refusals come back', async () => {
+  it('receives request bodies, and its errors are passed back', async () => {
     asked.length = 0;
     const { code, body } = await api.send('POST', `${METRICS}/nodes/x/y`, { a: 1 });
     assert.deepEqual([code, body.kind], [404, 'Status']);
@@ -176,13 +176,13 @@ describe('an aggregated API server', () => {
     );
   });
 
-  it('does not send clients elsewhere', async () => {
+  it('cannot redirect clients', async () => {
     const { code, body } = await api.send('GET', `${METRICS}/away`);
     assert.equal(code, 502);
     assert.match(body, /attempted to redirect/);
   });
 
-  it('goes on in another protocol', async () => {
+  it('supports protocol upgrades', async () => {
     const answer = await new Promise<string>((resolve, reject) => {
       const sent = httpsRequest(`${api.url}${METRICS}/pods/x/console`, {
         ...api.tls,

@@ -71,7 +71,7 @@ function messageOf(namespace: string, reason: string): Promise<string> {
   return eventually(reason, probe, WAIT);
 }
 
-test('a namespace takes the objects of an aggregated server with it, and waits for their finalizers', async () => {
+test('deleting a namespace deletes the objects of an aggregated server, and waits for their finalizers', async () => {
   for (const server of [api, remote]) for (const name of ['a', 'b']) await create(server, NAMESPACES, name);
   for (const [namespace, metadata] of [
     ['a', { name: 'free' }],

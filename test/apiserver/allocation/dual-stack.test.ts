@@ -14,7 +14,7 @@ const serviceOf = (name: string, spec: JsonObject): JsonObject => ({
   spec: { ports: [{ port: 80 }], ...spec },
 });
 
-describe('Services with two families, given by two API servers on one store', { timeout: 60_000 }, () => {
+describe('dual-stack Services, allocated by two API servers on one store', { timeout: 60_000 }, () => {
   let servers: readonly WholeServer[];
   before(async () => {
     const kv = new MemoryKv();
@@ -42,13 +42,13 @@ describe('Services with two families, given by two API servers on one store', { 
     const all = given.flat();
     assert.equal(new Set(all).size, 2 * given.length);
     assert.ok(given.every(([first = '', second = '']) => first.startsWith('10.96.') && second.startsWith('fd00:96::')));
-    // The IPv4 addresses of the refused Services are free again.
+    // The IPv4 addresses of the rejected Services are free again.
     assert.deepEqual(await addresses(), [...all, '10.96.0.1'].sort());
     await Promise.all(created.map((_, i) => send(i + 1, 'DELETE', `${SERVICES}/double-${i}`)));
     assert.deepEqual(await addresses(), ['10.96.0.1']);
   });
 
-  it('get and give back the second address when their policy changes', async () => {
+  it('allocate and release the second address when their policy changes', async () => {
     const { body } = await send(0, 'POST', SERVICES, serviceOf('changing', {}));
     const [first] = body.spec.clusterIPs as string[];
     const both = await send(1, 'PATCH', `${SERVICES}/changing`, { spec: { ipFamilyPolicy: 'PreferDualStack' } }, MERGE);

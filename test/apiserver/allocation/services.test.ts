@@ -14,7 +14,7 @@ const serviceOf = (name: string, spec: JsonObject): JsonObject => ({
   spec: { ports: [{ port: 80 }], ...spec },
 });
 
-describe('addresses and ports of Services, given by two API servers on one store', () => {
+describe('addresses and ports of Services, allocated by two API servers on one store', () => {
   let servers: readonly WholeServer[];
   before(async () => {
     const kv = new MemoryKv();
@@ -49,14 +49,14 @@ describe('addresses and ports of Services, given by two API servers on one store
     assert.deepEqual(await addresses(), ['10.96.0.1']);
   });
 
-  it('an address and a port that are taken are refused, and free after the deletion', async () => {
+  it('an address and a port in use are rejected, and are free after the deletion', async () => {
     const spec = { type: 'NodePort', clusterIP: '10.96.3.3', ports: [{ port: 80, nodePort: 30_333 }] };
     assert.equal((await one().send('POST', SERVICES, serviceOf('first', spec))).code, 201);
     const second = await two().send('POST', SERVICES, serviceOf('second', spec));
     assert.match(second.body.message, /failed to allocate IP 10.96.3.3: provided IP is already allocated/);
     const third = await two().send('POST', SERVICES, serviceOf('third', { ...spec, clusterIP: '10.96.3.4' }));
     assert.match(third.body.message, /nodePort: Invalid value: 30333: provided port is already allocated/);
-    // The address that the refused Service had taken is free again.
+    // The address that the rejected Service had allocated is free again.
     assert.ok(!(await addresses()).includes('10.96.3.4'));
     await one().send('DELETE', `${SERVICES}/first`);
     assert.equal((await two().send('POST', SERVICES, serviceOf('second', spec))).code, 201);
@@ -75,7 +75,7 @@ describe('addresses and ports of Services, given by two API servers on one store
     await Promise.all(['changing', 'next'].map((name) => one().send('DELETE', `${SERVICES}/${name}`)));
   });
 
-  it('a dry run takes nothing', async () => {
+  it('a dry run allocates nothing', async () => {
     const spec = { type: 'NodePort', clusterIP: '10.96.5.5', ports: [{ port: 80, nodePort: 30_555 }] };
     for (const name of ['a', 'b'])
       assert.equal((await one().send('POST', `${SERVICES}?dryRun=All`, serviceOf(name, spec))).code, 201);

@@ -22,7 +22,7 @@ describe('--runtime-config', () => {
     );
   });
 
-  describe('versions of old', () => {
+  describe('older versions', () => {
     let server: WholeServer;
     before(async () => {
       const flag = 'batch/v1beta1=true,policy/v1beta1=true,discovery.k8s.io/v1beta1=true,autoscaling/v1=false';
@@ -32,7 +32,7 @@ describe('--runtime-config', () => {
     const versionsOf = async (group: string): Promise<readonly string[]> =>
       (await server.send('GET', `/apis/${group}`)).body.versions.map((one: { version: string }) => one.version);
 
-    it('are in discovery after the present one, and versions that are switched off are not', async () => {
+    it('are in discovery after the current one, and disabled versions are not', async () => {
       assert.deepEqual(await versionsOf('batch'), ['v1', 'v1beta1']);
       assert.deepEqual(await versionsOf('autoscaling'), ['v2']);
     });
@@ -49,7 +49,7 @@ describe('--runtime-config', () => {
       assert.deepEqual([now.body.apiVersion, now.body.spec.schedule], ['batch/v1', '@daily']);
     });
 
-    it('say in each answer that they are old, also in errors', async () => {
+    it('warn in each response that they are deprecated, even in errors', async () => {
       const path = '/apis/batch/v1beta1/namespaces/default/cronjobs';
       const warning = 'batch/v1beta1 CronJob is deprecated in v1.21+, unavailable in v1.25+; use batch/v1 CronJob';
       for (const [method, where, code] of [
@@ -76,7 +76,7 @@ describe('--runtime-config', () => {
       assert.match(await selector('v1beta1', 'everything'), /"operator":"DoesNotExist"/);
     });
 
-    it('show the place of an endpoint as labels', async () => {
+    it('show the topology of an endpoint as labels', async () => {
       const at = (version: string): string => `/apis/discovery.k8s.io/${version}/namespaces/default/endpointslices`;
       const topology = { 'topology.kubernetes.io/zone': 'a', 'kubernetes.io/hostname': 'n1', rack: 'r' };
       const endpoints = [{ addresses: ['10.0.0.1'], nodeName: 'n1', topology }];

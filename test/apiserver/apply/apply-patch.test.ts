@@ -66,7 +66,7 @@ describe('server-side apply', () => {
   it('changes nothing when it is repeated', () => {
     fc.assert(
       fc.property(content, content, (other, second) => {
-        // An object of which nothing is managed would count as one from before the first apply.
+        // An object without managed fields would be treated as one from before the first apply.
         const first = thing({ ...other, metadata: { name: 'x', labels: { a: 'b' } } });
         const live = applyPatch(kind, applyPatch(kind, undefined, first, by('a')), thing(second), by('b'));
         const again = applyPatch(kind, live, thing(second), by('b', false, '2027-01-01T00:00:00Z'));
@@ -108,7 +108,7 @@ describe('server-side apply', () => {
         const next = applyPatch(kind, live, thing(second), by('b'));
         const shared = intersection(fieldsBy(next, 'a'), fieldsBy(next, 'b'));
         if (isEmpty(shared)) return;
-        // The first applier can state the same again without taking anything from the second one.
+        // The first applier can apply the same values again without taking fields from the second.
         if (first.size !== undefined && first.size === second.size) assert.ok('f:size' in shared);
         if (first.size !== undefined && second.size !== undefined && first.size !== second.size)
           assert.ok(!('f:size' in shared));
@@ -116,7 +116,7 @@ describe('server-side apply', () => {
     );
   });
 
-  it('refuses to take fields of others, and names them', () => {
+  it('rejects changes to the fields of other managers, and names them', () => {
     const live = thing({ metadata: { name: 'x' }, size: 1, parts: [{ name: 'a', image: 'one' }] });
     trackUpdate(kind, undefined, live, by('editor'));
     const patch = thing({ metadata: { name: 'x' }, size: 2, parts: [{ name: 'a', image: 'two' }] });
@@ -163,7 +163,7 @@ describe('server-side apply', () => {
     assert.deepEqual(JSON.parse(kept), patch);
   });
 
-  it('keeps ten managers by update, and the oldest together', () => {
+  it('keeps ten update managers, and merges the oldest', () => {
     let live = thing({ metadata: { name: 'x', labels: { n: '0' } } });
     trackUpdate(kind, undefined, live, by('m0', true, '2026-01-01T00:00:00Z'));
     for (let i = 1; i <= 14; i++) {

@@ -58,7 +58,7 @@ describe('sets of fields', () => {
     );
   });
 
-  it('are united, intersected and subtracted path by path', () => {
+  it('support union, intersection and difference, path by path', () => {
     fc.assert(
       fc.property(paths, paths, (left, right) => {
         const [a, b] = [fieldSet(...left), fieldSet(...right)];
@@ -100,7 +100,7 @@ describe('steps of paths', () => {
     });
   }
   for (const malformed of ['', 'f', 'name', 'k:{', 'k:[]', 'v:', 'i:x'])
-    it(`refuses ${JSON.stringify(malformed)}`, () => assert.throws(() => readElement(malformed), SyntaxError));
+    it(`rejects ${JSON.stringify(malformed)}`, () => assert.throws(() => readElement(malformed), SyntaxError));
 
   it('have the order of the real server', () => {
     const names = ['k:{"name":"a"}', 'k:{"name":"a b"}', 'k:{"name":"a-b"}', 'k:{"name":"ab"}'];

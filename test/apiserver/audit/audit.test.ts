@@ -38,7 +38,7 @@ describe('the audit log', { timeout: 60_000 }, () => {
     return { code, events: own.map((event) => JSON.parse(encodeEvent(event, { isTyped: true }).toString())) };
   }
 
-  it('has two events of a request, with the bodies where the policy says so', async () => {
+  it('has two events for a request, with bodies if the policy requires them', async () => {
     const { code, events: found } = await recorded('POST', MAPS, { metadata: { name: 'a' }, data: { a: '1' } });
     assert.equal(code, 201);
     assert.deepEqual(
@@ -89,7 +89,7 @@ describe('the audit log', { timeout: 60_000 }, () => {
     assert.equal(one[1].responseObject.data.a, '1');
   });
 
-  it('has the patch as it came, of an apply as JSON', async () => {
+  it('has the patch as it was sent, and an apply as JSON', async () => {
     const patch = [{ op: 'add', path: '/data/b', value: '2' }];
     const type = 'application/json-patch+json';
     const { events: found } = await recorded('PATCH', `${MAPS}/a`, patch, { 'content-type': type });
@@ -189,7 +189,7 @@ describe('the audit log', { timeout: 60_000 }, () => {
     assert.match(metrics, /apiserver_audit_level_total\{level="RequestResponse"\} \d+/);
   });
 
-  it('has a line for people', () => {
+  it('has a human-readable line format', () => {
     const event = events.find(({ impersonatedUser }) => impersonatedUser !== undefined);
     assert.match(
       legacyLine(event as AuditEvent),

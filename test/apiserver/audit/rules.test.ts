@@ -75,7 +75,7 @@ describe('the rules of an audit policy', () => {
     ],
   ];
   for (const [policy, why] of bad)
-    it(`${policy} is refused`, () =>
+    it(`${policy} is rejected`, () =>
       assert.throws(
         () => auditRules(policy),
         (error) =>

@@ -48,7 +48,7 @@ describe('the file of the audit log', { timeout: 30_000 }, () => {
     return LogFile.open({ path: join(folder, name), ...settings }, (_, error) => failures.push(error));
   };
 
-  it('goes on where it ended, with whole lines in order', async () => {
+  it('continues where it ended, with whole lines in order', async () => {
     for (const round of [0, 1]) {
       const file = await open('deep/down.log');
       await Promise.all(Array.from({ length: 50 }, (_, i) => file.append(Buffer.from(`${round * 50 + i}\n`))));
@@ -61,7 +61,7 @@ describe('the file of the audit log', { timeout: 30_000 }, () => {
     );
   });
 
-  it('is set aside when it is full; old ones are compressed and go', async () => {
+  it('is rotated when it is full; old files are compressed and removed', async () => {
     await writeFile(join(folder, 'a-2020-01-01T00-00-00.000.log'), 'ancient');
     await writeFile(join(folder, 'a-notes.log'), 'not ours');
     const file = await open('a.log', { maxBytes: 100, maxBackups: 2, maxAgeMs: 86_400_000, isCompressed: true });
@@ -81,7 +81,7 @@ describe('the file of the audit log', { timeout: 30_000 }, () => {
     assert.deepEqual(failures, []);
   });
 
-  it('stays where it is when it is a device', { skip: !existsSync('/dev/null') }, async () => {
+  it('is not rotated when it is a device', { skip: !existsSync('/dev/null') }, async () => {
     // Use a symlink, so that a mistaken rotation renames only the link.
     await symlink('/dev/null', join(folder, 'device.log'));
     const file = await open('device.log', { maxBytes: 10 });
@@ -92,7 +92,7 @@ describe('the file of the audit log', { timeout: 30_000 }, () => {
     assert.ok((await stat(join(folder, 'device.log'))).isCharacterDevice());
   });
 
-  it('lets requests go on when the disk is full, or not, as the mode says', {
+  it('allows or fails requests when the disk is full, depending on the mode', {
     skip: !existsSync('/dev/full'),
   }, async () => {
     const lost: unknown[] = [];
@@ -125,7 +125,7 @@ describe('batches of events', { timeout: 30_000 }, () => {
     return { batches, sink };
   };
 
-  it('go when they are full, or after a while, and the last ones at the end', async () => {
+  it('are sent when they are full, after a delay, and at shutdown', async () => {
     const { batches, sink } = collecting();
     const buffer = new Batches(sink, SETTINGS, () => assert.fail());
     for (const id of '12345') await buffer.record([eventOf(id)]);
@@ -151,7 +151,7 @@ describe('batches of events', { timeout: 30_000 }, () => {
     assert.equal(lost, 30 - 4 - 10);
   });
 
-  it('are cut where they are too large', async () => {
+  it('are truncated if they are too large', async () => {
     const { batches, sink } = collecting();
     const seen: AuditEvent[] = [];
     const record: AuditSink['record'] = (events) => {
@@ -171,7 +171,7 @@ describe('batches of events', { timeout: 30_000 }, () => {
 });
 
 describe('the webhook of the audit log', { timeout: 30_000 }, () => {
-  it('gets an EventList, again when it has failed', async () => {
+  it('receives an EventList, with a retry after a failure', async () => {
     const hook = await startWebhook((_, response) => sendJson(response, {}, hook.received.length < 3 ? 503 : 200));
     const server = new WebhookServer(readKubeconfig(hook.kubeconfig, 'kubeconfig'));
     const sink = webhookSink(server, { initialBackoffMs: 5, onLoss: () => assert.fail() });
@@ -189,7 +189,7 @@ describe('the webhook of the audit log', { timeout: 30_000 }, () => {
     }
   });
 
-  it('is not followed elsewhere, and given up in the end', async () => {
+  it('is not followed on a redirect, and is eventually abandoned', async () => {
     const other = await startWebhook((_, response) => sendJson(response, {}));
     const hook = await startWebhook((_, response) => response.writeHead(307, { location: other.url }).end());
     const lost: string[] = [];

@@ -100,7 +100,7 @@ describe('a token file', () => {
     ['token,user,uid', /must have no column titles/],
   ];
   for (const [csv, text] of rows) {
-    it(`is refused: ${JSON.stringify(csv)}`, () => {
+    it(`is rejected: ${JSON.stringify(csv)}`, () => {
       assert.throws(
         () => tokenFileAuthenticator(csv, 'f'),
         (error: unknown) => error instanceof TokenFileError && text.test(error.message),
@@ -146,7 +146,7 @@ describe('TokenRequest', () => {
   const payload = ({ status }: TokenRequest) =>
     JSON.parse(Buffer.from(status.token?.split('.')[1] ?? '', 'base64url').toString()) as JsonObject;
 
-  it('gives the defaults', async () => {
+  it('applies the defaults', async () => {
     const answer = await ask({});
     assert.deepEqual(answer.spec, { audiences: ['api'], expirationSeconds: 3600, boundObjectRef: null });
     assert.equal(answer.status.expirationTimestamp, '2026-01-01T01:00:00Z');
@@ -230,7 +230,7 @@ describe('TokenRequest', () => {
     ],
   ];
   for (const [name, spec, code, text] of refusals) {
-    it(`is refused: ${name}`, () =>
+    it(`is rejected: ${name}`, () =>
       assert.rejects(
         ask(spec),
         (error: unknown) => error instanceof ApiError && error.code === code && text.test(error.message),
@@ -252,7 +252,7 @@ describe('TokenReview', () => {
     const answer = await reviewToken(decoded(tokenReview, { spec: { token: 'x' } }), chain, ['api']);
     assert.deepEqual(answer.status, { user: {}, error: 'invalid bearer token' });
   });
-  it('wants a token', () =>
+  it('requires a token', () =>
     assert.rejects(
       reviewToken(decoded(tokenReview, { spec: {} }), chain, []),
       (error: unknown) => error instanceof ApiError && error.code === 400,

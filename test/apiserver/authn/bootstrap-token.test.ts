@@ -16,7 +16,7 @@ const GOOD = {
 const clock = new ManualClock(Date.parse('2026-06-01T00:00:00Z'));
 const at = (ms: number): string => new Date(clock.wallMs() + ms).toISOString();
 
-/** The user that a token stands for, when the Secret `bootstrap-token-abcdef` has these values. */
+/** Returns the user that a token authenticates as, when the Secret `bootstrap-token-abcdef` has these values. */
 async function userOf(
   token: string,
   values: Readonly<Record<string, string>>,
@@ -38,7 +38,7 @@ async function userOf(
   return result.type === 'user' ? `${result.user.name} ${result.user.groups.join(' ')}` : result.type;
 }
 
-test('a bootstrap token stands for a user of the bootstrappers', async () => {
+test('a bootstrap token authenticates a user in the bootstrappers group', async () => {
   const user = 'system:bootstrap:abcdef system:bootstrappers system:bootstrappers:a system:bootstrappers:workers';
   assert.equal(await userOf(TOKEN, GOOD), user);
   assert.equal(await userOf(TOKEN, { ...GOOD, expiration: at(1_000) }), user);

@@ -5,7 +5,7 @@ import { LAST_USED, legacyTokenUse } from '../../../apiserver/authn/legacy-token
 import { machineClock } from '../../../cli/run/machine.ts';
 import { decoded } from '../kit/decoded.ts';
 
-it('the use of a token in a Secret is noted once a day', async () => {
+it('the use of a token in a Secret is recorded once a day', async () => {
   const written: string[] = [];
   let wallMs = Date.parse('2026-05-05T10:00:00Z');
   const labels: Record<string, string> = {};

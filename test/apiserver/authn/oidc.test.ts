@@ -11,7 +11,7 @@ import { type Issuer, startIssuer } from '../kit/issuer.ts';
 const AUDIENCES = ['https://kubernetes.default.svc'];
 const SUB = `username: { claim: sub, prefix: 'oidc:' }`;
 
-/** A configuration as a file has it: `more` stands beside the issuer. */
+/** Builds a configuration as in a file; `more` is added next to the issuer. */
 function configured(url: string, mappings: string, more = ''): JwtAuthenticator {
   const config = parseAuthenticationConfiguration(`
 apiVersion: apiserver.config.k8s.io/v1
@@ -55,7 +55,7 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
   const ask = (of: OidcAuthenticator, bearerToken: string, audiences = AUDIENCES) =>
     of.authenticate({ bearerToken, clientCertificate: undefined, headers: {} }, audiences);
 
-  it('stand for the user that the claims name', async () => {
+  it('authenticate the user that the claims name', async () => {
     const plain = await authenticator(`${SUB}, groups: { claim: roles, prefix: 'g:' }, uid: { claim: id }`);
     const token = await issuer.token({ roles: ['a', 'b'], id: '7', jti: 'x1' });
     const extra = { 'authentication.kubernetes.io/credential-id': ['JTI=x1'] };
@@ -103,7 +103,7 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
     }
   });
 
-  it('are refused when they are not good', async () => {
+  it('are rejected when they are invalid', async () => {
     const made = await authenticator(`username: { claim: email, prefix: '' }`);
     const email = 'j@example.org';
     const past = Math.floor(Date.now() / 1000) - 1;
@@ -139,7 +139,7 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
     assert.deepEqual(await ask(made, await issuer.token({ email }), ['vault']), { type: 'none' });
   });
 
-  it('of a new key are good when it is published, those of the old one no longer', async () => {
+  it('of a new key are valid once it is published, and those of the old key no longer are', async () => {
     const made = await authenticator(SUB);
     const before = await issuer.token();
     assert.equal((await ask(made, before)).type, 'user');
@@ -153,7 +153,7 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
     assert.ok(issuer.received.length <= reads + 2, 'anybody can send tokens: the issuer is not asked for each');
   });
 
-  it('are refused while the issuer cannot be found, does not answer, or sends elsewhere', async () => {
+  it('are rejected while the issuer cannot be found, does not respond, or redirects', async () => {
     const bad: readonly (readonly [Issuer['interfere'], RegExp])[] = [
       [(_, response) => Boolean(response.writeHead(302, { location: issuer.url }).end()), /status 302$/],
       [(_, response) => Boolean(response.end('{"issuer":"https://else.example"}')), /issuer did not match the issuer/],
@@ -238,7 +238,7 @@ describe('an AuthenticationConfiguration', () => {
     [of('', ', jwts: []'), 'strict decoding error: unknown field "jwts"'],
   ];
   for (const [config, why] of bad)
-    it(`is refused: ${why}`, () =>
+    it(`is rejected: ${why}`, () =>
       assert.throws(
         () => refuseFieldErrors(configurationErrors(parseAuthenticationConfiguration(config), ['https://own'])),
         (error) =>

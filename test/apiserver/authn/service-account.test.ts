@@ -65,13 +65,13 @@ const authenticate = (bearerToken: string, audiences: readonly string[] = [], by
 const issue = async (spec: Partial<TokenSpec> = {}, key = EC.sign, issuer = ISSUER): Promise<string> =>
   (await issueToken({ ...SPEC, ...spec }, { key, issuer, random: seededRandom() }, NOW)).token;
 
-describe('a good service-account token', () => {
+describe('a valid service-account token', () => {
   for (const [name, keys, issuer] of [
     ['ES256', EC, ISSUER],
     ['RS256', RSA, ISSUER],
     ['an older issuer', EC, OTHER],
   ] as const) {
-    it(`is known: ${name}`, async () => {
+    it(`is accepted: ${name}`, async () => {
       const result = await authenticate(await issue({}, keys.sign, issuer));
       assert.equal(result.type, 'user');
       if (result.type !== 'user') return;
@@ -101,7 +101,7 @@ describe('a good service-account token', () => {
     );
   });
 
-  it('is for the audiences that were asked for', async () => {
+  it('is for the requested audiences', async () => {
     const token = await issue({ audiences: ['vault', AUDIENCE] });
     const result = await authenticate(token, ['vault', 'other']);
     assert.deepEqual(result.type === 'user' && result.audiences, ['vault']);
@@ -166,16 +166,16 @@ const ATTACKS: readonly (readonly [string, () => Promise<string> | string])[] = 
   ['JSON null for a payload', () => `${b64({ alg: 'ES256' })}.${b64(null)}.AAAA`],
 ];
 
-describe('a bad service-account token', () => {
+describe('an invalid service-account token', () => {
   for (const [name, forge] of ATTACKS) {
-    it(`is refused: ${name}`, async () => {
+    it(`is rejected: ${name}`, async () => {
       const result = await authenticate(await forge());
       assert.notEqual(result.type, 'user');
       if (result.type === 'rejected') assert.ok(!result.why.includes('eyJ'), 'a refusal never holds the token');
     });
   }
 
-  it('is refused when it has expired, also right after it was good', async () => {
+  it('is rejected when it has expired, even right after it was accepted', async () => {
     const by = authenticator();
     const token = await issue();
     assert.equal((await authenticate(token, [], by)).type, 'user');
@@ -194,7 +194,7 @@ describe('a bad service-account token', () => {
     assert.equal((await authenticate(token, [], by)).type, 'rejected');
   });
 
-  it('is refused a minute after its pod began to go', async () => {
+  it('is rejected a minute after the deletion of its pod began', async () => {
     const deletionTimestamp = new Date(NOW - 61_000).toISOString();
     cluster.put('pods', 'default', 'p', 'pu', { metadata: { deletionTimestamp } });
     assert.equal((await authenticate(await issue({ pod: { name: 'p', uid: 'pu' } }))).type, 'rejected');
@@ -237,7 +237,7 @@ describe('a legacy token', () => {
     assert.equal((await authenticate(token)).type, 'rejected');
   });
 
-  it('is refused while its secret is marked as invalid', async () => {
+  it('is rejected while its secret is marked as invalid', async () => {
     const token = await legacy();
     const metadata = { labels: { 'kubernetes.io/legacy-token-invalid-since': '2026-01-01' } };
     cluster.put('secrets', 'default', 'robot-token', 'su', { ...secretWith(token), metadata });

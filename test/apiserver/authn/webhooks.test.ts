@@ -33,7 +33,7 @@ describe('the authentication webhook', { timeout: 30_000 }, () => {
   };
   const credentials = (bearerToken: string) => ({ bearerToken, clientCertificate: undefined, headers: {} });
 
-  it('is asked once for a token, in its version', () =>
+  it('is called once for a token, in its configured version', () =>
     ask(
       ({ body }, response) => {
         const { spec, apiVersion, kind } = JSON.parse(body);
@@ -132,7 +132,7 @@ describe('the authorization webhook', { timeout: 30_000 }, () => {
     }
   };
 
-  it('gets a SubjectAccessReview, and its yes is kept', () =>
+  it('receives a SubjectAccessReview, and its approval is cached', () =>
     ask(
       ({ body }, response) => {
         const { kind, apiVersion, spec } = JSON.parse(body);
@@ -232,7 +232,7 @@ describe('an AuthorizationConfiguration', () => {
     [hook('authorizedTTL: -1s'), /authorizedTTL: Invalid value: "-1s": must be > 0s$/],
   ];
   for (const [config, why] of bad)
-    it(`is refused: ${why}`, () =>
+    it(`is rejected: ${why}`, () =>
       assert.throws(
         () => judge(config),
         (error) =>
@@ -240,10 +240,10 @@ describe('an AuthorizationConfiguration', () => {
           (typeof why === 'string' ? error.message === why : why.test(error.message)),
         String(why),
       ));
-  it('is taken with a webhook', () => judge(hook('matchConditions: [{expression: "true"}]')));
+  it('is accepted with a webhook', () => judge(hook('matchConditions: [{expression: "true"}]')));
 });
 
-describe('an API server whose users and rules are elsewhere', { timeout: 60_000 }, () => {
+describe('an API server with external authentication and authorization', { timeout: 60_000 }, () => {
   let hook: Webhook;
   let server: WholeServer;
   before(async () => {
@@ -299,7 +299,7 @@ describe('an API server whose users and rules are elsewhere', { timeout: 60_000 
     assert.equal(await status(maps, 'janes'), 200);
   });
 
-  it('knows anonymous requests only where the configuration says so', async () => {
+  it('accepts anonymous requests only where the configuration allows them', async () => {
     assert.equal(await status('/version'), 200);
     assert.equal(await status('/livez'), 401);
     assert.equal(await status('/version', 'nobodys'), 401);

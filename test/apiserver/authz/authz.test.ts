@@ -227,7 +227,7 @@ describe('denials', () => {
   });
 });
 
-it('modes are asked in turn', async () => {
+it('modes are consulted in order', async () => {
   const request = ask(user('u', 'system:masters'), 'get pods');
   assert.equal((await authorizerUnion([mastersAuthorizer, alwaysDeny]).authorize(request)).decision, 'allow');
   assert.equal(
@@ -364,7 +364,7 @@ describe('escalation', () => {
       'roles.rbac.authorization.k8s.io "n" is forbidden: user "ara" (groups=["g"]) is attempting to grant RBAC permissions not currently held:\n{APIGroups:[""], Resources:["pods"], Verbs:["delete"]}\n{APIGroups:[""], Resources:["secrets"], Verbs:["delete" "get" "list"]}',
     ));
   it('system:masters may', () => write(user('root', 'system:masters'), 'clusterroles', role('* | * | *')));
-  it('an aggregation rule wants everything', () =>
+  it('an aggregation rule requires all permissions', () =>
     refused(
       write(user('ara'), 'clusterroles', {
         metadata: { name: 'n' },

@@ -55,7 +55,7 @@ describe('changes of roles', () => {
     it(`answers ${code} to ${JSON.stringify(change)} on ${role}`, async () =>
       assert.equal((await patch(role, change, AS_EDITOR)).code, code));
 
-  it('takes an unchanged role only as it was read', async () => {
+  it('accepts an unchanged role only as it was read', async () => {
     const path = `${ROLES}/strong`;
     const { body } = await server.send('GET', path);
     assert.equal((await server.send('PUT', path, body, AS_EDITOR)).code, 200);

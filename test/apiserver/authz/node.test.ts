@@ -152,7 +152,7 @@ describe('the permissions of a node', () => {
     assert.equal(await ask('system:node:n1', 'get serviceaccounts a/robot'), 'allow');
   });
 
-  it('does not grow by Pods that the node makes itself', () => {
+  it('is not extended by Pods that the node creates itself', () => {
     const annotations = { 'kubernetes.io/config.mirror': 'x' };
     assert.deepEqual(referencesOfPod({ ...pod, metadata: { ...pod.metadata, annotations } }), []);
   });

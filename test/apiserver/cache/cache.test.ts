@@ -163,7 +163,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     assert.deepEqual(cache.list('n'), []);
   });
 
-  it('goes on without a gap when the watch breaks', async () => {
+  it('continues without a gap when the watch breaks', async () => {
     const kv = new MemoryKv();
     const cache = start(kv);
     await cache.ready();
@@ -178,11 +178,11 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     assert.deepEqual(seen, ['ADDED a@2', 'ADDED b@3', 'DELETED a@4']);
   });
 
-  it('is back at once when members go away one after the other', async () => {
+  it('reconnects immediately when members fail one after another', async () => {
     const kv = new MemoryKv();
     const cache = start(kv);
     await cache.ready();
-    // Pauses that were doubled from one to the next would come to 6 seconds and more.
+    // Pauses that doubled each time would add up to 6 seconds or more.
     for (let i = 0; i < 8; i++) {
       kv.breakWatches(new StoreError('TIMEOUT_CONNECTION_LOST', 'read ECONNRESET'));
       kv.put1(key('a'), stored('a', `,"data":{"i":"${i}"}`));
@@ -220,7 +220,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
       assert.equal(answersInOrder(version), false, version);
   });
 
-  it('leaves a watch that stands still, within the wait of a read', async () => {
+  it('abandons a stalled watch within the wait of a read', async () => {
     const kv = new MemoryKv();
     const cache = start(kv);
     await cache.ready();
@@ -232,10 +232,10 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     }
   });
 
-  it('does not wait for a member that stands still before it watches', async () => {
+  it('does not wait for a stalled member before it watches', async () => {
     const kv = new MemoryKv();
     const status = kv.status.bind(kv);
-    // A client goes to another member only when it knows how long one may take.
+    // A client fails over to another member only if the call has a timeout.
     kv.status = (options) => (options?.attemptTimeoutMs === undefined ? new Promise(() => undefined) : status());
     const cache = start(kv);
     await cache.ready();
@@ -244,12 +244,12 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     assert.equal(cache.get('ns', 'a')?.resourceVersion, kv.revision);
   });
 
-  it('leaves a watch that stands still also when the wall clock is set back', async (t) => {
+  it('abandons a stalled watch even when the wall clock is set back', async (t) => {
     const kv = new MemoryKv();
     const cache = start(kv);
     await cache.ready();
     kv.put1(key('a'), stored('a'));
-    await cache.waitFresh(); // it watches
+    await cache.waitFresh(); // the watch has started
     kv.stallWatches();
     kv.put1(key('a'), stored('a'));
     const isFresh = cache.waitFresh();
@@ -260,7 +260,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     assert.equal(cache.get('ns', 'a')?.resourceVersion, kv.revision);
   });
 
-  it('makes up the differences when the store has forgotten the gap', async () => {
+  it('synthesizes the differences when the store has compacted the gap', async () => {
     const kv = new MemoryKv();
     for (const name of ['gone', 'same', 'changed']) kv.put1(key(name), stored(name));
     const cache = start(kv);
@@ -285,7 +285,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     assert.deepEqual(cache.since(cache.revision), []);
   });
 
-  it('says when a revision does not come', async () => {
+  it('reports a revision that does not arrive', async () => {
     const cache = start(new MemoryKv());
     await cache.ready();
     await assert.rejects(cache.waitFor(99, 50), {
@@ -378,7 +378,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     }
   });
 
-  it('waits for a store that is away, and refuses meanwhile', async () => {
+  it('waits for an unavailable store, and rejects requests in the meantime', async () => {
     const kv = new MemoryKv();
     const cache = start(kv);
     await cache.ready();

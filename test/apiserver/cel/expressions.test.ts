@@ -76,7 +76,7 @@ const RESULTS: readonly (readonly [source: string, result: Json])[] = [
 for (const [source, result] of RESULTS)
   test(source, () => {
     if (source.includes('missing')) {
-      // Unknown fields are refused where the type is known; untyped data has optional ones.
+      // Unknown fields are rejected if the type is known; in untyped data they are optional.
       const value = compileExpression(source, { variables: { self: DYN } }).run({ self: valueFrom(DATA, DYN) });
       assert.deepEqual(jsonOf(value), result);
     } else assert.deepEqual(run(source), result);
@@ -91,7 +91,7 @@ const FAILURES: readonly (readonly [source: string, message: string])[] = [
 ];
 for (const [source, message] of FAILURES) test(`${source} fails`, () => assert.throws(() => run(source), { message }));
 
-/** Texts recorded from kube-apiserver, but for the last ones. */
+/** Messages recorded from kube-apiserver, except for the last ones. */
 const PROBLEMS: readonly (readonly [source: string, text: string])[] = [
   ['self.', "ERROR: <input>:1:6: Syntax error: no viable alternative at input '.'\n | self.\n | .....^"],
   ['nothing.here', "ERROR: <input>:1:1: undeclared reference to 'nothing' (in container '')\n | nothing.here\n | ^"],
@@ -103,14 +103,14 @@ const PROBLEMS: readonly (readonly [source: string, text: string])[] = [
   ["'a'.matches('(')", "ERROR: <input>:1:13: invalid matches argument\n | 'a'.matches('(')\n | ............^"],
 ];
 for (const [source, message] of PROBLEMS)
-  test(`${source} is refused`, () => {
+  test(`${source} is rejected`, () => {
     assert.throws(
       () => run(source),
       (error) => error instanceof ExpressionError && error.message === message,
     );
   });
 
-test('nothing hostile takes long or gets through', () => {
+test('hostile expressions fail quickly', () => {
   const started = performance.now();
   const deep = [
     `${'('.repeat(5_000)}1${')'.repeat(5_000)}`,

@@ -42,7 +42,7 @@ async function eventually(holds: () => boolean, what: string): Promise<void> {
   assert.fail(`never: ${what}`);
 }
 
-/** No Service stands for a webhook. */
+/** No webhook is backed by a Service. */
 const NO_OBJECTS = { find: async () => undefined, list: async () => [] };
 
 describe('a new cluster', () => {
@@ -140,7 +140,7 @@ describe('a new cluster', () => {
     assert.ok(looks > 0 && looks < 10, `${looks} looks at ${roles.size} new roles`);
   });
 
-  it('makes the default objects of namespaces, and writes the CA again when it was changed', async () => {
+  it('creates the default objects of namespaces, and rewrites the CA when it was changed', async () => {
     const cluster = fakeCluster();
     await run(controllerOf(namespaceDefaults(cluster, { rootCaPem: 'PEM' }), cluster));
     await cluster.registry.create(cluster.definition('', 'namespaces'), '', { metadata: { name: 'a' } });
@@ -213,7 +213,7 @@ function isEstablished({ registry, definition }: ReturnType<typeof fakeCluster>,
 }
 
 describe('a CRD', () => {
-  it('is named, served, and goes with its objects', async () => {
+  it('is named, served, and deleted with its objects', async () => {
     const cluster = fakeCluster();
     const crds = cluster.definition('apiextensions.k8s.io', 'customresourcedefinitions');
     await run(crdServing(cluster, NO_OBJECTS), controllerOf(crdLifecycle(cluster), cluster));
@@ -245,7 +245,7 @@ describe('a CRD', () => {
     assert.deepEqual(cluster.errors, []);
   });
 
-  it('gets its name when the one that has it goes', async () => {
+  it('gets its name when the current holder is deleted', async () => {
     const cluster = fakeCluster();
     const crds = cluster.definition('apiextensions.k8s.io', 'customresourcedefinitions');
     await run(crdServing(cluster, NO_OBJECTS), controllerOf(crdLifecycle(cluster), cluster));

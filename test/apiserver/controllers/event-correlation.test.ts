@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { EventCorrelator } from '../../../apiserver/controllers/event-correlation.ts';
 
 describe('the correlation of events', () => {
-  it('makes one event of the tenth similar one and those after it, until none came for ten minutes', () => {
+  it('combines the tenth and later similar events into one, until none arrives for ten minutes', () => {
     const events = new EventCorrelator();
     const combine = (i: number, nowMs = 0): string => events.combine('group', `Created pod: ${i}`, nowMs).message;
     for (let i = 1; i < 10; i++) assert.equal(combine(i), `Created pod: ${i}`);
@@ -15,7 +15,7 @@ describe('the correlation of events', () => {
     assert.equal(combine(12, 1_200_001), 'Created pod: 12');
   });
 
-  it('lets a reporter say 25 things about an object at once, and then one every five minutes', () => {
+  it('allows a reporter a burst of 25 events for an object, and then one every five minutes', () => {
     const events = new EventCorrelator();
     const countAt = (nowMs: number): number => {
       let count = 0;

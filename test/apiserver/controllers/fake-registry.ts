@@ -99,7 +99,7 @@ export class FakeCache implements ResourceCache {
   }
 }
 
-/** A registry over such caches with the rules that controllers lean on: subresources, deletion with finalizers. */
+/** A registry over such caches, with the rules that controllers rely on: subresources and deletion with finalizers. */
 export class FakeRegistry implements Registry {
   readonly writes: string[] = [];
   readonly #caches = new Map<string, FakeCache>();

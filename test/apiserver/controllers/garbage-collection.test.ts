@@ -112,7 +112,7 @@ describe('the garbage collector', () => {
     }
   }
 
-  it('ends circles of owners that wait for each other', async () => {
+  it('breaks cycles of owners that wait for each other', async () => {
     cluster = testCluster();
     await cluster.run(garbageCollection(cluster));
     await create('o');
@@ -126,7 +126,7 @@ describe('the garbage collector', () => {
     await eventually(() => get('o') === undefined && get('d') === undefined, 'both are gone');
   });
 
-  it('says so when an owner is in another namespace', async () => {
+  it('reports an owner in another namespace', async () => {
     cluster = testCluster();
     for (const name of ['a', 'b'])
       await cluster.registry.create(cluster.definition('namespaces'), '', namespaceObject(name));

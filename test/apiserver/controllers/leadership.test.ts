@@ -41,7 +41,7 @@ test('a leader whose work is slow to start remains the leader, and stops that wo
   assert.deepEqual(errors, []);
 });
 
-test('a leader that cannot begin gives the leadership back, and asks for it again', async () => {
+test('a leader that cannot start releases the leadership, and campaigns again', async () => {
   const { kv, clock, errors, leadership } = oneServer();
   let tries = 0;
   await leadership.start(async () => {
@@ -57,10 +57,10 @@ test('a leader that cannot begin gives the leadership back, and asks for it agai
   await leadership.close();
 });
 
-test('a leader stays the leader while one member of the store stands still', async () => {
+test('a leader remains the leader while one member of the store is stalled', async () => {
   const { kv, clock, errors, leadership } = oneServer();
   const renew = kv.leaseKeepAlive.bind(kv);
-  // A client goes to another member only when it knows how long one may take.
+  // A client fails over to another member only if the call has a timeout.
   kv.leaseKeepAlive = async (id, { timeoutMs = 0, attemptTimeoutMs } = {}) => {
     await sleep(clock, attemptTimeoutMs ?? timeoutMs);
     if (attemptTimeoutMs === undefined || attemptTimeoutMs >= timeoutMs) throw new StoreError('DEADLINE_EXCEEDED');
@@ -82,7 +82,7 @@ test('a store outage is reported once, and the election is retried until it ends
     assert.equal(leadership.isLeader, false);
     assert.equal(errors.length, outage);
     kv.down = false;
-    kv.delete1('/k'); // its lease has run out
+    kv.delete1('/k'); // its lease has expired
     await clock.advance(CONTROLLER_LIMITS.leadershipRenewMs);
     assert.ok(leadership.isLeader);
   }

@@ -21,7 +21,7 @@ describe('the objects that the API server keeps about itself', () => {
     stops.push(await controllerOf(record, cluster).start());
   };
 
-  it('are an APIService for each version that is served, until it is served no more', async () => {
+  it('are an APIService for each version, for as long as it is served', async () => {
     const cluster = fakeCluster();
     const { catalog, registry } = cluster;
     const definition = cluster.definition('apiregistration.k8s.io', 'apiservices');

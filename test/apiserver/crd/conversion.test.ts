@@ -139,7 +139,7 @@ describe('a CRD with a conversion webhook', () => {
     assert.deepEqual(definition.status.storedVersions, ['v1']);
   });
 
-  it('asks with a ConversionReview', async () => {
+  it('sends a ConversionReview', async () => {
     await api.send('POST', SHOPS('v1'), shop('v1', 'asked', { address: 'b:81' }));
     reviews.length = 0;
     await api.send('GET', SHOPS('v2', '/asked'));
@@ -197,7 +197,7 @@ describe('a CRD with a conversion webhook', () => {
     );
   });
 
-  it('speaks v1beta1 to a webhook that wants it', async () => {
+  it('uses v1beta1 with a webhook that requires it', async () => {
     await configure({ url: `${hook.url}/beta`, caBundle: hook.caBundle }, ['v9', 'v1beta1', 'v1']);
     reviews.length = 0;
     assert.equal((await api.send('GET', SHOPS('v2', '/one'))).code, 200);
@@ -268,7 +268,7 @@ describe('a CRD with a conversion webhook', () => {
     assert.equal((await spoiled(500, () => api.send('PATCH', SHOPS('v1', '/kept'), freed, MERGE))).code, 200);
   });
 
-  it('refuses another answer than the one asked for', async () => {
+  it('rejects a response that does not match the request', async () => {
     const other: Change = ({ response }) => void (response['uid'] = 'other');
     const { body } = await spoiled(other, () => api.send('GET', SHOPS('v2', '/one')));
     assert.match(body.message, /failed: expected response.uid="[0-9a-f-]{36}", got "other"$/);
@@ -282,7 +282,7 @@ describe('a CRD with a conversion webhook', () => {
     assert.equal(body.metadata.finalizers, undefined);
   });
 
-  it('is asked through a Service, and a webhook that is gone harms its version only', async () => {
+  it('is called through a Service, and an unreachable webhook affects only its version', async () => {
     const reference = { namespace: 'hooks', name: 'shops' };
     await configure({ service: reference, caBundle: hook.caBundle });
     const url = 'https://shops.hooks.svc:443/?timeout=30s';
@@ -298,7 +298,7 @@ describe('a CRD with a conversion webhook', () => {
     assert.equal((await api.send('GET', SHOPS('v1'))).code, 200);
 
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'hooks' } });
-    // Slices of endpoints refuse loopback addresses; the name of an external server may be one.
+    // EndpointSlices reject loopback addresses, but an external name may be one.
     await api.send('POST', '/api/v1/namespaces/hooks/services', {
       metadata: { name: 'shops' },
       spec: { type: 'ExternalName', externalName: '127.0.0.1' },
@@ -328,7 +328,7 @@ describe('a CRD with a conversion webhook', () => {
     await api.send('PATCH', `${CRDS}/shops.acme.io`, { spec: { versions: spec.versions } }, MERGE);
   });
 
-  it('the CRD goes with its objects when the webhook is gone', async () => {
+  it('the CRD is deleted with its objects when the webhook is unreachable', async () => {
     await configure({ url: 'https://127.0.0.1:1/', caBundle: hook.caBundle });
     assert.equal((await api.send('DELETE', `${CRDS}/shops.acme.io`)).code, 200);
     for (let tries = 0; tries < 200; tries++) {

@@ -41,5 +41,5 @@ export const spec = (schema: JsonObject): JsonObject => object({ spec: schema })
 export const told = (crd: CustomResourceDefinition): readonly string[] =>
   validateCrd(crd).map(({ field, message }) => `${field}: ${message}`);
 
-/** Where a schema is when all versions have the same. */
+/** The path of a schema that all versions share. */
 export const SCHEMA = 'spec.validation.openAPIV3Schema';

@@ -23,7 +23,7 @@ before(async () => {
 });
 after(() => server.close());
 
-test('a deleted CustomResourceDefinition goes with its objects', async () => {
+test('deleting a CustomResourceDefinition deletes its objects', async () => {
   assert.equal((await server.send('POST', CRDS, crd)).code, 201);
   const boats = '/apis/acme.example/v1/boats';
   await eventually(async () => (await server.send('GET', boats)).code === 200, 'the kind is served');

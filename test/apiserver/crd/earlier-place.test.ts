@@ -34,7 +34,7 @@ test('CRDs of an earlier version are copied to where Kubernetes has them, each o
   assert.equal((await store.list(OLD, {}, CALL)).count, 3, 'the earlier version still has its own');
 });
 
-test('earlier CRDs that cannot be decrypted any more keep no server from starting', async () => {
+test('earlier CRDs that can no longer be decrypted do not prevent a server from starting', async () => {
   const kv = new MemoryKv();
   const store = new ObjectStore(kv, { clock });
   await store.create(`${OLD}a`, Buffer.from('a'), 0, CALL);

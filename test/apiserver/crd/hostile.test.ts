@@ -5,7 +5,7 @@ import { eventually } from '../kit/cluster.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-/** Each refusal comes within this time, and the server answers others meanwhile. */
+/** Each rejection arrives within this time, and the server keeps serving other requests. */
 const SOON_MS = 10_000;
 
 const crd = (plural: string, spec: JsonObject): JsonObject => ({
@@ -27,7 +27,7 @@ const crd = (plural: string, spec: JsonObject): JsonObject => ({
   },
 });
 
-/** As a text: JSON.stringify could not write it. */
+/** Built as a string, because JSON.stringify could not write it. */
 const nested = (depth: number): string =>
   JSON.stringify(crd('bads', { type: 'nested' })).replace(
     '{"type":"nested"}',
@@ -72,12 +72,12 @@ describe('a hostile CustomResourceDefinition', () => {
     });
 
   for (const depth of [500, 5_000, 50_000])
-    it(`is refused soon for a schema of ${depth} levels`, async () => {
+    it(`is rejected quickly for a schema of ${depth} levels`, async () => {
       const { code, body } = await soon(nested(depth));
       assert.ok(code === 422 || code === 400, `${code} ${JSON.stringify(body).slice(0, 500)}`);
     });
 
-  it('does not hang the server with a pattern that takes others an age', async () => {
+  it('does not hang the server with a pattern that causes catastrophic backtracking', async () => {
     const pattern = '^(a|a?)+$|^(a+)+$';
     const maxLength = 100_000;
     const spec = {
@@ -96,7 +96,7 @@ describe('a hostile CustomResourceDefinition', () => {
     assert.match(body.message, /spec in body should match/);
   });
 
-  it('an object of endless nesting is refused', async () => {
+  it('an extremely nested object is rejected', async () => {
     const open = crd('opens', { type: 'object', 'x-kubernetes-preserve-unknown-fields': true });
     assert.equal((await soon(open)).code, 201);
     const place = '/apis/acme.io/v1/opens';

@@ -26,7 +26,7 @@ test('CEL rules validate objects, and only their changed parts', () => {
   assert.deepEqual(wrong({ a: 1, b: 'y' }, { a: 1, b: 'y' }), []);
 });
 
-test('rules that cannot be compiled, or may cost too much, are refused with the CRD', () => {
+test('rules that do not compile, or may cost too much, are rejected with the CRD', () => {
   const at = `${SCHEMA}.properties[spec].x-kubernetes-validations[0]`;
   const tags: JsonObject = { type: 'array', items: { type: 'string' } };
   const wrong = (rule: JsonObject): readonly string[] =>

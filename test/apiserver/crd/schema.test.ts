@@ -8,7 +8,7 @@ import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { valueErrors } from '../../../apiserver/scheme/validate.ts';
 import { object, SCHEMA, spec, told, widgetCrd } from './crds.ts';
 
-describe('a schema is refused', () => {
+describe('a schema is rejected', () => {
   const rows: readonly (readonly [string, JsonObject, readonly string[]])[] = [
     ['no type at the root', { properties: {} }, [`${SCHEMA}.type: Required value: must not be empty at the root`]],
     [
@@ -153,7 +153,7 @@ describe('a schema is refused', () => {
       'spec.versions[1].schema.openAPIV3Schema.type: Required value: must not be empty at the root',
     ]);
   });
-  it('nested without end', () => {
+  it('with extreme nesting', () => {
     let deep: JsonObject = { type: 'object' };
     for (let i = 0; i < 500; i++) deep = object({ a: deep });
     assert.match(told(widgetCrd(deep)).join(), /must not be nested more than/);

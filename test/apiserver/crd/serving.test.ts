@@ -109,7 +109,7 @@ describe('the API that a CRD serves', () => {
     assert.equal(of({ status: { a: 1 } }), of({ metadata: { name: 'other' } }));
     assert.notEqual(of({}), of({ spec: { size: 4 } }));
   });
-  it('takes nothing new on its way out', () => {
+  it('accepts no new objects while it is being deleted', () => {
     const leaving = structuredClone(crd);
     assert.equal(crdStrategy.beginDeletion?.(leaving, 0), true);
     assert.deepEqual(leaving.metadata.finalizers, ['customresourcecleanup.apiextensions.k8s.io']);
@@ -135,7 +135,7 @@ it('stored versions grow and conditions keep their time', () => {
   assert.equal(conditionOf(next, 'Terminating')?.lastTransitionTime, 't1');
 });
 
-it('a scale subresource reads and writes where the CRD says', () => {
+it('a scale subresource reads and writes the paths that the CRD names', () => {
   const scale = { specReplicasPath: '.spec.r', statusReplicasPath: '.status.r', labelSelectorPath: '.status.s' };
   const crd = widgetCrd(undefined, {}, { subresources: { scale } });
   settleNames(crd, [], '2026-01-01T00:00:00Z');

@@ -5,7 +5,7 @@ import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { told, widgetCrd } from './crds.ts';
 
-describe('a CRD is refused', () => {
+describe('a CRD is rejected', () => {
   const v = (name: string, storage: boolean) => ({
     name,
     served: true,

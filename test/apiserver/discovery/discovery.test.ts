@@ -4,7 +4,7 @@ import { defineResource } from '../../../apiserver/registry/definition.ts';
 import { compareVersions } from '../../../apiserver/scheme/version-order.ts';
 import { AGGREGATED, type GroupDiscovery, get, served } from './kit.ts';
 
-test('the aggregated form is answered only when it is asked for, and a known one not again', () => {
+test('the aggregated form is returned only on request, and not again if the client has it', () => {
   const { discovery } = served();
   const ask = (accept: string | undefined, ifNoneMatch?: string) =>
     discovery.respond({ path: '/apis', accept, ifNoneMatch, serverAddress: 'x' });
@@ -25,7 +25,7 @@ test('the aggregated form is answered only when it is asked for, and a known one
   assert.equal(ask(AGGREGATED, '"other"')?.status, 200);
 });
 
-test('a custom resource appears, in a group after our own, best version first, and goes', () => {
+test('a custom resource appears in a group after our own, preferred version first, and disappears again', () => {
   const { catalog, discovery } = served();
   const widgets = ['v1alpha1', 'v1', 'v1beta2'].map((version) =>
     defineResource({

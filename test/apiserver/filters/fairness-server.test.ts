@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
-/** A store whose transactions take a while, so that requests are under way at the same time. */
+/** A store with slow transactions, so that requests overlap. */
 class SlowKv extends MemoryKv {
   delayMs = 0;
   override async txn(...args: Parameters<MemoryKv['txn']>): ReturnType<MemoryKv['txn']> {
@@ -76,7 +76,7 @@ describe('a server with priority and fairness', { timeout: 60_000 }, () => {
     }
   });
 
-  it('serves a modest client while a greedy one floods it, by a priority level that was made a moment ago', async () => {
+  it('serves a modest client while a greedy one floods it, using a newly created priority level', async () => {
     const api = '/apis/flowcontrol.apiserver.k8s.io/v1';
     const queuing = { queues: 16, handSize: 2, queueLengthLimit: 4 };
     await server.send('POST', `${api}/prioritylevelconfigurations`, {
@@ -137,7 +137,7 @@ describe('a server with priority and fairness', { timeout: 60_000 }, () => {
           .find((line) => line.startsWith(`apiserver_flowcontrol_${metric} `))
           ?.split(' ')[1],
       );
-    // Those that were let in have ended, each with one seat.
+    // The admitted requests have finished, each with one seat.
     const admitted = value(`dispatched_requests_total{${flow}}`);
     assert.equal(value(`request_execution_seconds_count{${flow},type="regular"}`), admitted);
     assert.equal(value(`work_estimated_seats_sum{${flow}}`), admitted);

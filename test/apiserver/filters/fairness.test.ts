@@ -37,7 +37,7 @@ const info = (method: string, url: string) => {
 };
 const LEASE = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/x';
 
-describe('priority and fairness sorts requests', () => {
+describe('priority and fairness classifies requests', () => {
   const classify = classifier(SCHEMAS);
   const robot = user('system:serviceaccount:kube-system:robot', 'system:serviceaccounts');
   const rows: [who: UserInfo, method: string, url: string, schema: string][] = [
@@ -122,7 +122,7 @@ const leave = (turn: Turn): void => {
   if (turn.type === 'served') turn.leave();
 };
 
-describe('priority and fairness lets requests in', () => {
+describe('priority and fairness admits requests', () => {
   it('immediately while there are seats, and reports how they were classified', () => {
     const turn = ask(small(queue(8, 2, 5), 2), 'alice');
     assert.ok(!(turn instanceof Promise) && turn.type === 'served');
@@ -192,7 +192,7 @@ describe('priority and fairness lets requests in', () => {
     assert.deepEqual(reasons, ['queue-full', 'time-out', 'cancelled', 'concurrency-limit']);
   });
 
-  it('with more seats for long lists, and leaving twice gives them back once', async () => {
+  it('with more seats for long lists, and a double release frees them once', async () => {
     const fairness = small(queue(8, 2, 5), 100);
     const people = [...fairness.levels].find(({ name }) => name === 'people');
     const turn = await ask(fairness, 'alice', { objects: 100_000 });
@@ -228,7 +228,7 @@ describe('priority levels', () => {
     for (let turn = ask(fairness, 'greedy'); !(turn instanceof Promise); turn = ask(fairness, 'greedy'))
       taken.push(turn);
     assert.ok(taken.length > 49 && taken.length < 600, `${taken.length} seats were taken`);
-    // Another level has its least at once, and the next seat that is free once that is used up.
+    // Another level gets its minimum immediately, and the next free seat once that is used up.
     const worker = (): Turn | Promise<Turn> =>
       fairness.enter({
         ...{ info: info('GET', '/api/v1/pods'), objects: 1, timeoutMs: 60_000, signal: new Cancellation() },

@@ -141,7 +141,7 @@ describe('filters', () => {
     done();
   });
 
-  it('drops repeated warnings and cuts them when they are too long', () => {
+  it('drops repeated warnings and truncates long ones', () => {
     const warnings = new Warnings();
     warnings.add('say "it"');
     warnings.add('say "it"');

@@ -44,7 +44,7 @@ async function startKubelet(): Promise<{ readonly server: Server; readonly port:
   return { server, port: (server.address() as AddressInfo).port };
 }
 
-describe('requests that a kubelet answers', () => {
+describe('requests that a kubelet serves', () => {
   let server: WholeServer;
   let kubelet: Awaited<ReturnType<typeof startKubelet>>;
   before(async () => {
@@ -76,7 +76,7 @@ describe('requests that a kubelet answers', () => {
     await server.close();
   });
 
-  it('are logs, with the lines that are wanted', async () => {
+  it('are logs, with the requested lines', async () => {
     const logs = await server.send('GET', `${PODS}/web/log?tailLines=5&follow=true`);
     assert.deepEqual(
       [logs.code, logs.body],
@@ -106,7 +106,7 @@ describe('requests that a kubelet answers', () => {
     await assert.rejects(read(['other']), /400/);
   });
 
-  it('are refused without an upgrade, without a node, and for a container that is not there', async () => {
+  it('are rejected without an upgrade, without a node, and for a missing container', async () => {
     for (const [path, message] of [
       ['web/exec?command=ls', 'Upgrade request required'],
       ['waiting/exec?command=ls', 'pod waiting does not have a host assigned'],
@@ -136,7 +136,7 @@ describe('requests that a kubelet answers', () => {
     assert.equal((await hostname('localhost')).code, 200);
     const answer = await server.send('GET', '/api/v1/nodes/node-1/proxy/metrics');
     assert.deepEqual([answer.code, answer.body.message], [400, 'address not allowed']);
-    // For logs it is asked, whatever address it has.
+    // Log requests go to the kubelet at any address.
     assert.equal((await server.send('GET', `${PODS}/web/log`)).code, 200);
     assert.equal((await hostname('127.0.0.1')).code, 200);
   });
@@ -146,7 +146,7 @@ describe('requests that a kubelet answers', () => {
     assert.match(answer, /^HTTP\/1\.1 500 [\s\S]*invalid upgrade response: status code 302/);
   });
 
-  it('are answered with the refusal of the kubelet', async () => {
+  it('return the error of the kubelet', async () => {
     const answer = await upgraded(server, `${PODS}/web/attach?stdout=1`, '');
     assert.match(answer, /^HTTP\/1\.1 403 Forbidden\r\n[\s\S]*no$/);
   });

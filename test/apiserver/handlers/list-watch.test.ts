@@ -54,7 +54,7 @@ describe('lists', { timeout: 20_000 }, () => {
     await api.call('DELETE', `${MAPS}/bb`);
   });
 
-  it('are of one snapshot whatever happens between their pages, and take no objects from the store', async () => {
+  it('read one snapshot despite writes between their pages, and load no objects from the store', async () => {
     const path = '/api/v1/namespaces/busy/configmaps';
     const nameOf = (n: number): string => `m${String(n).padStart(2, '0')}`;
     for (let n = 0; n < 30; n += 2) await api.call('POST', path, map(nameOf(n), { odd: String(n % 4 === 0) }));
@@ -73,7 +73,7 @@ describe('lists', { timeout: 20_000 }, () => {
         assert.equal(json.metadata.resourceVersion, whole.json.metadata.resourceVersion);
         token = json.metadata.continue ?? '';
         if (token === '') break;
-        // One comes, one goes, one changes, and one that is gone comes back.
+        // One object is created, one deleted, one updated, and one recreated.
         const name = nameOf((page * 6) % 30);
         await api.call('PUT', `${path}/${nameOf((page * 4 + 2) % 30)}`, { ...map(nameOf((page * 4 + 2) % 30)), data: { page: String(page) } }); // biome-ignore format: a line
         await api.call('DELETE', `${path}/${name}`);
@@ -96,14 +96,14 @@ describe('lists', { timeout: 20_000 }, () => {
     assert.deepEqual(names(second.json), ['e']);
   });
 
-  it('of all namespaces go on below the right namespace', async () => {
+  it('across all namespaces continue in the right namespace', async () => {
     const first = await api.call('GET', '/api/v1/configmaps?limit=1');
     assert.deepEqual(names(first.json), ['z']);
     const rest = await api.call('GET', `/api/v1/configmaps?continue=${first.json.metadata.continue}`);
     assert.deepEqual(names(rest.json), ['a', 'b', 'c', 'd', 'e']);
   });
 
-  it('are exact at an old revision and refuse the future', async () => {
+  it('are exact at an old revision and reject a future one', async () => {
     const then = kv.revision;
     await api.call('POST', MAPS, map('later'));
     const exact = await api.call('GET', `${MAPS}?resourceVersion=${then}&resourceVersionMatch=Exact`);
@@ -263,7 +263,7 @@ describe('watches', { timeout: 20_000 }, () => {
     watch.close();
   });
 
-  it('end in time, with a last bookmark', async () => {
+  it('end at their timeout, with a final bookmark', async () => {
     const watch = await api.watch(
       `${MAPS}?watch=true&resourceVersion=${kv.revision}&timeoutSeconds=3&allowWatchBookmarks=true`,
     );
@@ -318,7 +318,7 @@ describe('watches', { timeout: 20_000 }, () => {
     meta.close();
   });
 
-  it('go on over a store that breaks them off', async () => {
+  it('continue when the store interrupts them', async () => {
     const watch = await api.watch(`${MAPS}?watch=true&resourceVersion=${kv.revision}`);
     kv.breakWatches();
     await api.call('POST', MAPS, map('after-break'));
@@ -331,7 +331,7 @@ describe('watches', { timeout: 20_000 }, () => {
     ['resourceVersionMatch=NotOlderThan', /forbidden for watch unless sendInitialEvents is provided/],
   ];
   for (const [query, message] of refusals) {
-    it(`are refused with ${query}`, async () => {
+    it(`are rejected with ${query}`, async () => {
       const answer = await api.call('GET', `${MAPS}?watch=true&${query}`);
       assert.equal(answer.status, 422);
       assert.match(answer.json.message, message);

@@ -11,7 +11,7 @@ import { negotiateBody, negotiateOutput } from '../../../apiserver/handlers/nego
 
 const options = (query: string) => parseListOptions(new URLSearchParams(query));
 
-describe('where a list comes from', () => {
+describe('the source of a list', () => {
   const rows: [query: string, source: unknown][] = [
     ['', { from: 'cache', atLeast: 'now', limit: 0 }],
     ['limit=5', { from: 'cache', atLeast: 'now', limit: 5 }],
@@ -61,7 +61,7 @@ describe('how a watch begins', () => {
   }
 });
 
-describe('list options that do not go together', () => {
+describe('incompatible list options', () => {
   const rows: [query: string, fields: string[]][] = [
     ['resourceVersion=5&resourceVersionMatch=Exact', []],
     ['resourceVersionMatch=Exact', ['resourceVersionMatch']],
@@ -127,7 +127,7 @@ describe('content negotiation', () => {
     assert.throws(() => negotiateOutput(PROTOBUF, { forms }), { code: 406 });
     assert.throws(() => negotiateBody('application/vnd.kubernetes.protobuf', false), { code: 415 });
   });
-  it('takes bodies with parameters, and without a type', () => {
+  it('accepts bodies with type parameters, and without a type', () => {
     assert.equal(negotiateBody('application/json; charset=utf-8', true), 'json');
     assert.equal(negotiateBody('', true), 'json');
     assert.equal(negotiateBody('application/vnd.kubernetes.protobuf', true), 'protobuf');

@@ -220,7 +220,7 @@ describe('the request path over a socket', { timeout: 20_000 }, () => {
     assert.equal(answer.text, '404 page not found\n');
   });
 
-  it('takes HEAD for documents and for objects of CRDs, as kube-apiserver does', async () => {
+  it('accepts HEAD for documents and for objects of CRDs, as kube-apiserver does', async () => {
     assert.equal((await api.call('HEAD', MAPS)).status, 405);
     assert.equal((await api.call('HEAD', '/apis/test.io/v1/namespaces/default/widgets')).status, 200);
     assert.equal((await api.call('HEAD', '/version')).status, 200);
@@ -298,7 +298,7 @@ describe('the request path over a socket', { timeout: 20_000 }, () => {
     assert.equal(meta.json.items[0].data, undefined);
   });
 
-  it('answers YAML and indented JSON when asked', async () => {
+  it('returns YAML and indented JSON on request', async () => {
     await api.call('POST', MAPS, map('pretty'));
     const yaml = await api.call('GET', `${MAPS}/pretty`, undefined, { accept: 'application/yaml' });
     assert.match(yaml.text, /^kind: ConfigMap$/m);
@@ -367,7 +367,7 @@ describe('custom resources', { timeout: 20_000 }, () => {
     assert.equal(spec.json.status.phase, 'Ready');
   });
 
-  it('must say which version they replace', async () => {
+  it('must name the version that they replace', async () => {
     await api.call('POST', WIDGETS, widget('v'));
     const answer = await api.call('PUT', `${WIDGETS}/v`, widget('v', { color: 'blue' }));
     assert.equal(answer.status, 422);
@@ -387,7 +387,7 @@ describe('custom resources', { timeout: 20_000 }, () => {
     assert.equal(one.json.apiVersion, 'test.io/v1beta1');
   });
 
-  it('refuse strategic merge patches and values that do not fit', async () => {
+  it('reject strategic merge patches and invalid values', async () => {
     await api.call('POST', WIDGETS, widget('p'));
     const strategic = await api.call(
       'PATCH',

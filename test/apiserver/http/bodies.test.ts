@@ -86,7 +86,7 @@ describe('bodies in protobuf', () => {
     assert.equal(json['kind'], 'ConfigMap');
     assert.deepEqual(json['data'], { a: 'b' });
   });
-  it('lose fields that are not known', async () => {
+  it('lose unknown fields', async () => {
     const known = map('more');
     // Field 2 of the envelope is the message; an unknown field 100 goes to its end.
     const unknown = Buffer.from([0xa2, 0x06, 0x01, 0x78]);
@@ -105,7 +105,7 @@ describe('bodies in protobuf', () => {
     const { status, json } = await send('POST', `${MAPS}?fieldValidation=Strict`, PROTOBUF, body);
     assert.equal(status, 201, JSON.stringify(json));
   });
-  it('of another kind or version are refused', async () => {
+  it('of another kind or version are rejected', async () => {
     for (const typeMeta of [
       { apiVersion: 'v1', kind: 'Secret' },
       { apiVersion: 'v2', kind: 'ConfigMap' },
@@ -118,7 +118,7 @@ describe('bodies in protobuf', () => {
   });
 });
 
-it('objects of a CRD that is being deleted can be changed, not made', async () => {
+it('objects of a CRD that is being deleted can be updated but not created', async () => {
   const leaving = api.catalog.all().filter(({ kind }) => kind === 'Widget');
   const widget = (name: string) => ({
     apiVersion: 'test.io/v1',

@@ -60,7 +60,7 @@ describe('client certificates of an API server', { skip, timeout: 30_000 }, () =
     };
   }
 
-  it('stop counting when they run out, also on a connection that is open', async () => {
+  it('stop being accepted when they expire, even on an open connection', async () => {
     const brief = await client(await authority.issue('brief', { commonName: 'brief', notAfter: inSeconds(8) }));
     assert.equal(await brief.ask(), 'brief');
     for (let i = 0; i < 100 && (await brief.ask()) !== 'bad'; i++) await delay(150);
@@ -98,7 +98,7 @@ describe('client certificates of an API server', { skip, timeout: 30_000 }, () =
     several.close();
   });
 
-  it('may lead to an intermediate alone, and the CA can change while the server runs', async () => {
+  it('may chain to an intermediate alone, and the CA can change while the server runs', async () => {
     const between = await authority.intermediate(folder.path, 'between');
     const alice = await authority.issue('alice', { commonName: 'alice' });
     const carol = await between.issue('carol', { commonName: 'carol' });
@@ -117,7 +117,7 @@ describe('client certificates of an API server', { skip, timeout: 30_000 }, () =
     server.useTls(tls);
   });
 
-  it('TLS 1.2 is refused when 1.3 is the least', async () => {
+  it('TLS 1.2 is rejected when 1.3 is the minimum', async () => {
     server.useTls({ ...tls, minVersion: 'TLSv1.3' });
     const ca = await readFile(authority.ca);
     const outcome = (maxVersion: 'TLSv1.2' | 'TLSv1.3'): Promise<string> =>

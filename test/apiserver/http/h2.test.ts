@@ -16,7 +16,7 @@ const TIMEOUT = { timeout: 20_000 };
 const { DATA, HEADERS, PRIORITY, RST_STREAM, SETTINGS, PUSH_PROMISE, PING, GOAWAY, WINDOW_UPDATE, CONTINUATION } =
   FrameType;
 
-/** The fields of a request, with others over them; an empty value drops a field. */
+/** Returns the fields of a request, with overrides; an empty value drops a field. */
 const fieldsOf = (path: string, others: Readonly<Record<string, string>> = {}): [string, string][] =>
   Object.entries({ ':method': 'POST', ':scheme': 'https', ':path': path, ':authority': 'localhost', ...others }).filter(
     ([, value]) => value !== '',
@@ -71,7 +71,7 @@ suite('the HTTP/2 of the API server', () => {
     h2.destroy();
   });
 
-  /** The text of an answer whose stream has ended. */
+  /** Returns the body of a response whose stream has ended. */
   const answer = async (client: FrameClient, streamId: number): Promise<string> => {
     assert.equal(await client.ended(streamId), true, 'the stream ends');
     return client.dataOf(streamId).toString();
@@ -120,7 +120,7 @@ suite('the HTTP/2 of the API server', () => {
     client.close();
   });
 
-  test('something else than SETTINGS first: GOAWAY PROTOCOL_ERROR', TIMEOUT, async () => {
+  test('a first frame other than SETTINGS: GOAWAY PROTOCOL_ERROR', TIMEOUT, async () => {
     const client = await FrameClient.connect(url, Buffer.concat([CLIENT_PREFACE, frame(PING, 0, 0, Buffer.alloc(8))]));
     assert.equal((await client.goAway())?.code, ErrorCode.PROTOCOL_ERROR);
     client.close();
@@ -254,7 +254,7 @@ suite('the HTTP/2 of the API server', () => {
     client.close();
   });
 
-  test('a request that its client gives up is aborted', TIMEOUT, async () => {
+  test('a request that its client cancels is aborted', TIMEOUT, async () => {
     const client = await FrameClient.connect(url);
     const before = aborted;
     client.send(get(1, '/wait'));
@@ -267,7 +267,7 @@ suite('the HTTP/2 of the API server', () => {
     assert.equal(aborted, before + 2, 'a connection that goes takes its requests along');
   });
 
-  test('a long answer keeps to the windows of its client', TIMEOUT, async () => {
+  test('a long response respects the windows of its client', TIMEOUT, async () => {
     const client = await FrameClient.connect(url, Buffer.concat([CLIENT_PREFACE, settings([Setting.INITIAL_WINDOW_SIZE, 20_000])])); // biome-ignore format: a line
     client.send(get(1, '/large'));
     await client.settle();
@@ -288,7 +288,7 @@ suite('the HTTP/2 of the API server', () => {
     client.close();
   });
 
-  test('a handler that fails costs its stream and nothing else', TIMEOUT, async () => {
+  test('a failing handler affects only its own stream', TIMEOUT, async () => {
     const before = defects.length;
     const client = await FrameClient.connect(url);
     client.send(get(1, '/fail'));

@@ -44,7 +44,7 @@ function decoded(bytes: Uint8Array, schema: Schema): JsonObject {
   return { kind, apiVersion, ...object };
 }
 
-describe('clients that take nothing but protobuf', () => {
+describe('clients that accept only protobuf', () => {
   const maps = listKind(configMap, listMeta);
   const metadata = listKind(partialObjectMetadata, listMeta);
   type Row = [method: string, path: string, accept: string, status: number, schema: Schema];
@@ -90,7 +90,7 @@ describe('clients that take nothing but protobuf', () => {
     ['GET', MAPS, 'text/html'],
   ];
   for (const [method, path, accept] of refused) {
-    it(`${method} ${path} is not there as ${accept}`, async () => {
+    it(`${method} ${path} is not available as ${accept}`, async () => {
       const answer = await ask(method, path, accept);
       assert.equal(answer.status, 406);
     });

@@ -71,7 +71,7 @@ describe('TLS', { timeout: 15_000 }, () => {
       sent.end(body);
     });
 
-  it('knows clients by the certificates of its CA, over HTTP/1.1', async () => {
+  it('identifies clients by the certificates of its CA, over HTTP/1.1', async () => {
     assert.deepEqual(await overHttp1(alice, 'hello'), {
       commonName: 'alice',
       organizations: ['admins', 'people'],

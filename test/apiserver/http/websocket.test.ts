@@ -116,7 +116,7 @@ async function open(path: string, headers: Readonly<Record<string, string>> = {}
 }
 
 describe('a watch over a WebSocket', () => {
-  it('sends an event a message, as text', async () => {
+  it('sends one event per message, as text', async () => {
     const client = await open(WATCH);
     const head = await client.head();
     assert.match(head, /^HTTP\/1\.1 101 Switching Protocols\r\n/);
@@ -147,7 +147,7 @@ describe('a watch over a WebSocket', () => {
     assert.equal(frame?.payload.toString('latin1', 0, 7), '\n\x05ADDED');
   });
 
-  it('ends in order when its time is over', async () => {
+  it('closes cleanly at its timeout', async () => {
     const client = await open(`${WATCH}&timeoutSeconds=1&resourceVersion=1&fieldSelector=metadata.name=none`);
     await client.head();
     const frame = await client.frame();
@@ -192,7 +192,7 @@ describe('a watch over a WebSocket', () => {
     });
   }
 
-  it('is not for other upgrades: those are served as if nothing was asked, body and next request included', async () => {
+  it('ignores other upgrades: they are served as plain requests, including the body and the next request', async () => {
     const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'h2c' } });
     const { hostname, port } = new URL(api.url);
     const client = new Client(connect(Number(port), hostname));

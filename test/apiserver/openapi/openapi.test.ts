@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { defineResource } from '../../../apiserver/registry/definition.ts';
 import { DOCUMENTS, get, json, type Node, served } from './kit.ts';
 
-test('every reference leads somewhere', () => {
+test('every reference resolves', () => {
   const { openApi } = served();
   for (const path of ['/openapi/v2', ...DOCUMENTS.map(([name]) => `/openapi/v3/${name}`)]) {
     const document = json(openApi, path);

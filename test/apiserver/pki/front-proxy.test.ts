@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { LEAF_VALIDITY_MS } from '../../../apiserver/pki/certificate.ts';
 import { ensureFrontProxy } from '../../../apiserver/pki/front-proxy.ts';
 
-test('front proxies of one directory share a CA, and show another certificate before the last has run out', async () => {
+test('front proxies of one directory share a CA, and present a new certificate before the last expires', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'keelson-front-proxy-'));
   try {
     const now = Date.now();

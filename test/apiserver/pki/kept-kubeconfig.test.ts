@@ -28,7 +28,7 @@ describe('a kubeconfig that is written again', () => {
     return readFile(path, 'utf8');
   };
 
-  it('is left alone while it fits', async () => {
+  it('is left unchanged while it is still valid', async () => {
     const config = fresh();
     config.contexts[0].context.namespace = 'x';
     const text = `# mine\n${stringify(config, { sortMapEntries: true })}`;
@@ -59,7 +59,7 @@ describe('a kubeconfig that is written again', () => {
     assert.deepEqual(parse(await written(stringify(config), here)), fresh());
   });
 
-  it('gets a context that leads to the cluster where there is none, and keeps one with another name', async () => {
+  it('gets a context for the cluster if it has none, and keeps one with another name', async () => {
     const config = fresh();
     assert.deepEqual(parse(await written(stringify({ ...config, contexts: null }), here)), config);
     config.contexts[0].name = 'home';

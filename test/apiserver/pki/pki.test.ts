@@ -43,7 +43,7 @@ describe('certificates', () => {
     assert.notEqual(serial(), serial());
   });
 
-  it('end when their CA ends', () => {
+  it('expire when their CA expires', () => {
     const old = createCa('old', NOW - 3_640 * 86_400_000);
     const leaf = new X509Certificate(issueClient(old, { commonName: 'a' }, NOW).certificatePem);
     assert.equal(Date.parse(leaf.validTo), Date.parse(new X509Certificate(old.certificatePem).validTo));
@@ -59,7 +59,7 @@ describe('certificates', () => {
     for (const [address, hex] of rows) assert.equal(addressBytes(address).toString('hex'), hex);
   });
 
-  it('let a client in over TLS, and only one of the same CA', async () => {
+  it('authenticate a client over TLS, and only one of the same CA', async () => {
     const serving = issueServing(ca, { commonName: 's' }, ['127.0.0.1'], NOW);
     const seen: boolean[] = [];
     const server = createServer(
@@ -154,7 +154,7 @@ describe('the PKI directory', () => {
 
 describe('PEM files given by flags', () => {
   const ca = createCa('x', NOW);
-  it('are judged in one line that names flag and file', () => {
+  it('are validated, with a one-line error that names flag and file', () => {
     assert.equal(certificatesOf(ca.certificatePem, 'f', '--x'), ca.certificatePem);
     assert.equal(privateKeyOf(ca.keyPem, 'f', '--x'), ca.keyPem);
     assert.equal(publicKeysOf(`${ca.keyPem}${ca.certificatePem}`, 'f', '--x').length, 2);

@@ -38,7 +38,7 @@ test('time spans as kubectl shows them', () => {
   for (const [ms, text] of rows) assert.equal(humanDuration(ms), text, String(ms));
 });
 
-test('ages of moments', () => {
+test('ages of timestamps', () => {
   const now = Date.parse('2020-01-01T00:01:00Z');
   assert.equal(ageOf('2020-01-01T00:00:00Z', now), '60s');
   assert.equal(ageOf(undefined, now), '<unknown>');

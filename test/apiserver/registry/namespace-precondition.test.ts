@@ -47,7 +47,7 @@ describe('a create is bound to its namespace as it was seen', { timeout: 20_000 
     await assert.rejects(createStale('a'), { code: 409, reason: 'AlreadyExists' });
   });
 
-  it('and looks again when it has', async () => {
+  it('and checks again when it has', async () => {
     const label = (current: KubeObject | undefined): KubeObject => ({
       ...current,
       metadata: { ...current?.metadata, labels: { a: 'b' } },
@@ -58,14 +58,14 @@ describe('a create is bound to its namespace as it was seen', { timeout: 20_000 
     assert.ok(isStored('a'));
   });
 
-  it('and is refused when it is being deleted', async () => {
+  it('and is rejected when it is being deleted', async () => {
     const { gone } = await made.registry.delete(namespaces, '', 'ns');
     assert.equal(gone, false);
     await assert.rejects(createStale('a'), { code: 403 });
     assert.ok(!isStored('a'));
   });
 
-  it('and is refused when it is gone', async () => {
+  it('and is rejected when it is gone', async () => {
     kv.delete1('/registry/namespaces/ns');
     await assert.rejects(createStale('a'), { code: 404 });
     assert.ok(!isStored('a'));

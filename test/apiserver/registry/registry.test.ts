@@ -211,7 +211,7 @@ describe('the registry', { timeout: 10_000 }, () => {
     );
   });
 
-  it('asks admission around the strategy, for clients only', async () => {
+  it('runs admission around the strategy, for clients only', async () => {
     const asked: string[] = [];
     const note = (step: string) => async (r: AdmissionRequest) => {
       asked.push(`${step} ${r.operation} ${r.name}`);

@@ -68,7 +68,7 @@ it('an update is recomputed when the cache is stale, whatever the outcome for th
   close();
 });
 
-it('a refusal and a change of nothing stand when the store has the same object', async () => {
+it('a rejection and a no-op update are final when the store has the same object', async () => {
   const { ours, close } = await twoServers();
   const before = await ours.get(configMaps, 'ns', 'a');
   const { object } = await ours.update(configMaps, 'ns', 'a', (current) => current as KubeObject);

@@ -11,7 +11,7 @@ const named = (plural: string, group = ''): ResourceDefinition =>
   resources.find((one) => one.plural === plural && one.group === group) as ResourceDefinition;
 const RBAC = 'rbac.authorization.k8s.io';
 
-/** As a request's object comes to validation. */
+/** Returns the object of a request as validation receives it. */
 function asked(definition: ResourceDefinition, body: Json): KubeObject {
   const { object } = conform(structuredClone(body), definition);
   applySchemaDefaults(object, definition);
@@ -211,7 +211,7 @@ test('leases', () => {
   assert.equal(leases.strategy.allowUnconditionalUpdate, false);
 });
 
-test('events are one thing in two groups', () => {
+test('events are one resource in two groups', () => {
   const core = named('events');
   const modern = named('events', 'events.k8s.io');
   const stored: KubeObject = {
@@ -313,8 +313,8 @@ test('custom resource definitions get their names and conversion', () => {
   });
 });
 
-test('questions are answered, not stored', async () => {
-  // Bindings change a Pod, and ComponentStatuses are made when they are read.
+test('reviews are answered, not stored', async () => {
+  // Bindings change a Pod, and ComponentStatuses are computed when they are read.
   const questions = resources.filter(({ group, stored }) => !stored && group !== '');
   assert.equal(questions.length, 6);
   for (const question of questions) {

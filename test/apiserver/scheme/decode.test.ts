@@ -65,7 +65,7 @@ test('unknown and duplicate fields are dropped and reported', () => {
   );
 });
 
-test('a value of another type is refused in the words of the real server', () => {
+test('a value of another type is rejected with the message of the real server', () => {
   const cannot = (text: string): string => `ConfigMap in version "v1" cannot be handled as a ConfigMap: ${text}`;
   const rows: readonly (readonly [body: Json, text: string])[] = [
     [{ data: { a: 1 } }, 'json: cannot unmarshal number into Go struct field ConfigMap.data of type string'],
@@ -155,7 +155,7 @@ test('a custom resource is pruned by its schema, its metadata by that of all obj
   assert.deepEqual(faults, ['unknown field "metadata.bogus"', 'unknown field "other"', 'unknown field "spec.sise"']);
 });
 
-test('a definition with every field goes through protobuf and back', () => {
+test('a definition with every field round-trips through protobuf', () => {
   const props = {
     $schema: 'http://json-schema.org/draft-04/schema#',
     type: 'object',
@@ -216,7 +216,7 @@ test('a definition with every field goes through protobuf and back', () => {
   }
 });
 
-test('protobuf that nests without end is refused', () => {
+test('extremely nested protobuf is rejected', () => {
   let props: Json = {};
   for (let i = 0; i < 400; i++) props = { not: props };
   const versions: Json = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: props } }];
@@ -237,7 +237,7 @@ test('fieldValidation is one of three', () => {
   assert.throws(() => fieldValidationOf('strict'), { code: 422 });
 });
 
-test('an empty text where there is a default means that nothing was said: programs that send protobuf write every text', () => {
+test('an empty string in a field with a default counts as unset, because protobuf clients write every string', () => {
   const pod = builtIn('Pod');
   const given = {
     metadata: { name: 'a' },

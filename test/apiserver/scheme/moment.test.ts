@@ -19,7 +19,7 @@ for (const [value, part] of [
   ['2026-01-01T00:60:00Z', 'minute'],
   ['2026-01-01T00:00:60Z', 'second'],
 ] as const)
-  it(`${value} is refused for its ${part}`, () => {
+  it(`${value} is rejected for its ${part}`, () => {
     const fault = `parsing time "${value}": ${part} out of range`;
     assert.deepEqual(readMoment(value, { isMicro: false }), { fault });
   });

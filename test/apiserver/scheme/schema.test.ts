@@ -89,7 +89,7 @@ test('defaults fill absent fields, from the outside in', () => {
   assert.deepEqual(other['a'], { b: 1 }, 'defaults are copied');
 });
 
-test('null is dropped where it may not be and nothing takes its place', () => {
+test('null is dropped from a non-nullable field without a default', () => {
   const text: Schema = { type: 'string' };
   const schema = object({
     plain: text,

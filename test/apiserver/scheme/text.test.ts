@@ -4,7 +4,7 @@ import { parseJson, TextError } from '../../../apiserver/scheme/json-text.ts';
 import { SCHEME_LIMITS } from '../../../apiserver/scheme/limits.ts';
 import { parseYaml, yamlText } from '../../../apiserver/scheme/yaml-text.ts';
 
-test('names that come twice are found, wherever they are; the last one counts', () => {
+test('duplicate names are found anywhere, and the last one wins', () => {
   const rows: readonly (readonly [text: string, faults: readonly string[]])[] = [
     ['{"a":1,"b":{"a":2}}', []],
     ['{"a":1,"a":2}', ['duplicate field "a"']],
@@ -20,7 +20,7 @@ test('names that come twice are found, wherever they are; the last one counts', 
   assert.deepEqual(parseJson('{"a":1,"a":2}').value, { a: 2 });
 });
 
-test('malformed, endless and treacherous JSON is refused', () => {
+test('malformed, extremely nested and hostile JSON is rejected', () => {
   const deep = '['.repeat(SCHEME_LIMITS.maxDepth + 1) + ']'.repeat(SCHEME_LIMITS.maxDepth + 1);
   const rows = ['', '{', '{"a":}', '{"a":1', '"abc', '{"a":1}}', '[1,]', 'nul', deep, '[1e400]'];
   for (const text of rows) assert.throws(() => parseJson(text), TextError, text.slice(0, 30));
@@ -95,7 +95,7 @@ test('JSON in the place of YAML means the same as in a document that only YAML c
     assert.throws(() => parseYaml(text), TextError, text);
 });
 
-test('YAML that is malformed or a bomb is refused', () => {
+test('malformed YAML and YAML bombs are rejected', () => {
   const bomb = ['a: &a [x,x,x,x,x,x,x,x,x,x]', ...'bcdefgh'].reduce(
     (text, name, i) =>
       i === 0

@@ -50,7 +50,7 @@ describe('label selectors', () => {
     `a=${'x'.repeat(64)}`,
     '=b',
   ]) {
-    it(`refuses ${JSON.stringify(bad)}`, () => assert.throws(() => parseLabelSelector(bad), { code: 400 }));
+    it(`rejects ${JSON.stringify(bad)}`, () => assert.throws(() => parseLabelSelector(bad), { code: 400 }));
   }
 });
 
@@ -88,6 +88,6 @@ describe('field selectors', () => {
     });
   }
   for (const bad of ['metadata.name', 'a=b=c', 'a=b\\x']) {
-    it(`refuses ${JSON.stringify(bad)}`, () => assert.throws(() => parseFieldSelector(bad), { code: 400 }));
+    it(`rejects ${JSON.stringify(bad)}`, () => assert.throws(() => parseFieldSelector(bad), { code: 400 }));
   }
 });

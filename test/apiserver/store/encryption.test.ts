@@ -42,7 +42,7 @@ describe('values of a kube-apiserver', () => {
     });
   }
 
-  it('are bound to their place by AES-GCM', () => {
+  it('are bound to their storage key by AES-GCM', () => {
     const stored = Buffer.from(WRITTEN['/registry/configmaps/default/c1'] ?? '', 'base64');
     assert.throws(
       () => transformerOf(CORE('configmaps')).fromStorage(stored, '/registry/configmaps/other/c1'),
@@ -87,7 +87,7 @@ describe('keys', () => {
       assert.throws(() => read(configOf(now), write(configOf(written))), new TransformError(why)));
   }
 
-  it('refuse values that were cut or changed', () => {
+  it('reject truncated or modified values', () => {
     for (const provider of ['aescbc', 'aesgcm', 'secretbox']) {
       const config = configOf(`${provider} one:a`);
       const stored = write(config);
@@ -150,7 +150,7 @@ describe('an EncryptionConfiguration', () => {
     ],
   ];
   for (const [config, why] of bad)
-    it(`is refused: ${why}`, () =>
+    it(`is rejected: ${why}`, () =>
       assert.throws(
         () => encryptionOf(config),
         (error) =>

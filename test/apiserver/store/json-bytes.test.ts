@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { findProperty } from '../../../apiserver/store/json-bytes.ts';
 
-it('a property is found behind texts of any length, wherever they have escapes', () => {
+it('a property is found after strings of any length, with escapes at any position', () => {
   for (const escaped of ['"', '\\', '\\"', '\\\\', '"}', 'é'])
     for (let before = 0; before < 140; before++)
       for (const after of ['', 'x']) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { storeFailure } from '../../../apiserver/store/store-failure.ts';
 import { StoreError } from '../../../base/store-error.ts';
 
-test("a failure of a store in the same process has etcd's text", () => {
+test("a failure of a store in the same process has etcd's message", () => {
   const attempt = { verb: 'create', resource: { group: '', resource: 'configmaps' }, write: true };
   const rows = [
     ['NO_SPACE', /etcdserver: mvcc: database space exceeded$/],

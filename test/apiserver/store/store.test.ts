@@ -91,7 +91,7 @@ describe('bytes of objects', () => {
 });
 
 describe('leases', () => {
-  it('are shared by objects that come close together', async () => {
+  it('are shared by objects that are created close together', async () => {
     const clock = new ManualClock(0);
     const pool = new LeasePool(new MemoryKv(), clock);
     const first = await pool.leaseFor(3600);

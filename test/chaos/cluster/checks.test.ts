@@ -4,7 +4,7 @@ import { RevisionLog } from '../../../chaos/checkers/revision-log.ts';
 import { longestGap } from '../../../chaos/cluster/probe.ts';
 import { checkCalls, type RecordedCall } from '../../../chaos/cluster/workloads/calls.ts';
 
-/** Two clients on one register; every test breaks one thing of this. */
+/** Two clients on one register; each test breaks one aspect of this history. */
 const CALLS: readonly RecordedCall[] = [
   put({ client: 1, start: 1, value: 'a', revision: 2 }),
   put({ client: 2, start: 3, value: 'b', revision: 3 }),
@@ -33,16 +33,16 @@ function logOf(...values: readonly string[]): RevisionLog {
   return log;
 }
 
-test('nothing is found where nothing is wrong', () => {
+test('a correct history has no findings', () => {
   assert.deepEqual(checkCalls(CALLS, logOf('a', 'b'), 'r/'), []);
 });
 
-test('an acknowledged write that is not there any more is found', () => {
+test('a lost acknowledged write is detected', () => {
   const found = checkCalls(CALLS, logOf('a'), 'r/');
   assert.match(found[0] ?? '', /client 2 was told that r\/1=b is revision 3, which holds nothing/);
 });
 
-test('a write that was applied twice is found', () => {
+test('a write that was applied twice is detected', () => {
   const calls = [...CALLS, put({ client: 3, start: 7, value: 'c', revision: undefined })];
   assert.match(checkCalls(calls, logOf('a', 'b', 'c', 'c'), 'r/')[0] ?? '', /c was applied more than once/);
 });
@@ -52,7 +52,7 @@ test('a read of an already overwritten value is detected', () => {
   assert.match(checkCalls(calls, logOf('a', 'b'), 'r/')[0] ?? '', /no order of 3 operations before it allows/);
 });
 
-test('a revision that goes back is found', () => {
+test('a revision that decreases is detected', () => {
   const calls = [...CALLS, get({ client: 2, start: 7, value: 'b', revision: 2 })];
   assert.match(checkCalls(calls, logOf('a', 'b'), 'r/')[0] ?? '', /was told revision 2, after/);
 });

@@ -32,7 +32,7 @@ class Listener {
   }
 }
 
-/** The network, `b` behind it, and a connection of `a` that has said hello. */
+/** Returns the network, `b` behind it, and a connection from `a` that has sent its hello. */
 async function scene(): Promise<{ network: PeerNetwork; b: Listener; a: Socket; told(): string; heard(): string }> {
   const network = new PeerNetwork(new Prng(1));
   const b = new Listener();
@@ -89,7 +89,7 @@ test('a partition holds bytes back in both directions, and delivers them in orde
   await untilIs(told, 'two');
 });
 
-test('a cut in one direction leaves the other one open, and members that it does not name alone', async () => {
+test('a one-way cut leaves the other direction open, and other members unaffected', async () => {
   const { network, a, b, told, heard } = await scene();
   network.impair({ from: ['a'], to: ['b'], isCut: true });
   network.impair({ from: ['b'], to: ['c'], isCut: true });

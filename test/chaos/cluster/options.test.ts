@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { optionsOf, USAGE } from '../../../chaos/cluster/options.ts';
 
-test('the line that does it again does the same', () => {
+test('the printed command line reproduces the run', () => {
   const options = optionsOf(['--fault', 'kill,pause', '--minutes', '2', '--members', '5', '--seed', '7']);
   assert.ok(typeof options === 'object');
   const again = optionsOf(options.replay.split(' ').slice(4));

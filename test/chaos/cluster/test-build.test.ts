@@ -26,7 +26,7 @@ test('a failed sync loses only the writes since the last sync', async () => {
   await folder.remove();
 });
 
-test('reads and writes fail on order, and only then', async () => {
+test('reads and writes fail on demand, and only then', async () => {
   const folder = await temporaryFolder();
   const disk = new FaultyDisk(nodeDisk);
   const path = join(folder.path, 'file');
@@ -39,7 +39,7 @@ test('reads and writes fail on order, and only then', async () => {
   await folder.remove();
 });
 
-test('a skewed clock runs at its rate, jumps in its calendar, and never goes back', () => {
+test('a skewed clock runs at its rate, jumps in wall time, and never goes back', () => {
   let nowMs = 1000;
   const waits: number[] = [];
   const clock = new SkewedClock({

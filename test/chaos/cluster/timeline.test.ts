@@ -4,7 +4,7 @@ import { Journal } from '../../../chaos/cluster/journal.ts';
 import type { RunReport } from '../../../chaos/cluster/run.ts';
 import { timelineHtml } from '../../../chaos/cluster/timeline.ts';
 
-test('the timeline shows members, faults, gaps and findings, and trusts no text', () => {
+test('the timeline shows members, faults, gaps and findings, and escapes all text', () => {
   const journal = new Journal(() => undefined);
   for (let i = 0; i < 4; i++)
     journal.samples.push({

@@ -1,4 +1,4 @@
-/** An answer as it is compared. */
+/** A response in the form in which it is compared. */
 export interface Answer {
   readonly code: number | undefined;
   readonly text: string;

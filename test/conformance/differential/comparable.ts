@@ -4,13 +4,10 @@ import { decodeKeyValue } from '../../../proto/gen/etcd.ts';
 /** Fields that hold encoded KeyValues. */
 const KEY_VALUES: ReadonlySet<string> = new Set(['kvs', 'prevKv', 'prevKvs', 'kv']);
 
-/**
- * Lists without an order of their own: the keys of a lease come as from a Go map, members by ids that each cluster
- * chose.
- */
+/** Unordered lists: the keys of a lease come from a Go map, and members are sorted by ids that each cluster chose. */
 const UNORDERED: ReadonlySet<string> = new Set(['keys', 'members']);
 
-/** Numbers that depend on how a server works inside: only whether there is one is compared. */
+/** Numbers that depend on a server's internals: only their presence is compared. */
 const INNER: ReadonlySet<string> = new Set(['raftTerm', 'raftIndex', 'raftAppliedIndex', 'dbSize', 'dbSizeInUse']);
 
 /** Ids above this were chosen by a server; the steps use smaller ones. */
@@ -30,18 +27,18 @@ export class Names {
     this.#urls = urls;
   }
 
-  /** Gives an id its name before it comes up by itself. */
+  /** Names an id before it first appears. */
   name(id: bigint, name: string): void {
     this.#ids.set(id, name);
   }
 
-  /** The id that has a name; 0 when none has. */
+  /** Returns the id with this name, or 0 if there is none. */
   idOf(name: string): bigint {
     for (const [id, its] of this.#ids) if (its === name) return id;
     return 0n;
   }
 
-  /** The URL that has a name. */
+  /** Returns the URL with this name. */
   urlOf(name: string): string {
     return this.#urls.find(([, its]) => its === name)?.[0] ?? '';
   }

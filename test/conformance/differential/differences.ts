@@ -1,7 +1,7 @@
 import { ETCD_CLUSTER_VERSION, ETCD_SERVER_VERSION } from '../../../client/etcd-version.ts';
 import type { Answer } from './answer.ts';
 
-/** Where we mean to answer otherwise than the etcd that we are compared with. */
+/** An intended difference from the etcd that we are compared with. */
 export interface Difference {
   readonly id: string;
   readonly area: Area;
@@ -13,7 +13,7 @@ export interface Difference {
    * anything.
    */
   readonly ours: (theirs: Answer, is: Answer) => Answer;
-  /** The etcd that we are compared with does not survive the request: it is not asked. */
+  /** The request would crash the etcd that we are compared with, so it is not sent there. */
   readonly endsEtcd?: true;
 }
 
@@ -31,7 +31,7 @@ export const AREAS = [
 
 export type Area = (typeof AREAS)[number];
 
-/** A refusal with nothing else. */
+/** A rejection with no other content. */
 const rejects = (code: number, text: string) => (): Answer => ({ code, text, messages: [] });
 
 export const INVALID_SORT: Difference = {

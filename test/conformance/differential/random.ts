@@ -23,10 +23,10 @@ const LEASES = [0n, 0n, 0n, 501n, 502n, 503n];
 /** Nested at most this deep. */
 const MAX_DEPTH = 3;
 
-/** `count` requests by chance, from a store whose revision is `at`. */
+/** Returns `count` random requests for a store whose revision is `at`. */
 export function randomSteps(prng: Prng, at: number, count: number): readonly Ask[] {
   const steps: Ask[] = [];
-  // Where revisions are likely to be: about every second request makes one.
+  // Estimate the current revision: about every second request creates one.
   for (let i = 0; i < count; i++) steps.push(new Chance(prng, at + i / 2).step(i));
   return steps;
 }
@@ -137,7 +137,7 @@ class Chance {
     return this.#chance(60) ? '' : this.#of(KEYS);
   }
 
-  /** Mostly one that exists, now and then one of the future or of before the compaction. */
+  /** Usually an existing revision, sometimes a future or compacted one. */
   #revision(): number {
     return Math.max(1, Math.floor(this.#near) - this.#below(25) + 4);
   }

@@ -15,7 +15,7 @@ import {
   type WatchRequest,
 } from '../../../proto/gen/etcd.ts';
 
-/** Requests, as short as a table wants them. */
+/** Request builders that are short enough for tables. */
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 

@@ -16,7 +16,7 @@ import type { Ask, Line, Show, Step, Talk } from './step.ts';
 /** How long one line of a conversation may take. */
 const LINE_TIMEOUT_MS = 5_000;
 
-/** One of the two clusters that are asked the same. */
+/** One of the two clusters that receive the same requests. */
 export class Side {
   readonly #members: readonly RawGrpc[];
   readonly #names: Names;
@@ -179,7 +179,7 @@ class Heard {
     });
   }
 
-  /** The next messages; fewer when the stream ends or too much time goes by. */
+  /** Returns the next messages; fewer if the stream ends or the wait times out. */
   async take(count: number): Promise<readonly Buffer[]> {
     const deadline = Date.now() + LINE_TIMEOUT_MS;
     while (this.#messages.length < count && !this.#ended && Date.now() < deadline) {

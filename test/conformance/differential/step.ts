@@ -2,7 +2,7 @@ import type { Method } from '../../../proto/method.ts';
 import { framed } from '../../rpc/raw-grpc.ts';
 import type { Difference } from './differences.ts';
 
-/** How one message of an answer is shown: decoded, with nothing left out. */
+/** Presents one message of a response, fully decoded. */
 export type Show = (message: Uint8Array) => object;
 
 interface Common {
@@ -14,18 +14,18 @@ interface Common {
   readonly differs: Difference | undefined;
   /** Set where they may differ, and need not. */
   readonly mayDiffer: Difference | undefined;
-  /** Which member of the cluster is asked: 0 is the leader. */
+  /** The member that receives the request: 0 is the leader. */
   readonly member: number;
 }
 
-/** One request, sent whole and half-closed; all that comes back until the call ends. */
+/** One request, sent whole and half-closed; the result is everything received until the call ends. */
 export interface Ask extends Common {
   readonly kind: 'ask';
-  /** With gRPC's framing, well or badly. */
+  /** With valid or invalid gRPC framing. */
   readonly body: Uint8Array;
 }
 
-/** A stream that is talked on, line by line. */
+/** A conversation on a stream, line by line. */
 export interface Talk extends Common {
   readonly kind: 'talk';
   readonly lines: readonly Line[];
@@ -34,14 +34,14 @@ export interface Talk extends Common {
 /** An event on a stream. */
 export type Line =
   | { readonly type: 'send'; readonly body: Uint8Array }
-  /** Waits for that many messages more. */
+  /** Waits for that many more messages. */
   | { readonly type: 'await'; readonly count: number }
-  /** Waits a moment in which nothing may come. */
+  /** Waits for a period in which nothing may arrive. */
   | { readonly type: 'silence'; readonly forMs: number }
-  /** Another call meanwhile. */
+  /** Makes another call in the meantime. */
   | { readonly type: 'ask'; readonly ask: Ask }
   | { readonly type: 'halfClose' }
-  /** Waits for the end that the server puts. */
+  /** Waits for the server to end the stream. */
   | { readonly type: 'end' };
 
 export type Step = Ask | Talk;

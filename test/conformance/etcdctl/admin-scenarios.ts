@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { eventually } from '../../kit/process.ts';
 import type { Ctl, Scenario } from './scenario.ts';
 
-/** Users, roles, members, snapshots, mirrors and the health of it all. */
+/** Users, roles, members, snapshots, mirrors and health. */
 
 const ALL = { endpoints: [0, 1, 2] };
 const ROOT = '--user=root:secret';

@@ -12,7 +12,7 @@ import { differences, type Explained, Transcript } from './transcript.ts';
 
 /**
  * Every command of etcdctl 3.4 and 3.5, with its flags and formats, on three members of Keelson and on three of the
- * etcd that it came with: the same words, the same codes, the same revisions.
+ * matching etcd: the output, codes and revisions must be the same.
  */
 
 const LEARNER: Explained = {
@@ -95,7 +95,7 @@ for (const generation of GENERATIONS) {
       });
     }
 
-    test('every explained difference is still one', () => {
+    test('every explained difference still occurs', () => {
       assert.deepEqual(
         generation.explained.filter((reason) => !seen.has(reason)),
         [],

@@ -33,7 +33,7 @@ suite('locks and elections of etcdctl on three members', () => {
       { timeoutMs: 10_000, everyMs: 20 },
     );
 
-  test('etcdctl lock: one holder, and a killed one is followed', TIMEOUT, async () => {
+  test('etcdctl lock: one holder at a time, and a killed holder is succeeded', TIMEOUT, async () => {
     const first = etcdctl('lock', '--ttl=2', 'ctl');
     await first.waitFor(/ctl\/[0-9a-f]+/, 10_000);
     const second = etcdctl('lock', '--ttl=2', 'ctl');

@@ -9,7 +9,7 @@ async function grant(ctl: Ctl, seconds: number): Promise<string> {
   return /^lease ([0-9a-f]+)/.exec(await ctl.run(['lease', 'grant', String(seconds)]))?.[1] ?? '';
 }
 
-/** Waits for so many lines, so that both are stopped after the same ones. */
+/** Waits for `count` lines, so that both are stopped after the same output. */
 async function lines(running: Running, count: number): Promise<void> {
   await eventually(
     `${count} lines in ${JSON.stringify(running.output())} ${running.errors()}`,

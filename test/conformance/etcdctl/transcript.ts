@@ -9,9 +9,9 @@ export interface Entry {
 
 export interface CommandOptions {
   readonly input?: string;
-  /** Rows come in the order of ids, which are each cluster's own: sort them. */
+  /** Sort the rows, which are ordered by ids that differ between clusters. */
   readonly sorted?: boolean;
-  /** Sizes, hashes of whole files, raft's indexes: numbers that each store has its own of. */
+  /** Numbers that differ between stores: sizes, hashes of whole files, and Raft indexes. */
   readonly ownNumbers?: boolean;
   /** Only the first endpoint, for commands that print a row per endpoint or must reach a specific member. */
   readonly endpoints?: readonly number[];
@@ -44,7 +44,7 @@ export class Transcript {
     return result.stdout;
   }
 
-  /** Starts a command that goes on; `ended` stops and notes it. */
+  /** Starts a long-running command; `ended` stops and records it. */
   start(args: readonly string[], options: CommandOptions = {}): Running {
     const running = start(this.#etcdctl, [...this.#endpoints(options), ...args], { env: ENVIRONMENT });
     this.#running.add(running);
@@ -102,7 +102,7 @@ const ENVIRONMENT = { ETCDCTL_API: '3', GRPC_GO_LOG_SEVERITY_LEVEL: '' };
 type Rule = readonly [RegExp, string | ((whole: string, ...groups: string[]) => string)];
 
 const VOLATILE: readonly Rule[] = [
-  // etcdctl warns of a call that it cancelled itself, when that was still under way.
+  // etcdctl warns about a call that it cancelled itself, if the call was still in flight.
   [/^.*"msg":"retrying of unary invoker failed".*context canceled.*\n/gm, ''],
   [/"raft_term":\d+/g, '"raft_term":T'],
   [/"RaftTerm" : \d+/g, '"RaftTerm" : T'],
@@ -111,7 +111,7 @@ const VOLATILE: readonly Rule[] = [
   [/took(:? =)? ?"?\d+(\.\d+)?[mµn]?s"?/g, 'took$1 S'],
   [/"took":"[^"]*"/g, '"took":S'],
   [/"ts":("[^"]*"|[\d.]+)/g, '"ts":T'],
-  // The id is made of the URLs and the second: added twice within one second it is the id that is there already.
+  // The id is derived from the URLs and the current second, so adding twice within one second yields an existing id.
   [/member ID already exist\b/g, 'Peer URLs already exists'],
   [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d{4})?/g, 'T'],
   [/"target":"[^"]*"/g, '"target":U'],
@@ -120,7 +120,7 @@ const VOLATILE: readonly Rule[] = [
   [/attached keys\(\[(.*?)\]\)/g, (_, keys: string) => `attached keys(${keys.split(' ').sort()})`],
   [/("keys":)(\[.*?\])/g, (_, name: string, keys: string) => name + JSON.parse(keys).sort()],
   [/(?:"Key" : "[^"]*"\n)+/g, (keys) => `${keys.trim().split('\n').sort().join('\n')}\n`],
-  // Where a Go program was when it gave up, with the addresses of its run.
+  // The stack trace of a Go program that aborted, with addresses that vary between runs.
   [/\ngoroutine [\s\S]*?(?=exit \d)/g, '\ngoroutines\n'],
   // The width of a table depends on its content.
   [/-{2,}/g, '--'],
@@ -160,13 +160,13 @@ function sortedMembers(line: string): string {
   return JSON.stringify(response).replace(/:"(\d{15,})"/g, ':$1');
 }
 
-/** Ids first would be no order at all. */
+/** Sorting by id would give an arbitrary order. */
 function byNames(a: string, b: string): number {
   const key = (line: string): string => line.replace(/\b[0-9a-f]{14,16}\b/g, '').replace(/\s+/g, ' ');
   return key(a) < key(b) ? -1 : 1;
 }
 
-/** A difference that is meant: where it shows, and why. */
+/** An intended difference: where it appears, and why. */
 export interface Explained {
   readonly command: RegExp;
   readonly reason: string;

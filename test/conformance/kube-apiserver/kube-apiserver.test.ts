@@ -87,7 +87,7 @@ for (const [name, startStore] of Object.entries(STORES)) {
       await kubectl.ok(['delete', 'crd', 'widgets.example.test']);
     });
 
-    test('events are stored with a lease, and go with it', { timeout: 90_000 }, async () => {
+    test('events are stored with a lease, and expire with it', { timeout: 90_000 }, async () => {
       const created = await kube.api.call('POST', '/api/v1/namespaces/default/events', EVENT);
       assert.equal(created.status, 201, created.body.message);
       const { stdout } = await etcdctl('get', '/registry/events/default/', '--prefix', '-w', 'json');
@@ -117,7 +117,7 @@ for (const [name, startStore] of Object.entries(STORES)) {
       assert.equal(paged.length, 25, 'what was deleted after the first page is still on the third');
     });
 
-    test('the leader is killed under load, twice: nothing acknowledged is lost, watches go on', {
+    test('the leader is killed under load, twice: nothing acknowledged is lost, watches continue', {
       timeout: 240_000,
     }, async (t) => {
       const load = await Load.start(kube, { writers: 6, counters: 3 });

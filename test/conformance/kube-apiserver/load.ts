@@ -51,7 +51,7 @@ export class Load {
       .catch((error) => load.#problems.push(`watch: ${error}`));
     load.#work = Promise.all([
       ...Array.from({ length: size.writers }, (_, w) => load.#write(w)),
-      // Two at each counter, so that they get into each other's way.
+      // Two per counter, so that they conflict.
       ...Array.from({ length: 2 * size.counters }, (_, i) => load.#count(`counter-${i % size.counters}`)),
     ]);
     return load;
@@ -123,7 +123,7 @@ export class Load {
     }
   }
 
-  /** One watch, from before the load to its end: an end of it, an error, or a step back in time is a problem. */
+  /** One watch for the whole load: an early end, an error or a decreasing revision is a problem. */
   async #watch(from: string): Promise<void> {
     let last = Number(from);
     const path = `${PATH}?watch=true&resourceVersion=${from}&timeoutSeconds=600`;
@@ -140,7 +140,7 @@ export class Load {
     if (!this.#watching.signal.aborted) this.#problems.push('the watch ended');
   }
 
-  /** The watch has seen each object once, each step of a counter once and in order, and nothing that is not there. */
+  /** Checks that the watch has seen each object once, each step of a counter once and in order, and nothing else. */
   async #everythingWatched(
     there: ReadonlyMap<string, { readonly data?: Readonly<Record<string, string>> }>,
   ): Promise<void> {

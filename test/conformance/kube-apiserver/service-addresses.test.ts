@@ -47,7 +47,7 @@ describe('Services of two API servers', { skip: KUBE_APISERVER === undefined, co
     await folder?.remove();
   });
 
-  test('have no address and no port in common, and free ones are given again', { timeout: 120_000 }, async () => {
+  test('have no address and no port in common, and freed ones are reused', { timeout: 120_000 }, async () => {
     const names = Array.from({ length: 80 }, (_, i) => `service-${i}`);
     const serverOf = (i: number): KubeApi => (i % 2 === 0 ? kube.api : api);
     const make = (name: string, i: number) =>

@@ -75,7 +75,7 @@ async function play(kubectl: Kubectl | undefined, { name, steps, kinds }: Scenar
   }
   const fields = '{.type} {.reason} {.involvedObject.kind}/{.involvedObject.name} {.message}';
   const events = await run(['get', 'events', '-o', `jsonpath={range .items[*]}${fields}{"\\n"}{end}`]);
-  // Which of many similar events are combined is by chance.
+  // Which of many similar events are combined is random.
   const reported = events.split('\n').filter((line) => !/ FailedScheduling | Pod\/|combined from similar/.test(line));
   // The case of some messages differs between Kubernetes 1.34 and 1.36.
   return [...seen, ...new Set(reported.map((line) => comparable(line).toLowerCase()).sort())];

@@ -152,12 +152,12 @@ function componentsSuite(contentType: ContentType): void {
     await ok('delete', 'namespace', 'bounded', '--timeout=40s');
   });
 
-  test('a namespace goes with all that is in it', { timeout: 60_000 }, async () => {
+  test('deleting a namespace deletes its content', { timeout: 60_000 }, async () => {
     await ok('delete', 'namespace', 'small', '--timeout=40s');
     assert.equal(await ok('-n', 'small', 'get', 'deployments,pods,secrets', '-o', 'name'), '');
   });
 
-  test('another controller manager goes on with a rollout when the leader is killed', {
+  test('another controller manager continues a rollout when the leader is killed', {
     timeout: 180_000,
   }, async () => {
     const leader = await leaderOf(kubectl, 'kube-controller-manager');
@@ -179,7 +179,7 @@ function componentsSuite(contentType: ContentType): void {
     assert.equal(await ok('get', 'replicasets,pods', '-l', 'app=web', '-o', 'name'), '');
   });
 
-  test("the API server's own controllers rest, and take over when manager and scheduler are killed", {
+  test("the API server's own controllers pause, and take over when manager and scheduler are killed", {
     timeout: 120_000,
   }, async () => {
     const writerOf = (namespace: string): Promise<string> =>
@@ -187,7 +187,7 @@ function componentsSuite(contentType: ContentType): void {
     await ok('create', 'namespace', 'before');
     assert.equal(await writerOf('before'), 'kube-controller-manager');
     await Promise.all([standby?.stop('SIGKILL'), scheduler.stop('SIGKILL')]);
-    // Not until their leases have run out.
+    // Not until their leases have expired.
     await ok('create', 'namespace', 'after');
     assert.equal(await writerOf('after'), 'kube-apiserver');
     await ok('-n', 'after', 'create', 'deployment', 'late', '--image=late:1', '--replicas=2');

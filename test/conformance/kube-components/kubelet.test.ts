@@ -10,7 +10,7 @@ import { JOINING, MOUNTING } from './objects.ts';
 
 /**
  * An unmodified kubelet joins Keelson with a bootstrap token and runs Pods, over protobuf. Its container runtime is
- * pretended. Skipped where the program is not named, and for users that may not mount.
+ * fake. Skipped if the program is not configured, and for users that may not mount.
  */
 
 const SKIP =
@@ -64,7 +64,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     await becomes(`node ${NODE}`, heartbeat, new RegExp(`^(?!${heard}$)`));
   });
 
-  test('gets the certificate that it serves with when a person approves it', { timeout: 90_000 }, async () => {
+  test('gets its serving certificate when a person approves it', { timeout: 90_000 }, async () => {
     const request = '.items[?(@.spec.signerName=="kubernetes.io/kubelet-serving")].metadata.name';
     const name = await becomes('csr', request, /^csr-\w+/);
     await ok('certificate', 'approve', ...name.split(' '));
@@ -98,7 +98,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     await becomes('pod bad', '.status.phase', 'Failed');
   });
 
-  test('answers logs, exec and port-forward', { timeout: 90_000 }, async () => {
+  test('serves logs, exec and port-forward', { timeout: 90_000 }, async () => {
     const pod = await field('pods -l app=web', '.items[0].metadata.name');
     assert.equal(await ok('logs', pod), 'ready\n');
     assert.equal(await ok('exec', pod, '--', 'echo', 'hello'), 'hello\n');
@@ -116,7 +116,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     }
   });
 
-  test('may touch nothing but its own', { timeout: 60_000 }, async () => {
+  test('may access only its own objects', { timeout: 60_000 }, async () => {
     await ok('create', 'secret', 'generic', 'foreign', '--from-literal=a=b');
     await kubectl.ok(['create', '-f', '-'], '{"apiVersion":"v1","kind":"Node","metadata":{"name":"other"}}');
     const own = new Kubectl(client('KUBECTL_NEW'), kubelet.kubeconfig, join(folder.path, 'node-cache'));
@@ -134,7 +134,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     await ok('delete', 'node', 'other');
   });
 
-  test('lets deleted Pods go', { timeout: 90_000 }, async () => {
+  test('finishes the deletion of Pods', { timeout: 90_000 }, async () => {
     await ok('delete', 'deployment/web', 'job/once', 'pod/bad', '--cascade=foreground', '--timeout=60s');
     assert.equal(await ok('get', 'pods', '-o', 'name'), '');
     assert.deepEqual(kubelet.runtimeErrors, []);

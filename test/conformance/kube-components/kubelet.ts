@@ -10,11 +10,13 @@ import { serveStreams } from './cri/streaming.ts';
 /** The program to test with, when this machine has it. */
 export const KUBELET = process.env['KEELSON_TEST_KUBELET'];
 
-/** A node must be known by a name that leads to this machine: the API server asks its kubelet there. */
+/** The node's name must resolve to this machine, because the API server contacts its kubelet there. */
 export const NODE = 'localhost';
 export const TOKEN = { id: 'abcdef', secret: '0123456789abcdef' };
 
-/** Starts a cluster without simulated nodes that kubelets can join, and makes the CA of its requests to kubelets. */
+/**
+ * Starts a cluster that kubelets can join, without simulated nodes, and creates the CA for its requests to kubelets.
+ */
 export async function startJoinable(folder: string): Promise<Cluster> {
   const ca = createCa('requests-to-kubelets', Date.now());
   const client = issueClient(ca, { commonName: 'apiserver', organizations: ['system:masters'] }, Date.now());
@@ -43,8 +45,8 @@ export interface Kubelet {
 }
 
 /**
- * Starts an unmodified kubelet that has nothing but a bootstrap token, and a pretended container runtime. It mounts
- * volumes and writes below /var, so it has a mount namespace of its own, which ends with it.
+ * Starts an unmodified kubelet with only a bootstrap token, and a fake container runtime. It mounts volumes and writes
+ * under /var, so it has its own mount namespace, which ends with it.
  */
 export async function startKubelet(cluster: Cluster, folder: string): Promise<Kubelet> {
   const file = (name: string): string => join(folder, name);

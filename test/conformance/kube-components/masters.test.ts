@@ -96,7 +96,7 @@ function holdDown(cluster: Cluster, index: number): { release(): Promise<void> }
         try {
           process.kill(pid, 'SIGKILL');
         } catch {
-          // gone already
+          // already exited
         }
       }
       await pause(50);

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
  */
 const FOLDER = process.env['KEELSON_TEST_KUBERNETES_DATA'] ?? resolve('..', 'shared', 'data', 'kubernetes-1.36');
 
-/** For node:test's `skip`: false, or why. */
+/** For node:test's `skip`: false, or the reason. */
 export const noKubernetesData: string | false = existsSync(FOLDER)
   ? false
   : 'no data: set KEELSON_TEST_KUBERNETES_DATA';

@@ -35,7 +35,9 @@ const kinds: readonly WantedKind[] = [
 for (const kind of kinds) {
   const name = `${kind.group === '' ? 'core' : kind.group}.${kind.version}.${kind.kind}`;
 
-  test(`${name}: the golden protobuf is the golden JSON, and back to the byte`, { skip: noKubernetesData }, () => {
+  test(`${name}: the golden protobuf decodes to the golden JSON, and encodes back to the same bytes`, {
+    skip: noKubernetesData,
+  }, () => {
     const expected = kubernetesJson('golden', `${name}.json`) as KubeObject;
     const bytes = kubernetesBytes('golden', `${name}.pb`);
     const opened = decodeEnvelope(bytes, () => kind.schema);
@@ -58,7 +60,7 @@ function groupOf(object: KubeObject): { readonly group: string; readonly version
   return { group, version };
 }
 
-test('protobuf that is cut short or overwritten is refused, never more', { skip: noKubernetesData }, () => {
+test('truncated or overwritten protobuf causes at most a rejection', { skip: noKubernetesData }, () => {
   const wanted = kinds.find((kind) => kind.kind === 'ClusterRole') as WantedKind;
   const bytes = kubernetesBytes('golden', 'rbac.authorization.k8s.io.v1.ClusterRole.pb');
   for (let i = 0; i < bytes.length; i += 3) {

@@ -19,7 +19,9 @@ function facts(value: unknown): unknown {
 }
 
 for (const [name, file] of DOCUMENTS) {
-  test(`${name}: every schema is, but for its sentences, the real server's`, { skip: noKubernetesData }, () => {
+  test(`${name}: every schema matches the real server's, except for its descriptions`, {
+    skip: noKubernetesData,
+  }, () => {
     const { openApi } = served();
     const ours = json(openApi, `/openapi/v3/${name}`)['components']?.['schemas'] as Node;
     const real = (kubernetesJson('openapi', 'v3', file) as Node)['components']?.['schemas'] as Node;
@@ -54,7 +56,7 @@ for (const [name, file] of DOCUMENTS) {
 const parametersOf = (item: Node | undefined): readonly string[] =>
   ((item?.['parameters'] ?? []) as unknown as readonly { name: string }[]).map(({ name }) => name);
 
-test('v2: every definition is, but for its sentences, the real server’s', { skip: noKubernetesData }, () => {
+test('v2: every definition matches the real server’s, except for its descriptions', { skip: noKubernetesData }, () => {
   const { openApi } = served();
   const ours = json(openApi, '/openapi/v2')['definitions'] as Node;
   const real = (kubernetesJson('openapi', 'openapi_v2.json') as Node)['definitions'] as Node;

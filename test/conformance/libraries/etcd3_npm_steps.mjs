@@ -207,8 +207,8 @@ async function authentication() {
 }
 
 /**
- * The member that most calls go to dies: with the client's own retry policy every call gets through, and the watch goes
- * on.
+ * The member that gets most calls dies: with the client's own retry policy every call succeeds, and the watch
+ * continues.
  */
 async function failover() {
   const survivor = new Etcd3({

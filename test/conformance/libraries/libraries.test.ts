@@ -7,8 +7,8 @@ import { start } from '../../kit/process.ts';
 import { python } from '../../kit/python.ts';
 
 /**
- * Client libraries: Debian's python3-etcd3 (gRPC) and python3-etcd3gw (the JSON gateway), and npm's etcd3. Each takes
- * the same steps on three members of Keelson and of etcd, and comes to the same words.
+ * Client libraries: Debian's python3-etcd3 (gRPC) and python3-etcd3gw (the JSON gateway), and npm's etcd3. Each runs
+ * the same steps on three members of Keelson and of etcd, and must print the same output.
  */
 
 const SCRIPTS = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'conformance', 'libraries');
@@ -53,7 +53,7 @@ for (const library of LIBRARIES) {
   });
 }
 
-/** The lines of a script; where it says `kill`, the leader is killed, and it goes on. */
+/** Returns the output lines of a script. When it prints `kill`, the leader is killed and the script continues. */
 async function steps(library: Library, store: Store): Promise<readonly string[]> {
   const { command, env } = library.command();
   const script = start(command, [join(SCRIPTS, library.script), ...library.args(store)], { env });

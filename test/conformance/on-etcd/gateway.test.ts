@@ -11,7 +11,7 @@ import { clientFrame, webSocket } from '../../rpc/raw-websocket.ts';
 
 const TIMEOUT = { timeout: 30_000 };
 
-/** Path, body, and for streams how many lines to read before going. */
+/** Path, body, and for streams the number of lines to read before disconnecting. */
 type Row = readonly [path: string, body: string, lines?: number];
 
 const K = b64('diff/a');
@@ -144,14 +144,14 @@ const ROWS: readonly Row[] = [
   ['/v3/kv/txn', '{"compare":[null]}'],
   ['/v3/kv/txn', '{"success":[{"request_put":[]}]}'],
   ['/v3/kv/put', `{"key":"\u00e9\u00e9","value":5}`],
-  // Where nothing is.
+  // Unknown paths.
   ['/v3/nothing', '{}'],
   ['/v3/kv/rangestream', '{}'],
   ['/v3/', '{}'],
   ['/v3/kv/range/', '{}'],
 ];
 
-/** Path, messages (each sent when that many have come as were sent before), and how many must come. */
+/** Path, messages (each sent once all earlier ones are answered), and the number of expected responses. */
 type SocketRow = readonly [
   name: string,
   path: string,
@@ -187,7 +187,7 @@ function headersIn(handshake: string): Readonly<Record<string, string>> {
   return { upgrade, connection, accept, protocol } as Readonly<Record<string, string>>;
 }
 
-suite('the JSON gateway answers as that of a real etcd', () => {
+suite('the JSON gateway responds like that of a real etcd', () => {
   let etcds: readonly RealEtcd[] = [];
   let kv: KvClient | undefined;
   let ours: FakeServer;
@@ -256,7 +256,7 @@ suite('the JSON gateway answers as that of a real etcd', () => {
     }
   });
 
-  test('nothing of this was a defect', () => {
+  test('none of this logged an internal error', () => {
     assert.deepEqual(ours.defects, []);
   });
 });

@@ -26,7 +26,7 @@ suite('the client over gRPC on a real etcd', () => {
     };
   });
 
-  test('another endpoint takes over when one dies, and a broken watch says so', TIMEOUT, async () => {
+  test('another endpoint takes over when one dies, and a broken watch reports it', TIMEOUT, async () => {
     const folder = await temporaryFolder();
     const etcd = await startRealEtcd(folder.path, 3);
     const client = connectKvClient({ endpoints: etcd.clientUrls });
@@ -45,7 +45,7 @@ suite('the client over gRPC on a real etcd', () => {
       );
       const broken = ends.filter((end) => end.status === 'rejected');
       assert.equal(broken.length, 1, 'the streams were spread over the members, and only one of them broke');
-      // A client that knows no endpoint but the dead one and a living one must not notice.
+      // A client with only one dead and one live endpoint must not notice.
       for (let i = 0; i < 6; i++) assert.equal(await countOf(client), 1);
       for (const watch of watches) watch.close();
     } finally {
@@ -57,7 +57,7 @@ suite('the client over gRPC on a real etcd', () => {
 });
 
 suite('the client of a cluster with authentication', {}, () => {
-  test('name and password earn a token, for calls and watches', TIMEOUT, async () => {
+  test('name and password obtain a token, for calls and watches', TIMEOUT, async () => {
     const folder = await temporaryFolder();
     const etcd = await startRealEtcd(folder.path);
     const known = connectKvClient({ endpoints: etcd.clientUrls, user: { username: 'root', password: 'secret' } });
@@ -74,7 +74,7 @@ suite('the client of a cluster with authentication', {}, () => {
       assert.equal((await watch.next())?.[0]?.created, true);
       await known.put({ ...EMPTY_PUT_REQUEST, key: 'failover' });
       assert.equal(await countOf(known), 1);
-      // The store's own users change: the token's revision is old, and a new one is fetched unseen.
+      // The store's users change: the token's revision is stale, and a new token is fetched transparently.
       await etcdctl('--user', 'root:secret', 'role', 'add', 'other');
       assert.equal(await countOf(known), 1);
       await assert.rejects(countOf(wrong), { message: /authentication failed/ });
@@ -89,27 +89,23 @@ suite('the client of a cluster with authentication', {}, () => {
 });
 
 suite('the client over gRPC without a server', () => {
-  test(
-    'a read ends at its deadline, a write that was never sent too, and a closed client refuses',
-    TIMEOUT,
-    async () => {
-      const [port] = await freePorts(1);
-      const client = connectKvClient({ endpoints: [`http://127.0.0.1:${port}`] });
-      const started = Date.now();
-      const range = client.range({ ...EMPTY_RANGE_REQUEST, key: 'a' }, { timeoutMs: 400 });
-      await assert.rejects(range, (error: { code?: string }) =>
-        ['DEADLINE_EXCEEDED', 'TIMEOUT_CONNECTION_LOST'].includes(error.code ?? ''),
-      );
-      const put = client.put({ ...EMPTY_PUT_REQUEST, key: 'a' }, { timeoutMs: 400 });
-      await assert.rejects(put, { name: 'StoreError' });
-      assert.ok(Date.now() - started < 5_000);
-      const watch = client.watch();
-      watch.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: 'a' });
-      await assert.rejects(watch.next(), { name: 'StoreError' });
-      await client.close();
-      await assert.rejects(client.range({ ...EMPTY_RANGE_REQUEST, key: 'a' }), { code: 'STOPPED' });
-    },
-  );
+  test('a read and an unsent write end at their deadlines, and a closed client rejects calls', TIMEOUT, async () => {
+    const [port] = await freePorts(1);
+    const client = connectKvClient({ endpoints: [`http://127.0.0.1:${port}`] });
+    const started = Date.now();
+    const range = client.range({ ...EMPTY_RANGE_REQUEST, key: 'a' }, { timeoutMs: 400 });
+    await assert.rejects(range, (error: { code?: string }) =>
+      ['DEADLINE_EXCEEDED', 'TIMEOUT_CONNECTION_LOST'].includes(error.code ?? ''),
+    );
+    const put = client.put({ ...EMPTY_PUT_REQUEST, key: 'a' }, { timeoutMs: 400 });
+    await assert.rejects(put, { name: 'StoreError' });
+    assert.ok(Date.now() - started < 5_000);
+    const watch = client.watch();
+    watch.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: 'a' });
+    await assert.rejects(watch.next(), { name: 'StoreError' });
+    await client.close();
+    await assert.rejects(client.range({ ...EMPTY_RANGE_REQUEST, key: 'a' }), { code: 'STOPPED' });
+  });
 
   test('a call that is cancelled while it waits ends at once', TIMEOUT, async () => {
     const [port] = await freePorts(1);

@@ -35,14 +35,14 @@ test('the machine answers and hashes as a real etcd does', {
   }
 });
 
-/** Which of a transaction's errors comes first differs: 3.5 looks at all puts before it looks at a range. */
+/** The first error of a transaction differs: 3.5 checks all puts before any range. */
 function assertSameAnswer(actual: Plain, expected: Plain, message: string): void {
   if (message.includes('"txn"') && 'error' in actual && 'error' in expected) return;
   assert.deepEqual(actual, expected, message);
 }
 
 async function assertSameHash(world: World, url: string, revision: number): Promise<void> {
-  // Where it has compacted etcd answers with the hash that it made then, which goes back to the compaction before.
+  // At its compact revision etcd returns the hash that it computed then, which starts at the previous compaction.
   if (revision <= world.machine.compactRevision) return;
   let actual: Plain;
   try {
@@ -55,8 +55,8 @@ async function assertSameHash(world: World, url: string, revision: number): Prom
 }
 
 /**
- * etcd lets a transaction delete from a key on and put one of those keys. It then stops when the put keeps a value, and
- * its compaction at that revision loses the key; so it is not asked for that.
+ * etcd lets a transaction delete from a key onward and put one of those keys. It then stops if the put keeps a value,
+ * and its compaction at that revision loses the key, so such requests are not sent to it.
  */
 function etcdCopes(body: CommandBody): boolean {
   if (body.case !== 'txn') return true;
@@ -96,7 +96,7 @@ function rangeNearNow(request: RangeRequest, revision: number): RangeRequest {
   const near = (one: number): number => (one === 0 ? 0 : shifted(one, revision));
   return {
     ...request,
-    // etcd does not sort stably, so ties would be left to chance.
+    // etcd's sort is not stable, so the order of ties would be random.
     sortTarget: request.sortTarget === 0 ? 0 : 3,
     revision: near(request.revision),
     minModRevision: near(request.minModRevision),

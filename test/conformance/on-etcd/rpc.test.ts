@@ -117,7 +117,7 @@ eachTransport('etcdctl through our server to a real etcd', {}, (_, transport) =>
     assert.match(result.stderr, /Unimplemented/);
   });
 
-  test('nothing of this was a defect', () => {
+  test('none of this logged an internal error', () => {
     assert.deepEqual(proxy.served.defects, []);
   });
 });

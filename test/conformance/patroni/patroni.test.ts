@@ -28,7 +28,7 @@ after(async () => {
   await folder?.remove();
 });
 
-test('a primary and a replica find their places', { timeout: 120_000 }, async () => {
+test('a primary and a replica assume their roles', { timeout: 120_000 }, async () => {
   const [north, south] = both();
   north.start();
   await eventually('north is primary', async () => (await north.is('primary')) || undefined, within(60, north));
@@ -46,7 +46,7 @@ test('a primary and a replica find their places', { timeout: 120_000 }, async ()
   assert.equal(made.code, 0, made.stderr);
 });
 
-test('the store’s leader is killed: the primary stays, and takes writes all along', { timeout: 120_000 }, async (t) => {
+test('the store’s leader is killed: the primary stays, and keeps accepting writes', { timeout: 120_000 }, async (t) => {
   const [north, south] = both();
   const leader = await leaderOf(store);
   process.kill(store.processes[leader]?.pid ?? 0, 'SIGKILL');
@@ -81,7 +81,7 @@ test('the primary is killed: the replica takes over', { timeout: 120_000 }, asyn
   const seconds = (Date.now() - at) / 1000;
   t.diagnostic(`taken over after ${seconds.toFixed(1)} s, of which up to ${TIMING.ttl} s are the time to live`);
   assert.ok(seconds < TIMING.ttl + 15);
-  // It says so when it holds the leader's key; PostgreSQL is promoted a moment later.
+  // Patroni reports the role once it holds the leader key; PostgreSQL is promoted a moment later.
   await eventually(
     'south takes writes',
     async () => ((await south.sql('insert into orders values (1000000)')).code === 0 ? true : undefined),

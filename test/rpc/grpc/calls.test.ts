@@ -154,7 +154,7 @@ eachTransport('gRPC: calls as grpc-go answers them', {}, (serveFake, transport) 
     assert.equal(seen.signal?.aborted, true);
   });
 
-  test('a call that is cancelled, or whose connection goes, fires its signal', TIMEOUT, async (t) => {
+  test('a call that is cancelled, or whose connection closes, fires its signal', TIMEOUT, async (t) => {
     const signals: CancelSignal[] = [];
     const fake = await serveFake(
       fakeKv({
@@ -218,9 +218,9 @@ eachTransport('gRPC: calls as grpc-go answers them', {}, (serveFake, transport) 
     }
   });
 
-  // From Node 24 on, a closing session of node:http2, on which grpc-js stands, says that it has taken no stream (GOAWAY
-  // with stream 0): clients then give up calls that it still answers.
-  test('closing lets calls finish that are under way, and takes no new ones', {
+  // From Node 24 on, a closing node:http2 session, on which grpc-js is built, reports that it has accepted no stream
+  // (GOAWAY with stream 0), so clients abandon calls that it still answers.
+  test('closing lets calls in flight finish, and accepts no new ones', {
     ...TIMEOUT,
     skip: transport !== 'own' && Number.parseInt(process.versions.node, 10) >= 24,
   }, async () => {
@@ -238,8 +238,8 @@ eachTransport('gRPC: calls as grpc-go answers them', {}, (serveFake, transport) 
     raw.close();
   });
 
-  // grpc-js says nothing before the client has ended its half.
-  test('a stream that the server ends while the client could go on', {
+  // grpc-js sends nothing before the client has half-closed.
+  test('the server ends a stream that the client has not closed', {
     ...TIMEOUT,
     skip: transport !== 'own',
   }, async (t) => {
@@ -253,7 +253,7 @@ eachTransport('gRPC: calls as grpc-go answers them', {}, (serveFake, transport) 
     assert.deepEqual([result.code, result.text], [GrpcCode.UNAVAILABLE, 'etcdserver: no leader']);
   });
 
-  test('a silent client is not cut off, one that goes without a word is forgotten', TIMEOUT, async (t) => {
+  test('an idle client is not disconnected, and one that vanishes is cleaned up', TIMEOUT, async (t) => {
     const fake = await serveFake(fakeKv());
     t.after(() => fake.server.close());
     const client = await FrameClient.connect(fake.url);

@@ -114,7 +114,7 @@ suite('HTTP/2: floods', () => {
       for (const id of ids) await client.wait(({ type, streamId }) => type === FrameType.DATA && streamId === id);
       client.send(...ids.map((id) => frame(RST_STREAM, 0, id, uint32(ErrorCode.CANCEL))));
       client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(32_768)));
-      client.frames.length = 0; // or each wait would look through all of them
+      client.frames.length = 0; // otherwise each wait would scan all of them
     }
     client.send(headers(99_999, callFields(RANGE)), data(99_999, range, Flag.END_STREAM));
     assert.equal(await client.ended(99_999), true);
@@ -134,7 +134,7 @@ suite('HTTP/2: floods', () => {
     client.close();
   });
 
-  test('half messages of many calls end with RESOURCE_EXHAUSTED before they fill the memory', TIMEOUT, async () => {
+  test('partial messages of many calls end with RESOURCE_EXHAUSTED before they fill the memory', TIMEOUT, async () => {
     const client = await FrameClient.connect(fake.url);
     const half = Buffer.alloc(16_384);
     half.writeUInt32BE(1_500_000, 1);
@@ -153,7 +153,7 @@ suite('HTTP/2: floods', () => {
     client.close();
   });
 
-  test('a header list that is too long is refused, and the connection goes on', TIMEOUT, async () => {
+  test('a header list that is too long is rejected, and the connection stays open', TIMEOUT, async () => {
     const client = await FrameClient.connect(fake.url);
     // One long field for the table, and then many times that.
     const long = Buffer.concat([Buffer.of(0x40, 1, 0x78), integer(3_000, 7), Buffer.alloc(3_000, 'y')]);

@@ -28,7 +28,7 @@ const rangeCall = (streamId: number): Buffer => {
   return Buffer.concat([headers(streamId, callFields(RANGE)), data(streamId, body, Flag.END_STREAM)]);
 };
 
-/** A store whose every answer has so many bytes. */
+/** Returns a store whose responses all have `sizeBytes` bytes. */
 function largeKv(sizeBytes: number, onCall: () => void = () => undefined): KvClient {
   const kvs = [Buffer.alloc(sizeBytes, 'x')];
   return fakeKv({
@@ -40,7 +40,7 @@ function largeKv(sizeBytes: number, onCall: () => void = () => undefined): KvCli
 }
 
 suite('HTTP/2 flow control', () => {
-  test('an answer keeps to the windows of stream and connection and to the frame size', TIMEOUT, async (t) => {
+  test('a response respects the stream and connection windows and the frame size', TIMEOUT, async (t) => {
     const fake = await served(t, largeKv(100_000));
     const client = await connected(
       t,
@@ -86,7 +86,7 @@ suite('HTTP/2 flow control', () => {
     assert.equal(await client.ended(5), true);
   });
 
-  test('a request longer than the window is let in, one beyond the window is not', TIMEOUT, async (t) => {
+  test('a request longer than the window is accepted, but data beyond the window is not', TIMEOUT, async (t) => {
     const never = new Promise<never>(() => undefined);
     const fake = await served(t, fakeKv({ leaseKeepAlive: () => never }));
     const client = await connected(t, fake.url);
@@ -127,7 +127,7 @@ suite('HTTP/2 flow control', () => {
     assert.equal(client.dataOf(1).length % answered, 0);
   });
 
-  test('a client that reads nothing holds so many answers and no more', TIMEOUT, async (t) => {
+  test('a client that reads nothing holds a bounded number of responses', TIMEOUT, async (t) => {
     let calls = 0;
     const fake = await served(
       t,
@@ -151,7 +151,7 @@ suite('HTTP/2 flow control', () => {
     assert.ok(calls > before, 'answers that nobody wants make room');
   });
 
-  test('answers that become ready together leave in one write', TIMEOUT, async (t) => {
+  test('responses that become ready together are sent in one write', TIMEOUT, async (t) => {
     let release: () => void = () => undefined;
     const gate = new Promise<void>((resolve) => {
       release = resolve;

@@ -41,7 +41,7 @@ suite('HTTP/2: anything a client may send', () => {
     await fake.server.close();
   });
 
-  test('ends in order or with GOAWAY, and touches no other connection', { timeout: 60_000 }, async () => {
+  test('ends cleanly or with GOAWAY, and affects no other connection', { timeout: 60_000 }, async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(anyFrame, { maxLength: 20 }),

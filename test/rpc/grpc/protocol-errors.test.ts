@@ -124,7 +124,7 @@ suite('HTTP/2: forbidden client behaviour', () => {
     });
   }
 
-  test('something else than SETTINGS first: GOAWAY PROTOCOL_ERROR', TIMEOUT, async () => {
+  test('a first frame other than SETTINGS: GOAWAY PROTOCOL_ERROR', TIMEOUT, async () => {
     const client = await FrameClient.connect(
       fake.url,
       Buffer.concat([CLIENT_PREFACE, frame(PING, 0, 0, Buffer.alloc(8))]),
@@ -292,7 +292,7 @@ suite('HTTP/2: permitted client behaviour', () => {
     });
   }
 
-  test('frames on a stream that the server has ended are passed over', TIMEOUT, async () => {
+  test('frames on a stream that the server has ended are ignored', TIMEOUT, async () => {
     const id = nextId;
     nextId += 2;
     client.send(headers(id, callFields('/nothing/Here')));

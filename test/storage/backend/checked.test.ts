@@ -65,7 +65,7 @@ test('a value under another key, or in another keyspace, does not pass', async (
     await assert.rejects(backend.get(space, utf8Bytes(key)), isCorrupt);
 });
 
-test('a backend of before there were checksums is upgraded once, also when the upgrade was cut off', async () => {
+test('a backend from before checksums is upgraded once, even if the upgrade was interrupted', async () => {
   for (let crashAfter = 0; crashAfter <= 40; crashAfter++) {
     const disk = new SimDisk({ prng: new Prng(crashAfter) });
     const stores = new MemoryBackends();

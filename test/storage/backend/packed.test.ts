@@ -57,7 +57,7 @@ backendSuite({
   },
 });
 
-test('whatever is written and deleted in whatever order, it reads as a map does, also after it was opened again', async () => {
+test('it reads like a map after any writes and deletes, even after reopening', async () => {
   for (let seed = 1; seed <= 150; seed++) {
     const chance = new Prng(seed);
     const stores = new MemoryBackends();
@@ -96,7 +96,7 @@ test('whatever is written and deleted in whatever order, it reads as a map does,
   }
 });
 
-test('new rows are only written; packs have their size, but for a row that is longer', async () => {
+test('new rows are only written; packs keep their size, except for a longer row', async () => {
   const stores = new MemoryBackends();
   const backend = await packedOver(stores).open('/db', 'revisionsFirst');
   const puts = (first: number, sizes: readonly number[]): BackendOp[] =>
@@ -110,7 +110,7 @@ test('new rows are only written; packs have their size, but for a row that is lo
   assert.ok(packs.length >= 5 && packs.length <= 9, `${packs.length} packs`);
 });
 
-test('rows that many deletes leave over are laid together again', async () => {
+test('rows that remain after many deletes are repacked', async () => {
   const stores = new MemoryBackends();
   const backend = await packedOver(stores).open('/db', 'revisionsFirst');
   const names = Array.from({ length: 2000 }, (_, i) => String(i).padStart(6, '0'));
@@ -196,7 +196,7 @@ test('a pack with missing or extra bytes is rejected', async () => {
   assert.equal(told.length, 1);
 });
 
-/** Nearly always new rows behind all others, as a member writes; now and then anything. */
+/** Almost always appends new rows, as a member does; occasionally makes an arbitrary change. */
 function changes(chance: Prng, next: () => number, model: Map<string, string>): BackendOp[] {
   const ops: BackendOp[] = [];
   const isOrderly = chance.chance(0.7);

@@ -122,7 +122,7 @@ test('data that was written once is not rewritten by later writes', async () => 
   await rm(directory, { recursive: true });
 });
 
-test('a key longer than the binding likes is found, read from and deleted', async () => {
+test('a key longer than the binding supports is found, read from and deleted', async () => {
   const directory = await temporaryDirectory();
   const backend = await openRocksBackend(nodeDisk, join(directory, 'db'), 'revisionsApart');
   const names = [4000, 5000, 70_000].map((length) => `user ${'x'.repeat(length)}`);
@@ -142,7 +142,7 @@ test('a key longer than the binding likes is found, read from and deleted', asyn
   await rm(directory, { recursive: true });
 });
 
-test('a database that is open is locked; one that cannot be made says where', async () => {
+test('an open database is locked; one that cannot be created reports its path', async () => {
   const directory = await temporaryDirectory();
   const backend = await openRocksBackend(nodeDisk, join(directory, 'db'), 'revisionsApart');
   const failsWith = (code: string) => (error: unknown) =>
@@ -156,7 +156,7 @@ test('a database that is open is locked; one that cannot be made says where', as
   await rm(directory, { recursive: true });
 });
 
-test('a process killed while it writes loses no write that it had synced, and no batch is half there or missing before another', {
+test('a process killed while it writes loses no synced write, and no batch is partial or missing before another', {
   timeout: 20_000,
 }, async () => {
   const directory = await temporaryDirectory();
@@ -177,10 +177,7 @@ test('a process killed while it writes loses no write that it had synced, and no
   await rm(directory, { recursive: true });
 });
 
-/**
- * Runs writer.ts until it has lived for `lifeMs` after its first sync; resolves with the last write that it knew to be
- * synced.
- */
+/** Runs writer.ts for `lifeMs` after its first sync; resolves with the last write that it knew to be synced. */
 async function writeUntilKilled(path: string, from: number, lifeMs: number): Promise<number> {
   const child = fork(fileURLToPath(new URL('./writer.js', import.meta.url)), [path, String(from)], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
@@ -268,7 +265,7 @@ test('a corrupt byte anywhere in a table file is reported as damage by the call 
       assert.ok(error instanceof DiskError, String(error));
       return error.code;
     } finally {
-      // A compaction that met it fails the last flush, too.
+      // A compaction that hit the damage also fails the last flush.
       await opened?.close().catch((error: DiskError) => assert.equal(error.code, 'CORRUPT'));
     }
   }

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { DiskError } from '../../../io/interfaces.ts';
 import type { Backend, BackendOp, BackendView, Keyspace } from '../../../storage/backend/backend.ts';
 
-/** A backend to be tried: each call gives an empty one, opened; `reopen` closes it and opens the same place again. */
+/** A backend under test: each call opens an empty one; `reopen` closes it and opens the same location again. */
 export interface Subject {
   readonly name: string;
   make(): Promise<{ backend: Backend; reopen(): Promise<Backend>; cleanUp(): Promise<void> }>;

@@ -14,9 +14,9 @@ import { appliedRow, compactRow, leaseRow } from '../../../storage/machine/rows.
 import { encodeTombstone, keyValueSize, writeKeyValue } from '../../../storage/mvcc/key-value.ts';
 import { fileBytes, memoryFile } from './kit.ts';
 
-/** Which row becomes which, both ways. */
+/** Tests the conversion of rows in both directions. */
 
-const LEASE = -5n; // ids are 64 bits with a sign
+const LEASE = -5n; // ids are signed 64-bit integers
 const KEEP = { bumpRevision: 0, dropAuth: false };
 
 async function exported(backend: Backend): Promise<BoltReader> {

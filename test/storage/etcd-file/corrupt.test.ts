@@ -110,7 +110,7 @@ for (const [what, damage, message] of TABLE) {
   });
 }
 
-test('a file that was cut says at which page', async () => {
+test('a truncated file reports the page', async () => {
   await assert.rejects(contentOf(sound.subarray(0, page(4) + 100)), {
     message: 'the file is cut short: it has 4 of 6 pages',
   });
@@ -164,7 +164,7 @@ test('a freelist must agree with the pages in use', async () => {
   for (const [bytes, message] of table) await assert.rejects(contentOf(bytes), { name: 'EtcdFileError', message });
 });
 
-test('a walk that leads back ends also without the audit', async () => {
+test('a cyclic walk ends even without the audit', async () => {
   for (const child of [2, 4]) {
     const bytes = Buffer.from(sound);
     bytes.writeUInt32LE(child, element(4, 1) + 8);

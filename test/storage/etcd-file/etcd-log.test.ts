@@ -66,7 +66,7 @@ test('entries after an index, across several files, each with its changes', asyn
     { index: 4, data: PUT },
     { index: 5, data: PUT },
     { index: 6, data: PUT },
-    { index: 5, data: Buffer.alloc(0) }, // a new leader takes the place of 5 and 6
+    { index: 5, data: Buffer.alloc(0) }, // a new leader overwrites 5 and 6
     { index: 6, data: PUBLISH },
     { index: 7, data: Buffer.from('members'), type: 1 },
     { index: 8, data: field(8, field(1, 60)) },
@@ -81,7 +81,7 @@ test('entries after an index, across several files, each with its changes', asyn
   assert.equal(await shown(1), '2! 3! 4! 5 6 7 8!');
 });
 
-test('a torn log, and none', async () => {
+test('a torn log, and a missing one', async () => {
   const { bytes } = file(0, [{ index: 1, data: PUT }]);
   const flipped = Buffer.from(bytes);
   flipped[40] = (flipped[40] ?? 0) ^ 1;

@@ -110,7 +110,7 @@ test('pieces are of 32 KiB, count down, and end with the digest', async () => {
   assert.deepEqual(Buffer.from(last), digest.digest());
 });
 
-test('a snapshot is of one moment, whatever is written while it is read; other calls are answered', async () => {
+test('a snapshot is consistent despite concurrent writes, and other calls are served', async () => {
   const before = await kv.hashKv({ revision: 0 });
   const blobs: Uint8Array[] = [];
   for await (const { blob } of kv.snapshot()) {
@@ -135,7 +135,7 @@ test('only a few run at a time; an abandoned one frees its slot', async () => {
   assert.ok((await snapshotOf(kv)).length > 0);
 });
 
-test('a caller that gives up', async () => {
+test('a caller that cancels', async () => {
   const abort = new AbortController();
   const pieces = kv.snapshot({ signal: abort.signal })[Symbol.asyncIterator]();
   await pieces.next();
@@ -207,7 +207,7 @@ test('nothing is left of a restore that failed, and nothing is written into a di
     });
   };
   const flipped = Buffer.from(bytes);
-  flipped.writeUInt32LE(1, 2 * 4096); // the first page says that it is another
+  flipped.writeUInt32LE(1, 2 * 4096); // the first page claims to be another
   await assert.rejects(attempt('flipped.db', flipped), { code: 'DIGEST' });
   await assert.rejects(attempt('flipped.db', flipped, { skipHashCheck: true }), { code: 'CORRUPT' });
   await assert.rejects(attempt('bare.db', bytes.subarray(0, -32)), {
@@ -244,7 +244,7 @@ test('an interrupted restore starts over, and no member starts on its remains', 
   assert.deepEqual(await readdir(dataDir), ['FORMAT', 'backend', 'lost+found', 'wal']);
 });
 
-test('a restore that was interrupted when all was there is finished by the next start, wherever it stopped', async () => {
+test('a restore that was interrupted after writing all data is finished by the next start, wherever it stopped', async () => {
   const dataDir = join(folder.path, 'whole');
   const config = { ...cluster.config('m1'), dataDir };
   const options = { path: file, skipHashCheck: false, bumpRevision: 0, dropAuth: false };
@@ -258,7 +258,7 @@ test('a restore that was interrupted when all was there is finished by the next 
   }
 });
 
-test('a restored member may start late, but is refused when it is restored again alone', async (t) => {
+test('a restored member may start late, but is rejected when it is restored again alone', async (t) => {
   const three = await RealCluster.create(3);
   t.after(() => three.destroy());
   const restore = async (name: string): Promise<void> => {

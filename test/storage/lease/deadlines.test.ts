@@ -23,7 +23,7 @@ test('a new leader gives every lease its TTL and the election timeout', () => {
   assert.deepEqual(deadlines.expired(11_000, 10), [2n, 1n]);
 });
 
-test('one that is granted later ends after its TTL; renewing starts it again', () => {
+test('a lease that is granted later expires after its TTL; renewing restarts it', () => {
   const deadlines = leading([]);
   deadlines.granted(7n, 10, 500);
   assert.equal(deadlines.remainingMs(7n, 500), 10_000);
@@ -41,14 +41,14 @@ test('an expired lease is not renewed any more, whether it has been revoked or n
   assert.deepEqual(deadlines.expired(5000, 10), []);
 });
 
-test('a revoke that did not come through is asked for again', () => {
+test('a revoke that was not committed is retried', () => {
   const deadlines = leading([[1n, 1]]);
   assert.deepEqual(deadlines.expired(2000, 10), [1n]);
   assert.deepEqual(deadlines.expired(2001, 10), []);
   assert.deepEqual(deadlines.expired(2000 + LEASE_LIMITS.revokeRetryMs, 10), [1n]);
 });
 
-test('many that end at once are revoked at the pace of the limit', () => {
+test('leases that expire together are revoked at the rate limit', () => {
   const many = Array.from({ length: 2500 }, (_, i) => [BigInt(i + 1), 1] as const);
   const deadlines = leading(many);
   let now = 2000;

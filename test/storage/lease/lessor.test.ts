@@ -21,7 +21,7 @@ for (const { name, id, ttl, error } of grants) {
   });
 }
 
-test('keys hang on a lease in byte order, and leave with it', () => {
+test('keys are attached to a lease in byte order, and are deleted with it', () => {
   const lessor = new Lessor();
   lessor.grant(2n, 5);
   lessor.grant(1n, 5);

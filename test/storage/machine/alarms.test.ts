@@ -94,12 +94,12 @@ suite('alarms', () => {
     assert.equal(codeOf(apply(world, PUT)), 'put');
   });
 
-  test('a type that is none is refused', () => {
+  test('an unknown type is rejected', () => {
     const world = new World();
     for (const type of [AlarmType.NONE, 77]) assert.equal(codeOf(apply(world, alarm(true, { type }))), 'UNKNOWN');
   });
 
-  test('come back from their rows', () => {
+  test('are restored from their rows', () => {
     const world = new World();
     apply(world, alarm(true));
     apply(world, alarm(true, { type: AlarmType.CORRUPT, memberID: 9n }));

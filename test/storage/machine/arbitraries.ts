@@ -12,7 +12,7 @@ import type {
 import { checkTxnRequest } from '../../../proto/validate.ts';
 import { op, put, range } from './world.ts';
 
-/** Requests over few keys, values and leases, so that they meet. */
+/** Requests over few keys, values and leases, so that they collide. */
 
 const key = fc.constantFrom('a', 'aa', 'ab', 'b', 'b\0', 'c', '\xff');
 const rangeEnd = fc.oneof(

@@ -38,7 +38,7 @@ function guarded(): World {
 
 const identityIn = (world: World, user: string): Identity => ({ user, authRevision: world.machine.auth.revision });
 
-test('rights are looked at when a command is applied, by the users and roles of then', () => {
+test('permissions are checked when a command is applied, against the users and roles at that time', () => {
   const world = guarded();
   const alice = identityIn(world, 'alice');
   const write: CommandBody = { case: 'put', put: put('w', '1') };
@@ -74,7 +74,7 @@ for (const body of ROOT_ONLY) {
   });
 }
 
-test('a token is made known only while the password that was checked still counts', () => {
+test('a token is registered only while the checked password is still current', () => {
   const world = guarded();
   const tokenDigest = utf8Bytes('digest');
   const ask = (user: string, authRevision: number): Applied =>
@@ -91,7 +91,7 @@ test('a token is made known only while the password that was checked still count
   assert.equal(outcome(ask('alice', world.machine.auth.revision)), 'AUTH_NOT_ENABLED');
 });
 
-test('users, roles and the revision come back from their rows', () => {
+test('users, roles and the revision are restored from their rows', () => {
   const world = guarded();
   world.apply(addUser('gone'));
   world.apply(change({ case: 'userDelete', userDelete: { name: 'gone' } }));

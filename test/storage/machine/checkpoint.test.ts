@@ -57,7 +57,7 @@ function lived(): World {
   return world;
 }
 
-test('a checkpoint makes the machine that the rows make', () => {
+test('a checkpoint restores the same machine as the rows', () => {
   const world = lived();
   const fromCheckpoint = world.restoredFromCheckpoint();
   assert.ok(fromCheckpoint !== undefined);
@@ -65,7 +65,7 @@ test('a checkpoint makes the machine that the rows make', () => {
   assert.deepEqual(told(world, fromCheckpoint), told(world, world.machine));
 });
 
-test('while a compaction is not done there is none', () => {
+test('there is no checkpoint during a compaction', () => {
   const world = lived();
   world.apply({ case: 'compaction', compaction: { revision: world.machine.revision, physical: false } });
   assert.equal(world.machine.checkpoint(), undefined);
@@ -86,7 +86,7 @@ function restoreOf(world: World, of: Checkpoint): BlocksRestore {
   return { accepted, block: (block) => restore.block(stored(block)), finish: () => void restore.finish() };
 }
 
-test('a checkpoint of another state is not taken', () => {
+test('a checkpoint of another state is ignored', () => {
   const world = lived();
   const checkpoint = world.machine.checkpoint();
   assert.ok(checkpoint !== undefined);
@@ -113,7 +113,7 @@ function changed(block: CheckpointBlock, column: number, change: (bytes: Uint8Ar
 const cutOff = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, -8);
 const huge = (bytes: Uint8Array): Uint8Array => bytes.fill(0xff, 0, 4);
 
-test('a block that cannot be is CORRUPT', () => {
+test('an invalid block is CORRUPT', () => {
   const world = lived();
   const checkpoint = world.machine.checkpoint();
   assert.ok(checkpoint !== undefined);

@@ -59,7 +59,7 @@ for (const { name, data, code, id } of undecodable) {
   });
 }
 
-test('a command of a later format stops the member, which would be another one than those that understand it', () => {
+test('a command of a later format stops the member, which would otherwise diverge', () => {
   const command = {
     ...EMPTY_COMMAND,
     format: COMMAND_FORMAT + 1,
@@ -73,7 +73,7 @@ test('a command of a later format stops the member, which would be another one t
 
 const isNewer = (error: unknown): boolean => error instanceof StoreError && error.code === 'UNIMPLEMENTED';
 
-test('whatever bytes are committed, apply answers', () => {
+test('apply returns a result for any committed bytes', () => {
   const type = fc.constantFrom('normal' as const, 'conf' as const);
   const entry = fc.record({ type, data: fc.uint8Array({ maxLength: 40 }) });
   fc.assert(

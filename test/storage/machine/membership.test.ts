@@ -136,7 +136,7 @@ test('a removed member never comes back', () => {
   assert.equal(codeOf(change(world, again)), 'MEMBER_NOT_FOUND');
 });
 
-test('a member says its name and addresses, and is given another', () => {
+test('a member publishes its name and addresses, and is updated', () => {
   const world = cluster();
   const named = { ID: 1n, name: 'one', clientURLs: ['http://client-1'] };
   assert.equal(world.apply({ case: 'memberAttributes', memberAttributes: named }).outcome.type, 'member');

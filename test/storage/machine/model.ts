@@ -35,7 +35,7 @@ interface Version {
   readonly kv: Kv | undefined;
 }
 
-/** An answer as plain data; `error` alone when there was one. */
+/** A response as plain data; only `error` if it failed. */
 export type Plain = Readonly<Record<string, unknown>>;
 
 export class Model {
@@ -76,7 +76,7 @@ export class Model {
     if (request.minCreateRevision !== 0) kvs = kvs.filter((kv) => kv.create >= request.minCreateRevision);
     const property = (['key', 'version', 'create', 'mod', 'value'] as const)[request.sortTarget] ?? 'key';
     const sign = request.sortOrder === 2 ? -1 : 1;
-    // etcd reads one key more than the limit before it sorts, unless an order or a filter is asked for.
+    // etcd reads one key more than the limit before it sorts, unless an order or a filter is requested.
     const filtered =
       request.maxModRevision + request.minModRevision + request.maxCreateRevision + request.minCreateRevision;
     if (request.sortOrder === 0 && filtered === 0 && request.limit > 0) kvs = kvs.slice(0, request.limit + 1);

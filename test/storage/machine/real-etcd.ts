@@ -10,7 +10,7 @@ import type {
 } from '../../../proto/gen/etcd.ts';
 import { failed, type Kv, type Plain } from './model.ts';
 
-/** A real etcd, asked through its JSON gateway, answering in the model's plain form. */
+/** A real etcd, queried through its JSON gateway, with responses in the model's plain form. */
 
 type Json = Readonly<Record<string, unknown>>;
 

@@ -37,7 +37,7 @@ const accused = (machine: Machine): readonly bigint[] =>
   machine.alarms(AlarmType.CORRUPT).map(({ memberID }) => memberID);
 
 suite('the hash of the state', () => {
-  test('is equal after the same entries, however they are batched, and goes on from its row', () => {
+  test('is equal after the same entries, however they are batched, and continues from its row', () => {
     const [one, two] = [founded(), founded()];
     for (const world of [one, two]) world.apply(PUT);
     one.machine.takeWrites();
@@ -102,7 +102,7 @@ suite('votes at a mark', () => {
     assert.deepEqual(accused(world.machine), []);
   });
 
-  test('a vote for another mark, or of a stranger, counts for nothing', () => {
+  test('a vote for another mark, or from a non-member, is ignored', () => {
     const world = founded();
     world.apply(MARK);
     const { mark, own } = world.machine.stateHash;

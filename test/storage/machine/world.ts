@@ -87,7 +87,7 @@ export class World {
     return plan.type === 'fetch' ? plan.finish(this.fetch(plan.revisions)).response : plan.response;
   }
 
-  /** Runs all compaction that is owed. */
+  /** Runs all pending compaction. */
   compactFully(maxKeys = 3): void {
     for (let ops = this.machine.compactionStep(maxKeys); ops; ops = this.machine.compactionStep(maxKeys))
       this.write(ops);
@@ -100,7 +100,7 @@ export class World {
     return { hash: hash.finish() ?? -1, compactRevision: hash.compactRevision, revision: hash.revision };
   }
 
-  /** The machine that the rows alone make. */
+  /** Returns a machine restored from the rows alone. */
   restored(): Machine {
     const restore = beginRestore();
     for (const name of RESTORE_ORDER) {
@@ -113,7 +113,7 @@ export class World {
     this.machine = this.restored();
   }
 
-  /** The machine that a checkpoint and the other rows make; undefined while a compaction is not done. */
+  /** Returns a machine restored from a checkpoint and the other rows, or undefined during a compaction. */
   restoredFromCheckpoint(): Machine | undefined {
     const checkpoint = this.machine.checkpoint();
     if (checkpoint === undefined) return undefined;
@@ -136,7 +136,7 @@ export class World {
   }
 }
 
-/** A block as it is found again. */
+/** Returns a block as it would be read back. */
 export function stored({ head, values }: CheckpointBlock): StoredBlock {
   return { head: Uint8Array.from(head), values: { sizeBytes: values.length, bytes: values, drop: () => undefined } };
 }

@@ -49,7 +49,7 @@ test('blocks of all sizes keep their content while others are allocated and free
   for (const each of held) assertFilled(arena, each);
 });
 
-test('memory that was given back goes to the next of the same size', () => {
+test('freed memory is reused for the next block of the same size', () => {
   const arena = new Arena(UNIT_BYTES);
   for (const units of [1, 7, 64, 65, 1000, 70_000]) {
     const blocks = Array.from({ length: 5 }, () => arena.take(units));
@@ -93,7 +93,7 @@ test('an arena loaded from an image has the same blocks and the same free space'
   for (const each of held) if (each !== small && each !== large) assertFilled(again, each);
 });
 
-test('an image that cannot be of an arena is not taken', () => {
+test('an invalid arena image is rejected', () => {
   const arena = new Arena(UNIT_BYTES);
   arena.take(3);
   const { numbers, pieces } = arena.image();

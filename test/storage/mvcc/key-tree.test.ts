@@ -103,7 +103,7 @@ for (const { name, order } of orders) {
     both.assertSame(['', 'again', 'z']);
   });
 
-  test(`comes and goes for long, ${name}`, () => {
+  test(`sustains many inserts and deletes, ${name}`, () => {
     const both = new Both();
     const random = new Prng(2);
     for (let n = 0; n < 60_000; n++) {
@@ -115,7 +115,7 @@ for (const { name, order } of orders) {
   });
 }
 
-test('a tree that was taken from an image goes on as the one that it is of', () => {
+test('a tree loaded from an image behaves like the original', () => {
   for (const count of [0, 1, 64, 65, 4097, 10_000]) {
     const both = new Both();
     for (let n = 0; n < count; n++) both.add(nameOf((n * 7919) % 20_011));
@@ -138,7 +138,7 @@ function copied<N>({ numbers, pieces }: Image<N>): Image<N> {
   return { numbers: JSON.parse(JSON.stringify(numbers)) as N, pieces: pieces.map((piece) => Uint8Array.from(piece)) };
 }
 
-test('bytes above 127, zeros, and keys that others begin with are in the order of their bytes', () => {
+test('bytes above 127, zeros, and keys that are prefixes of others sort in byte order', () => {
   const both = new Both();
   const names = [
     '\0',

@@ -5,7 +5,7 @@ import { hashOf, type KeyId, KeyRecords, NO_KEY } from '../../../storage/mvcc/ke
 import { Keys } from '../../../storage/mvcc/keys.ts';
 import { MVCC_LIMITS } from '../../../storage/mvcc/limits.ts';
 
-test('keys come, die, come back and are forgotten, and each is found as it is now', () => {
+test('keys are created, deleted, recreated and compacted, and each is found in its current state', () => {
   const prng = new Prng(11);
   const keys = new Keys();
   const live = new Map<string, KeyId>();
@@ -47,7 +47,7 @@ function namesOfOnePlace(count: number): string[] {
   return names;
 }
 
-test('keys that were chosen for their hashes are found all the same', () => {
+test('keys with colliding hashes are still found', () => {
   const keys = new Keys();
   const names = namesOfOnePlace(100);
   const ids = names.map((name) => {

@@ -46,7 +46,7 @@ test('lists that grow at the end and shrink at the start behave like arrays', ()
   }
 });
 
-test('lists that were taken from an image are those that it is of, however long', () => {
+test('lists of any length loaded from an image equal the originals', () => {
   const lists = new RevisionLists();
   let list = NO_REVISIONS;
   for (let main = 1; main <= 100_000; main++) list = lists.appended(list, main, main % 5, main % 3 === 0);

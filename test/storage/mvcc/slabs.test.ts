@@ -4,7 +4,7 @@ import { Prng } from '../../../base/prng.ts';
 import { MVCC_LIMITS } from '../../../storage/mvcc/limits.ts';
 import { type Places, Slabs } from '../../../storage/mvcc/slabs.ts';
 
-/** Where owners are, by number. */
+/** The location of each owner, by number. */
 class PlaceTable implements Places {
   readonly #places: { slab: number; offset: number; length: number }[] = [];
 
@@ -75,7 +75,7 @@ test('stored values stay intact while others are added and removed; dead bytes s
   for (const { view, length, fill } of oldViews) assertFilled(view, length, fill);
 });
 
-test('nothing is kept when everything has gone', () => {
+test('nothing is kept when all values are removed', () => {
   const { slabs, place } = begin();
   const owners = Array.from({ length: 20_000 }, (_, i) => place(200, i % 251));
   for (const owner of owners) slabs.release(owner);
@@ -83,7 +83,7 @@ test('nothing is kept when everything has gone', () => {
   assert.ok(slabs.usedBytes <= MVCC_LIMITS.maxSlabBytes);
 });
 
-test('a large value has its own slab, which goes with it', () => {
+test('a large value has its own slab, which is freed with it', () => {
   const { slabs, place } = begin();
   const owner = place(5_000_000, 1);
   assert.equal(slabs.view(owner).buffer.byteLength, 5_000_000);

@@ -332,7 +332,7 @@ test('a process killed at any step of an installation, its successor, then the p
   }
 });
 
-test('a crash at any step of putting a copy in force loses nothing', async () => {
+test('a crash at any step of activating a copy loses nothing', async () => {
   const rows = rowsOf(40, 30);
   const expected = await contentOf(await backendWith(rows));
   const inForce = new Set<number>();
@@ -381,7 +381,7 @@ test('a snapshot that arrives while a copy is made takes its place', async () =>
   assert.deepEqual(await contentOf(directory.backend), await contentOf(await backendWith(ops)));
 });
 
-test('a directory that is closed during an installation leaves no backend open, and takes no other snapshot', async () => {
+test('a directory that is closed during an installation leaves no backend open, and accepts no other snapshot', async () => {
   const [disk, stores] = [new SimDisk({ prng: new Prng(1) }), new MemoryBackends()];
   const source = await sourceOf(rowsOf(20, 30));
   const { directory, received } = await readyToInstall(disk, stores, source);

@@ -64,7 +64,7 @@ test('a rejected append leaves the log unchanged', async () => {
   assert.deepEqual(plain(content.entries), [entry(1, 1)]);
 });
 
-test('a commit that moved costs no write: it is there with the next append, or when the log is closed', async () => {
+test('a new commit index costs no write: it is stored with the next append, or when the log is closed', async () => {
   const disk = new SimDisk({ prng: new Prng(1) });
   const wal = await createWal(disk, DIRECTORY, METADATA);
   await wal.append({ hardState: state(1), entries: [entry(1, 1)] }, { sync: true });
@@ -150,7 +150,7 @@ test('a log that an older program must read creates segments of that version', a
   assert.deepEqual([after.slice(0, before.length), after.at(-1)], [before, 2]);
 });
 
-test('a log of version 1 is read, gone on with as it is, and followed by segments of the newest version', async () => {
+test('a log of version 1 is read, continued as it is, and followed by segments of the newest version', async () => {
   const disk = new SimDisk({ prng: new Prng(1) });
   const path = `${DIRECTORY}/0000000000000001.wal`;
   const options = { segmentBytes: 64 * 1024, allocateStepBytes: 64 * 1024 };
@@ -174,7 +174,7 @@ test('a log of version 1 is read, gone on with as it is, and followed by segment
   await assert.rejects(openWal(disk, DIRECTORY, options), hasCode('CORRUPT'));
 });
 
-test('on a real disk: segments are made, released and read again, and their size does not change under appends', async () => {
+test('on a real disk: segments are created, released and read again, and appends do not change their size', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'keelson-wal-'));
   const dir = join(directory, 'wal');
   const syncs: number[] = [];
@@ -237,7 +237,7 @@ async function appendAll(wal: Wal): Promise<void> {
   for (let i = 1; i <= 40; i++) await wal.append({ entries: [entry(i, 1, 'normal', 60)] }, { sync: true });
 }
 
-test('a tail that is torn in one reading only is not given up', async () => {
+test('a tail that appears torn in only one read is not discarded', async () => {
   const disk = new SimDisk({ prng: new Prng(3) });
   const wal = await createWal(disk.mount(), DIRECTORY, METADATA);
   for (let i = 1; i <= 5; i++) await wal.append({ entries: [entry(i, 1, 'normal', 400)] }, { sync: true });

@@ -103,12 +103,12 @@ class Life {
   }
 }
 
-test('whatever happens, a synced append is never lost, a part of one never seen, none invented', async () => {
+test('a synced append is never lost, a partial one never seen, and none invented', async () => {
   const property = fc.asyncProperty(fc.integer(), (seed) => new Life(seed).live(40));
   await fc.assert(property, { numRuns: 150, interruptAfterTimeLimit: 8000, examples: [[997_660_504]] });
 });
 
-/** A log of several segments, closed or killed; the appends that it must give back. */
+/** Returns a log of several segments, closed or killed, and the appends that it must return. */
 async function writtenLog(isClosed: boolean): Promise<{ disk: SimDisk; appends: readonly Append[] }> {
   const disk = new SimDisk({ prng: new Prng(7) });
   const wal = await createWal(disk, DIRECTORY, Buffer.from('m'), SIZES);
@@ -121,7 +121,7 @@ async function writtenLog(isClosed: boolean): Promise<{ disk: SimDisk; appends: 
 }
 
 for (const isClosed of [true, false]) {
-  test(`a changed byte of a ${isClosed ? 'closed' : 'killed'} log is harmless, repaired at the tail, or refused`, async () => {
+  test(`a changed byte of a ${isClosed ? 'closed' : 'killed'} log is harmless, repaired at the tail, or rejected`, async () => {
     const { disk, appends } = await writtenLog(isClosed);
     const prng = new Prng(isClosed ? 1 : 2);
     const names = (await disk.list(DIRECTORY)).filter((name) => name.endsWith('.wal'));

@@ -41,12 +41,12 @@ describe('how many replicas a load needs', () => {
   ] as const)
     it(what, () => assert.equal(propose(three, cpu), wanted));
 
-  it('Pods that are starting count as idle when there should be more', () => {
+  it('starting Pods count as idle when scaling up', () => {
     const pods = [...three.slice(1), pod('new', '1', { phase: 'Pending', ready: 'False' })];
     assert.equal(propose(pods, [1000, 1000, undefined]), 4);
   });
 
-  it('a share of a request needs requests', () => {
+  it('a utilization target needs resource requests', () => {
     const bare = { ...pod('a', '1'), spec: { containers: [{ name: 'main', resources: {} }] } } as unknown as Pod;
     assert.throws(
       () => propose([bare], [1]),
@@ -61,7 +61,7 @@ describe('how many replicas a load needs', () => {
 describe('how quickly the number changes', () => {
   const spec = { minReplicas: 1, maxReplicas: 20, metrics: [], scaleTargetRef: { kind: '', name: '' } };
 
-  it('grows at once, to the double at most, and shrinks when five minutes wanted no more', () => {
+  it('grows immediately, at most doubling, and shrinks after five minutes of lower demand', () => {
     const history = new ScalingHistory(5, NOW);
     const wants = (count: number, current: number, atMs: number): number =>
       history.limit(history.stabilize(count, current, undefined, atMs).replicas, current, spec, atMs).replicas;

@@ -85,7 +85,7 @@ describe('certificates that clients request', { timeout: 60_000 }, () => {
     assert.equal(whoami, 'ada');
   });
 
-  it('a kubelet that may ask gets its own without a person, and one to serve with its names when a person approves', async () => {
+  it('an authorized kubelet gets its client certificate automatically, and a serving one with its names after approval', async () => {
     await ask('node', 'kube-apiserver-client-kubelet', CLIENT_USAGES, certificateRequest(keys, NODE));
     const { conditions } = await until('node', (status) => status.certificate !== undefined);
     assert.deepEqual([conditions[0].type, conditions[0].reason], ['Approved', 'AutoApproved']);
@@ -96,7 +96,7 @@ describe('certificates that clients request', { timeout: 60_000 }, () => {
     assert.equal(new X509Certificate(Buffer.from(certificate, 'base64')).subjectAltName, 'DNS:a.nodes.example');
   });
 
-  it('a request that its signer does not sign fails, and says why', async () => {
+  it('a request that its signer does not sign fails with a reason', async () => {
     await ask('odd', 'kube-apiserver-client', ['server auth'], certificateRequest(keys, { commonName: 'ada' }));
     await approve('odd');
     const { conditions } = await until('odd', (status) => status.conditions.length === 2);

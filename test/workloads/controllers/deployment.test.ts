@@ -104,7 +104,7 @@ describe('a Deployment', () => {
     assert.ok(!mixed, 'old and new Pods at the same time');
   });
 
-  it('stops in the middle when it is paused, and scales all the same', async () => {
+  it('stops midway when it is paused, but still scales', async () => {
     await cluster.create(`${APPS}/deployments`, deployment('paused', { paused: true }));
     const paused = await cluster.until(
       `${APPS}/deployments/paused`,
@@ -121,7 +121,7 @@ describe('a Deployment', () => {
     assert.equal((await setsOf('paused')).length, 1);
   });
 
-  it('says that it makes no progress when its deadline has passed', async () => {
+  it('reports a lack of progress when its deadline has passed', async () => {
     const never = template('stuck', 'one', { 'simulation.keelson/ready': 'false' });
     await cluster.create(`${APPS}/deployments`, deployment('stuck', { template: never, progressDeadlineSeconds: 1 }));
     const stuck = await cluster.until(
@@ -148,7 +148,7 @@ describe('a Deployment', () => {
     );
   });
 
-  it('takes its Pods with it', async () => {
+  it('is deleted with its Pods', async () => {
     await cluster.remove(`${APPS}/deployments/web`);
     await cluster.until(`${PODS}?labelSelector=app%3Dweb`, ({ items }) => items.length === 0, 'its Pods are gone');
   });

@@ -13,7 +13,7 @@ const BUDGETS = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
 const PODS = '/api/v1/namespaces/default/pods';
 const FLEETS = '/apis/acme.io/v1/namespaces/default';
 
-/** A kind of an operator, which makes Pods itself. */
+/** A custom kind whose operator creates Pods itself. */
 const kind = (plural: string, name: string, subresources: object): object => ({
   metadata: { name: `${plural}.acme.io` },
   spec: {
@@ -45,7 +45,7 @@ describe('a PodDisruptionBudget for the Pods of a custom resource', () => {
   });
   after(() => cluster.close());
 
-  /** An object with three Pods, and a budget that lets one of them go. */
+  /** Creates an object with three Pods, and a budget that allows one eviction. */
   const guard = async (plural: string, name: string): Promise<string> => {
     const owner = await cluster.create(`${FLEETS}/${plural}`, {
       apiVersion: 'acme.io/v1',
@@ -66,7 +66,7 @@ describe('a PodDisruptionBudget for the Pods of a custom resource', () => {
     return `${BUDGETS}/${plural}`;
   };
 
-  it('counts as many Pods as its scale says', async () => {
+  it('expects as many Pods as its scale reports', async () => {
     const { status } = await cluster.until(
       await guard('fleets', 'Fleet'),
       (body) => body.status.disruptionsAllowed === 1,
@@ -75,7 +75,7 @@ describe('a PodDisruptionBudget for the Pods of a custom resource', () => {
     assert.deepEqual([status.expectedPods, status.desiredHealthy, status.currentHealthy], [3, 2, 3]);
   });
 
-  it('lets none go, and says why, when the kind has no scale', async () => {
+  it('allows no eviction, and reports why, when the kind has no scale', async () => {
     const conditionOf = ({ status }: Body): Body => status.conditions?.[0];
     const budget = await cluster.until(
       await guard('rafts', 'Raft'),

@@ -51,7 +51,7 @@ describe('eviction from failed nodes', () => {
   for (const [name, groups, seconds, tainted] of cases)
     it(name, async (t) => assert.equal(await (await start(t, groups)).taintedAfter(seconds), tainted));
 
-  it('is called off when the last node fails, and resumes when one returns', async (t) => {
+  it('is cancelled when the last node fails, and resumes when one returns', async (t) => {
     const { setReady, taintedAfter } = await start(t, [['a', 1, 1]]);
     assert.equal(await taintedAfter(3), 1);
     await setReady('a-0', 'Unknown');

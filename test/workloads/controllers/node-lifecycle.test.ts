@@ -21,7 +21,7 @@ describe('a node that is silent', () => {
     await Promise.all(stops.splice(0).map((stop) => stop()));
   });
 
-  it('is unreachable after a while, loses the Pods that do not stand it, and is welcome when it is back', async () => {
+  it('becomes unreachable, loses the Pods that do not tolerate it, and recovers when it returns', async () => {
     const cluster = fakeCluster();
     const { registry, catalog } = cluster;
     const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));

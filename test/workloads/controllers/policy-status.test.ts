@@ -19,7 +19,7 @@ const rule = (group: string, ...resources: readonly string[]): NamedRuleWithOper
   operations: ['CREATE'],
 });
 
-describe('the kinds that a policy judges', () => {
+describe('the kinds that a policy checks', () => {
   const { catalog } = fakeCluster();
   const kinds = (...rules: readonly NamedRuleWithOperations[]): readonly string[] =>
     matchedKinds(rules, catalog).map(({ kind }) => kind);

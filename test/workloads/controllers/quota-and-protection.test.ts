@@ -28,7 +28,7 @@ describe('the usage of a namespace', () => {
   });
   after(() => server.close());
 
-  it('never exceeds its quota, however many create at once, and is free again after deletions', async () => {
+  it('never exceeds its quota under concurrent creates, and is released by deletions', async () => {
     const { send } = server;
     const hard = { persistentvolumeclaims: '10', 'requests.storage': '100Gi' };
     await send('POST', QUOTA, { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'small' }, spec: { hard } });

@@ -17,7 +17,7 @@ describe('a workload that may not create its Pods', () => {
   });
   after(() => cluster.close());
 
-  it('says so in its status', async () => {
+  it('reports that in its status', async () => {
     const selector = { matchLabels: { app: 'web' } };
     const spec = { selector, template: template('web', 'x') };
     await cluster.create(`${APPS}/statefulsets`, { metadata: { name: 'web' }, spec: { ...spec, replicas: 2 } });

@@ -14,7 +14,7 @@ const service = (second: number): Service => ({
   spec: {},
   status: { loadBalancer: {} },
 });
-/** Pods by the seconds at which they became ready, or ceased to be; undefined: nothing is known of it. */
+/** Returns Pods by the second at which their readiness changed; undefined if it is unknown. */
 const pods = (seconds: Readonly<Record<string, number | undefined>>): readonly Pod[] =>
   Object.entries(seconds).map(([name, second]) => {
     const ready = { type: 'Ready', status: 'True', lastProbeTime: null, lastTransitionTime: at(second ?? 0) };

@@ -24,7 +24,7 @@ describe('a claim that is older than its class', () => {
   const provisionerOf = ({ metadata }: Body): string | undefined =>
     metadata.annotations?.['volume.kubernetes.io/storage-provisioner'];
 
-  it('is given to the provisioner when the class comes', async () => {
+  it('is handed to the provisioner when the class is created', async () => {
     await claim('early', { storageClassName: 'fast' });
     await cluster.create(CLASSES, { metadata: { name: 'fast' }, provisioner: 'example.com/fast' });
     const isAsked = (body: Body): boolean => provisionerOf(body) === 'example.com/fast';
@@ -49,7 +49,7 @@ describe('claims that wait for the node of their Pod', () => {
   });
   after(() => cluster.close());
 
-  it('take one volume each, also when all are made at once', async () => {
+  it('take one volume each, even when all are created at once', async () => {
     const storageClassName = 'local';
     const [provisioner, accessModes] = ['kubernetes.io/no-provisioner', ['ReadWriteOnce']];
     const kind = { metadata: { name: storageClassName }, provisioner, volumeBindingMode: 'WaitForFirstConsumer' };

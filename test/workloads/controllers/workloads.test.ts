@@ -68,7 +68,7 @@ describe('controllers of workloads', () => {
     await cluster.until(`${APPS}/daemonsets/agent`, isDone, 'and taken again');
   });
 
-  it('the claims of a StatefulSet go with it, or with the Pods that it gives up, as its policy says', async () => {
+  it('the claims of a StatefulSet are deleted with it, or on scale-down, according to its policy', async () => {
     const set = `${APPS}/statefulsets/disk`;
     const claims = '/api/v1/namespaces/default/persistentvolumeclaims';
     const claimTemplate = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
@@ -148,7 +148,7 @@ describe('controllers of workloads', () => {
     assert.equal(failed.status.failed, 1);
   });
 
-  it('Pods of a Job that has gone before they were counted go, too', async () => {
+  it('uncounted Pods of a deleted Job are deleted too', async () => {
     for (const [name, propagationPolicy] of [
       ['left', 'Background'],
       ['freed', 'Orphan'],
@@ -164,7 +164,7 @@ describe('controllers of workloads', () => {
     await cluster.until(podsWith('left'), ({ items }) => items.length === 0, 'the dependent Pod goes');
   });
 
-  it('a CronJob makes Jobs by its schedule', async () => {
+  it('a CronJob creates Jobs on its schedule', async () => {
     const { spec } = jobOf('tick', {}) as Body;
     const cron = { schedule: '@every 1s', jobTemplate: { spec }, concurrencyPolicy: 'Forbid' };
     await cluster.create(`${BATCH}/cronjobs`, { metadata: { name: 'tick' }, spec: cron });
@@ -213,12 +213,12 @@ describe('controllers of workloads', () => {
     await cluster.until(slices, ({ items }) => items.length === 1 && items[0].endpoints === null, 'an empty slice');
   });
 
-  it('a Job with a time to live goes after its end', async () => {
+  it('a Job with a time to live is deleted after it finishes', async () => {
     await cluster.create(`${BATCH}/jobs`, jobOf('brief', { ttlSecondsAfterFinished: 0 }));
     await cluster.until(`${BATCH}/jobs/brief`, (body) => body === undefined, 'it has gone');
   });
 
-  it('a Secret gets the token of its ServiceAccount, and goes with it', async () => {
+  it('a Secret gets the token of its ServiceAccount, and is deleted with it', async () => {
     const core = '/api/v1/namespaces/default';
     const secret = (name: string): object => {
       const annotations = { 'kubernetes.io/service-account.name': 'robot' };
@@ -259,7 +259,7 @@ describe('controllers of workloads', () => {
     await cluster.remove(path);
   };
 
-  it('a claim gets a volume of the default class, and both go together', async () => {
+  it('a claim gets a volume of the default class, and both are deleted together', async () => {
     const path = '/api/v1/namespaces/default/persistentvolumeclaims';
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '2Gi' } } };
     await cluster.until(
@@ -277,7 +277,7 @@ describe('controllers of workloads', () => {
     await cluster.until(volume, (body) => body === undefined || body.metadata.deletionTimestamp, 'its volume goes');
   });
 
-  it('a claim gets the smallest volume that fits, which stays when it is to be kept', async () => {
+  it('a claim gets the smallest volume that fits, which stays if it is to be retained', async () => {
     const volumes = '/api/v1/persistentvolumes';
     for (const [name, storage] of [
       ['large', '9Gi'],
@@ -318,7 +318,7 @@ describe('controllers of workloads', () => {
     assert.equal(status.containerStatuses.length, 1);
   });
 
-  it('a node without power keeps its Pods as they are, and goes on when it is back', async () => {
+  it('a powered-off node leaves its Pods unchanged, and resumes when it is back', async () => {
     const pod = { metadata: { name: 'still', annotations: { 'simulation.keelson/run-seconds': '0' } } };
     const spec = { restartPolicy: 'Never', nodeName: 'node-1', containers: [{ name: 'main', image: 'x' }] };
     await cluster.patch(`${NODES}/node-1`, { metadata: { annotations: { 'simulation.keelson/power': 'off' } } });

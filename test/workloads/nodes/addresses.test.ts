@@ -35,7 +35,7 @@ test('no two nodes share an address or a range, and every address is valid and k
   assert.equal(nodeNetworks.size, MAX_NODES);
 });
 
-test('addresses of real networks are not taken for simulated ones', () => {
+test('addresses of real networks are not mistaken for simulated ones', () => {
   for (const address of [
     '198.17.0.1',
     '198.20.0.1',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Workloads } from '../../apiserver/kit/workloads.ts';
 
-test('a Pod on the last of 300 nodes runs, has an address of its node, and says that it is simulated', async (t) => {
+test('a Pod on the last of 300 nodes runs, has an address of its node, and reports that it is simulated', async (t) => {
   const workloads = await Workloads.start(300);
   t.after(() => workloads.close());
   const node = await workloads.until('/api/v1/nodes/node-300', (body) => body !== undefined, 'the node is there');

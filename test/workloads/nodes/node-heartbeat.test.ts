@@ -26,7 +26,7 @@ async function startNodes() {
 const countOf = (writes: readonly string[], verb: string): number =>
   writes.filter((write) => write.startsWith(verb)).length;
 
-test('nodes are made with two writes each, and kept alive with a renewed lease every 20 seconds', async () => {
+test('nodes are created with two writes each, and kept alive with a lease renewal every 20 seconds', async () => {
   const { clock, writes, errors } = await startNodes();
   await clock.advance(0);
   const made = writes();
@@ -55,7 +55,7 @@ test('the nodes of a large cluster do not write at the same time', async () => {
   assert.ok(most('update nodes') <= COUNT / 8, `${most('update nodes')} states in a second`);
 });
 
-test('a node that was deleted comes back, and one without power is silent until it has power', async () => {
+test('a deleted node is recreated, and a powered-off one is silent until it is powered on', async () => {
   const { clock, registry, definition } = await startNodes();
   const [nodes, leases] = [definition('', 'nodes'), definition('coordination.k8s.io', 'leases')];
   await clock.advance(MINUTE);

@@ -48,7 +48,7 @@ test('a condition that another client writes concurrently is kept', async () => 
   assert.deepEqual(errors, []);
 });
 
-test('a Pod fails when it has been active for longer than it may', async () => {
+test('a Pod fails when it exceeds its active deadline', async () => {
   const cluster = fakeCluster();
   const { registry, definition, errors } = cluster;
   const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));

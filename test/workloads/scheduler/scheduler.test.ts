@@ -53,7 +53,7 @@ describe('the scheduler', () => {
     },
   });
 
-  it('gives Pods to the nodes that they want', async () => {
+  it('assigns Pods to the nodes that they select', async () => {
     assert.equal(await place('chosen', { nodeSelector: { 'kubernetes.io/hostname': 'node-2' } }), 'node-2');
     const terms = [
       { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'NotIn', values: ['node-1', 'node-2'] }] },
@@ -62,7 +62,7 @@ describe('the scheduler', () => {
     assert.equal(await place('not-those', { affinity: { nodeAffinity } }), 'node-3');
   });
 
-  it('looks again at Pods that wait for a neighbour when one gets the label that they ask for', async () => {
+  it('retries Pods that wait for a neighbour when one gets the label that they need', async () => {
     const labelSelector = { matchLabels: { role: 'friend' } };
     const term = { topologyKey: 'kubernetes.io/hostname', labelSelector };
     const home = await place('friend');
@@ -75,7 +75,7 @@ describe('the scheduler', () => {
     assert.equal(spec.nodeName, home);
   });
 
-  it('says why a Pod waits', async () => {
+  it('reports why a Pod is pending', async () => {
     const none = '0/3 nodes are available:';
     assert.equal(
       await whyNot('huge', asking('1000')),
@@ -93,7 +93,7 @@ describe('the scheduler', () => {
     assert.equal((await cluster.get(`${PODS}/other`)).spec.nodeName, undefined);
   });
 
-  it('heeds taints, and lets waiting Pods in when one goes', async () => {
+  it('respects taints, and schedules pending Pods when one is removed', async () => {
     for (const name of ['node-1', 'node-2', 'node-3'])
       await cluster.patch(`${NODES}/${name}`, { spec: { taints: [{ key: 'down', effect: 'NoSchedule' }] } });
     const toleration = { key: 'down', operator: 'Exists' };

@@ -19,7 +19,7 @@ describe('Pods', () => {
   });
   after(() => server.close());
 
-  it('are bound to a node once, by the subresource and by the resource of old', async () => {
+  it('are bound to a node once, by the subresource and by the legacy resource', async () => {
     for (const [name, path] of [
       ['bound', `${PODS}/bound/binding`],
       ['bound-of-old', '/api/v1/namespaces/default/bindings'],
@@ -40,7 +40,7 @@ describe('Pods', () => {
     }
   });
 
-  it('go at once without a node, and after their time of grace with one', async () => {
+  it('are deleted immediately without a node, and after their grace period with one', async () => {
     await server.send('POST', PODS, pod('free'));
     const gone = await server.send('DELETE', `${PODS}/free`);
     assert.equal(gone.body.kind, 'Pod');

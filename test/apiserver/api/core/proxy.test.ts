@@ -6,7 +6,7 @@ import type { Subresource } from '../../../../apiserver/registry/subresource.ts'
 import type { KubeObject } from '../../../../apiserver/scheme/json.ts';
 import { seededRandom } from '../../kit/seeded-random.ts';
 
-/** Where the proxies of Services and Nodes lead to; nothing is sent. */
+/** Tests the targets of the Service and Node proxies; nothing is sent. */
 
 const podRef = (name: string, namespace = 'shop') => ({ kind: 'Pod', namespace, name });
 const OBJECTS: Readonly<Record<string, object>> = {
@@ -80,7 +80,7 @@ async function lead(subresource: Subresource, name: string, kubeletAddressTypes?
   }
 }
 
-test('a Service leads to a Pod of its own namespace, by the name or number of a port', async () => {
+test('a Service resolves to a Pod of its own namespace, by the name or number of a port', async () => {
   const rows = [
     ['web:http', 'workload http://10.1.0.1:8080/a?b=c'],
     ['web:80', 'workload http://10.1.0.1:8080/a?b=c'],
@@ -96,7 +96,7 @@ test('a Service leads to a Pod of its own namespace, by the name or number of a 
   for (const [name, wanted] of rows) assert.equal(await lead(serviceProxy(), name), wanted, name);
 });
 
-test('a Node leads to its kubelet, or to another port of its machine', async () => {
+test('a Node resolves to its kubelet, or to another port of its machine', async () => {
   assert.equal(await lead(nodeProxy(), 'far'), 'kubelet https://far:10250/a?b=c');
   const types = ['InternalIP', 'Hostname'];
   assert.equal(await lead(nodeProxy(), 'far', types), 'kubelet https://10.2.0.1:10250/a?b=c');

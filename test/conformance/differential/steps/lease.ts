@@ -2,7 +2,7 @@ import { KVService as KV, LeaseService as L } from '../../../../proto/gen/etcd.t
 import { get, put } from '../requests.ts';
 import { ask, ended, halfClose, hear, type Step, talk } from '../step.ts';
 
-/** Leases by ids of our own, and by those that a server chooses. */
+/** Leases with ids that the client chooses, and with ids that the server chooses. */
 export const LEASE_STEPS: readonly Step[] = [
   ask('grant', L.LeaseGrant, { ID: 100n, TTL: 500 }),
   ask('grant it again', L.LeaseGrant, { ID: 100n, TTL: 500 }),

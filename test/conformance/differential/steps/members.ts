@@ -24,7 +24,7 @@ const move =
     ask(name, M.MoveLeader, { targetID: side.idOf(target) }, { member: at });
 const list = ask('members', C.MemberList, { linearizable: true });
 
-/** Changes of a cluster of three that is whole and has been so for a while. None of the new members is ever started. */
+/** Changes to a cluster of three that has been healthy for a while. None of the new members is ever started. */
 export const MEMBER_STEPS: readonly MemberStep[] = [
   list,
   ask('members, from a follower', C.MemberList, { linearizable: false }, { member: 1 }),
@@ -46,7 +46,8 @@ export const MEMBER_STEPS: readonly MemberStep[] = [
   add('add a learner', url(19), true),
   list,
   add('add another learner', url(21), true),
-  // Not that URL alone: within one second of the clock it would make the learner's own id, which is refused in other words.
+  // Not that URL alone: within the same second it would yield the learner's own id, which is rejected with another
+  // message.
   add('add the URL of the learner', [...url(19), ...url(29)], false),
   on('promote the learner, which never started', C.MemberPromote, '(id 4)'),
   list,

@@ -77,7 +77,7 @@ export const TXN_STEPS: readonly Step[] = [
     txn([], [doPut('t/b', '', { ignoreValue: true, prevKv: true }), doPut('t/a', 'o', { ignoreLease: true })]),
   ),
 
-  // Refused before anything is read.
+  // Rejected before anything is read.
   ask('an empty operation', KV.Txn, txn([], [doNothing])),
   ask('no key to read', KV.Txn, txn([], [doGet('')])),
   ask('no key to put', KV.Txn, txn([], [doPut('')])),

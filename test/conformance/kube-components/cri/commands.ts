@@ -8,7 +8,7 @@ export interface Outcome {
 
 const ended = (exitCode: number, stdout = '', stderr = ''): Outcome => ({ stdout, stderr, exitCode, runs: false });
 
-/** The few programs that every image is pretended to have; an image's own program runs on. */
+/** Simulates the few programs that every fake image has; an image's own program keeps running. */
 export function outcomeOf([program = '', ...args]: readonly string[], input = ''): Outcome {
   switch (program) {
     case '':

@@ -57,8 +57,8 @@ interface Container {
 export type StreamingUrl = (kind: 'exec' | 'attach' | 'portforward', what: object) => string;
 
 /**
- * Pretends to be a container runtime: Pods and containers change their states and write logs, images are there as soon
- * as they are pulled, and nothing runs.
+ * A fake container runtime: Pods and containers change state and write logs, image pulls complete immediately, and
+ * nothing runs.
  */
 export class ContainerRuntime {
   readonly #sandboxes = new Map<string, Sandbox>();
@@ -283,7 +283,7 @@ function end(container: Container, exitCode: number): void {
   Object.assign(container, { state: CONTAINER.exited, exitCode, finishedAt: nowNs() });
 }
 
-/** Whether a list's filter wants an object. */
+/** Reports whether an object matches a list's filter. */
 function fits({ filter }: Filter, one: Sandbox | Container): boolean {
   if (!filter) return true;
   const { id, state, pod_sandbox_id: sandbox = '', label_selector: labels } = filter;

@@ -6,7 +6,7 @@ import { grpcTransport } from '../../../../rpc/grpc/transport.ts';
 import { RpcMetrics } from '../../../../rpc/metrics.ts';
 import { ContainerRuntime, type StreamingUrl } from './runtime.ts';
 
-/** Serves a pretended container runtime on a Unix socket, where a kubelet finds it. */
+/** Serves a fake container runtime on a Unix socket for a kubelet. */
 export async function serveRuntime(
   path: string,
   streamingUrl: StreamingUrl,

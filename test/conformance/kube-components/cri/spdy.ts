@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { constants, createDeflate, createInflate, type Deflate, type Inflate } from 'node:zlib';
 
-/** As much of SPDY/3.1 as a server needs that clients of `exec` and `port-forward` open streams to. */
+/** The subset of SPDY/3.1 that a server needs for the streams of `exec` and `port-forward` clients. */
 
 const TYPE = { synStream: 1, synReply: 2, rstStream: 3, ping: 6, goAway: 7 } as const;
 const FIN = 1;
@@ -43,7 +43,7 @@ export class SpdyStream {
   }
 }
 
-/** Serves SPDY on a connection that was upgraded; `onStream` is called for each stream, when its headers are there. */
+/** Serves SPDY on an upgraded connection; calls `onStream` for each stream once its headers have arrived. */
 export async function serveSpdy(socket: Duplex, head: Buffer, onStream: (stream: SpdyStream) => void): Promise<void> {
   const streams = new Map<number, SpdyStream>();
   const inflate = createInflate({ dictionary: DICTIONARY });
