@@ -12,7 +12,7 @@ mirror="${KEELSON_DEBIAN_MIRROR:-$(apt-get indextargets --format '$(SITE)' 'Crea
 [ -n "$mirror" ] || { echo 'clients: apt names no Debian mirror; set KEELSON_DEBIAN_MIRROR to one' >&2; exit 1; }
 mirror="${mirror%/}"
 
-# Python and PostgreSQL come with their libraries, so that they fit on whatever machine this is.
+# Python and PostgreSQL come with their libraries, so that they run on any machine.
 python='python3.11 python3.11-minimal libpython3.11-minimal libpython3.11-stdlib libexpat1 libffi8 libssl3 zlib1g libbz2-1.0 liblzma5
   python3-six python3-urllib3 python3-pkg-resources'
 etcd_python='python3-etcd3 python3-grpcio python3-protobuf python3-tenacity libabsl20220623 libc-ares2 libre2-9 libprotobuf32
@@ -89,7 +89,7 @@ scratch=$(mktemp -d "$cache/.fetching-XXXXXX")
 trap 'rm -rf "$scratch"' EXIT
 while IFS='|' read -r name suite packages; do fetch "$name" "$suite" "$packages"; done <<< "$wanted"
 
-# Packages of npm that are none of the project's own dependencies stand beside the others: clients, a test runner, and
+# npm packages that are not dependencies of the project are unpacked beside the others: clients, a test runner, and
 # the official test data of CEL.
 npm_packages='etcd3@1.1.2 @kubernetes/client-node@1.4.0 @bufbuild/cel-spec@0.6.1 vitest@3.2.4'
 if [ "$(cat "$cache/npm/.done" 2>/dev/null)" != "$npm_packages" ]; then

@@ -54,9 +54,8 @@ interface Row {
 }
 
 /**
- * The errors of clients that are refused. Go ends the handshake with an alert that gives the reason; Node ends the
- * connection after the handshake, and the reason is in the server's log alone. Either way a client finds the server
- * unavailable.
+ * The errors of rejected clients. Go ends the handshake with an alert that gives the reason; Node closes the connection
+ * after the handshake, and the reason is only in the server's log. Either way a client finds the server unavailable.
  */
 const REFUSED = /^(?:ECONNRESET|ECONNABORTED|EPIPE|closed)$/;
 const TOLD: Readonly<Record<string, Readonly<Record<'etcd' | 'keelson', RegExp>>>> = {

@@ -46,7 +46,7 @@ test('a file defines how Pods behave, and their own annotations take precedence'
   assert.deepEqual([phase, paused.reason], ['Pending', 'ImagePullBackOff']);
   assert.equal((await stateOf('ends')).terminated.exitCode, 3);
   assert.equal((await stateOf('own')).terminated.exitCode, 0);
-  // The image is there now: the annotation that the file gave says so.
+  // The image exists now, according to the annotation from the file.
   await run('broken', 'web:2-broken', { 'simulation.keelson/image-error': '' });
   await cluster.advance(10_000);
   assert.equal((await stateOf('broken')).terminated.exitCode, 3);

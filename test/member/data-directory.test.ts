@@ -57,7 +57,7 @@ test('a directory that holds something else is named, and nothing is written int
   }
 });
 
-test('a path that cannot be a directory is named, also where the system says that it does not exist', {
+test('a path that cannot be a directory is named, even if the system reports that it does not exist', {
   timeout: 10_000,
 }, async () => {
   const { dataDir } = await directory('paths', ['file']);

@@ -98,7 +98,7 @@ export class RealCluster {
       tickMs: 20,
       ...(format !== undefined && { format: Math.min(format, COMMAND_FORMAT), directoryFormat: format }),
       ...this.#config,
-      // There is no earlier cluster that a founder could have forgotten, except in tests that say so.
+      // No earlier cluster exists that a founder could have forgotten, unless a test overrides this.
       limits: { foundingListenMs: 0, ...this.#config.limits },
     };
   }

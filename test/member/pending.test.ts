@@ -41,7 +41,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ do: fc.constant('forget' as const), index }),
 );
 
-test('pending commands are found by id and by index as in two maps, however many there are and whatever comes and goes', () => {
+test('pending commands are found by id and by index as in two maps, for any number of additions and removals', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const commands = new PendingCommands(FIRST_ID);

@@ -16,7 +16,7 @@ import { HandClock } from './hand-clock.ts';
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const encoded = (frame: PeerFrame['frame']): Uint8Array => encodePeerFrame({ frame });
-/** As the highest bit of a frame's length says. */
+/** Reads the flag in the highest bit of a frame's length. */
 const hasNewChecksum = (frame: Uint8Array): boolean => (frame[3] ?? 0) >= 0x80;
 
 function identity(memberId: bigint, commandFormat: number): PeerIdentity {

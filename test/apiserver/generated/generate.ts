@@ -64,7 +64,7 @@ export function generate(seed: number, count: number, isWanted: (kind: string) =
   const weightOf = ({ fields }: Subject): number => fields.length ** 0.6;
   const total = wanted.reduce((sum, subject) => sum + weightOf(subject), 0);
   const random = new Prng(seed);
-  // Webhooks and policies come last: a server goes on using them for a moment after they are deleted.
+  // Webhooks and policies come last: a server keeps using them for a moment after they are deleted.
   const isLate = ({ definition }: Subject): number => Number(definition.group === 'admissionregistration.k8s.io');
   return wanted
     .toSorted((a, b) => isLate(a) - isLate(b))

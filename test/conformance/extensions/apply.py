@@ -15,7 +15,7 @@ def apply(manager, data, **options):
     parameters = [("force", "true")] if options.get("force") else []
     try:
         result = maps.patch(
-            # Other texts than JSON go as they are.
+            # Text that is not JSON is sent unchanged.
             json.dumps(body),
             name="from-python",
             namespace="default",

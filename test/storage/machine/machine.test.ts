@@ -112,7 +112,7 @@ test('a read-only transaction reads one state, though its old values are fetched
   );
 });
 
-test('a compaction goes in bounded steps, and never before the writes that it follows were taken', () => {
+test('a compaction runs in bounded steps, and never before the writes that precede it were taken', () => {
   const world = new World();
   for (let i = 0; i < 500; i++) world.apply({ case: 'put', put: put(`k${i % 5}`, String(i)) });
   const { machine } = world;
