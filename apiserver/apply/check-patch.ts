@@ -30,6 +30,8 @@ function check(schema: Schema, value: Json, path: string, faults: string[]): voi
     faults.push(path === '' ? text : `${path}: ${text}`);
   };
   if (value === null) return;
+  // These fields of a CRD hold a schema, or a boolean or list in its place, which the decoder checks.
+  if (schema.proto?.type.startsWith('json-schema-or-') === true && !isObject(value)) return;
   const wanted = formBySchema(schema);
   const form = formOf(value);
   const isOpen = isUntyped(schema);

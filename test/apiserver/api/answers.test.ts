@@ -182,4 +182,25 @@ describe('answers that match kube-apiserver 1.36', () => {
     assert.deepEqual([manager, operation], ['api-priority-and-fairness-config-consumer-v1', 'Apply']);
     assert.deepEqual(Object.keys(fieldsV1['f:status']['f:conditions']), ['k:{"type":"Dangling"}']);
   });
+
+  it('applies a CRD whose schema has a boolean in place of a schema', async () => {
+    const properties = { open: { type: 'object', additionalProperties: true } };
+    const { code, body } = await server.send(
+      'PATCH',
+      `${CRDS}/bags.example.com?fieldManager=test`,
+      {
+        ...{ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
+        metadata: { name: 'bags.example.com' },
+        spec: {
+          ...{ group: 'example.com', scope: 'Cluster', names: { plural: 'bags', kind: 'Bag' } },
+          versions: [
+            { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', properties } } },
+          ],
+        },
+      },
+      { 'content-type': 'application/apply-patch+yaml' },
+    );
+    assert.equal(code, 201, body.message);
+    assert.deepEqual(body.spec.versions[0].schema.openAPIV3Schema.properties, properties);
+  });
 });

@@ -4,7 +4,9 @@
  *   npm run compare -- generated --seed 1 [--count 10000 --real http://127.0.0.1:8001] [--again] [--show 1] [Kind …]
  *
  * --real is the address of `kubectl proxy`; the cases and the real server's answers are then written to .build/generated.
- * Without it that file is replayed, and with --again only the scenes that differed in the last run.
+ * Start the real server with --service-cluster-ip-range=10.96.0.0/16 --disable-admission-plugins=ServiceAccount
+ * --allow-privileged.
+ * Without --real that file is replayed, and with --again only the scenes that differed in the last run.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
