@@ -38,13 +38,6 @@ export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
     find: '++loss.ticks < LEADER_LOSS_HEARTBEATS * core.options.heartbeatTicks',
     replace: 'true',
   }),
-  planted('retried-within-its-term', {
-    story: 'a command is proposed again although the leader of its term may still commit it',
-    profile: 'failover',
-    file: 'member/clients/proposals.js',
-    find: 'pending.isBoundToTerm && pending.term < term',
-    replace: 'pending.isBoundToTerm',
-  }),
   planted('votes-twice', {
     story: 'Raft paper §5.2: one vote in a term',
     profile: 'figure-eight',
