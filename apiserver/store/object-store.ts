@@ -134,7 +134,8 @@ export class ObjectStore {
     const send = (timeoutMs: number) => this.kv.txn(request, { timeoutMs });
     return this.#write(
       'delete',
-      { key, expected, value: undefined, acceptsTwin: true, floor: this.#seenRevision, send },
+      // A deletion in the history may be another client's, and only one of the two may succeed.
+      { key, expected, value: undefined, acceptsTwin: false, floor: this.#seenRevision, send },
       call,
     );
   }

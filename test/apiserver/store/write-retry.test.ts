@@ -58,8 +58,10 @@ it('a write whose response is lost is applied once and reported as it happened',
     ['patch', ['apply'], 'done', 'own'],
     ['patch', ['apply', 'overwrite'], 'done', 'other'],
     ['delete', [], 'done', undefined],
-    ['delete', ['apply'], 'done', undefined],
-    ['delete', ['apply', 'overwrite'], 'done', 'other'],
+    // Two deletions of one object must not both succeed either.
+    ['delete', ['apply'], 'unknown', undefined],
+    ['delete', ['remove'], 'unknown', undefined],
+    ['delete', ['apply', 'overwrite'], 'unknown', 'other'],
     ['delete', ['overwrite'], 'conflict', 'other'],
   ] as const;
   for (const [i, [write, steps, outcome, left]] of rows.entries()) {
