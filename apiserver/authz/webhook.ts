@@ -101,7 +101,9 @@ function decisionOf(status: JsonObject): AccessDecision {
 
 const chosenChars = (attributes: AccessAttributes): number => {
   const { namespace, verb, group, version, resource, subresource, name, path } = attributes;
-  return [namespace, verb, group, version, resource, subresource, name, path].join('').length;
+  const { fieldSelector, labelSelector } = attributes;
+  return [namespace, verb, group, version, resource, subresource, name, path, fieldSelector, labelSelector].join('')
+    .length;
 };
 
 /** Returns the spec of a SubjectAccessReview; `kept` chooses among the fields of each of its objects. */
@@ -111,7 +113,7 @@ function specOf(attributes: AccessAttributes, kept: (fields: JsonObject) => Json
     ? {
         resourceAttributes: kept({
           ...{ namespace, verb, group, version, resource, subresource, name },
-          ...selectorsOf(attributes),
+          ...selectorsOf(attributes, kept),
         }),
       }
     : { nonResourceAttributes: kept({ path, verb }) };
@@ -135,7 +137,10 @@ const isEmpty = (value: Json | undefined): boolean =>
 const OPERATORS = { in: 'In', notin: 'NotIn', exists: 'Exists', '!': 'DoesNotExist' } as const;
 
 /** Returns the selectors that limit a request. An invalid selector limits nothing, and is rejected later. */
-function selectorsOf({ fieldSelector = '', labelSelector = '' }: AccessAttributes): JsonObject {
+function selectorsOf(
+  { fieldSelector = '', labelSelector = '' }: AccessAttributes,
+  kept: (fields: JsonObject) => JsonObject,
+): JsonObject {
   const fields = parsed(() => parseFieldSelector(fieldSelector)).map(({ field: key, equal, value }) => ({
     key,
     operator: equal ? 'In' : 'NotIn',
@@ -145,7 +150,7 @@ function selectorsOf({ fieldSelector = '', labelSelector = '' }: AccessAttribute
     // A SubjectAccessReview cannot express comparisons. Dropping them makes it cover more objects.
     operator === 'gt' || operator === 'lt'
       ? []
-      : [{ key, operator: OPERATORS[operator], ...(values.length === 0 ? {} : { values: [...values] }) }],
+      : [{ key, operator: OPERATORS[operator], ...kept({ values: [...values] }) }],
   );
   const byKey = (a: { readonly key: string }, b: { readonly key: string }): number => (a.key < b.key ? -1 : 1);
   return {

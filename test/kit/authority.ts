@@ -17,6 +17,8 @@ export interface IssueOptions {
   readonly usages?: readonly string[];
   /** Expiry time, as `YYYYMMDDHHMMSSZ`. Defaults to a year from now. */
   readonly notAfter?: string;
+  /** The digest of the signature. Defaults to `sha256`. */
+  readonly digest?: string;
 }
 
 /** A certificate authority backed by OpenSSL, so that certificates and revocations do not come from our own code. */
@@ -38,16 +40,17 @@ export class Authority {
     return authority;
   }
 
-  /** Creates an intermediate authority signed by this one. */
-  async intermediate(parent: string, name: string): Promise<Authority> {
+  /** Creates an intermediate authority signed by this one. With `isLast`, its path length constraint is 0. */
+  async intermediate(parent: string, name: string, { isLast = false } = {}): Promise<Authority> {
     const authority = await Authority.#prepare(parent, name);
     const csr = authority.#path('ca.csr');
+    const extensions = isLast ? 'last_ca_extensions' : 'ca_extensions';
     await this.#openssl(
       ...['req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', `/CN=${name}`],
       ...['-config', this.#path('ca.cnf'), '-keyout', authority.#path('ca.key'), '-out', csr],
     );
     await this.#openssl(
-      ...['ca', '-batch', '-notext', '-config', this.#path('ca.cnf'), '-extensions', 'ca_extensions', '-days', '25'],
+      ...['ca', '-batch', '-notext', '-config', this.#path('ca.cnf'), '-extensions', extensions, '-days', '25'],
       ...['-in', csr, '-out', authority.ca],
     );
     return authority;
@@ -69,7 +72,7 @@ export class Authority {
   }
 
   async issue(file: string, options: IssueOptions): Promise<Identity> {
-    const { commonName, names = [], usages = ['clientAuth', 'serverAuth'], notAfter } = options;
+    const { commonName, names = [], usages = ['clientAuth', 'serverAuth'], notAfter, digest = 'sha256' } = options;
     const [key, csr, cert, extensions] = ['key', 'csr', 'crt', 'ext'].map((end) => this.#path(`${file}.${end}`)) as [
       string,
       string,
@@ -101,6 +104,7 @@ export class Authority {
     );
     await this.#openssl(
       ...['ca', '-batch', '-notext', '-config', this.#path('ca.cnf'), '-extfile', extensions, '-in', csr, '-out', cert],
+      ...['-md', digest],
       ...(notAfter === undefined ? ['-days', '20'] : ['-startdate', '20200101000000Z', '-enddate', notAfter]),
     );
     return { cert, key };
@@ -163,6 +167,10 @@ prompt = no
 CN = unused
 [ca_extensions]
 basicConstraints = critical,CA:TRUE
+keyUsage = critical,keyCertSign,cRLSign,digitalSignature
+subjectKeyIdentifier = hash
+[last_ca_extensions]
+basicConstraints = critical,CA:TRUE,pathlen:0
 keyUsage = critical,keyCertSign,cRLSign,digitalSignature
 subjectKeyIdentifier = hash
 `;

@@ -7,6 +7,8 @@ export class Issuers implements Authenticator {
   readonly name = 'oidc';
   readonly #options: OidcOptions;
   #current: { readonly issuers: readonly OidcAuthenticator[]; readonly stop: AbortController };
+  /** Cancels the replacement that is waiting for its issuers. */
+  #pending: AbortController | undefined;
 
   constructor(jwt: AuthenticationConfiguration['jwt'], options: OidcOptions) {
     this.#options = options;
@@ -22,10 +24,17 @@ export class Issuers implements Authenticator {
     return { type: 'none' };
   }
 
-  /** Takes the tokens of other issuers as soon as all of these have been found; those of before are good until then. */
+  /**
+   * Switches to other issuers once all of them have been discovered; the current ones are used until then. A later
+   * call cancels this one, so that an outdated configuration never takes effect.
+   */
   async replace(jwt: AuthenticationConfiguration['jwt']): Promise<void> {
+    this.#pending?.abort();
     const next = this.#start(jwt);
+    this.#pending = next.stop;
     await Promise.all(next.issuers.map(({ keys }) => keys.discovered()));
+    if (next.stop.signal.aborted) return;
+    this.#pending = undefined;
     const before = this.#current;
     this.#current = next;
     before.stop.abort();

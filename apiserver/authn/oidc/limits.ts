@@ -18,5 +18,5 @@ export const OIDC_LIMITS = {
   rememberedMs: 10_000,
   remembered: 4_096,
   /** Allowed clock skew for a token's not-before time. Source: go-oidc. */
-  notBeforeLeewayMs: 300_000,
+  notBeforeLeewayMs: 60_000,
 } as const;

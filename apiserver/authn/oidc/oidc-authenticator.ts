@@ -85,7 +85,7 @@ export class OidcAuthenticator implements Authenticator {
     if (!this.#options.algorithms.includes(alg))
       throw new ClaimsError(`verify token: oidc: malformed jwt: unexpected signature algorithm ${JSON.stringify(alg)}`);
     for (const areNew of [false, true]) {
-      for (const key of await this.keys.keysFor(kid, alg, areNew)) {
+      for (const key of await this.keys.keysFor(kid || undefined, alg, areNew)) {
         const verified = await compactVerify(token, key, { algorithms: [alg] }).catch(() => undefined);
         const claims = verified === undefined ? undefined : parsed(Buffer.from(verified.payload).toString());
         if (isObject(claims)) return claims;

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { after, before, describe, it } from 'node:test';
+import { clientChains } from '../../../apiserver/pki/client-chain.ts';
 import { Authority, type IssueOptions, pemOf } from '../../kit/authority.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
@@ -50,4 +52,26 @@ describe("a front proxy's certificate", { skip: spawnSync('openssl', ['version']
       });
       assert.equal(status, code);
     });
+
+  const read = async (path: string) => new X509Certificate(await readFile(path));
+
+  it('is not valid with a SHA-1 signature', async () => {
+    for (const [digest, chains] of Object.entries({ sha1: 0, sha384: 1 })) {
+      const { cert } = await issuers.root.issue(digest, { commonName: 'front', digest });
+      assert.equal(clientChains([await read(cert)], [await read(issuers.root.ca)]).length, chains, digest);
+    }
+  });
+
+  it('is valid only within the path length that its issuers allow', async () => {
+    const chainsBelow = async (issuer: Authority, ...above: readonly Authority[]): Promise<number> => {
+      const { cert } = await issuer.issue('leaf', { commonName: 'front' });
+      const shown = await Promise.all([cert, issuer.ca, ...above.map(({ ca }) => ca)].map(read));
+      return clientChains(shown, [await read(issuers.root.ca)]).length;
+    };
+    const last = await issuers.root.intermediate(folder.path, 'last', { isLast: true });
+    assert.equal(await chainsBelow(last), 1);
+    assert.equal(await chainsBelow(await last.intermediate(folder.path, 'too-deep'), last), 0);
+    const { intermediate } = issuers;
+    assert.equal(await chainsBelow(await intermediate.intermediate(folder.path, 'deep'), intermediate), 1);
+  });
 });

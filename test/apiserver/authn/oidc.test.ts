@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type JwtAuthenticator, parseAuthenticationConfiguration } from '../../../apiserver/authn/oidc/config.ts';
 import { configurationErrors } from '../../../apiserver/authn/oidc/config-errors.ts';
+import { Issuers } from '../../../apiserver/authn/oidc/issuers.ts';
 import { OidcAuthenticator, SIGNING_ALGORITHMS } from '../../../apiserver/authn/oidc/oidc-authenticator.ts';
 import { ConfigFileError, refuseFieldErrors } from '../../../apiserver/scheme/config-file.ts';
 import { type Issuer, startIssuer } from '../kit/issuer.ts';
@@ -52,7 +53,7 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
     await Promise.race([made.keys.discovered(), pause(500)]);
     return made;
   }
-  const ask = (of: OidcAuthenticator, bearerToken: string, audiences = AUDIENCES) =>
+  const ask = (of: OidcAuthenticator | Issuers, bearerToken: string, audiences = AUDIENCES) =>
     of.authenticate({ bearerToken, clientCertificate: undefined, headers: {} }, audiences);
 
   it('authenticate the user that the claims name', async () => {
@@ -116,7 +117,7 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
         /^oidc: verify token: oidc: token is expired \(Token Expiry: 20.* UTC\)$/,
       ],
       [await issuer.token({ email, exp: 0 }), /Token Expiry: 1970-01-01 00:00:00 \+0000 UTC\)$/],
-      [await issuer.token({ email, nbf: past + 1000 }), /before the nbf/],
+      [await issuer.token({ email, nbf: past + 240 }), /before the nbf/],
       [await issuer.token({ email, aud: 'elsewhere' }), /expected audience in \["api" "other"\] got \["elsewhere"\]$/],
       [await issuer.token({ email, email_verified: false }), 'oidc: email not verified'],
       [await issuer.token({}), 'oidc: parse username claims "email": claim not present'],
@@ -137,6 +138,23 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
     for (const other of ['opaque', await issuer.token({ email, iss: 'https://else.example' })])
       assert.deepEqual(await ask(made, other), { type: 'none' });
     assert.deepEqual(await ask(made, await issuer.token({ email }), ['vault']), { type: 'none' });
+  });
+
+  it('with an empty key ID are checked against every key', async () => {
+    const made = await authenticator(SUB);
+    await made.keys.discovered();
+    assert.equal((await ask(made, await issuer.token({}, { kid: '' }))).type, 'user');
+  });
+
+  it('follow the latest configuration, even if an earlier one takes longer to discover', async () => {
+    const config = configured(issuer.url, SUB);
+    const jwt = [{ ...config, issuer: { ...config.issuer, certificateAuthority: issuer.caPem } }];
+    const options = { algorithms: SIGNING_ALGORITHMS, apiAudiences: AUDIENCES, signal: stop.signal };
+    const issuers = new Issuers([], { ...options, onError: () => undefined });
+    await Promise.all([issuers.replace(jwt), issuers.replace([])]);
+    assert.deepEqual(await ask(issuers, await issuer.token()), { type: 'none' });
+    await issuers.replace(jwt);
+    assert.equal((await ask(issuers, await issuer.token())).type, 'user');
   });
 
   it('of a new key are valid once it is published, and those of the old key no longer are', async () => {
@@ -207,6 +225,32 @@ describe('an AuthenticationConfiguration', () => {
       of(`{${issuer}, claimMappings: {${sub}}}, {${issuer}, claimMappings: {${sub}}}`),
       'jwt[1].issuer.url: Duplicate value: "https://i.example"',
     ],
+    ...(
+      [
+        ['url: "https://u:p@i", audiences: [a]', /"<omitted>": URL must not contain a username or password$/],
+        ['url: "https://i?q", audiences: [a]', /URL must not contain a query$/],
+        ['url: "https://i#f", audiences: [a]', /URL must not contain a fragment$/],
+        ['url: "https://i", discoveryURL: "https://i/", audiences: [a]', /discoveryURL must be different from URL$/],
+        ['url: "https://i", discoveryURL: "http://d", audiences: [a]', /discoveryURL: .*scheme must be https$/],
+        ['url: "https://i", audiences: [""]', /audiences\[0\]: Required value/],
+        ['url: "https://i", audiences: [a, a], audienceMatchPolicy: MatchAny', /audiences\[1\]: Duplicate value/],
+        ['url: "https://i", audiences: [a], audienceMatchPolicy: All', /must be empty or MatchAny/],
+        ['url: "https://i", audiences: [a], certificateAuthority: x', /does not contain any valid/],
+        ['url: "https://i", audiences: [a], egressSelectorType: cluster', /egress selectors are not supported$/],
+      ] as const
+    ).map(([fields, why]) => [of(`{issuer: {${fields}}, claimMappings: {${sub}}}`), why] as const),
+    [of(Array(65).fill('{}').join()), /^jwt: Too many: 65/],
+    [mapped('username: {expression: "claims.?email.orValue(1)"}'), /email_verified must be used/],
+    [mapped('username: {claim: a, expression: claims.a}'), /username: .*can't both be set$/],
+    [mapped('username: {prefix: a, expression: claims.a}'), /prefix: .*when expression is set$/],
+    [mapped(`${sub}, uid: {claim: a, expression: claims.a}`), /uid: .*can't both be set$/],
+    [mapped(`${sub}, extra: [{key: a.org/T, valueExpression: claims.t}]`), /must be lowercase$/],
+    [mapped(`${sub}, extra: [{key: a.org/t}]`), /valueExpression: Required value/],
+    [mapped(sub, ', claimValidationRules: [{}]'), /Rules\[0\]: Required value/],
+    [mapped(sub, ', claimValidationRules: [{claim: a}, {claim: a}]'), /claim: Duplicate value/],
+    [mapped(sub, ', claimValidationRules: [{claim: a, message: m}]'), /message: .*when claim is set$/],
+    [mapped(sub, ', claimValidationRules: [{expression: "true", requiredValue: v}]'), /requiredValue: Invalid/],
+    [mapped(sub, ', userValidationRules: [{}]'), /expression: Required value/],
     [mapped('username: {}'), 'jwt[0].claimMappings.username: Required value: claim or expression is required'],
     [mapped('username: {claim: sub}'), /username.prefix: Required value: prefix is required when claim is set/],
     [

@@ -169,6 +169,26 @@ describe('the authorization webhook', { timeout: 30_000 }, () => {
       },
     ));
 
+  it('denies with an answer that both allows and denies', () =>
+    ask(
+      (_, response) => sendJson(response, { status: { allowed: true, denied: true } }),
+      {},
+      async (webhook) => assert.equal((await webhook.authorize(ABOUT)).decision, 'deny'),
+    ));
+
+  it('has its answers cached by user and selectors, unless the request is very long', () =>
+    ask(
+      (_, response) => sendJson(response, { status: { allowed: true } }),
+      {},
+      async (webhook, hook) => {
+        const users = [{ name: 'joe' }, { uid: '1' }, { groups: ['b'] }, { extra: { scope: ['x'] } }];
+        const cached = [{}, { labelSelector: 'a' }, ...users.map((more) => ({ user: { ...ABOUT.user, ...more } }))];
+        const long = [{ name: 'x'.repeat(10_000) }, { fieldSelector: `a=${'x'.repeat(10_000)}` }];
+        for (const more of [...cached, ...long, ...cached, ...long]) await webhook.authorize({ ...ABOUT, ...more });
+        assert.equal(hook.received.length, cached.length + 2 * long.length);
+      },
+    ));
+
   it('has another name for the groups in v1beta1', () =>
     ask(
       (_, response) => sendJson(response, { status: { denied: true } }),
@@ -199,6 +219,7 @@ describe('the authorization webhook', { timeout: 30_000 }, () => {
     [["request.extra['x'][0] == ''", 'has(request.nonResourceAttributes)'], 'no-opinion', 0],
     [["request.extra['x'][0] == ''"], 'deny', 0],
     // Empty fields can be compared.
+    [['request.resourceAttributes.labelSelector.requirements[0].values == []'], 'allow', 1],
     [["request.resourceAttributes.name == ''", "request.uid == ''", "!('x' in request.extra)"], 'allow', 1],
   ];
   for (const [matchConditions, decision, asked] of conditions)
@@ -226,9 +247,21 @@ describe('an AuthorizationConfiguration', () => {
     [of('{type: RBAC, name: a}, {type: RBAC, name: b}'), 'authorizers[1].type: Duplicate value: "RBAC"'],
     [of('{type: RBAC, name: a}, {type: Node, name: a}'), 'authorizers[1].name: Duplicate value: "a"'],
     [of('{type: Webhook, name: a}'), 'authorizers[0].webhook: Required value: required when type=Webhook'],
-    [hook('timeout: 31s'), /strict decoding error|timeout: Invalid value: "31s": must be > 0s and <= 30s/],
     [hook('matchConditions: [{expression: request.usr}]'), /compilation failed: .*undefined field 'usr'/s],
     [hook('matchConditions: [{expression: request.user}]'), /must evaluate to bool but got string$/],
+    [of('{name: a}'), /\.type: Required value/],
+    [of('{type: RBAC}'), /\.name: Required value/],
+    [of('{type: RBAC, name: A}'), /authorizer name is invalid/],
+    [of('{type: RBAC, name: a, webhook: {}}'), /may only be specified when type=Webhook$/],
+    [hook('').replace('3s', '31s'), /"31s": must be > 0s and <= 30s$/],
+    [hook('').replace('Deny', 'Allow'), /failurePolicy: Unsupported value/],
+    [hook('').replace('Version: v1', 'Version: v2'), /subjectAccessReviewVersion: Unsupported value/],
+    [hook('').replace('KubeConfigFile', 'InClusterConfig'), /connectionInfo.type: Unsupported value/],
+    [hook('').replace('File: /a', 'File: a'), /must be an absolute path$/],
+    [hook('matchConditions: [{expression: " "}]'), /expression: Required value/],
+    [hook('matchConditions: [{expression: "true"}, {expression: "true"}]'), /expression: Duplicate value/],
+    [hook(`matchConditions: [${Array(65).fill('{}').join()}]`), /matchConditions: Too many: 65/],
+    [hook('authorizedTTL: 0s'), /authorizedTTL: Invalid value: "0s"/],
     [hook('authorizedTTL: -1s'), /authorizedTTL: Invalid value: "-1s": must be > 0s$/],
   ];
   for (const [config, why] of bad)
