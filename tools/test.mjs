@@ -45,8 +45,8 @@ if (conformance) {
     env[name] = value;
   }
 }
-// One conformance file at a time: each starts whole clusters, and two cores are all there is.
-const concurrency = conformance ? 1 : 2;
+// One conformance file runs at a time, because each starts whole clusters. Many other tests mostly wait.
+const concurrency = conformance ? 1 : 3;
 const flags = ['--test', `--test-concurrency=${concurrency}`, `--test-timeout=${conformance ? 600_000 : 180_000}`];
 // This reporter repeats the failures at the end, because some CI systems keep only the end of a long output.
 const reporters = ['spec', ...(conformance && env.CI ? [new URL('no-skips.mjs', import.meta.url).href] : [])];
