@@ -33,6 +33,9 @@ chromium='chromium-headless-shell chromium-common libasound2 libasyncns0 libatk1
   libopenh264-7 libopus0 libpcre2-8-0 libpng16-16 libpulse0 libselinux1 libsndfile1 libsystemd0 libudev1 libvorbis0a libvorbisenc2 libwayland-server0
   libx11-6 libx11-xcb1 libxau6 libxcb1 libxcomposite1 libxdamage1 libxdmcp6 libxext6 libxfixes3 libxi6 libxkbcommon0 libxnvctrl0 libxrandr2 libxrender1
   libzstd1 zlib1g'
+node='containerd runc libseccomp2 containernetworking-plugins busybox-static iptables libip4tc2 libip6tc2 libxtables12 netbase'
+haproxy='haproxy libcrypt1 liblua5.3-0 libopentracing-c-wrapper0 libopentracing1 libpcre2-8-0 libssl3 libsystemd0 libcap2 libgcrypt20 libgpg-error0
+  liblz4-1 liblzma5 libzstd1'
 wanted="etcd|trixie|etcd-server
 etcdctl|trixie|etcd-client
 etcd-3.4|bookworm|etcd-server etcd-client
@@ -43,7 +46,10 @@ python|bookworm|$(echo $python $etcd_python $patroni)
 python-kubernetes|bookworm|$(echo $kubernetes_python)
 postgres|bookworm|$(echo $postgres)
 ruby|bookworm|$(echo $ruby)
-chromium|bookworm|$(echo $chromium)"
+chromium|bookworm|$(echo $chromium)
+node|bookworm|$(echo $node)
+haproxy|bookworm|$(echo $haproxy)
+prometheus|bookworm|prometheus"
 
 index() { # suite -> path of its package index, fetched once a run
   local file="$scratch/$1.index"
