@@ -118,6 +118,22 @@ if [ "$(cat "$cache/conda/.done" 2>/dev/null)" != "$conda_packages" ]; then
   fi
 fi
 
+# Helm and Jest have folders of their own, so that a change of one does not fetch the others again.
+helm_package='kubernetes-helm=4.2'
+if [ "$(cat "$cache/helm/.done" 2>/dev/null)" != "$helm_package" ] && command -v micromamba >/dev/null; then
+  echo "clients: fetching the conda-forge package $helm_package" >&2
+  rm -rf "$cache/helm"
+  micromamba create --yes --quiet --prefix "$cache/helm" --override-channels --channel conda-forge $helm_package >&2
+  echo "$helm_package" > "$cache/helm/.done"
+fi
+jest_package='jest@30.5.2'
+if [ "$(cat "$cache/jest/.done" 2>/dev/null)" != "$jest_package" ]; then
+  echo "clients: fetching the npm package $jest_package" >&2
+  mkdir -p "$cache/jest"
+  npm install --prefix "$cache/jest" --no-save --no-audit --no-fund --ignore-scripts --silent $jest_package >&2
+  echo "$jest_package" > "$cache/jest/.done"
+fi
+
 # A variable that is already set names another build of the program.
 program() { # variable file
   local path="${!1:-$cache/conda/bin/$2}"
