@@ -28,7 +28,8 @@ interface Revised extends Stored {
 
 /**
  * Returns the revisions of a workload, oldest first. The last one has the current template, and is created if needed.
- * Revisions are matched by content and never by hash, because another controller may have named them differently.
+ * Revisions are matched by content and never by hash, because another controller may have named them differently. For
+ * a workload that is being deleted nothing is stored: a new dependent would block a deletion in the foreground again.
  * Source: pkg/controller/history.
  */
 export async function revisionsOf<T extends Revised>(
@@ -42,7 +43,10 @@ export async function revisionsOf<T extends Revised>(
   const equal = known.findLast((one) => hasTemplate(one, template));
   // Like every int64 field, it holds a bigint beyond 2^53.
   const next = wholeNumber(BigInt(known.at(-1)?.revision ?? 0) + 1n) as number;
-  if (equal === undefined) return [...known, await createRevision(tools, shape, owner, next)];
+  if (equal === undefined) {
+    const revision = newRevision(shape, owner, next);
+    return [...known, owner.metadata.deletionTimestamp ? revision : await store(tools, shape, owner, revision)];
+  }
   const others = known.filter((one) => one !== equal);
   if (equal === known.at(-1)) return [...others, equal];
   // An old template is the current one again.
@@ -70,12 +74,7 @@ function withoutNullTimes(value: Json): Json {
   );
 }
 
-async function createRevision<T extends Revised>(
-  tools: Tools,
-  shape: Shape<T>,
-  owner: T,
-  revision: number,
-): Promise<ControllerRevision> {
+function newRevision<T extends Revised>(shape: Shape<T>, owner: T, revision: number): ControllerRevision {
   const { name: prefix = '', namespace = '', annotations } = owner.metadata;
   const { template } = owner.spec;
   const { collisionCount } = owner.status;
@@ -88,12 +87,24 @@ async function createRevision<T extends Revised>(
   const labels = { ...template.metadata.labels, [label]: hash };
   const ownerReferences = [controllerReference(shape, owner)];
   const metadata = { name, namespace, labels, annotations: { ...annotations }, ownerReferences };
+  return { apiVersion: 'apps/v1', kind: 'ControllerRevision', metadata, data, revision };
+}
+
+/** Creates a revision. If another template has taken its name, the collision is counted in the owner's status. */
+async function store<T extends Revised>(
+  tools: Tools,
+  shape: Shape<T>,
+  owner: T,
+  revision: ControllerRevision,
+): Promise<ControllerRevision> {
+  const { name = '', namespace = '' } = revision.metadata;
+  const { collisionCount } = owner.status;
   try {
-    return await tools.create<ControllerRevision>(controllerRevision, { metadata, data, revision });
+    return await tools.create<ControllerRevision>(controllerRevision, revision);
   } catch (error) {
     const taken = isAlreadyThere(error) ? await tools.live(controllerRevision, namespace, name) : undefined;
     if (taken === undefined) throw error;
-    if (hasTemplate(taken, template)) return taken;
+    if (hasTemplate(taken, owner.spec.template)) return taken;
     const count = ({ status }: T): void => void (status.collisionCount = (collisionCount ?? 0) + 1);
     await tools.update(shape, owner, count, { subresource: 'status' });
     throw error;
