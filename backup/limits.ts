@@ -11,6 +11,8 @@ export const ARCHIVER_LIMITS = {
   tailBytes: 64 * MIB,
   /** The unit in which the tail is allocated and released. */
   blockBytes: MIB / 4,
+  /** An entry whose writes are larger, such as the deletion of a huge range, is archived as its command. */
+  entryBytes: 16 * MIB,
   /** A base is due when the log since the last one exceeds both that base and this size. */
   leastLogBytes: 64 * MIB,
   /** The size that each segment adds to that log besides its content, because a restore pays for every request. */
@@ -35,7 +37,7 @@ export type ArchiverLimits = Readonly<typeof ARCHIVER_LIMITS>;
 export const ARCHIVE_LIMITS = {
   /** A reader rejects a larger chunk instead of allocating it. */
   maxChunkBytes: 256 * MIB,
-  /** Rows per chunk of a base, and entries per write to the backend during a replay. */
+  /** The size of a chunk of a base, and of a write to the backend during a replay. */
   batchRows: 4096,
   batchBytes: MIB,
   /** Segments that a replay downloads ahead, and their total size. */

@@ -103,13 +103,18 @@ function kindOf(folder: string): 'disk' | 'helpers' | undefined {
   return Number(written?.[1] ?? 0) > HELPER_WRITTEN_BYTES ? 'disk' : 'helpers';
 }
 
+/** Returns the CPU time of this process's children that have exited. Linux only. Source: proc(5), 16 and 17. */
+export function childrenCpuSeconds(): number {
+  return cpuSecondsOf('/proc/self', 13);
+}
+
 /**
  * Returns the user and system time of a process or thread. Fields are counted after the name, which may contain spaces.
  * Source: proc(5), 14 and 15.
  */
-function cpuSecondsOf(folder: string): number {
+function cpuSecondsOf(folder: string, userField = 11): number {
   const fields = readFileSync(`${folder}/stat`, 'utf8')
     .replace(/^.*\) /s, '')
     .split(' ');
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+  return (Number(fields[userField]) + Number(fields[userField + 1])) / TICKS_PER_SECOND;
 }

@@ -8,7 +8,8 @@ import { openBundle, type Program, type ProgramName } from './bundle.ts';
 export async function launch(given: readonly string[], calledAs = 'keelson'): Promise<number> {
   const args = calledAs === 'kube-apiserver' ? apiServerArguments(given) : given;
   const name = programFor(calledAs === 'etcd' ? 'member' : args[0]);
-  if (name === 'member-program') setCollector();
+  // A restore, like a member, passes many buffers through a small heap.
+  if (name === 'member-program' || args[0] === 'backup') setCollector();
   const program = (await openBundle(name, args[0])) ?? (await MODULES[name]());
   return program.main(args, calledAs);
 }

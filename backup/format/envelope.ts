@@ -9,7 +9,7 @@ import { type ArchiveKey, KEY_BYTES } from './keys.ts';
 
 /** The container of every object: a header and a sequence of protected chunks. backup/README.md has the layout. */
 
-export const ARCHIVE_FORMAT = 1;
+export const ARCHIVE_FORMAT = 2;
 
 const MAGIC = Buffer.from('KEELARCH', 'latin1');
 const AT = { version: 8, cipher: 10, owner: 12, keyId: 20, salt: 28, checksum: 60 } as const;

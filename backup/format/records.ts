@@ -1,18 +1,18 @@
-import type { Index, Term } from '../../base/brand.ts';
-import type { Entry } from '../../raft/types.ts';
 import type { BackendOp, BackendRow, Keyspace } from '../../storage/backend/backend.ts';
 import { keyspaceOf, PREFIX_OF } from '../../storage/backend/keyspaces.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import { ArchiveError } from '../archive-error.ts';
 import type { Point } from './names.ts';
 
-/** The content of chunks: entries in segments, rows in bases, and JSON records. backup/README.md has the layouts. */
+/** The content of chunks: rows in bases, and JSON records. backup/README.md has the layouts. */
 
 /** A point together with a fingerprint of the history that led to it. */
 export interface Mark extends Point {
   readonly term: number;
   /** The state machine's rolling hash of all changes. */
   readonly hash: number;
+  /** The number of keys. Format 1 does not record it, nor does an entry that is stored as a command. */
+  readonly keys?: number | undefined;
 }
 
 export const MARK_FIELDS = {
@@ -25,53 +25,12 @@ export const MARK_FIELDS = {
 
 export function markOf(machine: Machine, timeMs: number): Mark {
   const { applied: index, appliedTerm: term, revision } = machine;
-  return { index, term, revision, hash: machine.stateHash.value, timeMs };
+  return { index, term, revision, hash: machine.stateHash.value, timeMs, keys: machine.size().keys };
 }
 
 /** Reports whether two marks describe the same state. Times differ between members and are ignored. */
 export function isSameState(a: Mark, b: Mark): boolean {
   return a.index === b.index && a.term === b.term && a.revision === b.revision && a.hash === b.hash;
-}
-
-const AT = { type: 4, hash: 5, index: 9, term: 17, revision: 25, timeMs: 33 } as const;
-export const ENTRY_HEADER_BYTES = 41;
-
-/** Writes an entry and the mark after it, and returns the offset of the next entry. */
-export function writeEntry(chunk: Buffer, at: number, entry: Entry, mark: Mark): number {
-  chunk.writeUInt32LE(entry.data.length, at);
-  chunk[at + AT.type] = entry.type === 'conf' ? 1 : 0;
-  chunk.writeUInt32LE(mark.hash, at + AT.hash);
-  chunk.writeDoubleLE(mark.index, at + AT.index);
-  chunk.writeDoubleLE(mark.term, at + AT.term);
-  chunk.writeDoubleLE(mark.revision, at + AT.revision);
-  chunk.writeDoubleLE(mark.timeMs, at + AT.timeMs);
-  chunk.set(entry.data, at + ENTRY_HEADER_BYTES);
-  return at + ENTRY_HEADER_BYTES + entry.data.length;
-}
-
-/** Returns the offset of the entry that follows the one at `at`. */
-export function entryEnd(chunk: Buffer, at: number): number {
-  return at + ENTRY_HEADER_BYTES + chunk.readUInt32LE(at);
-}
-
-export function readMark(chunk: Buffer, at: number): Mark {
-  return {
-    index: chunk.readDoubleLE(at + AT.index),
-    term: chunk.readDoubleLE(at + AT.term),
-    revision: chunk.readDoubleLE(at + AT.revision),
-    hash: chunk.readUInt32LE(at + AT.hash),
-    timeMs: chunk.readDoubleLE(at + AT.timeMs),
-  };
-}
-
-/** Returns the entry at `at`, whose mark is `mark`. */
-export function readEntry(chunk: Buffer, at: number, mark: Mark): Entry {
-  return {
-    index: mark.index as Index,
-    term: mark.term as Term,
-    type: chunk[at + AT.type] === 1 ? 'conf' : 'normal',
-    data: chunk.subarray(at + ENTRY_HEADER_BYTES, entryEnd(chunk, at)),
-  };
 }
 
 export type Row = Extract<BackendOp, { op: 'put' }>;
@@ -94,17 +53,23 @@ export function encodeRows(space: Keyspace, rows: readonly BackendRow[]): Buffer
 
 /** Decodes a verified chunk of the base `name`. Errors: ArchiveError NEWER. */
 export function decodeRows(name: string, chunk: Buffer): readonly Row[] {
-  const space = keyspaceOf(chunk.readUInt8());
-  if (space === undefined) throw new ArchiveError('NEWER', `${name} has an unknown keyspace: upgrade Keelson`);
+  const space = knownKeyspace(name, chunk.readUInt8());
+  const { buffer, byteOffset } = chunk;
   const rows: Row[] = [];
   for (let at = 1; at < chunk.length; ) {
-    const valueAt = at + ROW_HEADER_BYTES + chunk.readUInt32LE(at);
-    const end = valueAt + chunk.readUInt32LE(at + 4);
-    const key = chunk.subarray(at + ROW_HEADER_BYTES, valueAt);
-    rows.push({ op: 'put', space, key, value: chunk.subarray(valueAt, end) });
-    at = end;
+    const key = new Uint8Array(buffer, byteOffset + at + ROW_HEADER_BYTES, chunk.readUInt32LE(at));
+    const value = new Uint8Array(buffer, key.byteOffset + key.length, chunk.readUInt32LE(at + 4));
+    rows.push({ op: 'put', space, key, value });
+    at += ROW_HEADER_BYTES + key.length + value.length;
   }
   return rows;
+}
+
+/** Returns the keyspace that a prefix in the object `name` stands for. Errors: ArchiveError NEWER. */
+export function knownKeyspace(name: string, prefix: number): Keyspace {
+  const space = prefix === PREFIX_OF.revision ? 'revision' : keyspaceOf(prefix);
+  if (space === undefined) throw new ArchiveError('NEWER', `${name} has an unknown keyspace: upgrade Keelson`);
+  return space;
 }
 
 export function encodeRecord(record: object): Buffer {

@@ -1,32 +1,31 @@
+import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Backend, BackendOp } from '../../storage/backend/backend.ts';
-import type { Machine } from '../../storage/machine/machine.ts';
-import { beginRestore } from '../../storage/machine/restore.ts';
+import { decodeStateHashRow } from '../../proto/gen/command.ts';
+import type { Entry } from '../../raft/types.ts';
+import type { Backend } from '../../storage/backend/backend.ts';
+import type { EntryWrites, Machine } from '../../storage/machine/machine.ts';
+import { appliedRow, META, readApplied, stateHashRow } from '../../storage/machine/rows.ts';
+import { StateHash } from '../../storage/machine/state-hash.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import type { Archive, Timeline } from '../archive.ts';
 import { ArchiveError, isDamage } from '../archive-error.ts';
 import { byFirst } from '../chains.ts';
+import { entryEnd, isCommand, readCommand, readMark, readWrites } from '../format/entries.ts';
 import { type Base, pointText, type Segment } from '../format/names.ts';
-import {
-  decodeRecord,
-  decodeRows,
-  entryEnd,
-  isSameState,
-  MARK_FIELDS,
-  type Mark,
-  markOf,
-  readEntry,
-  readMark,
-} from '../format/records.ts';
+import { decodeRecord, decodeRows, isSameState, MARK_FIELDS, type Mark, markOf } from '../format/records.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
+import { RowState, started } from './row-state.ts';
 
 export interface ReplayOptions {
   readonly archive: Archive;
   readonly timeline: Timeline;
-  /** Receives the rows of the base and of every replayed entry. */
+  /** Receives the revisions of the base and of every replayed entry. */
   readonly backend: Backend;
-  /** Selects the writes that reach the backend; all by default. It must keep the revisions. */
-  readonly keeps?: (op: BackendOp) => boolean;
+  /**
+   * Recomputes the state hash for every entry. Otherwise only the first entry of each chunk is hashed, which proves
+   * that the chunk continues the history so far; the envelope protects the rest.
+   */
+  readonly hashesAll?: boolean;
   /** Called with the number of bytes after each piece that was processed. */
   readonly onBytes?: ((sizeBytes: number) => void) | undefined;
 }
@@ -37,9 +36,14 @@ export interface Stop {
   isBeyond(current: Mark, next: Mark): boolean;
 }
 
-/** Rebuilds a state machine from a base and applies archived entries, checking its hash after each one. */
+const RECORDED = 'the state that the member recorded';
+
+/**
+ * Loads a base and adds the rows of archived entries, in memory that does not grow with the number of keys. Only an
+ * entry that is stored as its command needs the state machine, which is then built from the rows so far.
+ */
 export class Replay {
-  readonly machine: Machine;
+  readonly state: RowState;
   /** The state reached so far. */
   mark: Mark;
   entries = 0;
@@ -48,43 +52,40 @@ export class Replay {
   /** The segments that could not be used. */
   readonly damage: ArchiveError[] = [];
   readonly #options: ReplayOptions;
-  #agreedMark: number;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #hash = new StateHash();
+  /** The machine at `mark`, if one was built and no rows were added without it. */
+  #machine: Machine | undefined;
+  /** The last object that was read. */
+  #name: string;
 
-  private constructor(machine: Machine, mark: Mark, options: ReplayOptions) {
-    this.machine = machine;
+  private constructor(name: string, mark: Mark, state: RowState, options: ReplayOptions) {
+    this.#name = name;
     this.mark = mark;
+    this.state = state;
     this.#options = options;
-    this.#agreedMark = machine.stateHash.decided === undefined ? 0 : machine.stateHash.mark;
+    this.#hash.restore(decodeStateHashRow(state.meta(META.stateHash) ?? EMPTY_BYTES));
   }
 
   /** Loads a base. Errors: ArchiveError, DiskError. */
   static async from({ name }: Base, options: ReplayOptions): Promise<Replay> {
-    const { archive, timeline, backend, keeps = () => true, onBytes } = options;
-    const restore = beginRestore();
+    const { archive, timeline, backend, onBytes } = options;
+    const state = new RowState(backend);
     let mark: Mark | undefined;
-    let writing = Promise.resolve();
     try {
       for await (const chunk of archive.read(timeline, name)) {
-        if (mark === undefined) {
-          mark = decodeRecord(name, chunk, MARK_FIELDS);
-          continue;
-        }
-        const rows = decodeRows(name, chunk);
-        for (const { space, key, value } of rows) restore.row(space, key, value);
-        await writing;
-        writing = started(backend.write(rows.filter(keeps)));
+        if (mark === undefined) mark = decodeRecord(name, chunk, MARK_FIELDS);
+        else state.add(decodeRows(name, chunk));
+        await state.drain();
         onBytes?.(chunk.length);
       }
-    } catch (error) {
-      throw error instanceof StoreError ? new ArchiveError('DAMAGED', `${name} is invalid: ${error.message}`) : error;
     } finally {
-      await writing;
+      await state.flush();
     }
-    const machine = restore.finish();
-    if (mark === undefined || !isSameState(mark, markOf(machine, 0)))
+    const index = readApplied(state.meta(META.applied) ?? EMPTY_BYTES)?.index ?? 0;
+    const replay = mark?.index === index ? new Replay(name, mark, state, options) : undefined;
+    if (replay === undefined || replay.#hash.value !== replay.mark.hash)
       throw new ArchiveError('DAMAGED', `${name} is invalid: its rows are not the state that it names`);
-    return new Replay(machine, mark, options);
+    return replay;
   }
 
   /**
@@ -104,9 +105,29 @@ export class Replay {
       }
       return false;
     } finally {
-      await this.#write();
-      await this.#writing;
+      this.#recordPosition();
+      await this.state.flush();
     }
+  }
+
+  /** Returns the state machine at `mark`. It indexes every key. Errors: ArchiveError DIVERGED, DiskError. */
+  async machine(): Promise<Machine> {
+    if (this.#machine !== undefined) return this.#machine;
+    this.#recordPosition();
+    const invalid = (why: string): ArchiveError =>
+      new ArchiveError('DIVERGED', `the rows at ${pointText(this.mark)}, in ${this.#name}, are invalid: ${why}`);
+    const machine = await this.state.machine().catch((error: unknown) => {
+      throw error instanceof StoreError ? invalid(error.message) : error;
+    });
+    const built = markOf(machine, 0);
+    if (!isSameState(this.mark, built) || (this.mark.keys ?? built.keys) !== built.keys)
+      throw invalid(`they are not ${RECORDED}`);
+    this.#machine = machine;
+    return machine;
+  }
+
+  #recordPosition(): void {
+    this.state.add([appliedRow(this.mark.index, this.mark.term), stateHashRow(this.#hash.toRow())]);
   }
 
   /** Yields the segments that may add entries, and downloads the next few meanwhile. */
@@ -125,34 +146,56 @@ export class Replay {
   }
 
   async #applySegment({ name }: Segment, [, ...chunks]: readonly Buffer[], stop: Stop): Promise<boolean> {
-    const { machine } = this;
+    const { hashesAll = false, onBytes } = this.#options;
     for (const chunk of chunks) {
+      let isLinked = false;
       for (let at = 0; at < chunk.length; at = entryEnd(chunk, at)) {
         const next = readMark(chunk, at);
         if (next.index === this.mark.index && !isSameState(next, this.mark))
           throw new ArchiveError('FOREIGN', `${name} is foreign: it belongs to another history of this cluster`);
         if (next.index <= this.mark.index) continue;
         if (stop.isBeyond(this.mark, next)) return true;
-        const entry = readEntry(chunk, at, next);
-        const needs = machine.needs(entry);
-        const { diverged } = machine.apply(entry, needs.length === 0 ? [] : await this.#oldValues(needs));
-        if (diverged !== undefined) throw this.#diverged(name, 'the hash that a majority of the members agreed on');
-        if (!isSameState(next, markOf(machine, 0))) throw this.#diverged(name, 'the state that the member recorded');
-        this.#reached(next);
+        let writes: EntryWrites;
+        if (isCommand(chunk, at)) writes = await this.#execute(name, readCommand(chunk, at, next), next);
+        else [writes, this.#machine] = [readWrites(name, chunk, at), undefined];
+        this.#name = name;
+        if (!writes.isHashed) this.#followRound(writes, next);
+        else if (isLinked && !hashesAll) this.#hash.value = next.hash;
+        else this.#hash.add(next.index, writes.rows, 0);
+        if (next.hash !== this.#hash.value || next.index !== this.mark.index + 1) throw this.#diverged(name, RECORDED);
+        this.state.add(writes.rows);
+        this.mark = next;
+        this.entries++;
+        isLinked = true;
       }
-      await this.#write();
-      this.#options.onBytes?.(chunk.length);
+      await this.state.drain();
+      onBytes?.(chunk.length);
     }
     return false;
   }
 
-  #reached(mark: Mark): void {
-    this.mark = mark;
-    this.entries++;
-    const { stateHash } = this.machine;
-    if (stateHash.decided === undefined || stateHash.mark === this.#agreedMark) return;
-    this.#agreedMark = stateHash.mark;
-    this.agreedHashes++;
+  /** Runs a command, and returns its writes. */
+  async #execute(name: string, entry: Entry, next: Mark): Promise<EntryWrites> {
+    const machine = this.#machine ?? (await this.machine());
+    const needs = machine.needs(entry);
+    machine.apply(entry, needs.length === 0 ? [] : await this.#oldValues(needs));
+    if (!isSameState(next, markOf(machine, 0))) throw this.#diverged(name, RECORDED);
+    const writes = machine.lastWrites();
+    if (entry.index % ARCHIVE_LIMITS.batchRows === 0) machine.takeWrites(); // frees the rows that it collected
+    return writes;
+  }
+
+  /** Follows an entry of the members' hash comparison, and checks the majority's hash against the replay's own. */
+  #followRound({ rows }: EntryWrites, next: Mark): void {
+    const hash = this.#hash;
+    const last = rows.at(-1);
+    if (last?.op !== 'put' || last.space !== 'meta' || compareBytes(last.key, META.stateHash) !== 0) return;
+    const round = decodeStateHashRow(last.value);
+    if (round.mark === next.index) hash.setMark(next.index);
+    if (round.isDecided && round.decided !== hash.own)
+      throw this.#diverged(this.#name, 'the hash that a majority of the members agreed on');
+    if (round.isDecided && hash.decided === undefined) this.agreedHashes++;
+    hash.restore({ ...round, value: hash.value, own: hash.own });
   }
 
   #diverged(name: string, expected: string): ArchiveError {
@@ -161,25 +204,11 @@ export class Replay {
 
   /** Returns the superseded values that a transaction reads. A replay deletes no rows, so they all exist. */
   async #oldValues(needs: ReturnType<Machine['needs']>): Promise<readonly Uint8Array[]> {
-    await this.#write();
-    await this.#writing;
+    await this.state.flush();
     const keys = needs.map(({ main, sub }) => encodeRevisionKey(main, sub, false));
     return (await this.#options.backend.getMany('revision', keys)).map((value) => {
       if (value === undefined) throw new ArchiveError('DIVERGED', `a value is absent after ${pointText(this.mark)}`);
       return value;
     });
   }
-
-  /** Starts writing the applied changes, after the previous write has finished. */
-  async #write(): Promise<void> {
-    const { backend, keeps = () => true } = this.#options;
-    await this.#writing;
-    this.#writing = started(backend.write(this.machine.takeWrites().filter(keeps)));
-  }
-}
-
-/** Marks a promise that is awaited later, or never, so that its rejection is not reported as unhandled. */
-function started<T>(promise: Promise<T>): Promise<T> {
-  promise.catch(() => undefined);
-  return promise;
 }

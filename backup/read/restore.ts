@@ -26,8 +26,9 @@ export async function stateAt(archive: Archive, target: Target, timeline?: numbe
   const plan = await planRestore(archive, target, timeline);
   return fromAnyBase(plan, async (base) => {
     const backend = await memoryBackend();
-    const { machine, mark } = await replayTo(plan, base, { archive, backend });
-    return { machine, backend, point: mark };
+    const replay = await replayTo(plan, base, { archive, backend });
+    await backend.write(replay.state.otherRows());
+    return { machine: await replay.machine(), backend, point: replay.mark };
   });
 }
 
@@ -87,21 +88,22 @@ export function raisedRevision({ highestRevision }: Plan, bump: number): number 
  */
 export async function restoreInto(plan: Plan, base: Base, options: RestoreOptions): Promise<Restored> {
   const { archive, backend, raiseTo, dropAuth, onProgress } = options;
-  const last: BackendOp[] = [];
-  const keeps = (op: BackendOp): boolean => {
-    // A row without a value records an earlier raise of the revision. A store has at most one.
-    if (op.space === 'revision') return op.op === 'delete' || op.value.length > 0 || raiseTo === undefined;
-    if (op.space === 'meta') return compareBytes(op.key, META.compact) === 0;
-    return op.space === 'lease' || (op.space === 'auth' && !dropAuth);
-  };
-  const { machine, mark } = await replayTo(plan, base, { archive, backend, keeps, onProgress });
+  const replay = await replayTo(plan, base, { archive, backend, onProgress });
+  const keys = replay.mark.keys ?? (await replay.machine()).size().keys;
+  const last: BackendOp[] = replay.state.otherRows().filter(({ space, key }) => {
+    if (space === 'meta') return compareBytes(key, META.compact) === 0;
+    return space === 'lease' || (space === 'auth' && !dropAuth);
+  });
+  const leases = last.filter(({ space }) => space === 'lease').length;
   last.push({ op: 'put', space: 'meta', key: ORIGIN_ROW, value: utf8Bytes(plan.listing.timeline.id) });
   if (raiseTo !== undefined) {
+    // A row without a value records a raise of the revision. A store has at most one.
+    for (const key of replay.state.raises) last.push({ op: 'delete', space: 'revision', key });
     last.push({ op: 'put', space: 'revision', key: encodeRevisionKey(raiseTo, 0, false), value: EMPTY_BYTES });
     last.push(compactRow(raiseTo));
   }
   await backend.write(last, { sync: true });
-  return { point: mark, keys: machine.size().keys, leases: machine.leaseIds().length };
+  return { point: replay.mark, keys, leases };
 }
 
 /** Estimates the number of bytes that a restore from `base` reads. */

@@ -1,7 +1,7 @@
 import { crc32 } from '../../base/crc32.ts';
 import { EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
-import type { Archive, Listing } from '../archive.ts';
+import type { Archive, Listing, Timeline } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { type Chain, chainsOf, headOf } from '../chains.ts';
 import { type Base, folderOf, type Point, pointText } from '../format/names.ts';
@@ -77,9 +77,7 @@ class Verifier {
   async #chain({ timeline, segments }: Listing, { bases, end }: Chain, read: Set<string>): Promise<void> {
     let replay: Replay | undefined;
     for (const [i, base] of bases.entries()) {
-      const options = { archive: this.#archive, timeline, backend: await memoryBackend(), onBytes: this.#onBytes };
-      const loaded = await this.#noting(Replay.from(base, options));
-      if (loaded !== undefined) this.#compare(base, loaded, replay);
+      const loaded = await this.#noting(this.#load(timeline, base, replay));
       const current = loaded ?? replay;
       if (current === undefined) continue;
       const last = bases[i + 1]?.index ?? end.index;
@@ -95,12 +93,19 @@ class Verifier {
       this.latest = { timeline: timeline.number, index, revision, timeMs };
       replay = isStopped === undefined ? undefined : current;
     }
+    if (replay !== undefined) await this.#noting(replay.machine());
   }
 
-  #compare(base: Base, loaded: Replay, replayed: Replay | undefined): void {
+  /** Loads a base as a member would, and compares it with the result of the replay that led to it. */
+  async #load(timeline: Timeline, base: Base, replayed: Replay | undefined): Promise<Replay> {
+    const options = { archive: this.#archive, timeline, onBytes: this.#onBytes, hashesAll: true };
+    const loaded = await Replay.from(base, { ...options, backend: await memoryBackend() });
+    const content = contentOf(await loaded.machine());
     this.bases++;
-    if (replayed?.mark.index === base.index && contentOf(replayed.machine) !== contentOf(loaded.machine))
+    const before = replayed?.mark.index === base.index ? await this.#noting(replayed.machine()) : undefined;
+    if (before !== undefined && contentOf(before) !== content)
       this.problems.add(`${base.name} differs from the state that the previous base and the log produce`);
+    return loaded;
   }
 
   /** Returns undefined, and records the problem, if `work` finds a fault in an object. */

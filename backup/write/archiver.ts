@@ -47,8 +47,8 @@ export class Archiver {
   #segmentAtMs = Number.NEGATIVE_INFINITY;
   #followAtMs = 0;
   #isSuperseded = false;
-  /** The newest revision that this member knows to be restorable. */
-  #restorable = 0;
+  /** The newest revision that this member knows to be restorable, and the position that it was measured at. */
+  #restorable: { readonly revision: number; readonly at: Position } | undefined;
   /** When this member first had an entry that is not archived; undefined if it has none. */
   #behindSinceMs: number | undefined;
 
@@ -73,7 +73,7 @@ export class Archiver {
     };
     this.#behindSinceMs = clock.nowMs();
     member.replica.follow({
-      applied: (entry) => this.#tail.append(entry, this.#mark(this.#tail.last.timeMs)),
+      applied: (entry) => this.#tail.append(entry, member.machine.lastWrites(), this.#mark(this.#tail.last.timeMs)),
       replaced: () => this.#tail.reset(this.#mark(this.#tail.last.timeMs)),
     });
     this.#running = this.#run();
@@ -89,7 +89,7 @@ export class Archiver {
       ...this.#counts,
       isLeader: this.#member.isLeader,
       timeline: position?.timeline.number ?? 0,
-      revision: this.#restorable,
+      revision: this.#restorable?.at === position ? (this.#restorable?.revision ?? 0) : 0,
       lagMs: this.#behindSinceMs === undefined ? 0 : this.#clock.nowMs() - this.#behindSinceMs,
       tailBytes: this.#tail.sizeBytes,
       failures: jobs.reduce((sum, { failures }) => sum + failures, 0),
@@ -197,7 +197,7 @@ export class Archiver {
       this.#behindSinceMs ??= this.#clock.nowMs();
       return;
     }
-    this.#restorable = (this.#tail.markAt(position.index) ?? this.#tail.last).revision;
+    this.#restorable = { revision: (this.#tail.markAt(position.index) ?? this.#tail.last).revision, at: position };
     const isCurrent = position.index >= this.#tail.last.index;
     this.#behindSinceMs = isCurrent ? undefined : this.#clock.nowMs() - this.#ageMs(position.index + 1);
   }

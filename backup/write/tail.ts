@@ -1,6 +1,10 @@
 import type { Entry } from '../../raft/types.ts';
-import { ENTRY_HEADER_BYTES, entryEnd, type Mark, readMark, writeEntry } from '../format/records.ts';
+import type { EntryWrites } from '../../storage/machine/machine.ts';
+import { commandBytes, entryEnd, readMark, writeCommand, writesBytes, writeWrites } from '../format/entries.ts';
+import type { Mark } from '../format/records.ts';
 import type { ArchiverLimits } from '../limits.ts';
+
+type TailLimits = Pick<ArchiverLimits, 'tailBytes' | 'blockBytes' | 'entryBytes'>;
 
 /** Consecutive entries in the encoding of a segment's chunk. */
 interface Block {
@@ -14,12 +18,12 @@ interface Block {
  * continue where the old one stopped. It is a copy, so the archive never holds back the compaction of the Raft log.
  */
 export class Tail {
-  readonly #limits: Pick<ArchiverLimits, 'tailBytes' | 'blockBytes'>;
+  readonly #limits: TailLimits;
   #blocks: Block[] = [];
   #start: Mark;
   #sizeBytes = 0;
 
-  constructor(start: Mark, limits: Pick<ArchiverLimits, 'tailBytes' | 'blockBytes'>) {
+  constructor(start: Mark, limits: TailLimits) {
     this.#start = start;
     this.#limits = limits;
   }
@@ -39,8 +43,10 @@ export class Tail {
   }
 
   /** Copies the entry that follows `last`. If the tail is full, its oldest entries are dropped. */
-  append(entry: Entry, mark: Mark): void {
-    const neededBytes = ENTRY_HEADER_BYTES + entry.data.length;
+  append(entry: Entry, writes: EntryWrites, mark: Mark): void {
+    const asWritesBytes = writesBytes(writes);
+    const isCommand = asWritesBytes > this.#limits.entryBytes;
+    const neededBytes = isCommand ? commandBytes(entry) : asWritesBytes;
     let block = this.#blocks.at(-1);
     if (block === undefined || block.usedBytes + neededBytes > block.bytes.length) {
       const bytes = Buffer.allocUnsafeSlow(Math.max(neededBytes, this.#limits.blockBytes));
@@ -49,7 +55,9 @@ export class Tail {
       this.#blocks.push(block);
       this.#sizeBytes += bytes.length;
     }
-    block.usedBytes = writeEntry(block.bytes, block.usedBytes, entry, mark);
+    if (isCommand) writeCommand(block.bytes, block.usedBytes, entry, mark);
+    else writeWrites(block.bytes, block.usedBytes, writes, mark);
+    block.usedBytes += neededBytes;
     block.last = mark;
   }
 

@@ -5,10 +5,10 @@ import { openAll } from '../load.ts';
 
 export const VALUE_BYTES = 256;
 /**
- * Keys of one transaction, below etcd's default limit of 128. The transaction fits into a stream's first window,
- * because the generator does not implement flow control.
+ * The values of one transaction. With the default size these are 100 keys, below etcd's limit of 128. The transaction
+ * fits into a stream's first window, because the generator does not implement flow control.
  */
-const KEYS_PER_TXN = 100;
+const TXN_BYTES = 100 * VALUE_BYTES;
 const CONNECTIONS = 16;
 
 /** Returns key number `n`. Keys sort by number, and none sorts after `ALL`. */
@@ -16,15 +16,15 @@ export const keyOf = (n: number): string => String(n).padStart(8, '0');
 /** The range of all keys. */
 export const ALL = { key: '0', rangeEnd: ':' } as const;
 
-/** Puts keys 0 to `count`, each with a value of its own of 256 bytes. Rejects when a transaction fails. */
-export async function fill(urls: readonly string[], count: number): Promise<void> {
+/** Puts keys 0 to `count`, each with a random value. Rejects when a transaction fails. */
+export async function fill(urls: readonly string[], count: number, valueBytes = VALUE_BYTES): Promise<void> {
   const connections = await openAll(urls, CONNECTIONS);
   let next = 0;
   const put = async (connection: GrpcConnection): Promise<void> => {
     while (next < count) {
       const from = next;
-      next = Math.min(count, next + KEYS_PER_TXN);
-      await call(connection, '/etcdserverpb.KV/Txn', txnOf(from, next));
+      next = Math.min(count, next + Math.ceil(TXN_BYTES / valueBytes));
+      await call(connection, '/etcdserverpb.KV/Txn', txnOf(from, next, valueBytes));
     }
   };
   try {
@@ -34,10 +34,10 @@ export async function fill(urls: readonly string[], count: number): Promise<void
   }
 }
 
-function txnOf(from: number, to: number): Uint8Array {
-  const values = randomBytes((to - from) * VALUE_BYTES);
+function txnOf(from: number, to: number, valueBytes: number): Uint8Array {
+  const values = randomBytes((to - from) * valueBytes);
   const success = Array.from({ length: to - from }, (_, i) => {
-    const value = values.subarray(i * VALUE_BYTES, (i + 1) * VALUE_BYTES);
+    const value = values.subarray(i * valueBytes, (i + 1) * valueBytes);
     return {
       request: { case: 'requestPut', requestPut: { ...EMPTY_PUT_REQUEST, key: keyOf(from + i), value } },
     } as const;
@@ -46,8 +46,8 @@ function txnOf(from: number, to: number): Uint8Array {
 }
 
 /** Returns put messages for existing keys, in random order. */
-export function putsOver(count: number): (n: number) => Uint8Array {
-  const value = randomBytes(VALUE_BYTES);
+export function putsOver(count: number, valueBytes = VALUE_BYTES): (n: number) => Uint8Array {
+  const value = randomBytes(valueBytes);
   const messages = Array.from({ length: Math.min(count, 50_000) }, () =>
     encodePutRequest({ ...EMPTY_PUT_REQUEST, key: keyOf(Math.floor(Math.random() * count)), value }),
   );

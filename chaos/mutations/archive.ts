@@ -23,6 +23,13 @@ export const ARCHIVE_MUTATIONS: readonly Mutation[] = [
     find: 'of RESTORE_ORDER)',
     replace: "of RESTORE_ORDER.filter((each) => each !== 'lease'))",
   }),
+  planted('archive-replay-keeps-deleted-rows', {
+    story: 'a replay ignores the deletion of a row, so revoked leases return',
+    profile: 'archive-leaders',
+    file: 'backup/read/row-state.js',
+    find: 'this.#others.delete(nameOf(space, key));',
+    replace: 'continue;',
+  }),
   planted('archive-restores-one-too-many', {
     story: 'a restore to a revision includes the next one',
     profile: 'archive-leaders',

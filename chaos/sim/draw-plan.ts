@@ -17,13 +17,15 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   };
 }
 
-/** Profiles with a guest cost a hundred times as much, so they run only if requested by name. */
 const DRAWN_PROFILES = PROFILE_NAMES.filter((name) => !('guest' in PROFILES[name]));
+/** The profiles with a guest that are drawn too. API servers cost a hundred times as much, and run only by name. */
+const ARCHIVE_PROFILES: readonly ProfileName[] = ['archive', 'archive-leaders'];
 
 /** Uses a separate random source, so that the rest of the plan does not depend on whether there is a profile. */
 function profileOf(seed: number): ProfileName {
   const prng = new Prng(seed ^ 0x70f1);
-  return prng.chance(0.6) ? 'mixed' : prng.pick(DRAWN_PROFILES);
+  if (!prng.chance(0.6)) return prng.pick(DRAWN_PROFILES);
+  return prng.chance(0.08) ? prng.pick(ARCHIVE_PROFILES) : 'mixed';
 }
 
 /** Draws a plan that enables only some kinds of faults, because together they would mask each other. */

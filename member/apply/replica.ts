@@ -153,9 +153,9 @@ export class Replica {
   #applyOne(entry: Entry, values: readonly Uint8Array[]): void {
     const { onApplied, onConfChange } = this.#options;
     const applied = this.#machine.apply(entry, values);
+    this.#follower?.applied(entry);
     const change = this.#machine.confChange();
     if (change !== undefined) onConfChange(change);
-    this.#follower?.applied(entry);
     onApplied(applied, entry);
     this.writer.applied(entry.data.length);
     if (applied.outcome.type === 'compact') this.compact();

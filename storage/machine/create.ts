@@ -26,7 +26,7 @@ import { applyConfChange, applyMemberRecord } from './commands/member.ts';
 import { applyPut } from './commands/put.ts';
 import { applyStateHashMark, applyStateHashVote } from './commands/state-hash.ts';
 import { applyTxn, txnNeeds } from './commands/txn.ts';
-import type { ActiveAlarm, Applied, Checkpoint, Machine, RangePlan } from './machine.ts';
+import type { ActiveAlarm, Applied, Checkpoint, EntryWrites, Machine, RangePlan } from './machine.ts';
 import { checkCommand } from './permitted.ts';
 import { refusalOf, usedBytes } from './quota.ts';
 import { appliedRow, confRow, memberRow, stateHashRow } from './rows.ts';
@@ -63,6 +63,9 @@ export class ReplicatedMachine implements Machine {
   #opened: OpenedCommand | undefined;
   #openedOf: Entry | undefined;
   #confChange: ConfChange | undefined;
+  /** Where the rows of the last entry begin, and whether they were hashed. */
+  #firstRow = 0;
+  #isHashed = false;
 
   constructor(state: State, { format = COMMAND_FORMAT }: Pick<MachineOptions, 'format'>) {
     this.#state = state;
@@ -108,11 +111,11 @@ export class ReplicatedMachine implements Machine {
     const state = this.#state;
     assert(entry.index === state.applied + 1, 'entries are applied in order, each once');
     this.#confChange = undefined;
-    const firstRow = state.rows.length;
+    this.#firstRow = state.rows.length;
     const opened = this.#open(entry);
     const effect = entry.type === 'conf' ? this.#applyConf(entry, opened) : this.#applyCommand(opened, values, entry);
-    if (effect.isUnhashed !== true && state.clusterFormat >= STATE_HASH_FORMAT)
-      state.stateHash.add(entry.index, state.rows, firstRow);
+    this.#isHashed = effect.isUnhashed !== true && state.clusterFormat >= STATE_HASH_FORMAT;
+    if (this.#isHashed) state.stateHash.add(entry.index, state.rows, this.#firstRow);
     state.applied = entry.index;
     state.appliedTerm = entry.term;
     return {
@@ -129,6 +132,13 @@ export class ReplicatedMachine implements Machine {
 
   confChange(): ConfChange | undefined {
     return this.#confChange;
+  }
+
+  lastWrites(): EntryWrites {
+    const { clusterFormat, stateHash } = this.#state;
+    const rows = this.#state.rows.slice(this.#firstRow);
+    if (!this.#isHashed && clusterFormat >= STATE_HASH_FORMAT) rows.push(stateHashRow(stateHash.toRow()));
+    return { rows, isHashed: this.#isHashed };
   }
 
   takeWrites(): readonly BackendOp[] {

@@ -82,6 +82,13 @@ export interface Applied {
   readonly diverged: Divergence | undefined;
 }
 
+/** The backend writes of one entry, without the applied index. */
+export interface EntryWrites {
+  readonly rows: readonly BackendOp[];
+  /** Whether the state hash covers `rows`. If not, they end with the state hash's own row, once hashing has begun. */
+  readonly isHashed: boolean;
+}
+
 /** The hashes of this member and of the majority at the mark with the index `mark`. */
 export interface Divergence {
   readonly mark: number;
@@ -123,6 +130,8 @@ export interface Machine {
    * rejects too. Call it immediately after apply(). Returns undefined unless the entry was a `conf` entry.
    */
   confChange(): ConfChange | undefined;
+  /** Returns the writes of the entry that was just applied. Call it immediately after apply(). */
+  lastWrites(): EntryWrites;
   /**
    * Returns one batch with the backend writes of everything applied since the last call, including the applied index.
    */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { ArchiveError } from '../../backup/archive-error.ts';
-import { type Address, seal, unseal } from '../../backup/format/envelope.ts';
+import { type Address, ARCHIVE_FORMAT, seal, unseal } from '../../backup/format/envelope.ts';
 import { type ArchiveKey, archiveKey, parseKeyFile } from '../../backup/format/keys.ts';
 import { parseTime } from '../../backup/parse-time.ts';
 import { crc32 } from '../../base/crc32.ts';
@@ -61,7 +61,7 @@ test('any listed key decrypts, and an encrypted archive accepts no plain object'
 
 test('a later format asks for an upgrade', async () => {
   const object = await sealed(undefined);
-  object.writeUInt16LE(2, 8);
+  object.writeUInt16LE(ARCHIVE_FORMAT + 1, 8);
   object.writeUInt32LE(crc32(object.subarray(0, 60)), 60);
   await assert.rejects(opened([object], []), { code: 'NEWER' });
 });

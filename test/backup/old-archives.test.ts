@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseSegment } from '../../backup/format/names.ts';
-import { stateAt } from '../../backup/read/restore.ts';
+import { planRestore } from '../../backup/read/plan.ts';
+import { fromAnyBase, memoryBackend, restoreInto, stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
+import { restoreMachine } from '../../member/start/restore-machine.ts';
 import { archiveOn, fixtureKeys, fixtureStore, keysOf } from './kit.ts';
 
 const STATES = ['', 'a=1', 'a=1 b=1', 'a=1 b=1 leased=x', 'a=2 leased=x', 'a=2 c=3 leased=x', 'a=4 c=3 leased=x'];
 
-for (const kind of ['format-1-plain', 'format-1-encrypted']) {
+for (const kind of ['format-1-plain', 'format-1-encrypted', 'format-2-plain', 'format-2-encrypted']) {
   const keys = fixtureKeys(kind);
 
   test(`${kind}: every revision, the leases and the users are restored`, async () => {
@@ -24,6 +26,19 @@ for (const kind of ['format-1-plain', 'format-1-encrypted']) {
     const { problems, agreedHashes } = await verifyArchive(archive);
     assert.deepEqual(problems, []);
     assert.ok(agreedHashes > 0);
+  });
+
+  test(`${kind}: a restore writes the keys, leases and users, and nothing of the old members`, async () => {
+    const [archive, backend] = [archiveOn(fixtureStore(kind), keys), await memoryBackend()];
+    const plan = await planRestore(archive, { type: 'latest' });
+    const options = { archive, backend, raiseTo: 1000, dropAuth: false };
+    const restored = await fromAnyBase(plan, (base) => restoreInto(plan, base, options));
+    assert.deepEqual([restored.point.revision, restored.keys, restored.leases], [7, 3, 1]);
+    const { machine } = await restoreMachine(backend, {});
+    assert.equal(keysOf(machine), STATES.at(-1));
+    assert.deepEqual([machine.revision, machine.compactRevision, machine.applied], [1000, 1000, 0]);
+    assert.deepEqual([machine.leaseIds().length, machine.members().length], [1, 0]);
+    assert.deepEqual(machine.auth.user('alice')?.roles, ['reader']);
   });
 
   test(`${kind}: a time gives the last state before it, and a point outside names the range`, async () => {
@@ -83,3 +98,20 @@ for (const kind of ['format-1-plain', 'format-1-encrypted']) {
     assert.match((await verifyArchive(archive)).problems.join(), /timelines\/00000001 is missing/);
   });
 }
+
+test('verify finds a changed value in a segment whose checksums are valid', async () => {
+  const store = fixtureStore('format-2-plain');
+  const archive = archiveOn(store);
+  const [timeline] = await archive.timelines();
+  assert.ok(timeline !== undefined);
+  const segment = (await archive.segments(timeline, 0)).find(({ revision }) => revision >= 4);
+  assert.ok(segment !== undefined);
+  const chunks = (await archive.readAll(timeline, segment.name)).map((chunk) =>
+    Buffer.from(chunk.toString('latin1').replace('leased', 'lessee'), 'latin1'),
+  );
+  await store.remove(segment.name);
+  await archive.write(timeline, segment.name, chunks);
+  const { problems, latest } = await verifyArchive(archive);
+  assert.match(problems.join(), new RegExp(`replaying ${segment.name} .* does not give the state that the member`));
+  assert.equal(latest?.revision, 3);
+});

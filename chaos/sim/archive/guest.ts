@@ -22,6 +22,7 @@ const LIMITS: Partial<ArchiverLimits> = {
   segmentMs: 100,
   segmentBytes: 4096,
   blockBytes: 512,
+  entryBytes: 400,
   leastLogBytes: 30_000,
   requestBytes: 100,
   heartbeatMs: 500,
