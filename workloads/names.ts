@@ -1,5 +1,6 @@
 /** The workload controllers. `keelson up` runs all; other commands run those that `--controllers` names. */
 export const WORKLOAD_CONTROLLERS = [
+  'bootstrapsigner',
   'certificatesigningrequest-approving',
   'certificatesigningrequest-cleaner',
   'certificatesigningrequest-signing',
@@ -26,6 +27,7 @@ export const WORKLOAD_CONTROLLERS = [
   'serviceaccount-token',
   'statefulset',
   'taint-eviction',
+  'tokencleaner',
   'ttl-after-finished',
   'validatingadmissionpolicy-status',
   'vac-protection',

@@ -14,6 +14,7 @@ import { approvingController } from './controllers/certificates/approving.ts';
 import { cleaningController } from './controllers/certificates/cleaning.ts';
 import { signingController } from './controllers/certificates/signing.ts';
 import { accountTokensController } from './controllers/core/account-tokens.ts';
+import { bootstrapSignerController, tokenCleanerController } from './controllers/core/bootstrap-tokens.ts';
 import { nodeEvictionController } from './controllers/core/node-eviction.ts';
 import { nodeLifecycleController } from './controllers/core/node-lifecycle.ts';
 import { replicationControllerController } from './controllers/core/replication-controller.ts';
@@ -39,6 +40,7 @@ type CreateRecords = (client: ApiClient) => ControllerRecord | readonly Controll
 
 /** The records of every workload controller, by its name in `--controllers`. */
 const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
+  bootstrapsigner: () => bootstrapSignerController,
   'certificatesigningrequest-approving': ({ authorizer }) => approvingController(authorizer),
   'certificatesigningrequest-cleaner': () => cleaningController,
   'certificatesigningrequest-signing': ({ credentials: { signingCa } }) =>
@@ -66,6 +68,7 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'serviceaccount-token': ({ credentials }) => accountTokensController(credentials),
   statefulset: () => statefulSetController,
   'taint-eviction': () => taintEvictionController,
+  tokencleaner: () => tokenCleanerController,
   'ttl-after-finished': () => ttlAfterFinishedController,
   'validatingadmissionpolicy-status': ({ discovery }) => policyStatusController(discovery),
   'vac-protection': () => attributesClassProtectionController,

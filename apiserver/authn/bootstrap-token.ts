@@ -1,11 +1,10 @@
 import { hash, timingSafeEqual } from 'node:crypto';
 import type { Clock } from '../../io/interfaces.ts';
+import { BOOTSTRAP_TOKEN_TYPE, secretText, tokenExpiryMs } from '../api/core/bootstrap-token.ts';
 import type { Secret } from '../api/core/secret.ts';
-import { readMoment } from '../scheme/moment.ts';
 import { type Authenticator, apiAudiencesAmong } from './authenticator.ts';
 
 const TOKEN = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
-const TYPE = 'bootstrap.kubernetes.io/token';
 const GROUP = 'system:bootstrappers';
 const EXTRA_GROUP = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
 
@@ -36,24 +35,17 @@ export function bootstrapTokenAuthenticator(options: {
 
 /** Returns the groups of the token's user, or undefined if the Secret does not accept this token. */
 function groupsOf(
-  { metadata, type, data }: Secret,
+  secret: Secret,
   token: { readonly id: string; readonly secret: string; readonly nowMs: number },
 ): readonly string[] | undefined {
-  const value = (key: string): string => Buffer.from(data?.[key] ?? '', 'base64').toString('utf8');
-  if (metadata.deletionTimestamp !== undefined || type !== TYPE) return undefined;
+  const value = (key: string): string => secretText(secret, key);
+  if (secret.metadata.deletionTimestamp !== undefined || secret.type !== BOOTSTRAP_TOKEN_TYPE) return undefined;
   if (!isSame(value('token-secret'), token.secret) || value('token-id') !== token.id) return undefined;
-  if (hasExpired(value('expiration'), token.nowMs)) return undefined;
+  if (tokenExpiryMs(secret) <= token.nowMs) return undefined;
   if (value('usage-bootstrap-authentication') !== 'true') return undefined;
   const extra = value('auth-extra-groups');
   const groups = extra === '' ? [] : extra.split(',');
   return groups.every((group) => EXTRA_GROUP.test(group)) ? [...new Set([GROUP, ...groups])].sort() : undefined;
-}
-
-/** An invalid time counts as expired. */
-function hasExpired(expiration: string, nowMs: number): boolean {
-  if (expiration === '') return false;
-  const read = readMoment(expiration, { isMicro: false });
-  return 'fault' in read || !(Date.parse(read.text) > nowMs);
 }
 
 const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer');

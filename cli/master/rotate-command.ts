@@ -4,6 +4,7 @@ import { CALL, refused, shown } from '../run/cluster-steps.ts';
 import { digestOf, readAuthorities } from './authorities.ts';
 import { pathsOf } from './directory.ts';
 import { MASTER_LIMITS } from './limits.ts';
+import { publishCas } from './published-cas.ts';
 import { newRotation, type RotationState, readRotation, writeRotation } from './rotation.ts';
 import { onStore } from './store-client.ts';
 import { deleteToken, listTokens } from './token.ts';
@@ -31,6 +32,7 @@ export async function rotateAuthorities(root: string, options: RotateOptions): P
     if (rotation?.stage === to - 1)
       await onStore(root, WHAT, (kv) => writeRotation(kv, { ...rotation, stage: to }, revision));
     await untilInUse(root, options);
+    await publishCas(pathsOf(root));
   };
   const stage = (await onStore(root, WHAT, readRotation)).rotation?.stage;
   if (isFinal) {

@@ -18,6 +18,7 @@ import { masterLeaves, writeAdminKubeconfig } from './credentials.ts';
 import { assertNotForeign, readRecord, writeRecord } from './directory.ts';
 import { MASTER_LIMITS } from './limits.ts';
 import { type Master, startVoter, updateRecord } from './member.ts';
+import { prepareForNodes } from './node-token.ts';
 import { type MasterCommand, namesOf, planMaster } from './plan.ts';
 import { forgetRotation } from './rotation.ts';
 import { apiServerGiven, checkManaged, hostOf } from './settings.ts';
@@ -116,6 +117,10 @@ async function announce(master: Master, kv: KvClient): Promise<void> {
   if (record.state === 'founding') {
     await adoptAddress(kv, record.peerUrl);
     await forgetRotation(kv);
+    // A restored cluster's webhooks may reject these objects; `keelson token create --node` tries again.
+    await prepareForNodes(paths).catch((err: unknown) =>
+      master.logger.warn({ err }, "cannot create kubeadm's objects"),
+    );
     const caPem = readAuthorities(paths)['ca.crt'];
     const token = await createToken(kv, { caPem, nowMs: Date.now(), ttlMs: MASTER_LIMITS.tokenTtlMs });
     await writePrivate(paths.token, `${tokenText(token)}\n`);
