@@ -12,6 +12,8 @@ export interface Network {
   /** The host with the bridge, for clients. */
   readonly outside: Host;
   readonly hosts: readonly Host[];
+  /** Returns the network namespace of a process as a host. */
+  enter(pid: number, address: string): Host;
   /** Kills all processes that were started on the hosts. */
   close(): Promise<void>;
 }
@@ -19,22 +21,24 @@ export interface Network {
 /** Creates hosts with the addresses 192.0.2.1, 192.0.2.2 and so on. */
 export async function createNetwork(count: number): Promise<Network> {
   const processes: Running[] = [];
+  const enter = (pid: number, address: string): Host => {
+    const namespace = `--net=/proc/${pid}/ns/net`;
+    return {
+      address,
+      run: (command, args, options) => run('nsenter', [namespace, command, ...args], options),
+      start: (command, args, options) => {
+        const started = start('nsenter', [namespace, command, ...args], options);
+        processes.push(started);
+        return started;
+      },
+    };
+  };
   const create = async (last: number): Promise<Host & { readonly pid: number }> => {
     // The holder exits with its standard input, even if the test is killed.
     const holder = start('unshare', ['--net', 'sh', '-c', 'echo ready; exec cat']);
     processes.push(holder);
     await holder.waitFor(/ready/, 60_000);
-    const enter = [`--net=/proc/${holder.pid}/ns/net`];
-    return {
-      pid: holder.pid,
-      address: `192.0.2.${last}`,
-      run: (command, args, options) => run('nsenter', [...enter, command, ...args], options),
-      start: (command, args, options) => {
-        const started = start('nsenter', [...enter, command, ...args], options);
-        processes.push(started);
-        return started;
-      },
-    };
+    return { ...enter(holder.pid, `192.0.2.${last}`), pid: holder.pid };
   };
   const outside = await create(254);
   await ip(outside, ['link add hub type bridge', `addr add ${outside.address}/24 dev hub`, 'link set hub up']);
@@ -49,7 +53,12 @@ export async function createNetwork(count: number): Promise<Network> {
       (await host.run('ip', ['link', 'show', 'eth0'])).stdout.includes('state UP') || undefined;
     await eventually(`the link of ${host.address}`, isUp, { timeoutMs: 60_000 });
   }
-  return { outside, hosts, close: async () => void (await Promise.all(processes.map((each) => each.stop('SIGKILL')))) };
+  return {
+    outside,
+    hosts,
+    enter,
+    close: async () => void (await Promise.all(processes.map((each) => each.stop('SIGKILL')))),
+  };
 }
 
 async function ip(host: Host, commands: readonly string[]): Promise<void> {

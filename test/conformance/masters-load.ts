@@ -1,11 +1,11 @@
 // Creates ConfigMaps through the API servers in turn, and prints the name of each that was acknowledged.
-// Arguments: a directory with ca.crt, admin.crt and admin.key, then the URLs.
+// Arguments: a directory with ca.crt, admin.crt and admin.key, a prefix for the names, then the URLs.
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
-const [pki = '', ...urls] = process.argv.slice(2);
+const [pki = '', prefix = '', ...urls] = process.argv.slice(2);
 const read = (name: string): Buffer => readFileSync(join(pki, name));
 const agent = new Agent({ keepAlive: true, ca: read('ca.crt'), cert: read('admin.crt'), key: read('admin.key') });
 process.stdin.on('end', () => process.exit()).resume();
@@ -30,7 +30,7 @@ function create(url: string, name: string): Promise<boolean> {
 await Promise.all(
   urls.map(async (url, writer) => {
     for (let i = 0; ; i++, await pause(50)) {
-      const name = `load-${writer}-${i}`;
+      const name = `${prefix}-${writer}-${i}`;
       if (await create(url, name)) process.stdout.write(`${name}\n`);
     }
   }),

@@ -1,93 +1,95 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
-import { eventually, type Running, type RunResult } from '../kit/process.ts';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
+import { eventually, type RunResult } from '../kit/process.ts';
 import { createNetwork, type Host, type Network } from './hosts.ts';
+import { joinArgs, Load, Machine, output, startHaproxy, WAIT } from './masters-kit.ts';
+import { startTrialNode, type TrialNode } from './trial-node.ts';
 
-/** docs/operating/masters.md on three hosts. The tests build on each other. */
+/**
+ * masters.md, nodes.md and one-address.md of docs/operating, on three hosts and a node with real containers. The tests
+ * build on each other.
+ */
 
-const WAIT = { timeoutMs: 120_000, everyMs: 200 };
-const READY = /The master (\S+) is ready/;
-
-/** A host with its working directory, in which `keelson` uses its default data directory. */
-class Machine {
-  readonly host: Host;
-  readonly home: string;
-  readonly dataDir: string;
-  /** The arguments of the last start. */
-  args: readonly string[] = [];
-  name = '';
-  server: Running | undefined;
-
-  constructor(host: Host, folder: string) {
-    this.host = host;
-    this.home = join(folder, host.address);
-    this.dataDir = join(this.home, 'keelson-server');
-  }
-
-  /** Starts the master and returns its output. */
-  async start(args = this.args): Promise<string> {
-    this.args = args;
-    this.server = this.host.start(process.execPath, [KEELSON, ...args], { cwd: this.home });
-    await this.server.waitFor(READY, WAIT.timeoutMs);
-    this.name = READY.exec(this.server.output())?.[1] ?? '';
-    return this.server.output();
-  }
-
-  keelson(...args: readonly string[]): Promise<RunResult> {
-    return this.host.run(process.execPath, [KEELSON, ...args], { cwd: this.home, timeoutMs: WAIT.timeoutMs });
-  }
-
-  kubectl(args: string, kubeconfig = join(this.dataDir, 'kubeconfig')): Promise<RunResult> {
-    const flags = [`--kubeconfig=${kubeconfig}`, `--cache-dir=${join(folder.path, 'cache')}`];
-    return network.outside.run(client('KUBECTL'), [...flags, ...args.split(' ')]);
-  }
-}
+/** The address of `keelson balance` on the node. */
+const BALANCER = 'https://127.0.0.1:6443';
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 let network: Network;
+let machines: readonly Machine[];
 let first: Machine;
 let second: Machine;
 let third: Machine;
-let load: Running;
+let node: TrialNode;
+let nodeToken: string;
+let load: Load;
 
 before(async () => {
   folder = await temporaryFolder();
   network = await createNetwork(3);
-  const machines = network.hosts.map((host) => new Machine(host, folder.path));
+  machines = network.hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
   for (const { home } of machines) await mkdir(home);
   [first, second, third] = machines as [Machine, Machine, Machine];
+  load = new Load(network.outside, machines);
 });
 after(async () => {
   await network?.close();
   await folder?.remove();
 });
 
-async function output(running: Promise<RunResult>): Promise<string> {
-  const { code, stdout, stderr } = await running;
-  assert.equal(code, 0, stderr);
-  return stdout;
+const file = (name: string): string => join(folder.path, name);
+const pki = (name: string): string => join(first.dataDir, 'pki', name);
+
+const curl = (args: readonly string[], host: Host = network.outside): Promise<RunResult> =>
+  host.run('curl', ['-sS', '--noproxy', '*', '--connect-timeout', '5', ...args]);
+
+/** Returns the status of a request to the second master with a bearer token. */
+function statusWith(token: string, path: string, ...args: readonly string[]): Promise<string> {
+  const flags = ['--cacert', pki('ca.crt'), '-o', '/dev/null', '-w', '%{http_code}'];
+  return output(curl([...flags, '-H', `Authorization: Bearer ${token}`, ...args, second.url + path]));
 }
 
-/** Returns the arguments of the join command in a text. */
-const joinArgs = (text: string): readonly string[] => /keelson (server --join .*)/.exec(text)?.[1]?.split(' ') ?? [];
-
-const acknowledged = (): readonly string[] => load.output().split('\n').slice(0, -1);
-
-async function writesContinue(): Promise<void> {
-  const count = acknowledged().length;
-  await eventually('more writes', () => acknowledged().length >= count + 10 || undefined, WAIT);
+/** Waits for a condition that depends on the node, and shows the node's logs if it does not hold. */
+async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  await eventually(what, async () => (await holds()) || undefined, WAIT).catch(async (error: Error) => {
+    throw new Error(`${error.message}\n${await node.logs()}`);
+  });
 }
 
-async function assertNothingLost(machine: Machine, names: readonly string[]): Promise<void> {
-  const stored = new Set((await output(machine.kubectl('get configmaps -o name'))).split('\n'));
-  assert.deepEqual(
-    names.filter((name) => !stored.has(`configmap/${name}`)),
-    [],
+/** Returns the restart count of each ready Pod, by name. */
+async function readyPods(machine: Machine): Promise<ReadonlyMap<string, number | undefined>> {
+  const { items } = JSON.parse(await output(machine.kubectl('get pods -o json'))) as { readonly items: readonly Pod[] };
+  const ready = items.filter(({ status }) => status.containerStatuses?.[0]?.ready === true);
+  return new Map(
+    ready.map(({ metadata, status }) => [metadata.name ?? '', status.containerStatuses?.[0]?.restartCount]),
   );
+}
+
+/** Adds a Pod, and asserts that it serves the ClusterIP and that the earlier Pods were not disturbed. */
+async function addPod(machine: Machine): Promise<string> {
+  const earlier = await readyPods(machine);
+  assert.equal(await output(machine.kubectl('get deployment web -o jsonpath={.spec.replicas}')), String(earlier.size));
+  await output(machine.kubectl(`scale deployment web --replicas=${earlier.size + 1}`));
+  await until('another ready Pod', async () => (await readyPods(machine)).size > earlier.size);
+  const pods = await readyPods(machine);
+  const [added = '', ...others] = [...pods.keys()].filter((name) => !earlier.has(name));
+  assert.deepEqual([others, new Set(pods.values())], [[], new Set([0])]);
+  const address = await output(machine.kubectl('get service web -o jsonpath={.spec.clusterIP}'));
+  await until(`${added} serves ${address}`, async () => (await output(curl([address], node))) === `${added}\n`);
+  assert.equal(await output(machine.kubectl(`exec ${added} -- hostname`)), `${added}\n`);
+  return added;
+}
+
+/** Gives the balancer and kube-proxy on the node new credentials. */
+async function issueNodeKubeconfigs(): Promise<void> {
+  await writeFile(file('balancer'), await output(first.keelson('kubeconfig', '--user=balancer')));
+  const proxy = await output(first.keelson('kubeconfig', '--user=system:kube-proxy', `--server=${BALANCER}`));
+  await output(node.shell('cat > /run/new; mv /run/new /etc/kubernetes/kube-proxy.conf', proxy));
 }
 
 test('three commands make a cluster of three voters', async () => {
@@ -98,63 +100,118 @@ test('three commands make a cluster of three voters', async () => {
   };
   assert.deepEqual(status.members.map(({ role }) => role).sort(), ['follower', 'follower', 'leader']);
   assert.equal(new Set(status.members.map(({ name }) => name)).size, 3);
-  for (const file of ['kubeconfig', 'token', 'pki/ca.key'])
-    assert.equal((await stat(join(first.dataDir, file))).mode & 0o777, 0o600, file);
+  for (const name of ['kubeconfig', 'token', 'pki/ca.key'])
+    assert.equal((await stat(join(first.dataDir, name))).mode & 0o777, 0o600, name);
   const secret = (await readFile(join(first.dataDir, 'token'), 'utf8')).trim().slice(-32);
-  for (const { server } of [first, second, third]) assert.ok(!server?.errors().includes(secret));
+  for (const { server } of machines) assert.ok(!server?.errors().includes(secret));
+  assert.match(await output(third.kubectl('-n kube-public get configmap cluster-info -o yaml')), /server: https:/);
 });
 
-test("workloads run, and every master accepts the others' users and tokens", async () => {
-  await output(first.kubectl('create deployment web --image=web --replicas=2'));
-  const pods = async (): Promise<true | undefined> =>
-    (await output(second.kubectl('get pods -o name'))).match(/^pod\/web-/gm)?.length === 2 || undefined;
-  await eventually('two Pods', pods, WAIT);
-  const alice = join(folder.path, 'alice');
-  const flags = ['--user=alice', '--group=dev', `--server=https://${third.host.address}:6443`];
-  await writeFile(alice, await output(second.keelson('kubeconfig', ...flags)));
-  assert.match(await output(first.kubectl('auth whoami', alice)), /alice\n.*\[dev system:authenticated\]/);
-  assert.match((await first.kubectl('get secrets', alice)).stderr, /Forbidden/);
-  const token = (await output(first.kubectl('create token default'))).trim();
-  const whoami = await curl(`https://${third.host.address}:6443/api/v1/pods`, 'ca', [
+test("every master accepts the others' users and tokens", async () => {
+  const kubeconfig = file('alice');
+  await writeFile(
+    kubeconfig,
+    await output(second.keelson('kubeconfig', '--user=alice', '--group=dev', `--server=${third.url}`)),
+  );
+  assert.match(await output(first.kubectl('auth whoami', { kubeconfig })), /alice\n.*\[dev system:authenticated\]/);
+  assert.match((await first.kubectl('get secrets', { kubeconfig })).stderr, /Forbidden/);
+  await output(first.kubectl('create serviceaccount robot'));
+  const token = (await output(first.kubectl('create token robot'))).trim();
+  const pods = await curl([
+    '--cacert',
+    pki('ca.crt'),
     '-H',
     `Authorization: Bearer ${token}`,
+    `${third.url}/api/v1/pods`,
   ]);
-  assert.match(whoami.stdout, /system:serviceaccount:default:default/);
+  assert.match(pods.stdout, /system:serviceaccount:default:robot/);
 });
 
-const curl = (url: string, ca: string, args: readonly string[]): Promise<RunResult> =>
-  network.outside.run('curl', [
-    '-sS',
-    '--noproxy',
-    '*',
-    '--cacert',
-    join(first.dataDir, 'pki', `${ca}.crt`),
-    ...args,
-    url,
-  ]);
-
 test("the store accepts its own client's certificate, and not the administrator's", async () => {
-  const as = (name: string): readonly string[] =>
-    ['--cert', `${name}.crt`, '--key', `${name}.key`].map((word, i) =>
-      i % 2 === 0 ? word : join(first.dataDir, 'pki', word),
-    );
-  const url = `https://${second.host.address}:2379/version`;
-  assert.match(await output(curl(url, 'store-ca', as('store-client'))), /etcdserver/);
-  for (const args of [[], as('admin')]) assert.notEqual((await curl(url, 'store-ca', args)).code, 0);
+  const as = (name: string): readonly string[] => ['--cert', pki(`${name}.crt`), '--key', pki(`${name}.key`)];
+  const version = ['--cacert', pki('store-ca.crt'), `https://${second.host.address}:2379/version`];
+  assert.match(await output(curl([...version, ...as('store-client')])), /etcdserver/);
+  for (const args of [[], as('admin')]) assert.notEqual((await curl([...version, ...args])).code, 0);
+});
+
+test('a node joins with the printed command, through a balancer that learns the masters', async () => {
+  node = await startTrialNode(network, folder.path);
+  await output(first.kubectl('create role balancer --verb=get --resource=endpointslices --resource-name=kubernetes'));
+  await output(first.kubectl('create rolebinding balancer --role=balancer --user=balancer'));
+  await issueNodeKubeconfigs();
+  const flags = [`--servers=${first.url}`, `--kubeconfig=${file('balancer')}`];
+  const balancer = node.start(process.execPath, [KEELSON, 'balance', ...flags]);
+  for (const { url } of machines)
+    await balancer.waitFor(new RegExp(`${url}","msg":"API server is ready`), WAIT.timeoutMs);
+
+  const command = (await output(second.keelson('token', 'create', '--node', `--server=${BALANCER}`))).trim();
+  nodeToken = /^kubeadm join .* --token (\S+)/.exec(command)?.[1] ?? '';
+  // That check needs the kernel's configuration file, which not every machine has.
+  const joined = await node.shell(`${command} --ignore-preflight-errors=SystemVerification`);
+  assert.match(joined.stdout, /This node has joined the cluster/, joined.stderr + (await node.logs()));
+  await until('a ready node', async () => /node1 +Ready/.test(await output(third.kubectl('get nodes'))));
+});
+
+test("a node's token gives no other access, and can be deleted", async () => {
+  assert.equal(await statusWith(nodeToken, '/keelson/v1/join', '-d', '{}'), '401');
+  assert.equal(await statusWith(nodeToken, '/api/v1/namespaces/kube-system/secrets'), '403');
+  assert.match(
+    await output(first.keelson('token', 'list')),
+    new RegExp(`^\\w{8} +master .*\\n${nodeToken.slice(0, 6)} +node .*valid`, 'm'),
+  );
+  await output(first.keelson('token', 'delete', nodeToken));
+  await until('the token is rejected', async () => (await statusWith(nodeToken, '/api')) === '401');
+  const info = (): Promise<string> => output(first.kubectl('-n kube-public get configmap cluster-info -o yaml'));
+  await until('the signature is removed', async () => !(await info()).includes('jws-kubeconfig'));
+});
+
+test('containers run: Deployment, ClusterIP, logs, exec, cp, port-forward', async () => {
+  const serve = 'hostname > /tmp/index.html; echo started; exec httpd -f -p 8080 -h /tmp';
+  const containers = [{ name: 'web', image: 'localhost/busybox:1', command: ['sh', '-c', serve] }];
+  const labels = { app: 'web' };
+  const spec = {
+    replicas: 0,
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { containers } },
+  };
+  const input = JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec });
+  await output(first.kubectl('apply -f -', { input }));
+  await output(first.kubectl('expose deployment web --port=80 --target-port=8080'));
+  const pod = await addPod(first);
+  await until('the log', async () => (await output(second.kubectl(`logs ${pod}`))) === 'started\n');
+  assert.equal(await output(third.kubectl(`exec -i ${pod} -- tr a-z A-Z`, { input: 'input' })), 'INPUT');
+  assert.equal((await third.kubectl(`exec ${pod} -- false`)).code, 1);
+
+  const content = randomBytes(300_000);
+  await writeFile(file('sent'), content);
+  await output(first.kubectl(`cp ${file('sent')} ${pod}:/tmp/copy`));
+  await output(second.kubectl(`cp ${pod}:/tmp/copy ${file('received')}`));
+  assert.ok(content.equals(await readFile(file('received'))));
+
+  const forward = third.startKubectl(`port-forward --address=127.0.0.1 ${pod} 8080`);
+  await forward.waitFor(/Forwarding from/, WAIT.timeoutMs);
+  assert.equal(await output(curl(['127.0.0.1:8080'])), `${pod}\n`);
+  await forward.stop();
+
+  const mounted = await output(first.kubectl(`exec ${pod} -- cat /var/run/secrets/kubernetes.io/serviceaccount/token`));
+  const api = ['--cacert', pki('ca.crt'), '-H', `Authorization: Bearer ${mounted}`, 'https://10.96.0.1/api/v1/pods'];
+  assert.match(await output(curl(api, node)), /system:serviceaccount:default:default/);
 });
 
 test('each master is killed and replaced under load, and nothing is lost', async () => {
-  const machines = [first, second, third];
-  const pki = join(folder.path, 'load');
-  await cp(join(first.dataDir, 'pki'), pki, { recursive: true });
-  const urls = machines.map(({ host }) => `https://${host.address}:6443`);
-  load = network.outside.start(process.execPath, [join(import.meta.dirname, 'masters-load.js'), pki, ...urls]);
-  await writesContinue();
+  const haproxy = await startHaproxy(network.outside, folder.path);
+  await load.startWith(first);
   for (const [i, victim] of machines.entries()) {
     const helper = machines[(i + 1) % 3] ?? first;
     await victim.server?.stop('SIGKILL');
     await rm(victim.dataDir, { recursive: true });
-    await writesContinue();
+    await load.continues();
+    // Each call opens a new connection, so haproxy tries every master that it considers ready.
+    await until('haproxy avoids the killed master', async () => {
+      for (const _ of machines) await output(helper.kubectl(`--server=${haproxy} get --raw /version`));
+      return true;
+    });
+    await addPod(helper);
     const args = joinArgs(await output(helper.keelson('token', 'create')));
     if (victim === first) {
       const early = await victim.keelson(...args);
@@ -164,56 +221,73 @@ test('each master is killed and replaced under load, and nothing is lost', async
     await output(helper.keelson('cluster', 'remove', victim.name));
     await victim.start(args);
   }
-  await writesContinue();
-  const names = acknowledged();
-  for (const machine of machines) await assertNothingLost(machine, names);
+  await load.continues();
+  for (const machine of machines) await load.assertStoredOn(machine);
 });
 
 test('rotated certificates are used without a restart', async () => {
   await output(first.keelson('certs', 'rotate'));
-  const issued = (await readFile(join(first.dataDir, 'pki', 'apiserver.crt'), 'utf8')).trim();
-  const isServed = async (): Promise<true | undefined> => {
-    const { stdout } = await network.outside.run('openssl', ['s_client', '-connect', `${first.host.address}:6443`]);
-    return stdout.includes(issued) || undefined;
-  };
-  await eventually('the new certificate', isServed, WAIT);
+  const issued = (await readFile(pki('apiserver.crt'), 'utf8')).trim();
+  const connect = ['s_client', '-connect', `${first.host.address}:6443`];
+  await until('the new certificate', async () =>
+    (await network.outside.run('openssl', connect)).stdout.includes(issued),
+  );
 });
 
-test('the CAs and the service-account key are rotated; the old ones work until the rotation is finished', async () => {
-  const old = join(folder.path, 'old-kubeconfig');
-  await cp(join(third.dataDir, 'kubeconfig'), old);
+test('the CAs and the service-account key are rotated under load, and the Pods keep running', async () => {
+  const kubeconfig = file('old-kubeconfig');
+  await cp(join(third.dataDir, 'kubeconfig'), kubeconfig);
   const newToken = async (): Promise<string> => (await output(first.kubectl('create token default'))).trim();
-  const statusWith = async (token: string): Promise<string> => {
-    const args = ['-o', '/dev/null', '-w', '%{http_code}', '-H', `Authorization: Bearer ${token}`];
-    return output(curl(`https://${second.host.address}:6443/api`, 'ca', args));
-  };
   const oldToken = await newToken();
   await output(second.keelson('certs', 'rotate', '--ca'));
-  await writesContinue();
-  await output(first.kubectl('get namespaces', old));
+  await load.continues();
+  await output(first.kubectl('get namespaces', { kubeconfig }));
   const token = await newToken();
-  assert.deepEqual([await statusWith(oldToken), await statusWith(token)], ['200', '200']);
-  await load.stop();
+  assert.deepEqual([await statusWith(oldToken, '/api'), await statusWith(token, '/api')], ['200', '200']);
+  await addPod(first);
+
+  await issueNodeKubeconfigs();
+  const identity = ['--user=system:node:node1', '--group=system:nodes', `--server=${BALANCER}`];
+  await output(node.shell('cat > /etc/kubernetes/pki/ca.crt', await readFile(pki('ca.crt'), 'utf8')));
+  const renew = `cd /etc/kubernetes; cat > bootstrap-kubelet.conf; rm kubelet.conf /var/lib/kubelet/pki/kubelet-client-*
+    kill $(cat /run/kubelet.pid /run/kube-proxy.pid)`;
+  await output(node.shell(renew, await output(first.keelson('kubeconfig', ...identity))));
+  const renewed = 'test -s /var/lib/kubelet/pki/kubelet-client-current.pem';
+  await until("the kubelet's new certificate", async () => (await node.shell(renewed)).code === 0);
+  await load.startWith(first);
+
   await output(third.keelson('certs', 'rotate', '--ca', '--finish'));
-  assert.match((await first.kubectl('get namespaces --insecure-skip-tls-verify', old)).stderr, /logged in|credentials/);
-  assert.deepEqual([await statusWith(oldToken), await statusWith(token)], ['401', '200']);
-  const ca = await readFile(join(first.dataDir, 'pki', 'ca.crt'), 'utf8');
-  const isPublished = async (): Promise<true | undefined> =>
-    (await output(second.kubectl('get configmap kube-root-ca.crt -o jsonpath={.data.ca\\.crt}'))) === ca || undefined;
-  await eventually('the new CA in kube-root-ca.crt', isPublished, WAIT);
+  const rejected = await first.kubectl('get namespaces --insecure-skip-tls-verify', { kubeconfig });
+  assert.match(rejected.stderr, /logged in|credentials/);
+  assert.deepEqual([await statusWith(oldToken, '/api'), await statusWith(token, '/api')], ['401', '200']);
+  await addPod(second);
+  await load.continues();
+  await load.stop();
+
+  const [ca = '', proxyCa] = await Promise.all(
+    ['ca.crt', 'front-proxy-ca.crt'].map((name) => readFile(pki(name), 'utf8')),
+  );
+  const data = async (namespace: string, name: string): Promise<Readonly<Record<string, string>>> =>
+    JSON.parse(await output(second.kubectl(`-n ${namespace} get configmap ${name} -o jsonpath={.data}`)));
+  const trusted = await data('kube-system', 'extension-apiserver-authentication');
+  assert.deepEqual([trusted['client-ca-file'], trusted['requestheader-client-ca-file']], [ca, proxyCa]);
+  assert.ok((await data('kube-public', 'cluster-info'))['kubeconfig']?.includes(` ${btoa(ca)}\n`));
+  await until(
+    'the new CA in kube-root-ca.crt',
+    async () => (await data('default', 'kube-root-ca.crt'))['ca.crt'] === ca,
+  );
 });
 
 test('one survivor is recovered, and starts with its usual command line', async () => {
   assert.match((await first.keelson('cluster', 'recover')).stderr, /stop this master first/);
-  const names = acknowledged();
-  await assertNothingLost(first, names);
+  await load.assertStoredOn(first);
   await first.server?.stop();
   assert.match((await first.keelson('cluster', 'recover')).stderr, /is running.*Nothing was done/);
   await Promise.all([second, third].map(({ server }) => server?.stop('SIGKILL')));
   await output(first.keelson('cluster', 'recover'));
   await first.start();
   await output(first.kubectl('create configmap recovered'));
-  await assertNothingLost(first, [...names, 'recovered']);
+  await load.assertStoredOn(first);
   const returned = await second.keelson(...second.args);
   assert.equal(returned.code, 3, returned.stderr);
 });
