@@ -6,7 +6,6 @@ import { type Measured, simulatedMetrics } from './nodes/metrics.ts';
 import { nodeHeartbeat } from './nodes/node-heartbeat.ts';
 import { simulatedNodes } from './nodes/node-objects.ts';
 import { podRunner } from './nodes/pod-runner.ts';
-import type { SimulationRule } from './nodes/simulation-rules.ts';
 import { volumeProvisioner } from './nodes/volumes.ts';
 import { workloadControllers } from './records.ts';
 
@@ -15,8 +14,8 @@ export interface WorkloadSettings {
   readonly controllers: readonly string[];
   /** The number of simulated nodes. */
   readonly simulatedNodes: number;
-  /** Simulation annotations for Pods that lack them. */
-  readonly simulationRules?: readonly SimulationRule[];
+  /** The path of a file with simulation annotations for Pods that lack them. */
+  readonly simulationFile?: string | undefined;
 }
 
 /** Returns the workload controllers, the scheduler and the simulated nodes as an extension of an API server. */
@@ -32,10 +31,10 @@ export function workloads(settings: WorkloadSettings): Extension {
   };
 }
 
-function simulation({ simulatedNodes: count, simulationRules }: WorkloadSettings): readonly ExtensionController[] {
+function simulation({ simulatedNodes: count, simulationFile }: WorkloadSettings): readonly ExtensionController[] {
   const nodes = simulatedNodes(count);
   const providers = [volumeProvisioner, serviceAddresses(), ingressAddresses];
-  return [nodeHeartbeat(nodes), podRunner(nodes, simulationRules), ...providers].map((record) => ({ record }));
+  return [nodeHeartbeat(nodes), podRunner(nodes, simulationFile), ...providers].map((record) => ({ record }));
 }
 
 /** Returns the Pods and nodes whose usage is reported. */

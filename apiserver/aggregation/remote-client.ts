@@ -72,7 +72,7 @@ export class RemoteClient {
     const peer: Peer = {
       address: endpoint,
       serverName: `${name}.${namespace}.svc`,
-      isInsecure: spec.insecureSkipTLSVerify,
+      isInsecure: spec.insecureSkipTLSVerify || (endpoint.isLocal === true && !spec.caBundle),
       ca: spec.caBundle ? Buffer.from(spec.caBundle, 'base64').toString() : undefined,
       ...this.#identity?.(),
     };

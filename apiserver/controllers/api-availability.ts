@@ -1,4 +1,9 @@
-import { isSimulatedService, simulatedServiceText } from '../admission/extensions/simulated-service.ts';
+import {
+  hasOnlySimulatedNodes,
+  isSimulatedService,
+  LOCAL_PORT,
+  simulatedServiceText,
+} from '../admission/extensions/simulated-service.ts';
 import type { ClusterObjects } from '../admission/services.ts';
 import { AGGREGATION_LIMITS } from '../aggregation/limits.ts';
 import { isRemote, SIMULATED_REASON } from '../aggregation/remote-apis.ts';
@@ -70,7 +75,8 @@ async function availabilityOf(api: APIService, client: RemoteClient, objects: Cl
   const what = `service/${name} in ${JSON.stringify(namespace)}`;
   const service = await objects.find<Service>('services', namespace, name);
   if (service === undefined) return isNot('ServiceNotFound', `${what} is not present`);
-  if ((service.spec.type ?? 'ClusterIP') === 'ClusterIP') {
+  const isLocal = Boolean(service.metadata.annotations?.[LOCAL_PORT]) && (await hasOnlySimulatedNodes(objects));
+  if ((service.spec.type ?? 'ClusterIP') === 'ClusterIP' && !isLocal) {
     const found = (service.spec.ports ?? []).find((one) => one.port === port);
     if (found === undefined) return isNot('ServicePortError', `${what} is not listening on port ${port}`);
     const slices = (await objects.list<EndpointSlice>('endpointslices.discovery.k8s.io', namespace)).filter(

@@ -8,6 +8,7 @@ import { passedOn, sendOn, textOf } from './forward.ts';
 import type { Reply } from './reply.ts';
 import { placeOf, type ResourceCall } from './resource-call.ts';
 import { tunnel } from './tunnel.ts';
+import { writtenReply } from './written.ts';
 
 /** Proxies a request to the server that can serve it. Errors: ApiError. */
 export async function connect(call: ResourceCall, to: Connect, path: string): Promise<Reply> {
@@ -23,7 +24,7 @@ export async function connect(call: ResourceCall, to: Connect, path: string): Pr
     kubeletAddressTypes: call.deps.kubelets?.addressTypes,
   });
   if (destination === undefined) return { type: 'bytes', status: 204, headers: {}, body: Buffer.alloc(0) };
-  if ('text' in destination) return written(destination.text);
+  if ('text' in destination) return writtenReply(call, destination);
   if (call.wantsUpgrade && to.type !== 'read') return tunnel(call, destination);
   if (to.type === 'stream') throw badRequest('Upgrade request required');
   if (to.type === 'proxy' && path === '') return toDirectory(call);
@@ -42,13 +43,6 @@ async function admit(call: ResourceCall, to: Connect, path: string): Promise<Pic
   if (to.type !== 'proxy') return { query: queryOf(options), path };
   return { query: context.query, path: encodePath(textAt(options, 'path').replace(/^(?=[^/])/, '/')) };
 }
-
-const written = (text: string): Reply => ({
-  type: 'bytes',
-  status: 200,
-  headers: { 'content-type': 'text/plain' },
-  body: Buffer.from(text),
-});
 
 /**
  * Relative links of the proxied pages need the slash at the end. Source: apimachinery util/proxy UpgradeAwareHandler.

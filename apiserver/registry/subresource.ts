@@ -154,6 +154,13 @@ export interface Destination {
 /** A response that needs no other server. */
 export interface Written {
   readonly text: string;
+  /** Keeps the response open. */
+  readonly sequel?: {
+    /** The revision of the parent that `text` is from. */
+    readonly revision: number;
+    /** Returns the text to add for a state of the parent, which is undefined once it is deleted. */
+    readonly next: (parent: KubeObject | undefined) => { readonly text: string; readonly isLast: boolean };
+  };
 }
 
 /** A subresource that another server serves: the kubelet (logs, exec …) or a workload (proxy). */

@@ -18,20 +18,18 @@ import { API_CONTROLLERS, FORMER_NAMES } from '../../apiserver/controllers/names
 import type { KubeletAccess } from '../../apiserver/handlers/resource-call.ts';
 import type { KeyPair } from '../../apiserver/pki/certificate.ts';
 import { certificatesOf, checkKeyPair, privateKeyOf, publicKeysOf } from '../../apiserver/pki/pem.ts';
-import type { Json } from '../../apiserver/scheme/json.ts';
-import { yaml } from '../../apiserver/scheme/yaml-library.ts';
 import type { ClientTls } from '../../client/channel.ts';
 import { cipherOf, TLS13_CIPHERS } from '../../io/node/tls/cipher-suites.ts';
 import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
 import { MAX_NODES } from '../../workloads/nodes/limits.ts';
-import { readRules, type SimulationRule } from '../../workloads/nodes/simulation-rules.ts';
+import { readSimulationFile } from '../../workloads/nodes/simulation-file.ts';
 import { UsageError } from '../usage-error.ts';
 import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from './apiserver-flags.ts';
 import { type AuditOptions, auditOptions } from './audit-options.ts';
 import { type AuthenticationSettings, authenticationSettings } from './authentication-options.ts';
 import { authorizationModes } from './authorization-options.ts';
 import { type EncryptionSettings, encryptionSettings } from './encryption-options.ts';
-import { asUsageErrors, readClientTls, readPem, readText } from './files.ts';
+import { asUsageErrors, readBytes, readClientTls, readPem, readText } from './files.ts';
 import { type Flag, FlagReader, type Given } from './flag.ts';
 import { type FrontProxySettings, frontProxySettings } from './front-proxy-options.ts';
 import { type LogLevel, logLevelOf } from './log-level.ts';
@@ -81,7 +79,7 @@ export interface ApiServerSettings {
   readonly priorityAndFairness: boolean;
   readonly controllers: readonly string[];
   readonly simulatedNodes: number;
-  readonly simulationRules: readonly SimulationRule[];
+  readonly simulationFile: string | undefined;
   readonly frontProxy: FrontProxySettings;
   readonly storePrefix: string;
   /** Absent if the store is not encrypted. */
@@ -145,7 +143,7 @@ export function apiServerSettings(given: Given): ApiServerSettings {
     priorityAndFairness: flags.bool('enable-priority-and-fairness'),
     controllers: controllers(flags),
     simulatedNodes: flags.integer('simulated-nodes', 0, MAX_NODES),
-    simulationRules: simulationRules(flags),
+    simulationFile: simulationFile(flags),
     kubelets: kubelets(flags),
     frontProxy: frontProxySettings(flags),
     storePrefix: storePrefix(flags),
@@ -157,22 +155,13 @@ export function apiServerSettings(given: Given): ApiServerSettings {
   }));
 }
 
-/** Reads the rules of --simulation-file. Errors: UsageError. */
-function simulationRules(flags: FlagReader): readonly SimulationRule[] {
-  if (!flags.has('simulation-file')) return [];
+/** Checks the file of --simulation-file and returns its absolute path. Errors: UsageError. */
+function simulationFile(flags: FlagReader): string | undefined {
+  if (!flags.has('simulation-file')) return undefined;
   const path = flags.text('simulation-file');
-  const refuse = (why: string): never => {
-    throw new UsageError(`--simulation-file: ${path}: ${why}`);
-  };
-  const text = readText(path, '--simulation-file');
-  let list: Json;
-  try {
-    list = yaml().parse(text) as Json;
-  } catch (error) {
-    return refuse(error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error));
-  }
-  const rules = readRules(list);
-  return typeof rules === 'string' ? refuse(rules) : rules;
+  const rules = readSimulationFile(readBytes(path, '--simulation-file'));
+  if (typeof rules === 'string') throw new UsageError(`--simulation-file: ${path}: ${rules}`);
+  return resolve(path);
 }
 
 /** Reads the settings of the store connection. Errors: UsageError. */

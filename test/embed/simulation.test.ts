@@ -50,6 +50,24 @@ test('a file defines how Pods behave, and their own annotations take precedence'
   await run('broken', 'web:2-broken', { 'simulation.keelson/image-error': '' });
   await cluster.advance(10_000);
   assert.equal((await stateOf('broken')).terminated.exitCode, 3);
+
+  // Changed rules reach new Pods at once, and existing ones soon. Invalid rules change nothing.
+  await run('stuck', 'web:3-broken');
+  await run('overridden', 'web:3-broken');
+  await cluster.advance(1_000);
+  await run('overridden', 'web:3-broken', { 'simulation.keelson/image-error': 'denied' });
+  await writeFile(path, '\uFEFF- { exit-code: 5 }\r\n');
+  await run('new', 'web:1');
+  await cluster.advance(5_000);
+  assert.equal((await stateOf('new')).terminated.exitCode, 5);
+  assert.equal((await stateOf('stuck')).terminated.exitCode, 5);
+  assert.match((await stateOf('overridden')).waiting.message, /denied$/);
+  await writeFile(path, '- { exit-cod: 6 }');
+  await run('after-mistake', 'web:1');
+  await cluster.advance(5_000);
+  assert.equal((await stateOf('after-mistake')).terminated.exitCode, 5);
+  const events = JSON.stringify((await ask(cluster.kubeconfig, 'GET', '/api/v1/namespaces/default/events')).body);
+  assert.match(events, /rule 1: unknown setting .{1,200}; the previous rules remain in use/);
 });
 
 test('a mistake in the file is reported', async (t) => {
@@ -58,13 +76,19 @@ test('a mistake in the file is reported', async (t) => {
   const path = join(folder, 'simulation.yaml');
   for (const [text, why] of [
     ['image: x', /is not a list of rules/],
-    ['- { exit-code: [3] }', /rule 1: exit-code is neither a string nor a number/],
+    ['- { logs: [3] }', /rule 1: logs is neither a string nor a number/],
+    ['- { exit-code: [1, x] }', /rule 1: exit-code must be a whole number, not "x"/],
+    ['- { cpu.main: 1 }', /rule 1: cpu cannot name a container/],
     ['- { exit-cod: 3 }', /rule 1: unknown setting "exit-cod"; valid settings are start-seconds, /],
     ['- [x]', /rule 1 is not a map/],
     ['- { image: 3 }', /rule 1: image is not a string/],
     ['- {', /--simulation-file: .*simulation\.yaml: /],
   ] as const) {
     await writeFile(path, text);
-    await assert.rejects(startCluster({ flags: { 'simulation-file': path } }), why, text);
+    await assert.rejects(
+      startCluster({ flags: { 'simulation-file': path } }).then((cluster) => cluster.stop()),
+      why,
+      text,
+    );
   }
 });

@@ -2,7 +2,8 @@ import type { ContainerState, ContainerStatus, Pod } from '../../apiserver/api/c
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
 import { outcomeOf } from './commands.ts';
-import type { Behaviour } from './simulation.ts';
+import { type Probed, probed } from './probes.ts';
+import { type Behaviour, type Overrides, overridesOf } from './simulation.ts';
 
 /** A container's status, and the time until it changes by itself (Infinity: never). */
 export interface Step {
@@ -16,8 +17,19 @@ export interface Setting {
   readonly behaviour: Behaviour;
   readonly role: 'init' | 'sidecar' | 'main';
   readonly nowMs: number;
+  /** Returns the reason why a container cannot be created, such as a missing Secret. */
+  readonly configError?: ((container: Container) => string | undefined) | undefined;
 }
 
+/** One run of a container. */
+interface Attempt {
+  readonly restarts: number;
+  readonly lastState: ContainerState;
+}
+
+/** The exit code after SIGTERM, which is no success for a Job. */
+export const SIGTERM_EXIT = 143;
+export const CONFIG_ERROR = 'CreateContainerConfigError';
 export const NEVER = Number.POSITIVE_INFINITY;
 const MAX_RESTART_MS = 300_000;
 /** A failed pull is reported as an error first, and as a back-off after this time. Source: pkg/kubelet/images. */
@@ -34,36 +46,45 @@ export const hasRun = ({ state, lastState }: ContainerStatus): boolean =>
 /** Returns the next status of a container that is allowed to start. */
 export function stepOf(container: Container, before: ContainerStatus, setting: Setting): Step {
   if (before.state.terminated !== undefined) return { status: before, nextMs: NEVER };
-  if (!hasRun(before)) return firstStart(container, setting);
+  if (!hasRun(before)) return pullAndStart(container, setting, { restarts: 0, lastState: {} });
   const { behaviour, nowMs } = setting;
   const restarts = before.restartCount + 1;
+  const hasNewImage = (container.image ?? '') !== before.image;
   if (before.state.running === undefined) {
+    const attempt = { restarts, lastState: before.lastState };
+    if (hasNewImage || before.state.waiting?.reason !== 'CrashLoopBackOff')
+      return pullAndStart(container, setting, attempt);
     const leftMs = msOf(before.lastState.terminated?.finishedAt) + pauseMs(behaviour, restarts) - nowMs;
-    if (leftMs > 0 && before.image === container.image) return { status: before, nextMs: leftMs };
-    return start(container, setting, { restarts, lastState: before.lastState });
+    return leftMs > 0 ? { status: before, nextMs: leftMs } : start(container, setting, attempt);
   }
-  if (needsRestart(container, before))
-    return start(container, setting, { restarts, lastState: terminated(before, 0, nowMs).state });
+  if (hasNewImage || isResizedByRestart(container, before))
+    return (hasNewImage ? pullAndStart : start)(container, setting, {
+      restarts,
+      lastState: terminated(before, 0, nowMs).state,
+    });
   const ranMs = nowMs - msOf(before.state.running.startedAt);
-  const { runMs, exitCode } = runOf(container, setting);
-  return ranMs >= runMs ? exit(container, before, { ...setting, exitCode }) : run(container, before, setting, ranMs);
+  const plan = planOf(container, setting, before.restartCount);
+  if (ranMs < plan.runMs) return run(container, before, { plan, ranMs });
+  return exit(container, before, { ...setting, exitCode: plan.exitCode });
 }
 
-function firstStart(container: Container, setting: Setting): Step {
-  const { pod, behaviour, role, nowMs } = setting;
-  if (behaviour.imageError !== undefined) {
-    const leftMs = msOf(pod.status.startTime) + behaviour.startMs + PULL_ERROR_MS - nowMs;
-    const failure = `failed to pull image ${JSON.stringify(container.image ?? '')}: ${behaviour.imageError}`;
-    const waiting =
-      leftMs > 0
-        ? { reason: 'ErrImagePull', message: failure }
-        : { reason: 'ImagePullBackOff', message: `${pullPause(container.image)}: ErrImagePull: ${failure}` };
-    return { status: statusOf(container, { waiting }), nextMs: leftMs > 0 ? leftMs : NEVER };
+function pullAndStart(container: Container, setting: Setting, attempt: Attempt): Step {
+  const { pod, behaviour, nowMs } = setting;
+  const { restarts, lastState } = attempt;
+  const wait = (reason: string, message: string, nextMs = NEVER): Step => ({
+    status: { ...statusOf(container, { waiting: { reason, message } }, Math.max(0, restarts - 1)), lastState },
+    nextMs,
+  });
+  const { imageError } = settingsFor(container, setting, restarts);
+  if (imageError !== undefined) {
+    const pulledMs = msOf(lastState.terminated?.finishedAt) || msOf(pod.status.startTime) + behaviour.startMs;
+    const leftMs = pulledMs + PULL_ERROR_MS - nowMs;
+    const failure = `failed to pull image ${JSON.stringify(container.image ?? '')}: ${imageError}`;
+    if (leftMs > 0) return wait('ErrImagePull', failure, leftMs);
+    return wait('ImagePullBackOff', `${pullPause(container.image)}: ErrImagePull: ${failure}`);
   }
-  const started = start(container, setting, { restarts: 0, lastState: {} });
-  const { runMs, exitCode } = runOf(container, setting);
-  const isInstant = role === 'init' && runMs === 0 && exitCode === 0;
-  return isInstant ? exit(container, started.status, { ...setting, exitCode }) : started;
+  const configError = setting.configError?.(container);
+  return configError === undefined ? start(container, setting, attempt) : wait(CONFIG_ERROR, configError);
 }
 
 export const pullPause = (image = ''): string => `Back-off pulling image ${JSON.stringify(image)}`;
@@ -71,16 +92,13 @@ export const pullPause = (image = ''): string => `Back-off pulling image ${JSON.
 const pauseMs = ({ restartMs }: Behaviour, restarts: number): number =>
   Math.min(restartMs * 2 ** Math.min(restarts - 1, 20), MAX_RESTART_MS);
 
-/** Reports whether the container has a new image, or a new size that its `resizePolicy` applies by a restart. */
-function needsRestart({ image = '', resources, resizePolicy = [] }: Container, status: ContainerStatus): boolean {
+/** Reports whether the container has a new size that its `resizePolicy` applies by a restart. */
+function isResizedByRestart({ resources, resizePolicy = [] }: Container, status: ContainerStatus): boolean {
   const { resources: actual = resources } = status;
-  const isResized = (name: string): boolean =>
-    actual.requests?.[name] !== resources.requests?.[name] || actual.limits?.[name] !== resources.limits?.[name];
-  return (
-    image !== status.image ||
-    resizePolicy.some(
-      ({ resourceName, restartPolicy }) => restartPolicy === 'RestartContainer' && isResized(resourceName),
-    )
+  return resizePolicy.some(
+    ({ resourceName: name, restartPolicy }) =>
+      restartPolicy === 'RestartContainer' &&
+      (actual.requests?.[name] !== resources.requests?.[name] || actual.limits?.[name] !== resources.limits?.[name]),
   );
 }
 
@@ -89,41 +107,64 @@ function policyOf(container: Container, { pod, role }: Setting): string {
   return role === 'init' && policy === 'Always' ? 'OnFailure' : policy;
 }
 
-/** Annotations override the command of main containers. An unknown program is a server if it is always restarted. */
-function runOf(container: Container, setting: Setting): { readonly runMs: number; readonly exitCode: number } {
-  const { behaviour, role } = setting;
+/** Source: pkg/api/v1/pod ContainerShouldRestart. */
+function isRestarted(container: Container, setting: Setting, exitCode: number): boolean {
+  const hasRule = (container.restartPolicyRules ?? []).some(
+    ({ exitCodes }) => exitCodes && (exitCodes.values ?? []).includes(exitCode) === (exitCodes.operator === 'In'),
+  );
+  const policy = policyOf(container, setting);
+  return hasRule || policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
+}
+
+const settingsFor = ({ name }: Container, { pod, role }: Setting, restarts: number): Overrides =>
+  overridesOf(pod, { name, isMain: role === 'main', restarts });
+
+/** The course of one run, in milliseconds from its start. */
+interface Plan extends Pick<Probed, 'startedMs' | 'readyMs'> {
+  readonly runMs: number;
+  readonly exitCode: number;
+}
+
+/** Annotations override the command and the probes. An unknown program is a server if it is always restarted. */
+function planOf(container: Container, setting: Setting, restarts: number): Plan {
+  const { role } = setting;
+  const overrides = settingsFor(container, setting, restarts);
+  const { startedMs, readyMs, killedMs } = probed(container, overrides);
   const outcome = outcomeOf([...(container.command ?? []), ...(container.args ?? [])]);
   const unknownMs = role === 'init' ? 0 : policyOf(container, setting) === 'Always' ? NEVER : TASK_MS;
-  const runMs = outcome.isExact ? outcome.runMs : Math.max(outcome.runMs, unknownMs);
-  if (role !== 'main') return { runMs, exitCode: outcome.exitCode };
-  return { runMs: behaviour.runMs ?? runMs, exitCode: behaviour.exitCode ?? outcome.exitCode };
+  const ownMs = outcome.isExact ? outcome.runMs : Math.max(outcome.runMs, unknownMs);
+  const isKilled = overrides.runMs === undefined && killedMs < ownMs;
+  return {
+    startedMs,
+    readyMs: role === 'init' ? NEVER : readyMs,
+    runMs: overrides.runMs ?? Math.min(ownMs, killedMs),
+    exitCode: overrides.exitCode ?? (isKilled ? SIGTERM_EXIT : outcome.exitCode),
+  };
 }
 
-function start(
-  container: Container,
-  setting: Setting,
-  { restarts, lastState }: { readonly restarts: number; readonly lastState: ContainerState },
-): Step {
+function start(container: Container, setting: Setting, { restarts, lastState }: Attempt): Step {
   const status = statusOf(container, { running: { startedAt: timestamp(setting.nowMs) } }, restarts);
-  return run(container, { ...status, lastState, started: true }, setting, 0);
+  const plan = planOf(container, setting, restarts);
+  const started = run(container, { ...status, lastState }, { plan, ranMs: 0 });
+  const isInstant = setting.role === 'init' && plan.runMs === 0 && plan.exitCode === 0;
+  return isInstant ? exit(container, started.status, { ...setting, exitCode: 0 }) : started;
 }
 
-function run(container: Container, before: ContainerStatus, setting: Setting, ranMs: number): Step {
-  const { behaviour, role } = setting;
-  const mainMs = behaviour.ready ? behaviour.readyMs : NEVER;
-  const readyMs = { init: NEVER, sidecar: 0, main: mainMs }[role];
-  const ready = ranMs >= readyMs;
-  const { resources } = container;
+function run(
+  { resources }: Container,
+  before: ContainerStatus,
+  { plan, ranMs }: { readonly plan: Plan; readonly ranMs: number },
+): Step {
+  const [started, ready] = [ranMs >= plan.startedMs, ranMs >= plan.readyMs];
   const allocated = resources.requests === undefined ? {} : { allocatedResources: resources.requests };
-  const nextMs = Math.min(runOf(container, setting).runMs, ready ? NEVER : readyMs) - ranMs;
-  return { status: { ...before, ready, resources, ...allocated }, nextMs };
+  const nextMs = Math.min(plan.runMs, started ? NEVER : plan.startedMs, ready ? NEVER : plan.readyMs) - ranMs;
+  return { status: { ...before, started, ready, resources, ...allocated }, nextMs };
 }
 
 function exit(container: Container, before: ContainerStatus, setting: Setting & { readonly exitCode: number }): Step {
   const { pod, behaviour, role, nowMs, exitCode } = setting;
-  const policy = policyOf(container, setting);
   const status = terminated(before, exitCode, nowMs);
-  if (policy === 'Never' || (policy === 'OnFailure' && exitCode === 0))
+  if (!isRestarted(container, setting, exitCode))
     return { status: { ...status, ready: role === 'init' && exitCode === 0 }, nextMs: NEVER };
   const nextMs = pauseMs(behaviour, before.restartCount + 1);
   const { name, namespace, uid } = pod.metadata;

@@ -18,6 +18,12 @@ export const NODE_LIMITS = {
   podsAtOnce: 64,
   /** Addresses of one node: 1 to this. */
   addresses: 254,
+  /** The interval at which the simulation file is read again. */
+  rereadMs: 1_000,
+  /** Longer values of variables are cut, because each reference to another variable can double their length. */
+  variableLength: 4096,
+  /** Distinct sets of requests that Pods share in memory. */
+  sharedRequests: 1_000,
   /** Longer scripts are not interpreted. */
   scriptLength: 4096,
   /** A Pod is checked again after at most this time, because timers cannot wait for months. */

@@ -50,6 +50,7 @@ export function nodeStatus(simulated: SimulatedNode, before: Node | undefined, n
       { type: 'InternalIP', address: hostIpOf(index) },
       { type: 'Hostname', address: name },
     ],
+    declaredFeatures: ['InPlacePodLevelResourcesVerticalScaling', 'InPlacePodVerticalScalingInitContainers'],
     daemonEndpoints: { kubeletEndpoint: { Port: 0 } },
     nodeInfo: {
       machineID: name,
@@ -66,9 +67,9 @@ export function nodeStatus(simulated: SimulatedNode, before: Node | undefined, n
   };
 }
 
-/** Returns the extended resources, such as `example.com/gpu`, which users advertise in a node's capacity. */
+/** Returns huge pages and extended resources, such as `example.com/gpu`, which users advertise in a node's capacity. */
 const extendedIn = (amounts: Readonly<Record<string, string>> = {}): Record<string, string> =>
-  Object.fromEntries(Object.entries(amounts).filter(([name]) => name.includes('/')));
+  Object.fromEntries(Object.entries(amounts).filter(([name]) => name.includes('/') || name.startsWith('hugepages-')));
 
 /** Reports whether a node's allocatable resources have yet to follow its capacity. */
 export const hasNewResources = ({ status }: Node): boolean =>

@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod, PodStatus } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
-import { hasRun, msOf, NEVER, type Setting, statusOf, stepOf, terminated } from './container-life.ts';
+import { hasRun, msOf, NEVER, type Setting, SIGTERM_EXIT, statusOf, stepOf, terminated } from './container-life.ts';
 import { NODE_LIMITS } from './limits.ts';
 import { type Containers, isPassed, isSidecar, podStatusOf, type When } from './pod-status.ts';
 import type { Behaviour } from './simulation.ts';
@@ -12,11 +12,19 @@ export interface Moment {
   readonly nextMs: number | undefined;
 }
 
+/** The facts about a Pod that only its node knows. */
+export interface Circumstances extends When, Pick<Setting, 'configError'> {
+  /** The time at which the node accepted the Pod, if known more exactly than from `startTime`, which has whole seconds. */
+  readonly acceptedMs?: number | undefined;
+  /** Called before the first container starts. Returns false while a volume cannot be mounted. */
+  readonly canMount?: () => boolean;
+}
+
 /**
  * Computes a Pod's status as a kubelet would report it: ContainerCreating, running, ready, terminated, restarted. It is
  * a pure function of the previous status and the time, so another server can take over at any moment.
  */
-export function lifeAt(pod: Pod, behaviour: Behaviour, when: When): Moment {
+export function lifeAt(pod: Pod, behaviour: Behaviour, when: Circumstances): Moment {
   const leftMs = untilDeadlineMs(pod, when.nowMs) ?? NEVER;
   if (leftMs === 0) return { status: { ...stopped(pod, when), ...TOO_LONG }, nextMs: undefined };
   const { status, nextMs: changeMs = NEVER } = containersAt(pod, behaviour, when);
@@ -39,26 +47,27 @@ const TOO_LONG = {
 };
 
 /** Returns the milliseconds until the Pod's `activeDeadlineSeconds` have passed, if it has any. */
-export function untilDeadlineMs({ spec, status }: Pod, nowMs: number): number | undefined {
+function untilDeadlineMs({ spec, status }: Pod, nowMs: number): number | undefined {
   const { activeDeadlineSeconds: seconds } = spec;
   if (seconds === undefined || !status.startTime) return undefined;
   return Math.max(0, msOf(status.startTime) + Number(seconds) * 1000 - nowMs);
 }
 
 /** Reports whether any container of a Pod runs or has run. */
-export const hasStarted = ({ initContainerStatuses = [], containerStatuses = [] }: PodStatus): boolean =>
+const hasStarted = ({ initContainerStatuses = [], containerStatuses = [] }: PodStatus): boolean =>
   [...initContainerStatuses, ...containerStatuses].some(hasRun);
 
 /** Advances the init containers in their order, and the main containers once all of those have passed. */
-function containersAt(pod: Pod, behaviour: Behaviour, when: When): Moment {
+function containersAt(pod: Pod, behaviour: Behaviour, when: Circumstances): Moment {
   const { status, spec } = pod;
-  const { nowMs } = when;
+  const { nowMs, configError } = when;
   if (!status.startTime) return { status: podStatusOf(pod, containersOf(pod), when), nextMs: behaviour.startMs };
   if (!hasStarted(status)) {
     // Another writer has set the phase.
     if (status.phase !== 'Pending') return { status, nextMs: undefined };
-    const leftMs = msOf(status.startTime) + behaviour.startMs - nowMs;
-    if (leftMs > 0) return { status, nextMs: leftMs };
+    const leftMs = (when.acceptedMs ?? msOf(status.startTime)) + behaviour.startMs - nowMs;
+    if (leftMs > 0 || when.canMount?.() === false)
+      return { status: podStatusOf(pod, containersOf(pod, status), when), nextMs: leftMs > 0 ? leftMs : undefined };
   }
   let nextMs = NEVER;
   let isBlocked = false;
@@ -68,7 +77,7 @@ function containersAt(pod: Pod, behaviour: Behaviour, when: When): Moment {
     role: Setting['role'],
   ): ContainerStatus => {
     if (isBlocked) return waitingStatus(pod, container);
-    const step = stepOf(container, statusIn(pod, known, container), { pod, behaviour, role, nowMs });
+    const step = stepOf(container, statusIn(pod, known, container), { pod, behaviour, role, nowMs, configError });
     nextMs = Math.min(nextMs, step.nextMs);
     return step.status;
   };
@@ -94,21 +103,6 @@ const containersOf = (pod: Pod, status?: PodStatus): Containers => ({
   init: (pod.spec.initContainers ?? []).map((container) => statusIn(pod, status?.initContainerStatuses, container)),
   main: (pod.spec.containers ?? []).map((container) => statusIn(pod, status?.containerStatuses, container)),
 });
-
-/** Returns the status of a Pod whose containers lack a part of their environment. `failures`: why, by container. */
-export function unconfigured(pod: Pod, failures: ReadonlyMap<string, string>, when: When): PodStatus {
-  const explained = (status: ContainerStatus): ContainerStatus => {
-    const message = failures.get(status.name);
-    return message === undefined
-      ? status
-      : { ...status, state: { waiting: { reason: 'CreateContainerConfigError', message } } };
-  };
-  const { init, main } = containersOf(pod);
-  return podStatusOf(pod, { init: init.map(explained), main: main.map(explained) }, when);
-}
-
-/** The exit code after SIGTERM, which is no success for a Job. */
-const SIGTERM_EXIT = 143;
 
 /** Returns the status of a Pod whose containers were stopped. */
 export function stopped(pod: Pod, when: When): PodStatus {

@@ -30,23 +30,23 @@ export function mountFailure(tools: Pick<Tools, 'get'>, { metadata, spec }: Pod)
   return undefined;
 }
 
-/** Returns the reasons why containers cannot get their environment, by container name. */
-export function environmentFailures(
+/** Returns the reason why a container cannot get its environment, or undefined if it can. */
+export function environmentFailure(
   tools: Pick<Tools, 'get'>,
-  { metadata: { namespace = '' }, spec }: Pod,
-): ReadonlyMap<string, string> {
-  const failures = new Map<string, string>();
-  for (const container of [...(spec.initContainers ?? []), ...(spec.containers ?? [])])
-    for (const need of variablesOf(container)) {
-      const keys = keysOf(tools, namespace, need);
-      const missing = need.keys.find((key) => keys?.has(key) === false);
-      if (keys !== undefined && missing === undefined) continue;
-      const why = `couldn't find key ${missing} in ${need.kind} ${namespace}/${need.name}`;
-      failures.set(container.name, keys === undefined ? notFound(need) : why);
-      break;
-    }
-  return failures;
+  { metadata: { namespace = '' } }: Pod,
+  container: Container,
+): string | undefined {
+  for (const need of variablesOf(container)) {
+    const keys = keysOf(tools, namespace, need);
+    if (keys === undefined) return notFound(need);
+    const missing = need.keys.find((key) => !keys.has(key));
+    if (missing !== undefined) return `couldn't find key ${missing} in ${need.kind} ${namespace}/${need.name}`;
+  }
+  return undefined;
 }
+
+/** Reports whether a failure is about a Secret or one of its keys. */
+export const isAboutSecret = (failure: string): boolean => /secret "|secret key:| in Secret /.test(failure);
 
 const notFound = ({ kind, name }: Need): string => `${kind.toLowerCase()} "${name}" not found`;
 

@@ -24,9 +24,15 @@ export interface Containers {
 export const isSidecar = ({ spec }: Pod, index: number): boolean =>
   spec.initContainers?.[index]?.restartPolicy === 'Always';
 
-/** Reports whether the init container at this index lets the next container start. */
-export const isPassed = (pod: Pod, status: ContainerStatus, index: number): boolean =>
-  isSidecar(pod, index) ? hasRun(status) : status.state.terminated?.exitCode === 0;
+/**
+ * Reports whether the init container at this index lets the next container start. A sidecar does once its startup probe
+ * has succeeded, and still does while it is restarted later.
+ */
+export function isPassed(pod: Pod, status: ContainerStatus, index: number): boolean {
+  if (!isSidecar(pod, index)) return status.state.terminated?.exitCode === 0;
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status;
+  return status.started === true || [...initContainerStatuses.slice(index + 1), ...containerStatuses].some(hasRun);
+}
 
 /** Derives a Pod's phase, conditions and addresses from its containers. Source: pkg/kubelet/kubelet_pods.go. */
 export function podStatusOf(pod: Pod, containers: Containers, { place, nowMs }: When): PodStatus {
@@ -38,6 +44,7 @@ export function podStatusOf(pod: Pod, containers: Containers, { place, nowMs }: 
   const { hostIP, podIP } = place;
   const address = pod.spec.hostNetwork === true ? hostIP : podIP;
   const { generation } = pod.metadata;
+  const { resources } = pod.spec;
   return {
     ...pod.status,
     ...(generation === undefined ? {} : { observedGeneration: generation }),
@@ -49,6 +56,8 @@ export function podStatusOf(pod: Pod, containers: Containers, { place, nowMs }: 
     startTime: pod.status.startTime ?? timestamp(nowMs),
     ...(init.length > 0 ? { initContainerStatuses: init } : {}),
     containerStatuses: [...main],
+    ...(resources === undefined ? {} : { resources }),
+    ...(resources?.requests === undefined ? {} : { allocatedResources: resources.requests }),
   };
 }
 

@@ -1,6 +1,7 @@
+import { crc32 } from 'node:zlib';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { isObject, type Json, type JsonObject } from '../../apiserver/scheme/json.ts';
-import { PREFIX, SETTINGS } from './simulation.ts';
+import { isPerAttempt, PREFIX, settingProblem } from './simulation.ts';
 
 /** The simulation settings for a group of Pods. A Pod's own annotations take precedence. */
 export interface SimulationRule {
@@ -25,16 +26,18 @@ export function readRules(list: Json | undefined): readonly SimulationRule[] | s
     for (const [name, value] of Object.entries({ image, namespace }))
       if (value !== undefined && typeof value !== 'string') return `rule ${i + 1}: ${name} is not a string`;
     if (!isObject(labels)) return `rule ${i + 1}: labels is not a map`;
-    const unknown = Object.keys(rest).find((name) => !SETTINGS.includes(name));
-    if (unknown !== undefined)
-      return `rule ${i + 1}: unknown setting ${JSON.stringify(unknown)}; valid settings are ${SETTINGS.join(', ')}`;
-    const odd = Object.entries({ ...labels, ...rest }).find(([, value]) => typeof value === 'object');
+    const values = Object.fromEntries(Object.entries(rest).map(([name, value]) => [name, joined(name, value)]));
+    const odd = Object.entries({ ...labels, ...values }).find(([, value]) => typeof value === 'object');
     if (odd !== undefined) return `rule ${i + 1}: ${odd[0]} is neither a string nor a number`;
+    for (const [name, text] of Object.entries(texts(values))) {
+      const problem = settingProblem(name, text);
+      if (problem !== undefined) return `rule ${i + 1}: ${problem}`;
+    }
     rules.push({
       image: image as string | undefined,
       namespace: namespace as string | undefined,
       labels: texts(labels),
-      settings: texts(rest),
+      settings: texts(values),
     });
   }
   return rules;
@@ -43,24 +46,47 @@ export function readRules(list: Json | undefined): readonly SimulationRule[] | s
 const texts = (values: JsonObject): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]));
 
+/** Converts a list with one value per attempt to the form of an annotation. */
+const joined = (name: string, value: Json | undefined): Json =>
+  Array.isArray(value) && isPerAttempt(name) && value.every((one) => typeof one !== 'object')
+    ? value.join(',')
+    : (value ?? null);
+
 /**
- * Returns the annotations that the rules give a Pod and that it does not have yet. The first rule with a setting wins.
+ * Records which annotations of a Pod came from the rules, as a query string of settings and checksums of their values.
+ * An annotation whose value has changed since is the Pod's own.
  */
-export function annotationsFor({ metadata, spec }: Pod, rules: readonly SimulationRule[]): Record<string, string> {
-  const found: Record<string, string> = {};
-  const images = [...(spec.initContainers ?? []), ...(spec.containers ?? [])].map(({ image = '' }) => image);
-  for (const { image, namespace, labels, settings } of rules) {
-    const isMeant =
-      (image === undefined || images.some((one) => fits(one, image))) &&
-      (namespace === undefined || metadata.namespace === namespace) &&
-      Object.entries(labels).every(([name, value]) => metadata.labels?.[name] === value);
-    if (!isMeant) continue;
+const FROM_FILE = `${PREFIX}/from-file`;
+
+const checksumOf = (text: string): string => crc32(text).toString(16);
+
+/**
+ * Returns a Pod's annotations with the settings of the current rules in place of those of earlier rules. The Pod's own
+ * annotations take precedence, then the first rule with a setting.
+ */
+export function annotationsUnder(pod: Pod, rules: readonly SimulationRule[]): Pod['metadata']['annotations'] {
+  const { annotations: before } = pod.metadata;
+  if (rules.length === 0 && before?.[FROM_FILE] === undefined) return before;
+  const { [FROM_FILE]: recorded = '', ...annotations } = before ?? {};
+  for (const [name, checksum] of new URLSearchParams(recorded))
+    if (checksumOf(annotations[`${PREFIX}/${name}`] ?? '') === checksum) delete annotations[`${PREFIX}/${name}`];
+  const record = new URLSearchParams();
+  for (const { settings } of rules.filter((rule) => selects(rule, pod)))
     for (const [name, value] of Object.entries(settings)) {
-      const annotation = `${PREFIX}/${name}`;
-      if (metadata.annotations?.[annotation] === undefined) found[annotation] ??= value;
+      if (annotations[`${PREFIX}/${name}`] !== undefined) continue;
+      annotations[`${PREFIX}/${name}`] = value;
+      record.set(name, checksumOf(value));
     }
-  }
-  return found;
+  return record.size === 0 ? annotations : { ...annotations, [FROM_FILE]: record.toString() };
+}
+
+function selects({ image, namespace, labels }: SimulationRule, { metadata, spec }: Pod): boolean {
+  const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? [])];
+  return (
+    (namespace === undefined || metadata.namespace === namespace) &&
+    Object.entries(labels).every(([name, value]) => metadata.labels?.[name] === value) &&
+    (image === undefined || containers.some((one) => fits(one.image ?? '', image)))
+  );
 }
 
 /** Matches the segments between the stars in sequence, so that no pattern is slow. */

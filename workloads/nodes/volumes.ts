@@ -1,18 +1,22 @@
 import { type PersistentVolume, persistentVolume as volumeShape } from '../../apiserver/api/core/persistent-volume.ts';
-import { persistentVolumeClaim as claimShape } from '../../apiserver/api/core/persistent-volume-claim.ts';
+import {
+  persistentVolumeClaim as claimShape,
+  type PersistentVolumeClaim,
+} from '../../apiserver/api/core/persistent-volume-claim.ts';
 import { storageClass as classShape, type StorageClass } from '../../apiserver/api/storage/storage-class.ts';
 import { isAlreadyThere, unless } from '../../apiserver/client/calls.ts';
-import { defineController } from '../../apiserver/client/record.ts';
+import { defineController, type Tools } from '../../apiserver/client/record.ts';
 import { each, related, type Watch } from '../../apiserver/client/watches.ts';
 import { PROVISIONER } from '../controllers/storage/binding.ts';
+import { amountOf } from '../scheduler/requests.ts';
 
 const NAME = 'volumes.simulation.keelson';
 const MADE_BY = 'pv.kubernetes.io/provisioned-by';
 const CLASS = 'standard';
 
 /**
- * Creates the default storage class of a cluster of simulated nodes, and provisions its volumes, which have a size but
- * no data.
+ * Creates the default storage class of a cluster of simulated nodes, and provisions and expands its volumes, which
+ * have a size but no data.
  */
 export const volumeProvisioner = defineController({
   name: 'simulated-volumes',
@@ -25,7 +29,11 @@ export const volumeProvisioner = defineController({
         if (tools.list(classShape).length > 0) return;
         const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
         await unless(
-          tools.create<StorageClass>(classShape, { metadata: { name, annotations }, ...{ provisioner: NAME } }),
+          tools.create<StorageClass>(classShape, {
+            metadata: { name, annotations },
+            provisioner: NAME,
+            allowVolumeExpansion: true,
+          }),
           isAlreadyThere,
         );
         return;
@@ -35,7 +43,8 @@ export const volumeProvisioner = defineController({
       return;
     }
     const claim = tools.get(claimShape, namespace, name);
-    if (claim === undefined || claim.metadata.deletionTimestamp || claim.spec.volumeName) return;
+    if (claim === undefined || claim.metadata.deletionTimestamp) return;
+    if (claim.spec.volumeName) return expand(tools, claim);
     if (claim.metadata.annotations?.[PROVISIONER] !== NAME) return;
     const { uid = '' } = claim.metadata;
     const kind = tools.get(classShape, '', claim.spec.storageClassName ?? '');
@@ -59,6 +68,27 @@ export const volumeProvisioner = defineController({
     tools.event(claim, { type: 'Normal', reason: 'ProvisioningSucceeded', message });
   },
 });
+
+/** Grows a volume to the size that its claim requests, as a CSI driver does whose volumes need no work on the node. */
+async function expand(tools: Tools, claim: PersistentVolumeClaim): Promise<void> {
+  const storage = claim.spec.resources.requests?.['storage'] ?? '0';
+  const isSmaller = (capacity: Readonly<Record<string, string>> | undefined): boolean =>
+    amountOf(capacity?.['storage'] ?? '0') < amountOf(storage);
+  if (claim.status.phase !== 'Bound' || !isSmaller(claim.status.capacity)) return;
+  const volume = tools.get(volumeShape, '', claim.spec.volumeName ?? '');
+  if (volume?.spec.csi?.driver !== NAME || volume.spec.claimRef?.uid !== claim.metadata.uid) return;
+  const message = `External resizer is resizing volume ${volume.metadata.name}`;
+  tools.event(claim, { type: 'Normal', reason: 'Resizing', message });
+  const grown = await tools.update<PersistentVolume>(volumeShape, volume, ({ spec }) => {
+    if (isSmaller(spec.capacity)) spec.capacity = { storage };
+  });
+  const report = ({ status }: PersistentVolumeClaim): void => {
+    status.capacity = { ...grown.spec.capacity };
+    status.allocatedResources = { storage };
+  };
+  await tools.update<PersistentVolumeClaim>(claimShape, claim, report, { subresource: 'status' });
+  tools.event(claim, { type: 'Normal', reason: 'VolumeResizeSuccessful', message: 'Resize volume succeeded' });
+}
 
 /** Wakes the controller for the storage class when it starts. */
 function once(): Watch {

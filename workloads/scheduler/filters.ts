@@ -236,8 +236,8 @@ function fitsIn({ pod, requests }: PodRequirements, nodeInfo: NodeInfo): Refusal
   return reasons && { reasons, final };
 }
 
-/** An empty address conflicts with every address. */
-function clash(a: string, b: string): boolean {
+/** Reports whether two host ports conflict. An empty address conflicts with every address. */
+export function clash(a: string, b: string): boolean {
   const [protocol, address, port] = a.split('/');
   const [otherProtocol, otherAddress, otherPort] = b.split('/');
   if (protocol !== otherProtocol || port !== otherPort) return false;

@@ -1,7 +1,13 @@
 import type { Service } from '../../api/core/service.ts';
 import type { EndpointSlice } from '../../api/discovery/endpoint-slice.ts';
 import type { ClusterObjects } from '../services.ts';
-import { isSimulatedHost, simulatedServiceText, slicesOf } from './simulated-service.ts';
+import {
+  hasOnlySimulatedNodes,
+  isSimulatedHost,
+  LOCAL_PORT,
+  simulatedServiceText,
+  slicesOf,
+} from './simulated-service.ts';
 
 /** Thrown when a Service cannot be resolved to a server. */
 export class UnknownEndpoint extends Error {
@@ -11,6 +17,8 @@ export class UnknownEndpoint extends Error {
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
+  /** The Service is routed to a port of this machine. */
+  readonly isLocal?: boolean;
 }
 
 /**
@@ -30,6 +38,8 @@ export async function endpointOf(
   const found = (ports ?? []).find((one) => one.port === port);
   if (found === undefined)
     throw new UnknownEndpoint(`no service port ${port} found for service ${JSON.stringify(name)}`);
+  const local = await localEndpointOf(service, port, objects);
+  if (local !== undefined) return local;
   const slices = await slicesOf({ namespace, name }, objects);
   const listed = slices.flatMap((slice) => readyIn(slice, found.name ?? ''));
   const isSimulated = await Promise.all(listed.map(({ host }) => isSimulatedHost(host, objects)));
@@ -41,6 +51,28 @@ export async function endpointOf(
     throw new UnknownEndpoint(`no endpoints available for service ${JSON.stringify(name)}`);
   if (clusterIP === 'None') throw new UnknownEndpoint('cannot route to service with ClusterIP "None"');
   return { host: clusterIP, port };
+}
+
+/**
+ * Returns the port of this machine that a Service's annotation names. A cluster with real nodes ignores the annotation,
+ * because it would let the Service's owner reach the API server's machine. Errors: UnknownEndpoint.
+ */
+async function localEndpointOf(
+  { metadata }: Service,
+  port: number,
+  objects: ClusterObjects,
+): Promise<Endpoint | undefined> {
+  const text = metadata.annotations?.[LOCAL_PORT];
+  if (!text || !(await hasOnlySimulatedNodes(objects))) return undefined;
+  for (const route of text.split(',')) {
+    const [, from = port, to = 0] = /^(?:(\d+)=)?(\d+)$/.exec(route.trim()) ?? [];
+    if (Number(from) === port && Number(to) > 0 && Number(to) < 65_536)
+      return { host: '127.0.0.1', port: Number(to), isLocal: true };
+  }
+  throw new UnknownEndpoint(
+    `the annotation ${LOCAL_PORT} of service ${metadata.namespace}/${metadata.name} has no local port for port ${port}: ` +
+      `write "9443" or "${port}=9443"`,
+  );
 }
 
 function readyIn({ endpoints, ports }: EndpointSlice, portName: string): readonly Endpoint[] {

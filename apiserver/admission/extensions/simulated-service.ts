@@ -10,22 +10,52 @@ interface ServiceName {
   readonly name?: string | undefined;
 }
 
+/** On a Service: the port on 127.0.0.1 that serves all of its ports, or pairs such as `443=9443,80=8080`. */
+export const LOCAL_PORT = 'simulation.keelson/local-port';
+
 /**
- * Reports whether only simulated Pods can be behind a Service: it selects at least one Pod, it has no real endpoint,
- * ready or not, and the cluster has no real node. Without the last condition, a user who may create a Pod next to a
- * real webhook could disable that webhook while its own Pods are gone.
+ * Reports whether only simulated Pods can be behind a Service: it selects at least one Pod or workload, it has no real
+ * endpoint, ready or not, and no local port, and the cluster has no real node. Without the last condition, a user who
+ * may create a Pod next to a real webhook could disable that webhook while its own Pods are gone.
  */
 export async function isSimulatedService(
   { namespace = '', name = '' }: ServiceName,
   objects: ClusterObjects,
 ): Promise<boolean> {
-  const spec = (await objects.find<Service>('services', namespace, name))?.spec;
+  const { metadata, spec } = (await objects.find<Service>('services', namespace, name)) ?? {};
   const selector = Object.entries(spec?.selector ?? {});
-  if (selector.length === 0 || spec?.type === 'ExternalName') return false;
+  if (selector.length === 0 || spec?.type === 'ExternalName' || metadata?.annotations?.[LOCAL_PORT]) return false;
   const endpoints = (await slicesOf({ namespace, name }, objects)).flatMap((slice) => slice.endpoints ?? []);
   if (!endpoints.every(({ addresses }) => (addresses ?? []).every(isSimulatedAddress))) return false;
-  const isSelected = ({ metadata }: Pod): boolean => selector.every(([key, value]) => metadata.labels?.[key] === value);
-  if (!(await objects.list<Pod>('pods', namespace)).some(isSelected)) return false;
+  const isSelected = (pod: Labelled): boolean =>
+    selector.every(([key, value]) => pod.metadata?.labels?.[key] === value);
+  return (await hasPods(namespace, isSelected, objects)) && hasOnlySimulatedNodes(objects);
+}
+
+interface Labelled {
+  readonly metadata?: Pick<Pod['metadata'], 'labels'>;
+}
+
+interface Workload {
+  readonly spec: { readonly replicas?: number; readonly template: Labelled };
+}
+
+/** The Pods of a workload count before they exist, because a chart creates objects for its webhook right away. */
+async function hasPods(
+  namespace: string,
+  isSelected: (pod: Labelled) => boolean,
+  objects: ClusterObjects,
+): Promise<boolean> {
+  if ((await objects.list<Pod>('pods', namespace)).some(isSelected)) return true;
+  for (const kind of ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps']) {
+    const workloads = await objects.list<Workload>(kind, namespace);
+    if (workloads.some(({ spec }) => spec.replicas !== 0 && isSelected(spec.template))) return true;
+  }
+  return false;
+}
+
+/** Reports whether the cluster has nodes and all of them are simulated. */
+export async function hasOnlySimulatedNodes(objects: ClusterObjects): Promise<boolean> {
   const nodes = await objects.list<Node>('nodes');
   return nodes.length > 0 && nodes.every(isSimulatedNode);
 }

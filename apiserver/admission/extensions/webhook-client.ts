@@ -52,7 +52,9 @@ export async function callWebhook(
     }));
   const identity = credentials && credentialsFor(credentials, `${url.hostname}:${url.port || '443'}`);
   const ca = caBundle ? Buffer.from(caBundle, 'base64').toString() : undefined;
-  return postReview({ ...identity, url, shown, address, ca }, review, timeoutMs);
+  // The Job or controller that would write a chart's caBundle is simulated too.
+  const isInsecure = address?.isLocal === true && ca === undefined;
+  return postReview({ ...identity, url, shown, address, ca, isInsecure }, review, timeoutMs);
 }
 
 /** A webhook, and how to connect to it. */

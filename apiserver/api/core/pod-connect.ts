@@ -94,7 +94,7 @@ async function locateLog(request: ConnectRequest): Promise<Destination | Written
   const container = containerOf(pod, query.get('container') ?? '');
   // A Pod without a node has no log.
   if (!pod.spec.nodeName) return undefined;
-  if (isSimulatedAddress(pod.status.hostIP ?? '')) return { text: simulatedLog(pod, container, passed) };
+  if (isSimulatedAddress(pod.status.hostIP ?? '')) return simulatedLog(pod, container, passed);
   const kubelet = await kubeletOf(pod.spec.nodeName, request);
   const isInsecure = isTrue(query, 'insecureSkipTLSVerifyBackend');
   return { ...kubelet, isInsecure, path: `/containerLogs/${namespace}/${name}/${container}?${passed}` };

@@ -1,41 +1,65 @@
 import { badRequest } from '../../errors.ts';
-import type { Pod } from './pod.ts';
+import type { Written } from '../../registry/subresource.ts';
+import type { ContainerStatus, Pod } from './pod.ts';
 
-/** The Pod annotation that holds the log of its containers. */
+/** The Pod annotation that holds the log of its containers. With `.NAME` after it, it holds that of one container. */
 const LOGS = 'simulation.keelson/logs';
 
 /**
  * Returns the log of a container on a simulated node: the Pod's annotation, or a line stating that nothing runs there.
- * `query` is the query for a kubelet. Errors: ApiError 400 with a kubelet's message before the container has started.
+ * A followed log gets the lines that are added to the annotation, and ends with the container. `query` is the query for
+ * a kubelet. Errors: ApiError 400 with a kubelet's message before the container has started.
  */
-export function simulatedLog({ metadata, spec, status }: Pod, container: string, query: URLSearchParams): string {
-  const { name = '' } = metadata;
-  const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = status;
-  const all = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses];
-  const state = all.find((one) => one.name === container);
+export function simulatedLog(pod: Pod, container: string, query: URLSearchParams): Written {
+  const { name = '', uid, resourceVersion } = pod.metadata;
+  const status = statusOf(pod, container);
   const isPrevious = query.has('previous');
   // Source: pkg/kubelet/kubelet_pods.go, validateContainerLogStatus.
-  if (isPrevious && state?.lastState?.terminated === undefined)
+  if (isPrevious && status?.lastState?.terminated === undefined)
     throw badRequest(`previous terminated container "${container}" in pod "${name}" not found`);
-  const current = state?.state?.running ?? state?.state?.terminated ?? state?.lastState?.terminated;
+  const current = status?.state?.running ?? status?.state?.terminated ?? status?.lastState?.terminated;
   if (current === undefined) {
-    const reason = state?.state?.waiting?.reason ?? 'ContainerCreating';
+    const reason = status?.state?.waiting?.reason ?? 'ContainerCreating';
     throw badRequest(`container "${container}" in pod "${name}" is waiting to start: ${reason}`);
   }
-  const { startedAt = '' } = (isPrevious ? state?.lastState?.terminated : current) ?? {};
-  const text = metadata.annotations?.[LOGS] ?? `${spec.nodeName} is a simulated node: ${container} runs nothing there.`;
-  return asked(text, { query, startedAt: startedAt ?? '' });
+  // All lines are dated at the start of the container.
+  const { startedAt } = (isPrevious ? status?.lastState?.terminated : current) ?? {};
+  let leftBytes = Number(query.get('limitBytes') ?? Number.POSITIVE_INFINITY);
+  const textOf = (lines: readonly string[]): string => {
+    const prefix = query.has('timestamps') ? `${startedAt ?? ''} ` : '';
+    const bytes = Buffer.from(lines.map((line) => `${prefix}${line}\n`).join('')).subarray(0, leftBytes);
+    leftBytes -= bytes.length;
+    return bytes.toString();
+  };
+  let lines = linesOf(pod, container);
+  const text = textOf(lines.slice(Math.max(0, lines.length - Number(query.get('tailLines') ?? lines.length))));
+  if (!query.has('follow') || isPrevious || status?.state?.running === undefined) return { text };
+  const next: NonNullable<Written['sequel']>['next'] = (object) => {
+    const now = object as Pod | undefined;
+    if (now === undefined || now.metadata.uid !== uid) return { text: '', isLast: true };
+    const before = lines;
+    lines = linesOf(now, container);
+    const isLonger = before.every((line, i) => line === lines[i]);
+    const added = textOf(isLonger ? lines.slice(before.length) : lines);
+    const { state, containerID } = statusOf(now, container) ?? {};
+    return {
+      text: added,
+      isLast: leftBytes === 0 || state?.running === undefined || containerID !== status.containerID,
+    };
+  };
+  return { text, sequel: { revision: Number(resourceVersion ?? 0), next } };
 }
 
-/** Returns the requested lines. All are dated at the start of the container. */
-function asked(
-  text: string,
-  { query, startedAt }: { readonly query: URLSearchParams; readonly startedAt: string },
-): string {
-  const lines = text.replace(/\n$/, '').split('\n');
-  const tail = query.get('tailLines');
-  const last = tail === null ? lines : lines.slice(Math.max(0, lines.length - Number(tail)));
-  const written = query.has('timestamps') ? last.map((line) => `${startedAt} ${line}`) : last;
-  const bytes = Buffer.from(written.map((line) => `${line}\n`).join(''));
-  return bytes.subarray(0, Number(query.get('limitBytes') ?? bytes.length)).toString();
+function statusOf({ status }: Pod, container: string): ContainerStatus | undefined {
+  const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = status;
+  const all = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses];
+  return all.find(({ name }) => name === container);
+}
+
+function linesOf({ metadata: { annotations = {} }, spec }: Pod, container: string): readonly string[] {
+  const text =
+    annotations[`${LOGS}.${container}`] ??
+    annotations[LOGS] ??
+    `${spec.nodeName} is a simulated node: ${container} runs nothing there.`;
+  return text === '' ? [] : text.replace(/\n$/, '').split('\n');
 }

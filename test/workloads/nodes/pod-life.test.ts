@@ -39,7 +39,7 @@ const container = (name: string, script: string, more: Partial<Container> = {}):
 
 /** Returns a function that advances a Pod to a given age in seconds and summarizes its status. */
 function lifeOf(spec: Pod['spec'], annotations: Record<string, string> = {}): (second: number) => string {
-  const metadata = { annotations: { 'simulation.keelson/start-seconds': '0', ...annotations } };
+  const metadata = { annotations: Object.assign(annotations, { 'simulation.keelson/start-seconds': '0' }) };
   const pod = { metadata, spec, status: { phase: 'Pending' } } as unknown as Pod;
   const place = { hostIP: '198.19.0.1', podIP: '198.18.1.1' };
   let now = 0;
@@ -90,4 +90,71 @@ test('a new image restarts its container, and a resize only if the policy says s
   assert.equal(at(2), 'Running Initialized Ready running+ running');
   changing.image = 'app:2';
   assert.equal(at(3), 'Running Initialized Ready running++ running');
+});
+
+test('probes delay the start and the readiness of a container', () => {
+  const startupProbe = { initialDelaySeconds: 5 };
+  const readinessProbe = { initialDelaySeconds: 8, successThreshold: 2, periodSeconds: 3 };
+  const spec = {
+    initContainers: [container('a', 'proxy', { restartPolicy: 'Always', startupProbe })],
+    containers: [container('b', 'serve', { readinessProbe })],
+  };
+  const at = lifeOf(spec);
+  assert.equal(at(4), 'Pending running PodInitializing');
+  assert.equal(at(5), 'Running Initialized running running');
+  assert.equal(at(15), 'Running Initialized running running');
+  assert.equal(at(16), 'Running Initialized Ready running running');
+  const overridden = lifeOf(spec, {
+    'simulation.keelson/ready-seconds': '0',
+    'simulation.keelson/ready-seconds.a': '1',
+  });
+  assert.equal(overridden(1), 'Running Initialized Ready running running');
+});
+
+test('a probe whose command fails keeps its container unready or ends it', () => {
+  const probe = { exec: { command: ['/bin/false'] }, initialDelaySeconds: 2, periodSeconds: 4, failureThreshold: 2 };
+  for (const [probes, before, after] of [
+    [{ readinessProbe: probe }, 'Running Initialized running', 'Running Initialized running'],
+    [{ livenessProbe: probe }, 'Running Initialized Ready running', 'Failed Initialized 143'],
+    [{ startupProbe: probe }, 'Running Initialized running', 'Failed Initialized 143'],
+  ] as const) {
+    const failing = structuredClone(probes) as Partial<Container>;
+    const at = lifeOf({ restartPolicy: 'Never', containers: [container('a', 'sleep 99', failing)] });
+    assert.deepEqual([at(5), at(6)], [before, after]);
+  }
+});
+
+test('a list gives each attempt a value, and a setting can name a container', () => {
+  const at = lifeOf(
+    { initContainers: [container('migrate', 'true')], containers: [container('b', 'serve')] },
+    {
+      'simulation.keelson/restart-seconds': '1',
+      'simulation.keelson/exit-code.migrate': '1, 0',
+      'simulation.keelson/run-seconds': '2,forever',
+    },
+  );
+  assert.equal(at(0), 'Pending CrashLoopBackOff PodInitializing');
+  assert.equal(at(1), 'Running Initialized Ready 0+ running');
+  assert.equal(at(3), 'Running Initialized 0+ CrashLoopBackOff');
+  assert.equal(at(60), 'Running Initialized Ready 0+ running+');
+});
+
+test('a restart rule takes precedence over the restart policy', () => {
+  const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [42] } }];
+  const containers = [container('a', 'task', { restartPolicy: 'Never', restartPolicyRules })];
+  const at = lifeOf({ restartPolicy: 'Never', containers }, { 'simulation.keelson/exit-code': '42,3' });
+  assert.equal(at(20), 'Failed Initialized 3+');
+});
+
+test('a new image that cannot be pulled stops its container until the image is changed again', () => {
+  const changing = container('a', 'serve');
+  const annotations: Record<string, string> = {};
+  const at = lifeOf({ containers: [changing, container('b', 'serve')] }, annotations);
+  at(0);
+  annotations['simulation.keelson/image-error'] = 'not found';
+  changing.image = 'app:2';
+  assert.equal(at(1), 'Running Initialized ErrImagePull running');
+  assert.equal(at(30), 'Running Initialized ImagePullBackOff running');
+  annotations['simulation.keelson/image-error'] = '';
+  assert.equal(at(31), 'Running Initialized Ready running+ running');
 });

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../../../apiserver/api/core/pod.ts';
 import { simulatedLog } from '../../../../apiserver/api/core/simulated-log.ts';
+import type { Written } from '../../../../apiserver/registry/subresource.ts';
+import type { KubeObject } from '../../../../apiserver/scheme/json.ts';
 
 const RUNNING = { running: { startedAt: '2026-01-01T00:00:00Z' } };
 
@@ -11,7 +13,7 @@ const pod = (state: object, annotations: Record<string, string> = {}): Pod =>
     spec: { nodeName: 'node-1', containers: [{ name: 'main' }] },
     status: { containerStatuses: [{ name: 'main', ...state }] },
   }) as unknown as Pod;
-const logOf = (of: Pod, query = ''): string => simulatedLog(of, 'main', new URLSearchParams(query));
+const logOf = (of: Pod, query = ''): string => simulatedLog(of, 'main', new URLSearchParams(query)).text;
 
 test('the log of a simulated Pod is the text of its annotation', () => {
   assert.equal(logOf(pod({ state: RUNNING })), 'node-1 is a simulated node: main runs nothing there.\n');
@@ -33,4 +35,24 @@ test('a container that has not started, or not ended before, has no log', () => 
   assert.throws(() => logOf(first, 'previous=true'), /previous terminated container "main" in pod "web" not found/);
   const again = pod({ state: RUNNING, lastState: { terminated: { startedAt: '2025-12-31T23:00:00Z' } } });
   assert.match(logOf(again, 'previous=true&timestamps=true'), /^2025-12-31T23:00:00Z /);
+});
+
+test('a followed log gets added lines and ends with its container', () => {
+  const logged = (text: string, state: object = { state: RUNNING }): Pod =>
+    pod(state, { 'simulation.keelson/logs': 'other', 'simulation.keelson/logs.main': text });
+  const follow = (query: string): Written => simulatedLog(logged('one'), 'main', new URLSearchParams(query));
+  const { text, sequel } = follow('follow=true');
+  assert.equal(text, 'one\n');
+  for (const [next, added, isLast] of [
+    [logged('one'), '', false],
+    [logged('one\ntwo'), 'two\n', false],
+    [logged('three'), 'three\n', false],
+    [logged('three', { state: RUNNING, containerID: 'restarted' }), '', true],
+    [logged('three\nend', { state: { terminated: {} } }), 'end\n', true],
+    [undefined, '', true],
+  ] as const)
+    assert.deepEqual(sequel?.next(next as KubeObject | undefined), { text: added, isLast });
+  const limited = follow('follow=true&limitBytes=6').sequel;
+  assert.deepEqual(limited?.next(logged('one\ntwo') as KubeObject), { text: 'tw', isLast: true });
+  assert.equal(follow('').sequel, undefined);
 });

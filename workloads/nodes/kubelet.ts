@@ -1,0 +1,176 @@
+import { namespace as namespaceShape } from '../../apiserver/api/core/namespace.ts';
+import { type Node, node as nodeShape } from '../../apiserver/api/core/node.ts';
+import { type Pod, type PodStatus, pod as podShape } from '../../apiserver/api/core/pod.ts';
+import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
+import { same } from '../../apiserver/api/meta/rules.ts';
+import { timestamp } from '../../apiserver/client/calls.ts';
+import type { Tools } from '../../apiserver/client/record.ts';
+import { hasEnded } from '../controllers/core/pod-state.ts';
+import { Addresses, hostIpOf, podIpOf } from './addresses.ts';
+import { Allocations, type Rejection } from './allocations.ts';
+import { subPathFailure } from './environment.ts';
+import type { SimulatedNode } from './node-objects.ts';
+import { containerEvents, mountEvents, warning } from './pod-events.ts';
+import { type Circumstances, lifeAt, stopped } from './pod-life.ts';
+import { environmentFailure, mountFailure } from './pod-needs.ts';
+import type { Place } from './pod-status.ts';
+import { asAllocated, mayBeResized, resizeEvents, withResizeCondition } from './resize.ts';
+import { behaviourOf, ignoresMissing } from './simulation.ts';
+
+/** The means of one pass over a Pod. */
+export interface Pass {
+  readonly tools: Tools;
+  /** Requests another pass when a ConfigMap or Secret of the Pod's namespace changes. */
+  readonly awaitSources: () => void;
+  /** Requests another pass when the node has more free resources. */
+  readonly awaitResources: () => void;
+  /** Called when the Pod has a new size, which may free resources. */
+  readonly onResized: () => void;
+}
+
+/** The kubelet of one simulated node. Its state follows from the Pods, so another server can take over. */
+export class Kubelet {
+  readonly #node: SimulatedNode;
+  readonly #addresses = new Addresses();
+  readonly #allocations = new Allocations();
+  /** The exact times at which pending Pods were accepted, by UID. Timestamps have whole seconds. */
+  readonly #acceptedMs = new Map<string | undefined, number>();
+  /** The same for the deletion of terminating Pods. */
+  readonly #deletedMs = new Map<string | undefined, number>();
+
+  constructor(node: SimulatedNode) {
+    this.#node = node;
+  }
+
+  /** Notes the current state of a Pod. Returns true if that frees resources. */
+  observe(pod: Pod, { isGone }: { readonly isGone: boolean }): boolean {
+    const { metadata, status } = pod;
+    if (isGone || status.phase !== 'Pending') this.#acceptedMs.delete(metadata.uid);
+    if (isGone || hasEnded(pod)) {
+      this.#deletedMs.delete(metadata.uid);
+      this.#addresses.release(metadata.uid ?? '');
+      return this.#allocations.release(pod);
+    }
+    if (status.podIP) this.#addresses.of(pod);
+    if (status.startTime && !this.#allocations.has(pod)) this.#allocations.set(asAllocated(pod));
+    return false;
+  }
+
+  /** Accepts or rejects a new Pod, and advances the status of an accepted one. */
+  async run(pod: Pod, pass: Pass): Promise<void> {
+    const { tools } = pass;
+    const node = tools.get(nodeShape, '', this.#node.name);
+    if (!this.#allocations.has(pod) && this.#accept(pod, node, tools) !== undefined) {
+      // The cached node may lack a label that another scheduler has already seen.
+      const current = await tools.live(nodeShape, '', this.#node.name);
+      const cached = tools.get(podShape, pod.metadata.namespace ?? '', pod.metadata.name ?? '');
+      if (cached?.metadata.resourceVersion !== pod.metadata.resourceVersion) return;
+      const rejection = this.#accept(pod, current, tools);
+      if (rejection !== undefined) return reject(tools, pod, rejection);
+    }
+    const isChanged = Boolean(pod.status.startTime) && mayBeResized(pod);
+    const shortage = isChanged ? this.#resize(pod, node, pass) : undefined;
+    const when = { ...this.#circumstances(pod, pass), nowMs: tools.clock.wallMs() };
+    const momentOf = (one: Pod): ReturnType<typeof lifeAt> => {
+      const { status, nextMs } = lifeAt(shortage === undefined ? one : asAllocated(one), behaviourOf(one), when);
+      return { status: withResizeCondition(one, status, { shortage, nowMs: when.nowMs }), nextMs };
+    };
+    const { status, nextMs } = momentOf(pod);
+    if (nextMs !== undefined) tools.again(nextMs);
+    if (same(status, pod.status)) return;
+    // A newer spec gets a pass of its own, which checks that it fits.
+    const isCurrent = ({ metadata }: Pod): boolean => metadata.generation === pod.metadata.generation;
+    if (!isCurrent(await changeStatus(tools, pod, (one) => (isCurrent(one) ? momentOf(one).status : one.status))))
+      return;
+    for (const event of [...(isChanged ? resizeEvents(pod, shortage) : []), ...containerEvents(pod, status)])
+      tools.event(pod, event);
+  }
+
+  /** Terminates a deleted Pod within its grace period, and then removes the object. */
+  async end(pod: Pod, tools: Tools): Promise<void> {
+    const { uid, deletionTimestamp, deletionGracePeriodSeconds = 0, finalizers = [] } = pod.metadata;
+    const graceMs = Number(deletionGracePeriodSeconds) * 1000;
+    if (!hasEnded(pod)) {
+      const when = { place: this.#placeOf(pod), nowMs: tools.clock.wallMs() };
+      const dueMs = Date.parse(deletionTimestamp ?? '') || when.nowMs;
+      const deletedMs = this.#deletedMs.get(uid) ?? Math.min(when.nowMs, dueMs - graceMs + 999);
+      this.#deletedMs.set(uid, deletedMs);
+      const leftMs = deletedMs + Math.min(graceMs, behaviourOf(pod).stopMs) - when.nowMs;
+      if (leftMs > 0) return tools.again(leftMs);
+      if (finalizers.length > 0) await changeStatus(tools, pod, (one) => stopped(one, when));
+    }
+    if (graceMs > 0 || finalizers.length === 0) await tools.remove(podShape, pod, { gracePeriodSeconds: 0 });
+  }
+
+  #accept(pod: Pod, node: Node | undefined, { clock }: Tools): Rejection | undefined {
+    const rejection = node && this.#allocations.rejectionOf(pod, node);
+    if (rejection !== undefined) return rejection;
+    this.#allocations.set(pod);
+    this.#acceptedMs.set(pod.metadata.uid, clock.wallMs());
+    return undefined;
+  }
+
+  /** Allocates the resources in a Pod's spec, or returns the reason why they do not fit. */
+  #resize(pod: Pod, node: Node | undefined, pass: Pass): string | undefined {
+    const isResized = !same(asAllocated(pod).spec, pod.spec);
+    const shortage = isResized && node !== undefined ? this.#allocations.shortageOf(pod, node) : undefined;
+    if (shortage !== undefined) {
+      pass.awaitResources();
+      return shortage.message;
+    }
+    this.#allocations.set(pod);
+    pass.onResized();
+    return undefined;
+  }
+
+  #circumstances(pod: Pod, { tools, awaitSources }: Pass): Omit<Circumstances, 'nowMs'> {
+    const unlessIgnored = (failure: string | undefined): string | undefined => {
+      if (failure === undefined) return undefined;
+      if (ignoresMissing(pod) ?? ignoresMissing(tools.get(namespaceShape, '', pod.metadata.namespace ?? '')))
+        return undefined;
+      awaitSources();
+      return failure;
+    };
+    return {
+      place: this.#placeOf(pod),
+      acceptedMs: this.#acceptedMs.get(pod.metadata.uid),
+      canMount: () => {
+        const failure = unlessIgnored(mountFailure(tools, pod));
+        for (const event of failure === undefined ? [] : mountEvents(pod, failure)) tools.event(pod, event);
+        return failure === undefined;
+      },
+      configError: (container: Container) =>
+        unlessIgnored(environmentFailure(tools, pod, container)) ?? subPathFailure(pod, container),
+    };
+  }
+
+  #placeOf(pod: Pod): Place {
+    const { index } = this.#node;
+    return { hostIP: hostIpOf(index), podIP: podIpOf(index, this.#addresses.of(pod)) };
+  }
+}
+
+/** Source: pkg/kubelet/kubelet.go rejectPod. */
+async function reject(tools: Tools, pod: Pod, { reason, message }: Rejection): Promise<void> {
+  const { generation } = pod.metadata;
+  await changeStatus(tools, pod, ({ status }) => ({
+    ...status,
+    ...(generation === undefined ? {} : { observedGeneration: generation }),
+    phase: 'Failed',
+    reason,
+    message: `Pod was rejected: ${message}`,
+    startTime: timestamp(tools.clock.wallMs()),
+  }));
+  tools.event(pod, warning(reason, message));
+}
+
+/**
+ * Updates the status, computing `next` from the stored Pod. Other writers add conditions, such as those of readiness
+ * gates, and a terminal state that they wrote is kept.
+ */
+function changeStatus(tools: Tools, pod: Pod, next: (stored: Pod) => PodStatus): Promise<Pod> {
+  const change = (draft: Pod): void => {
+    if (!hasEnded(draft)) draft.status = next(draft);
+  };
+  return tools.update<Pod>(podShape, pod, change, { subresource: 'status' });
+}
