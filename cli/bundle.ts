@@ -44,7 +44,7 @@ const BUILT_IN = ['node:crypto', 'node:https', 'node:zlib', 'node:dns/promises',
  * `started` resolves when a short-lived process has run its startup code.
  */
 export async function openBundle<T = Program>(
-  name: ProgramName,
+  name: ProgramName | 'workloads-program',
   command: string | undefined,
   started?: Promise<void>,
 ): Promise<T | undefined> {
@@ -55,7 +55,8 @@ export async function openBundle<T = Program>(
   const files = Promise.all([readWhole(path), readCache(cachePath)]);
   const require = createRequire(path);
   // Load them while other threads read the files.
-  if (name !== 'program' || COMMANDS.includes(command)) for (const module of BUILT_IN) require(module);
+  const isServer = name === 'program' ? COMMANDS.includes(command) : name !== 'workloads-program';
+  if (isServer) for (const module of BUILT_IN) require(module);
   const [bytes, cached] = await files;
   const script = new Script(bytes.toString('latin1'), {
     filename: path,

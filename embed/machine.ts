@@ -80,7 +80,7 @@ export class EmbeddedMachine {
     const starting = startEmbeddedMember(place, names, { network, logger, io: world.storeIo });
     const kv = starting.then((member) => world.activity.counted(member.kv));
     kv.catch(() => undefined); // reported by `starting`
-    const serving = runApiServer(settings, kv, logger, { ...world.serverIo, keys: apiServer.keys });
+    const serving = runApiServer(settings, kv, logger, { ...world.serverIo, keys: apiServer.keys, isEmbedded: true });
     const [member, server] = await Promise.all([starting, serving]).catch(async (error: unknown) => {
       await (await starting).close();
       throw error;

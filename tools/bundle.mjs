@@ -11,6 +11,7 @@ const PROGRAMS = [
   { name: 'program', entry: 'embed/program.js' },
   { name: 'member-program', entry: 'cli/member-program.js' },
   { name: 'apiserver-program', entry: 'cli/apiserver-program.js' },
+  { name: 'workloads-program', entry: 'cli/workloads-program.js' },
 ];
 
 /** Packages that are loaded from node_modules: two that few processes need, and the optional add-ons of `ws`. */

@@ -52,7 +52,6 @@ export interface EncodedObject {
   readonly namespace: string;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  readonly bytes: Buffer;
   /** Decodes the object; the result is frozen. */
   object(): KubeObject;
 }

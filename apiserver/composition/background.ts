@@ -1,3 +1,4 @@
+import type { Registry as MetricsRegistry } from 'prom-client';
 import type { ServiceNetwork } from '../allocation/service-network.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { bootstrap } from '../controllers/bootstrap.ts';
@@ -6,6 +7,7 @@ import { KubernetesService } from '../controllers/kubernetes-service.ts';
 import { Leadership, type Presence } from '../controllers/leadership.ts';
 import { startControllers, untilDone } from '../controllers/run.ts';
 import type { RecordServices } from '../controllers/runner.ts';
+import { ControllerThread } from '../controllers/thread/host.ts';
 import { copyEarlierCrds } from '../crd/earlier-place.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
 import { followFlowControl } from '../filters/fairness/follow.ts';
@@ -29,6 +31,7 @@ export interface BackgroundParts {
   readonly pools: ServicePools;
   readonly network: ServiceNetwork;
   readonly fairness: Fairness | undefined;
+  readonly metrics: MetricsRegistry;
 }
 
 export interface Background {
@@ -57,6 +60,8 @@ export function startBackground(
     presence,
     onError: services.onError,
   });
+  const thread = controllerThread(parts);
+  thread?.open();
   const serving = crdServing(services, aggregation.objects);
   const ownService = kubernetesService(parts, port);
   const stops: (() => Promise<void>)[] = [];
@@ -92,7 +97,7 @@ export function startBackground(
     await defaults();
     if (signal.aborted) return async () => undefined;
     void service();
-    return startControllers(controllersOf(settings, services, { ...pools, aggregation, client: parts.client }));
+    return startControllers(controllersOf(settings, services, { ...pools, aggregation, client: parts.client, thread }));
   };
   // Start as much as possible concurrently.
   const start = async (): Promise<void> => {
@@ -127,6 +132,7 @@ export function startBackground(
       await leave();
       aggregation.apis.close();
       await leadership.close();
+      await thread?.close();
       await Promise.all(stops.map((stop) => stop()));
     },
   };
@@ -139,6 +145,20 @@ function once(work: () => Promise<void>): () => Promise<void> {
     done ??= work();
     return done;
   };
+}
+
+function controllerThread({
+  settings,
+  storage,
+  services,
+  client,
+  metrics,
+}: BackgroundParts): ControllerThread | undefined {
+  const { spawnThread, storePrefix, logger } = settings;
+  const feeds = { storePrefix, unreadable: () => storage.caches.unreadable() };
+  return (
+    spawnThread && new ControllerThread(spawnThread, { services: { ...services, ...feeds }, client, metrics, logger })
+  );
 }
 
 function kubernetesService({ settings, storage, services, network }: BackgroundParts, port: number): KubernetesService {

@@ -14,7 +14,7 @@ import { namespaceDeletion } from '../controllers/namespace-deletion.ts';
 import { roleAggregation } from '../controllers/role-aggregation.ts';
 import { controllerOf, type RecordServices } from '../controllers/runner.ts';
 import { ServiceRepair, serviceRepair } from '../controllers/service-repair.ts';
-import { standIn } from '../controllers/stand-in.ts';
+import { extensionController, standIn } from '../controllers/stand-in.ts';
 import { systemContext } from '../controllers/system-context.ts';
 import type { Aggregation } from './aggregation.ts';
 import type { ServerSettings } from './options.ts';
@@ -30,7 +30,16 @@ export interface ServicePools {
 export function controllersOf(
   { controllers, rootCaPem, isRootCaFallback, extension }: ServerSettings,
   services: RecordServices,
-  { aggregation, client, ...pools }: ServicePools & { readonly aggregation: Aggregation; readonly client: ApiClient },
+  {
+    aggregation,
+    client,
+    thread,
+    ...pools
+  }: ServicePools & {
+    readonly aggregation: Aggregation;
+    readonly client: ApiClient;
+    readonly thread: Controller | undefined;
+  },
 ): readonly Controller[] {
   const always = [
     controllerOf(crdLifecycle(services), services),
@@ -46,9 +55,9 @@ export function controllersOf(
     standIn(services, controllerOf(namespaceDefaults(services, { rootCaPem, isRootCaFallback }), services)),
     controllerOf(roleAggregation, services),
   ];
-  const added = (extension?.controllers(client) ?? []).map(({ record, yieldsTo }) => {
-    const controller = controllerOf(record, services);
-    return yieldsTo === undefined ? controller : standIn(services, controller, yieldsTo);
-  });
+  const added =
+    thread === undefined
+      ? (extension?.controllers(client) ?? []).map((one) => extensionController(one, services))
+      : [thread];
   return [...always, ...switchable.filter(({ name }) => controllers.includes(name)), ...added];
 }

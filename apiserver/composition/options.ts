@@ -10,6 +10,7 @@ import type { AuditSettings } from '../audit/audit-log.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Extension } from '../client/api-client.ts';
+import type { Thread } from '../controllers/thread/session.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
 import type { KeyPair } from '../pki/certificate.ts';
@@ -110,6 +111,8 @@ export interface ServerSettings {
   readonly controllers: readonly string[];
   /** Additional controllers and kinds: the workloads. */
   readonly extension?: Extension;
+  /** Starts a thread that runs the extension's controllers. Default: they run on this thread. */
+  readonly spawnThread?: (() => Thread) | undefined;
   readonly tuning?: Tuning;
   readonly logger: Logger;
 }

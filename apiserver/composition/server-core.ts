@@ -21,9 +21,10 @@ import { noPrivilegedContainers } from '../authz/privileged.ts';
 import { EventRecorder } from '../controllers/events.ts';
 import type { Presence } from '../controllers/leadership.ts';
 import { localClient } from '../controllers/local-client.ts';
+import { localCalls } from '../controllers/object-calls.ts';
 import { QueueMetrics } from '../controllers/queue-metrics.ts';
 import type { RecordServices } from '../controllers/runner.ts';
-import { SharedCaches } from '../controllers/shared-cache.ts';
+import { localCaches } from '../controllers/shared-cache.ts';
 import { admissionTimers } from '../filters/admission-metrics.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
@@ -111,7 +112,8 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     catalog,
     onError,
     queues: new QueueMetrics(metrics, clock),
-    caches: new SharedCaches(registry, catalog),
+    caches: localCaches(registry, catalog),
+    calls: localCalls({ registry, catalog, clock }),
     events: new EventRecorder(registry, catalog, clock),
     clock,
     random,
@@ -149,7 +151,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   setMaxListeners(0, stopping.signal); // every watch listens
   const fairness = buildFairness(settings);
   const life = new ServerLife(
-    { settings, storage, services, client, authorization, aggregation, pools, network, fairness },
+    { settings, storage, services, client, authorization, aggregation, pools, network, fairness, metrics },
     stopping,
   );
   const audit = settings.audit === undefined ? undefined : new AuditLog(settings.audit, { metrics, logger });

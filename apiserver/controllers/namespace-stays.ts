@@ -1,5 +1,4 @@
-import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
-import type { Tools } from '../client/record.ts';
+import type { Namespace } from '../api/core/namespace.ts';
 import { notFound } from '../errors.ts';
 import { type NamespacePrecondition, namespacePrecondition } from '../registry/namespace-precondition.ts';
 import type { KubeObject } from '../scheme/json.ts';
@@ -8,7 +7,10 @@ export const isTerminating = ({ metadata, status }: Namespace): boolean =>
   status.phase === 'Terminating' || metadata.deletionTimestamp !== undefined;
 
 /** Keeps a create out of a namespace that is being deleted, however old the cached one is. Errors: ApiError 404. */
-export function whileItStays(tools: Tools, namespace: Namespace): NamespacePrecondition {
+export function whileItStays(
+  readLive: (name: string) => Promise<KubeObject | undefined>,
+  namespace: Namespace,
+): NamespacePrecondition {
   const { name = '' } = namespace.metadata;
   const gone = (): Error => notFound({ group: '', resource: 'namespaces' }, name);
   return namespacePrecondition(namespace as KubeObject, {
@@ -16,9 +18,9 @@ export function whileItStays(tools: Tools, namespace: Namespace): NamespacePreco
       if (isTerminating(seen as Namespace)) throw gone();
     },
     live: async () => {
-      const live = await tools.live(namespaceShape, '', name);
+      const live = await readLive(name);
       if (live === undefined) throw gone();
-      return live as KubeObject;
+      return live;
     },
   });
 }

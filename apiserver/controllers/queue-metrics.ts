@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, type Registry as MetricsRegistry } from 'prom-client';
+import { Counter, Gauge, Histogram, type Metric, Registry as MetricsRegistry, type MetricValue } from 'prom-client';
 import type { Clock } from '../../io/interfaces.ts';
 
 const LABELS = ['name'] as const;
@@ -6,9 +6,14 @@ type Label = (typeof LABELS)[number];
 /** Source: component-base/metrics/prometheus/workqueue, ExponentialBuckets(10e-9, 10, 10). */
 const BUCKETS = [1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 1e-3, 0.01, 0.1, 1, 10];
 
+/** The samples of all queues of one thread, by metric name. */
+export type QueueSamples = Readonly<Record<string, readonly MetricValue<string>[]>>;
+
 /** The metrics of the controllers' queues, with the names of client-go's workqueue. */
 export class QueueMetrics {
   readonly #clock: Clock;
+  readonly #own = new MetricsRegistry();
+  #others: () => Promise<QueueSamples> = async () => ({});
   readonly #queues = new Map<string, QueueCounts>();
   readonly #adds: Counter<Label>;
   readonly #retries: Counter<Label>;
@@ -17,7 +22,7 @@ export class QueueMetrics {
 
   constructor(registry: MetricsRegistry, clock: Clock) {
     this.#clock = clock;
-    const shared = { labelNames: LABELS, registers: [registry] };
+    const shared = { labelNames: LABELS, registers: [this.#own] };
     this.#adds = new Counter({ ...shared, name: 'workqueue_adds_total', help: 'Keys added.' });
     this.#retries = new Counter({
       ...shared,
@@ -50,6 +55,24 @@ export class QueueMetrics {
       'Longest time spent so far on a key that is being processed.',
       (queue) => Math.max(0, ...queue.runningSeconds),
     );
+    for (const { name } of this.#own.getMetricsAsArray()) {
+      const get = async (): Promise<unknown> => {
+        const [own, others] = await Promise.all([this.#own.getSingleMetric(name)?.get(), this.#others()]);
+        return { ...own, values: [...(own?.values ?? []), ...(others[name] ?? [])] };
+      };
+      // A registry needs only these two members, and prom-client has no type for a metric that is computed.
+      registry.registerMetric({ name, get } as unknown as Metric);
+    }
+  }
+
+  /** Returns the samples of the queues on this thread. */
+  async samples(): Promise<QueueSamples> {
+    return Object.fromEntries((await this.#own.getMetricsAsJSON()).map(({ name, values }) => [name, values]));
+  }
+
+  /** Also exports the queues of another thread. `samples` is called once for each metric of a scrape. */
+  include(samples: () => Promise<QueueSamples>): void {
+    this.#others = samples;
   }
 
   /** Returns the metrics of the queue `name`. A restarted controller continues with the same ones. */

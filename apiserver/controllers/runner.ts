@@ -1,33 +1,31 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import { applyPatch } from '../apply/apply-patch.ts';
 import { isConflict, isNotFound } from '../client/calls.ts';
 import type { Stored } from '../client/informer.ts';
 import type { ControllerRecord, CreateOptions, EventFacts, EventSubject, New, Tools } from '../client/record.ts';
 import { type Key, keyText, textKey } from '../client/watches.ts';
 import { notFound } from '../errors.ts';
-import type { ResourceDefinition } from '../registry/definition.ts';
-import { timestamp } from '../registry/object-meta.ts';
-import type { WriteOptions } from '../registry/registry.ts';
-import { apiVersionOf, conform } from '../scheme/decode.ts';
-import { isArray, isObject, type Json, type KubeObject, setOwn } from '../scheme/json.ts';
+import type { KubeObject } from '../scheme/json.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import type { Controller, ControllerServices } from './controller.ts';
 import type { EventRecorder } from './events.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
-import { whileItStays } from './namespace-stays.ts';
-import type { SharedCache, SharedCaches } from './shared-cache.ts';
-import { systemContext } from './system-context.ts';
+import type { ObjectCalls, ObjectWrite, Writer } from './object-calls.ts';
+import type { ObjectSource, SharedCache, SharedCaches } from './shared-cache.ts';
 import { WorkQueue } from './work-queue.ts';
 
-/** The services that every controller record runs with. */
-export interface RecordServices extends ControllerServices {
+/** The services that a controller record runs with, on any thread. */
+export interface RunnerServices extends Omit<ControllerServices, 'registry' | 'catalog'> {
   readonly caches: SharedCaches;
-  readonly events: EventRecorder;
+  readonly calls: ObjectCalls;
+  readonly events: Pick<EventRecorder, 'record'>;
 }
 
+/** The services of controllers on the serving thread. */
+export interface RecordServices extends ControllerServices, RunnerServices {}
+
 /** Turns a record into a runnable controller. It stays idle if a kind that it watches is not served. */
-export function controllerOf(record: ControllerRecord, services: RecordServices): Controller {
+export function controllerOf(record: ControllerRecord, services: RunnerServices): Controller {
   return {
     name: record.name,
     async start() {
@@ -59,7 +57,7 @@ export function controllerOf(record: ControllerRecord, services: RecordServices)
 async function reconcileOnce(
   record: ControllerRecord,
   text: string,
-  { services, queue }: { readonly services: RecordServices; readonly queue: WorkQueue },
+  { services, queue }: { readonly services: RunnerServices; readonly queue: WorkQueue },
 ): Promise<void> {
   const bench = new Workbench(record, services, (delayMs) => queue.addAfter(text, delayMs));
   try {
@@ -73,11 +71,11 @@ async function reconcileOnce(
 class Workbench implements Tools {
   readonly again: (delayMs: number) => void;
   readonly #record: ControllerRecord;
-  readonly #services: RecordServices;
+  readonly #services: RunnerServices;
   /** The revision that each cache must reach. Infinity means the store's current one. */
-  readonly #written = new Map<SharedCache<Stored>, number>();
+  readonly #written = new Map<ObjectSource, number>();
 
-  constructor(record: ControllerRecord, services: RecordServices, again: (delayMs: number) => void) {
+  constructor(record: ControllerRecord, services: RunnerServices, again: (delayMs: number) => void) {
     this.#record = record;
     this.#services = services;
     this.again = again;
@@ -120,12 +118,8 @@ class Workbench implements Tools {
   }
 
   async live<T extends Stored>(shape: Shape<T>, namespace: string, name: string): Promise<T | undefined> {
-    try {
-      return (await this.#services.registry.get(this.#cache(shape).definition, namespace, name)) as unknown as T;
-    } catch (error) {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    }
+    const { resource } = this.#cache(shape);
+    return (await this.#services.calls.live({ resource, namespace, name })) as T | undefined;
   }
 
   async create<T extends Stored>(
@@ -133,17 +127,9 @@ class Workbench implements Tools {
     object: New<T>,
     { inActiveNamespace }: CreateOptions = {},
   ): Promise<T> {
-    const cache = this.#cache(shape);
-    const { definition } = cache;
-    const full = { kind: definition.kind, apiVersion: apiVersionOf(definition), ...object } as unknown as KubeObject;
-    const options = inActiveNamespace && { namespacePrecondition: whileItStays(this, inActiveNamespace) };
-    const created = await this.#services.registry.create(
-      definition,
-      object.metadata.namespace ?? '',
-      this.#sent(full, definition),
-      { ...options, ...this.#writer, ownsObject: this.#copies },
-    );
-    return this.#wrote(cache, created as unknown as T);
+    const { resource } = this.#cache(shape);
+    const call = { resource, object: object as unknown as KubeObject, writer: this.#writer, inActiveNamespace };
+    return this.#wrote(shape, await this.#services.calls.create(call));
   }
 
   async update<T extends Stored>(
@@ -152,74 +138,29 @@ class Workbench implements Tools {
     change: (draft: T) => void,
     options: { readonly subresource?: string } = {},
   ): Promise<T> {
-    const cache = this.#cache(shape);
-    const { namespace = '', name = '', uid } = seen.metadata;
-    const { definition } = cache;
-    // The registry takes over the effect of such an endpoint on the object, as its own work.
-    const isTakenOver = definition.subresources.some(
-      ({ name: endpoint, type }) => endpoint === options.subresource && type === 'action',
-    );
-    const { object } = await this.#services.registry.update(
-      definition,
-      namespace,
-      name,
-      (current) => {
-        const draft = current as unknown as T;
-        if (draft.metadata.uid !== uid) throw notFound({ group: definition.group, resource: definition.plural }, name);
-        change(draft);
-        const changed = draft as unknown as KubeObject;
-        return isTakenOver ? changed : this.#sent(changed, definition);
-      },
-      { ...options, ...this.#writer, ownsObject: isTakenOver || this.#copies },
-    );
-    return this.#wrote(cache, object as unknown as T);
+    const write = { ...this.#writeTo(shape, seen), ...options };
+    return this.#wrote(shape, await this.#services.calls.update(write, (draft) => change(draft as unknown as T)));
   }
 
   async apply<T extends Stored>(
     shape: Shape<T>,
     seen: Stored,
     patch: Omit<New<T>, 'metadata'>,
-    { manager, ...options }: { readonly manager: string; readonly subresource?: string },
+    options: { readonly manager: string; readonly subresource?: string },
   ): Promise<T> {
-    const cache = this.#cache(shape);
-    const { definition } = cache;
-    const { registry, clock } = this.#services;
-    const { namespace = '', name = '', uid } = seen.metadata;
-    const endpoint = definition.subresources.find((one) => one.name === options.subresource);
-    const kind = registry.managedKind(definition, endpoint);
-    const stated = { kind: definition.kind, apiVersion: apiVersionOf(definition), ...patch } as unknown as KubeObject;
-    const change = (live: KubeObject | undefined): KubeObject => {
-      if (live?.metadata?.uid !== uid) throw notFound({ group: definition.group, resource: definition.plural }, name);
-      const applier = { manager, time: timestamp(clock.wallMs()), force: true };
-      return decoded(applyPatch(kind, live, stated, applier), definition);
-    };
-    const { object } = await registry.update(definition, namespace, name, change, {
-      ...options,
-      ...this.#writer,
-      isApplied: true,
-      ownsObject: true,
-    });
-    return this.#wrote(cache, object as unknown as T);
+    const write = { ...this.#writeTo(shape, seen), ...options, patch: patch as unknown as KubeObject };
+    return this.#wrote(shape, await this.#services.calls.apply(write));
   }
 
   async remove<T extends Stored>(
     shape: Shape<T>,
     object: Stored,
-    options: {
-      readonly gracePeriodSeconds?: number;
-      readonly propagationPolicy?: 'Orphan' | 'Background' | 'Foreground';
-    } = {},
+    options: Parameters<Tools['remove']>[2] = {},
   ): Promise<void> {
-    const cache = this.#cache(shape);
-    const { namespace = '', name = '', uid = '' } = object.metadata;
+    const write = { ...this.#writeTo(shape, object), ...options };
     try {
-      const deleted = await this.#services.registry.delete(cache.definition, namespace, name, {
-        ...options,
-        preconditions: { uid },
-        ...this.#writer,
-      });
-      if (deleted.gone) this.#written.set(cache as unknown as SharedCache<Stored>, Number.POSITIVE_INFINITY);
-      else this.#wrote(cache, deleted.object as unknown as T);
+      const version = await this.#services.calls.remove(write);
+      this.#expect(shape, version === undefined ? Number.POSITIVE_INFINITY : Number(version));
     } catch (error) {
       // A conflict means that another object has the name now, so the intended one is gone.
       if (!isNotFound(error) && !isConflict(error)) throw error;
@@ -233,7 +174,7 @@ class Workbench implements Tools {
   /** Waits until the caches contain the writes. */
   async settle(): Promise<void> {
     await Promise.all(
-      [...this.#written].map(([{ cache }, revision]) =>
+      [...this.#written].map(([cache, revision]) =>
         revision === Number.POSITIVE_INFINITY
           ? cache.waitFresh()
           : cache.waitFor(revision, CONTROLLER_LIMITS.ownWritesMs),
@@ -241,19 +182,13 @@ class Workbench implements Tools {
     );
   }
 
-  #sent(object: KubeObject, definition: ResourceDefinition): KubeObject {
-    return this.#copies ? decoded(object, definition) : object;
-  }
-
-  /** Whether the object that is sent is a private copy. */
-  get #copies(): boolean {
-    return this.#record.component !== undefined;
-  }
-
-  get #writer(): Pick<WriteOptions, 'context' | 'fieldManager'> {
+  get #writer(): Writer {
     const { component, fieldManager } = this.#record;
-    if (component !== undefined) return { context: systemContext(component) };
-    return fieldManager === undefined ? {} : { fieldManager };
+    return { component, fieldManager };
+  }
+
+  #writeTo<T extends Stored>(shape: Shape<T>, { metadata: { namespace = '', name = '', uid } }: Stored): ObjectWrite {
+    return { resource: this.#cache(shape).resource, namespace, name, uid, writer: this.#writer };
   }
 
   #cache<T extends Stored>(shape: Shape<T>): SharedCache<T> {
@@ -262,26 +197,13 @@ class Workbench implements Tools {
     return cache;
   }
 
-  #wrote<T extends Stored>(cache: SharedCache<T>, object: T): T {
-    const key = cache as unknown as SharedCache<Stored>;
-    const revision = Number(object.metadata.resourceVersion ?? 0);
-    this.#written.set(key, Math.max(this.#written.get(key) ?? 0, revision));
-    return object;
+  #wrote<T extends Stored>(shape: Shape<T>, object: KubeObject): T {
+    this.#expect(shape, Number(object.metadata?.resourceVersion ?? 0));
+    return object as unknown as T;
   }
-}
 
-/**
- * Normalizes the object as if a client had sent it: unset fields are dropped, and fields that are always serialized are
- * added.
- */
-const decoded = (object: KubeObject, definition: ResourceDefinition): KubeObject =>
-  conform(withoutUndefined(object), definition).object;
-
-function withoutUndefined(value: Json): Json {
-  if (isArray(value)) return value.map(withoutUndefined);
-  if (!isObject(value)) return value;
-  const copy: Record<string, Json> = {};
-  for (const [name, inner] of Object.entries(value))
-    if (inner !== undefined) setOwn(copy, name, withoutUndefined(inner));
-  return copy;
+  #expect<T extends Stored>(shape: Shape<T>, revision: number): void {
+    const { cache } = this.#cache(shape);
+    this.#written.set(cache, Math.max(this.#written.get(cache) ?? 0, revision));
+  }
 }

@@ -1,22 +1,29 @@
-import type { CachedObject, ResourceCache } from '../cache/types.ts';
-import type { Change, Informer, Informers, Stored } from '../client/informer.ts';
+import type { ResourceCache } from '../cache/types.ts';
+import type { Change, EncodedObject, EncodedObjects, Informer, Informers, Stored } from '../client/informer.ts';
 import type { Catalog } from '../registry/catalog.ts';
-import type { ResourceDefinition } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Shape } from '../scheme/shapes.ts';
+import type { ResourceName } from './object-calls.ts';
+
+/** The objects of one resource: its watch cache, or a mirror of that on another thread. */
+export interface ObjectSource
+  extends EncodedObjects,
+    Pick<ResourceCache, 'revision' | 'checkReadable' | 'waitFor' | 'waitFresh'> {
+  get(namespace: string, name: string): EncodedObject | undefined;
+}
 
 /** One kind as all controllers of a server see it: the watch cache, with an index by controlling owner. Objects are frozen. */
 export class SharedCache<T extends Stored> implements Informer<T> {
-  readonly definition: ResourceDefinition;
-  readonly cache: ResourceCache;
+  readonly resource: ResourceName;
+  readonly cache: ObjectSource;
   /** Objects by the uid of their controlling owner, '' for those without one; then by path. */
-  readonly #byOwner = new Map<string, Map<string, CachedObject>>();
+  readonly #byOwner = new Map<string, Map<string, EncodedObject>>();
   /** A cache's initial state produces no events, so the index is built from it on first use or on the first event. */
   #isIndexed = false;
   readonly #listeners = new Set<(change: Change<T>) => void>();
 
-  constructor(definition: ResourceDefinition, cache: ResourceCache) {
-    this.definition = definition;
+  constructor({ group, version, plural }: ResourceName, cache: ObjectSource) {
+    this.resource = { group, version, plural };
     this.cache = cache;
     // Update the index before notifying listeners, so that controllers always see it consistent with the cache.
     cache.subscribe((events) => {
@@ -70,7 +77,7 @@ export class SharedCache<T extends Stored> implements Informer<T> {
     return true;
   }
 
-  #add(object: CachedObject): void {
+  #add(object: EncodedObject): void {
     const owner = controllerUid(object);
     let owned = this.#byOwner.get(owner);
     if (owned === undefined) {
@@ -80,7 +87,7 @@ export class SharedCache<T extends Stored> implements Informer<T> {
     owned.set(`${object.namespace}/${object.name}`, object);
   }
 
-  #remove(object: CachedObject): void {
+  #remove(object: EncodedObject): void {
     const owner = controllerUid(object);
     const owned = this.#byOwner.get(owner);
     owned?.delete(`${object.namespace}/${object.name}`);
@@ -89,25 +96,30 @@ export class SharedCache<T extends Stored> implements Informer<T> {
 }
 
 /** Built-in kinds are decoded by their shape before they are stored, so the cast is safe. */
-const as = <T>(object: CachedObject): T => object.object() as unknown as T;
+const as = <T>(object: EncodedObject): T => object.object() as unknown as T;
 
 const CONTROLLER_MARK = Buffer.from('"controller":true');
 
 /** Returns '' if there is no controlling owner. Most such objects need not be decoded. */
-function controllerUid(object: CachedObject): string {
-  if (!object.bytes.includes(CONTROLLER_MARK)) return '';
+function controllerUid(object: EncodedObject): string {
+  if ('bytes' in object && Buffer.isBuffer(object.bytes) && !object.bytes.includes(CONTROLLER_MARK)) return '';
   return as<Stored>(object).metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? '';
 }
 
-/** The shared caches of one server, by kind. */
+/** Returns the objects of a kind, or undefined if it is not served. */
+type OpenKind = (
+  group: string,
+  version: string,
+  kind: string,
+) => { readonly resource: ResourceName; readonly source: ObjectSource } | undefined;
+
+/** The shared caches of one thread, by kind. */
 export class SharedCaches implements Informers {
-  readonly #registry: Registry;
-  readonly #catalog: Catalog;
+  readonly #open: OpenKind;
   readonly #caches = new Map<Shape<unknown>, SharedCache<Stored>>();
 
-  constructor(registry: Registry, catalog: Catalog) {
-    this.#registry = registry;
-    this.#catalog = catalog;
+  constructor(open: OpenKind) {
+    this.#open = open;
   }
 
   /** Undefined when this server does not serve the kind. */
@@ -115,10 +127,17 @@ export class SharedCaches implements Informers {
     const known = this.#caches.get(shape);
     if (known !== undefined) return known as unknown as SharedCache<T>;
     const gvk = shape.groupVersionKinds?.[0];
-    const definition = gvk && this.#catalog.lookupKind(gvk.group, gvk.version, gvk.kind);
-    if (definition === undefined) return undefined;
-    const cache = new SharedCache<T>(definition, this.#registry.cache(definition));
+    const opened = gvk && this.#open(gvk.group, gvk.version, gvk.kind);
+    if (opened === undefined) return undefined;
+    const cache = new SharedCache<T>(opened.resource, opened.source);
     this.#caches.set(shape, cache as unknown as SharedCache<Stored>);
     return cache;
   }
 }
+
+/** Returns the shared caches of the serving thread, which are views of its watch caches. */
+export const localCaches = (registry: Registry, catalog: Catalog): SharedCaches =>
+  new SharedCaches((group, version, kind) => {
+    const resource = catalog.lookupKind(group, version, kind);
+    return resource && { resource, source: registry.cache(resource) };
+  });

@@ -1,9 +1,13 @@
-import type { Lease } from '../api/coordination/lease.ts';
-import type { CachedObject } from '../cache/types.ts';
-import { builtIn, type Controller, type ControllerServices } from './controller.ts';
+import { type Lease, lease as leaseShape } from '../api/coordination/lease.ts';
+import type { ExtensionController } from '../client/api-client.ts';
+import type { EncodedObject } from '../client/informer.ts';
+import type { Controller } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
+import { controllerOf, type RunnerServices } from './runner.ts';
 
 const NAMESPACE = 'kube-system';
+
+type StandInServices = Pick<RunnerServices, 'caches' | 'clock' | 'onError'>;
 
 /**
  * Runs a controller only while no kube-controller-manager (or kube-scheduler: `holder` names the lease) does the same
@@ -11,16 +15,15 @@ const NAMESPACE = 'kube-system';
  * change, so the clocks need not agree. A brief overlap of the two is harmless.
  */
 export function standIn(
-  services: ControllerServices,
+  services: StandInServices,
   controller: Controller,
   holder: 'kube-controller-manager' | 'kube-scheduler' = 'kube-controller-manager',
 ): Controller {
   return {
     name: controller.name,
     async start() {
-      const leases = builtIn(services.catalog, 'coordination.k8s.io', 'v1', 'leases');
-      if (leases === undefined) return controller.start();
-      const cache = services.registry.cache(leases);
+      const cache = services.caches.of(leaseShape)?.cache;
+      if (cache === undefined) return controller.start();
       await cache.ready();
       const runner = new Runner(services, controller);
       const unsubscribe = cache.subscribe((events) => {
@@ -37,9 +40,15 @@ export function standIn(
   };
 }
 
+/** Turns a controller of an extension into a runnable one. */
+export function extensionController({ record, yieldsTo }: ExtensionController, services: RunnerServices): Controller {
+  const controller = controllerOf(record, services);
+  return yieldsTo === undefined ? controller : standIn(services, controller, yieldsTo);
+}
+
 /** Starts and stops one controller, one step at a time. */
 class Runner {
-  readonly #services: ControllerServices;
+  readonly #services: StandInServices;
   readonly #controller: Controller;
   #stop: (() => Promise<void>) | undefined;
   #wanted = false;
@@ -48,12 +57,12 @@ class Runner {
   #retry: (() => void) | undefined;
   #turn: Promise<void> = Promise.resolve();
 
-  constructor(services: ControllerServices, controller: Controller) {
+  constructor(services: StandInServices, controller: Controller) {
     this.#services = services;
     this.#controller = controller;
   }
 
-  leaseSeen(lease: CachedObject | undefined): void {
+  leaseSeen(lease: EncodedObject | undefined): void {
     const spec = (lease?.object() as Lease | undefined)?.spec ?? {};
     const { holderIdentity: holder = '', renewTime = '', leaseDurationSeconds: seconds = 0 } = spec;
     const renewal = `${holder} ${renewTime}`;

@@ -28,6 +28,7 @@ import { machineClock } from './machine.ts';
 import { presenceOf } from './presence.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
 import { reread } from './reread.ts';
+import { workloadsThread } from './workloads-thread.ts';
 
 export interface RunOptions {
   /** A client for each server of the store, for /healthz and ComponentStatus. */
@@ -40,6 +41,8 @@ export interface RunOptions {
   /** Defaults to the keys in --cert-dir. */
   readonly keys?: ClusterKeys;
   readonly ownRoutes?: ApiServerOptions['ownRoutes'];
+  /** The server shares its process with the caller, so it starts no thread and does not manage the memory. */
+  readonly isEmbedded?: boolean;
 }
 
 /** The certificates and keys that no flag specifies. */
@@ -64,6 +67,7 @@ export async function runApiServer(
     random = nodeRandom,
     keys: given,
     ownRoutes,
+    isEmbedded = false,
   }: RunOptions = {},
 ): Promise<ApiServer> {
   const keys = given ?? (await keysIn(settings.certDir));
@@ -131,6 +135,7 @@ export async function runApiServer(
     priorityAndFairness: settings.priorityAndFairness,
     controllers: settings.controllers,
     extension: workloads(settings),
+    spawnThread: isEmbedded ? undefined : workloadsThread(settings),
     kubelets: settings.kubelets,
     tuning: settings.tuning,
     ...(await frontProxyOf(settings, keys)),

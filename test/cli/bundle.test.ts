@@ -20,10 +20,12 @@ before(async () => {
   await mkdir(join(folder, 'dist', 'cli'), { recursive: true });
   for (const file of [
     'package.json',
-    ...['cli/main', 'cli/launch', 'cli/bundle', 'io/node/collector'].map((name) => `dist/${name}.js`),
+    ...['cli/main', 'cli/launch', 'cli/bundle', 'cli/workloads-worker', 'io/node/collector'].map(
+      (name) => `dist/${name}.js`,
+    ),
   ])
     await cp(join(ROOT, file), join(folder, file));
-  for (const file of ['program', 'member-program', 'apiserver-program'])
+  for (const file of ['program', 'member-program', 'apiserver-program', 'workloads-program'])
     await cp(join(ROOT, `dist/bundle/${file}.cjs`), join(folder, `dist/bundle/${file}.cjs`));
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
 });

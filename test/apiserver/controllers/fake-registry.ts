@@ -2,7 +2,8 @@ import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import type { ManagedKind } from '../../../apiserver/apply/managed-kind.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../../apiserver/cache/types.ts';
 import { EventRecorder } from '../../../apiserver/controllers/events.ts';
-import { SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
+import { localCalls, type ObjectCalls } from '../../../apiserver/controllers/object-calls.ts';
+import { localCaches, type SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
 import { crdStrategy } from '../../../apiserver/crd/strategy.ts';
 import { alreadyExists, notFound } from '../../../apiserver/errors.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
@@ -187,6 +188,7 @@ export function fakeCluster(): {
   readonly clock: Clock;
   readonly random: Random;
   readonly caches: SharedCaches;
+  readonly calls: ObjectCalls;
   readonly events: EventRecorder;
   definition(group: string, plural: string): ResourceDefinition;
 } {
@@ -197,7 +199,8 @@ export function fakeCluster(): {
   return {
     registry,
     catalog,
-    caches: new SharedCaches(registry, catalog),
+    caches: localCaches(registry, catalog),
+    calls: localCalls({ registry, catalog, clock: machineClock }),
     events: new EventRecorder(registry, catalog, machineClock),
     errors,
     clock: machineClock,

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { garbageCollection } from '../../../apiserver/controllers/garbage-collection/collector.ts';
+import { localCaches } from '../../../apiserver/controllers/shared-cache.ts';
 import { standIn } from '../../../apiserver/controllers/stand-in.ts';
 import { namespaceObject } from '../../../apiserver/controllers/system-namespaces.ts';
 import type { DeleteOptions } from '../../../apiserver/registry/registry.ts';
@@ -175,7 +176,8 @@ describe('the garbage collector', () => {
     });
     await cluster.registry.create(leases, 'kube-system', lease('kcm', '2026-01-01T00:00:01.000000Z'));
     await cluster.registry.cache(cluster.definition('configmaps')).ready();
-    await cluster.run(standIn(cluster, garbageCollection(cluster)));
+    const caches = localCaches(cluster.registry, cluster.catalog);
+    await cluster.run(standIn({ ...cluster, caches }, garbageCollection(cluster)));
     await create('d -> ghost');
     for (let second = 2; second < 5; second++) {
       await pause(500);

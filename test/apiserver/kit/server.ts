@@ -43,6 +43,8 @@ export async function startWholeServer(
     Pick<
       ApiServerOptions,
       | 'controllers'
+      | 'spawnThread'
+      | 'logger'
       | 'runtimeConfig'
       | 'kv'
       | 'admission'
@@ -107,7 +109,8 @@ export async function startWholeServer(
     ...(wanted.trustsFrontProxies === undefined ? {} : { trustsFrontProxies: wanted.trustsFrontProxies }),
     controllers: wanted.controllers ?? [],
     extension: workloads({ controllers: wanted.controllers ?? [], simulatedNodes: wanted.simulatedNodes ?? 0 }),
-    logger: quiet,
+    spawnThread: wanted.spawnThread,
+    logger: wanted.logger ?? quiet,
   });
   await server.ready;
   const agent = new Agent({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
+import { localCaches } from '../../../apiserver/controllers/shared-cache.ts';
 import { countedDeletions } from '../../../workloads/controllers/core/counted-deletions.ts';
 import { widgets } from '../../apiserver/kit/api.ts';
 import { eventually, testCluster } from '../../apiserver/kit/cluster.ts';
@@ -17,7 +17,7 @@ test('deleting a counted object wakes the quotas of its namespace, and removing 
   await registry.cache(widget).waitFresh();
   const { watch, follow } = countedDeletions();
   const woken: string[] = [];
-  const stop = watch(new SharedCaches(registry, catalog))?.start(({ namespace }) => void woken.push(namespace));
+  const stop = watch(localCaches(registry, catalog))?.start(({ namespace }) => void woken.push(namespace));
   follow(registry.cache(widget));
 
   await registry.delete(widget, 'b', 'w');

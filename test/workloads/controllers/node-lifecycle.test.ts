@@ -3,7 +3,7 @@ import { afterEach, describe, it } from 'node:test';
 import { alwaysAllow } from '../../../apiserver/authz/modes.ts';
 import { EventRecorder } from '../../../apiserver/controllers/events.ts';
 import { controllerOf } from '../../../apiserver/controllers/runner.ts';
-import { SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
+import { localCaches } from '../../../apiserver/controllers/shared-cache.ts';
 import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.ts';
 import { nodeEvictionController } from '../../../workloads/controllers/core/node-eviction.ts';
 import { nodeLifecycleController } from '../../../workloads/controllers/core/node-lifecycle.ts';
@@ -28,7 +28,7 @@ describe('a node that is silent', () => {
     const events = new EventRecorder(registry, catalog, clock);
     const services = {
       ...cluster,
-      caches: new SharedCaches(registry, catalog),
+      caches: localCaches(registry, catalog),
       events,
       clock,
       authorizer: alwaysAllow,

@@ -1,4 +1,5 @@
-import { lease as leaseShape } from '../../../apiserver/api/coordination/lease.ts';
+import { type Lease, lease as leaseShape } from '../../../apiserver/api/coordination/lease.ts';
+import type { EncodedObject } from '../../../apiserver/client/informer.ts';
 import type { Watch } from '../../../apiserver/client/watches.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
@@ -66,7 +67,7 @@ export class NodeSilence {
           for (const { type, object, previous } of events) {
             if (object.namespace !== LEASES || type === 'DELETED') continue;
             const last = this.#heard.get(object.name);
-            if (last !== undefined && (previous === undefined || isRenewed(previous.bytes, object.bytes)))
+            if (last !== undefined && (previous === undefined || renewalOf(previous) !== renewalOf(object)))
               hear(last, nowMs);
           }
         });
@@ -108,16 +109,4 @@ function hear(last: Heard, atMs: number): void {
   last.isMissed = false;
 }
 
-const RENEWED = Buffer.from('"renewTime":"');
-
-/**
- * Reports whether two states of a lease have different renewal times. It compares bytes, so most leases are never
- * decoded.
- */
-function isRenewed(before: Buffer, now: Buffer): boolean {
-  const [a, b] = [before.lastIndexOf(RENEWED), now.lastIndexOf(RENEWED)];
-  if (a < 0 || b < 0) return b >= 0;
-  // The value ends with a quote: RFC 3339 with microseconds.
-  const [from, to] = [a + RENEWED.length, b + RENEWED.length];
-  return !before.subarray(from, before.indexOf(0x22, from)).equals(now.subarray(to, now.indexOf(0x22, to)));
-}
+const renewalOf = (lease: EncodedObject): Lease['spec']['renewTime'] => (lease.object() as Lease).spec.renewTime;

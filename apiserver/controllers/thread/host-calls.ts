@@ -1,0 +1,56 @@
+import type { ApiClient } from '../../client/api-client.ts';
+import { assignOwn, type KubeObject } from '../../scheme/json.ts';
+import type { ObjectCalls } from '../object-calls.ts';
+import type { Feeds } from './feeds.ts';
+import type { Edit, HostCalls } from './protocol.ts';
+
+/** Returns the answers to the requests of the controllers' thread. They use the serving thread's own client. */
+export function hostCalls(calls: ObjectCalls, { client, feeds }: { client: ApiClient; feeds: Feeds }): HostCalls {
+  return {
+    follow: ({ feed, resource }) => feeds.follow(feed, resource),
+    waitFor: ({ feed, revision, timeoutMs }) => feeds.cacheOf(feed).waitFor(revision, timeoutMs),
+    waitFresh: ({ feed }) => feeds.cacheOf(feed).waitFresh(),
+    live: (call) => calls.live(call).then((object) => object && withoutManagers(object)),
+    create: (call) => calls.create(call).then(withoutManagers),
+    apply: (call) => calls.apply(call).then(withoutManagers),
+    remove: (call) => calls.remove(call),
+    async edit(call) {
+      try {
+        const written = await calls.update(call, (draft) => applyEdit(draft, call.edit));
+        return { isWritten: true, object: withoutManagers(written) };
+      } catch (error) {
+        if (error instanceof OtherVersion) return { isWritten: false, object: withoutManagers(error.stored) };
+        throw error;
+      }
+    },
+    readScale: ({ namespace, target }) => client.scales.read(namespace, target),
+    writeScale: ({ namespace, target, change }) => client.scales.write(namespace, target, change),
+    authorize: (attributes) => client.authorizer.authorize(attributes),
+    issueLegacyToken: (subject) => client.credentials.issueLegacyToken(subject),
+  };
+}
+
+/** The stored object is not the version that an edit was computed from. */
+class OtherVersion extends Error {
+  override readonly name = 'OtherVersion';
+  readonly stored: KubeObject;
+
+  constructor(stored: KubeObject) {
+    super('the object has changed');
+    this.stored = stored;
+  }
+}
+
+/** Errors: OtherVersion. */
+function applyEdit(draft: KubeObject, edit: Edit | undefined): void {
+  const { resourceVersion, managedFields } = draft.metadata ?? {};
+  if (edit === undefined || edit.resourceVersion !== resourceVersion) throw new OtherVersion(draft);
+  assignOwn(draft, edit.replaced);
+  for (const field of edit.removed) delete draft[field];
+  if (managedFields !== undefined && draft.metadata !== undefined) draft.metadata.managedFields = managedFields;
+}
+
+function withoutManagers(object: KubeObject): KubeObject {
+  const { managedFields: _, ...metadata } = object.metadata ?? {};
+  return { ...object, metadata };
+}

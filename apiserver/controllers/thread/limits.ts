@@ -1,0 +1,27 @@
+/** Limits of the link between the serving thread and the controllers' thread. */
+export const THREAD_LIMITS = {
+  /** A batch for the controllers' thread is complete at this size. */
+  batchBytes: 256 * 1024,
+  /** Number of batches that may be unacknowledged. Further messages wait on the serving thread. */
+  openBatches: 4,
+  /** A thread for which this many bytes of changes wait is restarted. Initial states do not count. */
+  backlogBytes: 256 * 1024 * 1024,
+  /** A thread that acknowledges no batch during this many consecutive checks is restarted. */
+  silentChecks: 12,
+  checkMs: 10_000,
+  /** Number of the controllers' messages that the serving thread starts to process before it serves other work. */
+  messagesPerTurn: 24,
+  /** The delay before a thread is restarted. It doubles unless the thread has run for the longest delay. */
+  firstRestartMs: 100,
+  longestRestartMs: 30_000,
+  /** A thread that has not stopped its controllers after this time is terminated. */
+  resignMs: 10_000,
+  /** A scrape waits this long for the thread's metrics, and then reports the previous ones. */
+  metricsMs: 500,
+  /** A mirror waits this long for a revision before it has the watch cache ask the store for progress. */
+  progressMs: 200,
+  /** The interval at which the unreadable objects of a resource are reported again while it has any. */
+  unreadableMs: 1_000,
+  /** Number of objects per resource that are remembered as models for sharing values. */
+  models: 1_024,
+} as const;

@@ -1,0 +1,103 @@
+import type { Clock } from '../../../io/interfaces.ts';
+import { writeJson } from '../../scheme/exact-json.ts';
+import { THREAD_LIMITS } from './limits.ts';
+import type { GuestBatch, HostBatch, HostMessage, Port } from './protocol.ts';
+
+export interface Outgoing {
+  readonly message: HostMessage;
+  readonly body?: Buffer;
+}
+
+/**
+ * The messages for the controllers' thread, in order. They are sent in batches, of which only a few may be
+ * unacknowledged. Answers wait behind changes, so controllers cannot write faster than they process changes.
+ */
+export class Outbox {
+  readonly #port: Port<GuestBatch, HostBatch>;
+  readonly #clock: Clock;
+  #waiting: (Outgoing | Iterator<Outgoing>)[] = [];
+  #backlogBytes = 0;
+  #openBatches = 0;
+  #isScheduled = false;
+  #isClosed = false;
+
+  constructor(port: Port<GuestBatch, HostBatch>, clock: Clock) {
+    this.#port = port;
+    this.#clock = clock;
+  }
+
+  /** The size of the bodies that wait, without those of `sendAll`. */
+  get backlogBytes(): number {
+    return this.#backlogBytes;
+  }
+
+  get awaitsAcknowledgement(): boolean {
+    return this.#openBatches > 0;
+  }
+
+  send(message: HostMessage, body?: Buffer): void {
+    if (this.#isClosed) return;
+    this.#waiting.push(body === undefined ? { message } : { message, body });
+    this.#backlogBytes += body?.length ?? 0;
+    this.#schedule();
+  }
+
+  /** Sends a sequence that is produced only as fast as the other thread processes it. */
+  sendAll(messages: Iterator<Outgoing>): void {
+    if (this.#isClosed) return;
+    this.#waiting.push(messages);
+    this.#schedule();
+  }
+
+  acknowledge(batches: number): void {
+    this.#openBatches -= batches;
+    this.#schedule();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#waiting = [];
+    this.#backlogBytes = 0;
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#waiting.length === 0 || this.#openBatches >= THREAD_LIMITS.openBatches) return;
+    this.#isScheduled = true;
+    void this.#clock.turn().then(() => {
+      this.#isScheduled = false;
+      if (!this.#isClosed) this.#sendBatch();
+      this.#schedule();
+    });
+  }
+
+  #sendBatch(): void {
+    const messages: string[] = [];
+    const parts: (Buffer | undefined)[] = [];
+    let [finished, batchBytes] = [0, 0];
+    const add = ({ message, body }: Outgoing): void => {
+      const text = writeJson(message);
+      messages.push(text);
+      parts.push(body);
+      batchBytes += text.length + (body?.length ?? 0);
+    };
+    while (batchBytes < THREAD_LIMITS.batchBytes) {
+      const first = this.#waiting[finished];
+      if (first === undefined) break;
+      if ('message' in first) {
+        add(first);
+        this.#backlogBytes -= first.body?.length ?? 0;
+        finished++;
+      } else {
+        const next = first.next();
+        if (next.done === true) finished++;
+        else add(next.value);
+      }
+    }
+    this.#waiting.splice(0, finished);
+    const sizes = parts.map((body) => body?.length ?? 0);
+    const bodies = new Uint8Array(sizes.reduce((sum, size) => sum + size, 0));
+    parts.reduce((offset, body) => offset + (body?.copy(bodies, offset) ?? 0), 0);
+    this.#openBatches++;
+    this.#port.postMessage({ messages, sizes, bodies: bodies.buffer }, [bodies.buffer]);
+  }
+}

@@ -1,0 +1,194 @@
+import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
+import { after, before, describe, it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import fc from 'fast-check';
+import { type ConfigMap, configMap } from '../../../apiserver/api/core/config-map.ts';
+import type { ApiClient } from '../../../apiserver/client/api-client.ts';
+import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/client/record.ts';
+import { atStart } from '../../../apiserver/client/watches.ts';
+import { runGuest } from '../../../apiserver/controllers/thread/guest.ts';
+import { THREAD_LIMITS } from '../../../apiserver/controllers/thread/limits.ts';
+import { Outbox } from '../../../apiserver/controllers/thread/outbox.ts';
+import type { HostBatch } from '../../../apiserver/controllers/thread/protocol.ts';
+import type { Thread } from '../../../apiserver/controllers/thread/session.ts';
+import { shareValues } from '../../../apiserver/controllers/thread/shared-values.ts';
+import { at, type Json } from '../../../apiserver/scheme/json.ts';
+import { machineClock } from '../../../cli/run/machine.ts';
+import { nodeRandom } from '../../../io/node/random.ts';
+import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
+import { eventually } from '../../kit/process.ts';
+import { MemoryKv } from '../kit/memory-kv.ts';
+import { startWholeServer, type WholeServer } from '../kit/server.ts';
+
+const MAPS = '/api/v1/namespaces/default/configmaps';
+const WAIT = { timeoutMs: 60_000, everyMs: 10 };
+
+/** One run of the controllers' thread. It shares this thread, so that the test can use a controller's tools. */
+interface Run {
+  readonly client: ApiClient;
+  readonly tools: Tools;
+  crash(): void;
+}
+
+describe('controllers on another thread', () => {
+  const kv = new MemoryKv();
+  const runs: Run[] = [];
+  const errors: string[] = [];
+  let server: WholeServer;
+  let run: Run;
+
+  function spawnThread(): Thread {
+    const [host, guest] = [new EventEmitter(), new EventEmitter()];
+    const portTo = (own: EventEmitter, other: EventEmitter) => ({
+      on: own.on.bind(own),
+      postMessage: (batch: unknown) => void setImmediate(() => other.emit('message', structuredClone(batch))),
+    });
+    const exit = (cause?: Error): void => {
+      guest.removeAllListeners();
+      host.emit('exit', cause);
+    };
+    const controllers = (client: ApiClient) => {
+      const crash = (): void => exit(new Error('crashed'));
+      const reconcile = async (_: unknown, tools: Tools): Promise<void> => void runs.push({ client, tools, crash });
+      return [{ record: defineController({ name: 'probe', component: 'probe', watches: [atStart], reconcile }) }];
+    };
+    runGuest(portTo(guest, host), { extension: { controllers }, clock: machineClock, random: nodeRandom });
+    return { port: portTo(host, guest), exited: new Promise((done) => host.once('exit', done)), terminate: exit };
+  }
+
+  before(async () => {
+    const error = ({ err }: { err?: unknown }, message: string): void => void errors.push(`${message}: ${err}`);
+    server = await startWholeServer({ kv, spawnThread, logger: { info() {}, warn() {}, error } });
+    run = await eventually('the controller runs', async () => runs[0], WAIT);
+  });
+  after(() => server.close());
+
+  it('read kinds that they do not watch, without managedFields', async () => {
+    const { body } = await server.send('POST', MAPS, { metadata: { name: 'read' }, data: { text: 'größe ✓' } });
+    const { managedFields, ...metadata } = body.metadata;
+    assert.equal(managedFields.length, 1);
+    await run.tools.fresh(configMap);
+    assert.deepEqual(run.tools.get(configMap, 'default', 'read'), { ...body, metadata });
+  });
+
+  it('lose no update to a concurrent one, and keep the managers of other fields', async () => {
+    const object = { metadata: { name: 'count', labels: { a: 'b' } }, data: { n: '0' }, binaryData: { x: 'eA==' } };
+    const { body: seen } = await server.send('POST', `${MAPS}?fieldManager=author`, object);
+    const increment = (draft: ConfigMap): void => {
+      draft.data = { n: String(Number(draft.data?.['n']) + 1) };
+      draft.metadata.annotations = { by: 'probe' };
+      delete draft.binaryData;
+    };
+    await Promise.all(Array.from({ length: 6 }, () => run.tools.update(configMap, seen, increment)));
+    const { body } = await server.send('GET', `${MAPS}/count`);
+    assert.deepEqual([body.data, body.binaryData], [{ n: '6' }, undefined]);
+    const managers = body.metadata.managedFields.map(({ manager }: { manager: string }) => manager);
+    assert.deepEqual(managers.sort(), ['author', 'kube-controller-manager']);
+  });
+
+  it('get the errors of the API', async () => {
+    const metadata = { namespace: 'default', name: 'taken' };
+    await run.tools.create(configMap, { metadata });
+    await assert.rejects(run.tools.create(configMap, { metadata }), isAlreadyThere);
+    const other = { metadata: { ...metadata, uid: 'of-another-object' } };
+    await assert.rejects(
+      run.tools.update(configMap, other, () => undefined),
+      { code: 404 },
+    );
+  });
+
+  it('cannot list a namespace while it has an unreadable object', async () => {
+    const key = '/registry/configmaps/default/damaged';
+    const failure = (): unknown => {
+      try {
+        return void run.tools.list(configMap, 'default');
+      } catch (error) {
+        return error;
+      }
+    };
+    await kv.put({ ...EMPTY_PUT_REQUEST, key, value: Buffer.from('not JSON') });
+    await run.tools.fresh(configMap);
+    assert.match(String(failure()), /damaged" cannot be read/);
+    assert.doesNotThrow(() => run.tools.list(configMap, 'kube-system'));
+    const requestDeleteRange = { ...EMPTY_DELETE_RANGE_REQUEST, key };
+    await kv.txn({
+      compare: [],
+      success: [{ request: { case: 'requestDeleteRange', requestDeleteRange } }],
+      failure: [],
+    });
+    await eventually('the list succeeds', async () => failure() === undefined || undefined, WAIT);
+  });
+
+  it('see custom resources come and go', async () => {
+    const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+    const schema = { openAPIV3Schema: { type: 'object', properties: { size: { type: 'integer' } } } };
+    const versions = [{ name: 'v1', served: true, storage: true, schema }];
+    const spec = { group: 'acme.io', scope: 'Namespaced', names: { plural: 'boats', kind: 'Boat' }, versions };
+    await server.send('POST', crds, { metadata: { name: 'boats.acme.io' }, spec });
+    const boats = await eventually('it is served', async () => run.client.namespacedObjects('acme.io', 'boats'), WAIT);
+    assert.equal(
+      run.client.discovery.lookupKind('acme.io', 'v1', 'Boat')?.schema.properties?.['size']?.type,
+      'integer',
+    );
+    await boats.ready();
+    await server.send('DELETE', `${crds}/boats.acme.io`);
+    const isGone = (): boolean => boats.closed.aborted && !run.client.discovery.lookup('acme.io', 'v1', 'boats');
+    await eventually('it is gone', async () => isGone() || undefined, WAIT);
+  });
+
+  it('are started again after a crash, which is logged and counted', async () => {
+    run.crash();
+    const next = await eventually('the controller runs again', async () => runs[1], WAIT);
+    assert.equal(next.tools.get(configMap, 'default', 'count')?.data?.['n'], '6');
+    assert.deepEqual(errors, ['the thread of the workload controllers failed: Error: crashed']);
+    const scrape = async (): Promise<string | undefined> => {
+      const { body } = await server.send('GET', '/metrics');
+      return body.includes('workqueue_work_duration_seconds_count{name="probe"} 1') ? body : undefined;
+    };
+    const metrics = await eventually("the thread's queue is exported", scrape, WAIT);
+    assert.match(metrics, /^keelson_controller_thread_restarts_total 1$/m);
+    assert.match(metrics, /^workqueue_depth\{name="crd-lifecycle"\}/m);
+    assert.equal(metrics.match(/^# TYPE workqueue_depth gauge$/gm)?.length, 1);
+  });
+});
+
+it('the outbox sends a bounded number of batches until they are acknowledged', async () => {
+  const batches: HostBatch[] = [];
+  const outbox = new Outbox({ postMessage: (batch) => void batches.push(batch), on() {} }, machineClock);
+  const { batchBytes, openBatches } = THREAD_LIMITS;
+  for (let revision = 0; revision < openBatches + 2; revision++)
+    outbox.send({ type: 'put', feed: 1, revision }, Buffer.alloc(batchBytes, revision));
+  const settle = async (): Promise<readonly number[]> => {
+    for (let i = 0; i < 4 * openBatches; i++) await turn();
+    return [batches.length, outbox.backlogBytes];
+  };
+  assert.deepEqual(await settle(), [openBatches, 2 * batchBytes]);
+  outbox.acknowledge(1);
+  assert.deepEqual(await settle(), [openBatches + 1, batchBytes]);
+  for (const [i, { bodies }] of batches.entries()) assert.equal(new Uint8Array(bodies).at(-1), i);
+});
+
+it('sharing values changes no value, and keeps one copy of equal parts', () => {
+  const { json } = fc.letrec<{ json: Json }>((tie) => ({
+    json: fc.oneof(
+      { maxDepth: 3 },
+      fc.constantFrom(null, 1, 'a'),
+      fc.array(tie('json'), { maxLength: 2 }),
+      fc.dictionary(fc.constantFrom('a', 'b', 'toString', '__proto__'), tie('json'), { maxKeys: 2 }),
+    ),
+  }));
+  const decode = (value: Json, first?: Json, second?: Json): Json =>
+    shareValues(JSON.parse(JSON.stringify(value)), first, second);
+  fc.assert(
+    fc.property(json, json, json, (value, first, second) => {
+      assert.equal(JSON.stringify(decode(value, decode(first), decode(second))), JSON.stringify(value));
+    }),
+    { numRuns: 500 },
+  );
+  const model = decode({ name: 'a', spec: { ports: [80] } });
+  const next = decode({ name: 'b', spec: { ports: [80] } }, model);
+  assert.equal(at(next, 'spec'), at(model, 'spec'));
+  assert.ok(Object.isFrozen(next));
+});
