@@ -31,6 +31,8 @@ export interface Timeline {
   readonly createdMs: number;
   /** The number of the timeline that the cluster was restored from or diverged from; 0 for none. */
   readonly parent: number;
+  /** Set if the store ignores conditional writes, so that a rival's record can replace this one. */
+  readonly isReplaceable?: boolean;
   /** Set if the timeline's own record is unusable and this is the copy in a base. */
   readonly fault?: string;
 }
@@ -84,20 +86,28 @@ export class Archive {
     }
   }
 
-  /** Tries to create a timeline, and returns the one that has the number afterwards, which may be a rival's. */
+  /**
+   * Tries to create a timeline, and returns the one that has the number afterwards, which may be a rival's. The record
+   * is written twice, and only a store that ignores conditional writes keeps the second.
+   */
   async claim(wanted: Omit<Timeline, 'id'>): Promise<Timeline> {
     const id = Buffer.from(this.#random.bytes(8)).toString('hex');
-    await this.#write({ name: timelineName(wanted.number), owner: NO_OWNER }, [encodeRecord({ ...wanted, id })]);
+    const address = { name: timelineName(wanted.number), owner: NO_OWNER };
+    await this.#write(address, [encodeRecord({ ...wanted, id })]);
+    await this.#write(address, [encodeRecord({ ...wanted, id, isReplaceable: true })]);
     return this.#recorded(wanted.number);
   }
 
-  async list(timeline: Timeline): Promise<Listing> {
+  /** Lists a timeline. If `since` selects a base, the result is as if everything before that base had been pruned. */
+  async list(timeline: Timeline, since?: (bases: readonly Base[]) => Base | undefined): Promise<Listing> {
     // A writer creates a gap, then the segments that lead to a base, then the base. Listing in the opposite order
     // never shows an object without those that it depends on.
     const bases = await this.bases(timeline);
-    const segments = await this.segments(timeline, 0);
+    const from = since?.(bases)?.index ?? 0;
+    const segments = await this.segments(timeline, from);
     const gaps = (await this.store.list(folderOf(timeline.number, 'gap'))).flatMap(parseGap);
-    return { timeline, bases, segments, gaps };
+    if (from > 0) gaps.unshift({ name: gapName(timeline.number, 1, from), first: 1, last: from });
+    return { timeline, bases: bases.filter(({ index }) => index >= from), segments, gaps };
   }
 
   async bases({ number }: Pick<Timeline, 'number'>): Promise<readonly Base[]> {

@@ -24,9 +24,17 @@ export class FileUploader {
   }
 }
 
-/** Returns the newest files of a timeline; none if it has no files or is not encrypted. Errors: ArchiveError. */
+/**
+ * Returns the newest files of a timeline, or those of its parent if the cluster was lost before it uploaded its own.
+ * An archive that is not encrypted has none. Errors: ArchiveError.
+ */
 export async function newestFiles(archive: Archive, timeline: Timeline): Promise<Files> {
-  const name = archive.isEncrypted ? (await archive.fileSets(timeline)).at(-1) : undefined;
-  const chunks = name === undefined ? [] : await archive.readAll(timeline, name);
+  if (!archive.isEncrypted) return new Map();
+  const name = (await archive.fileSets(timeline)).at(-1);
+  if (name === undefined) {
+    const parent = (await archive.timelines()).find(({ number }) => number === timeline.parent);
+    return parent === undefined ? new Map() : newestFiles(archive, parent);
+  }
+  const chunks = await archive.readAll(timeline, name);
   return new Map(chunks.flatMap((content, i) => (i % 2 === 0 ? [] : [[String(chunks[i - 1]), content] as const])));
 }

@@ -28,6 +28,8 @@ export const ARCHIVER_LIMITS = {
   /** The pause after a failed request, and after a failed base. */
   retryMs: 500,
   baseRetryMs: 10_000,
+  /** How long a new timeline's record must last before it is used, on a store that ignores conditional writes. */
+  claimMs: 5000,
   /** How long a stopping member may take to upload its last entries. */
   closeMs: 3000,
 };
@@ -43,6 +45,8 @@ export const ARCHIVE_LIMITS = {
   /** Segments that a replay downloads ahead, and their total size. */
   prefetchSegments: 16,
   prefetchBytes: 32 * MIB,
+  /** The bases before its target that a restore considers, in case the nearest are damaged. */
+  basesTried: 3,
   parallelDeletes: 16,
   /** Two timelines that both have objects within this time of each other count as two running clusters. */
   rivalMs: 600_000,
@@ -53,7 +57,9 @@ export const S3_LIMITS = {
   partBytes: 16 * MIB,
   /** A connection that transfers nothing for this long fails. */
   idleMs: 10_000,
+  /** A member soon starts over, so it makes few attempts. A command makes more, once the server has responded. */
   attempts: 4,
+  commandAttempts: 9,
   /** Keys per page of a listing, which is S3's maximum. */
   pageKeys: 1000,
   firstRetryMs: 100,

@@ -27,15 +27,30 @@ export interface Plan {
 }
 
 /** Lists all timelines, oldest first. Errors: ArchiveError, OUT_OF_RANGE if there is no archive. */
-export async function listArchive(archive: Archive): Promise<readonly Listing[]> {
+export async function listArchive(
+  archive: Archive,
+  since?: Parameters<Archive['list']>[1],
+): Promise<readonly Listing[]> {
   const timelines = await archive.timelines();
   if (timelines.length === 0) throw new ArchiveError('OUT_OF_RANGE', 'there is no archive at this URL');
-  return Promise.all(timelines.map((timeline) => archive.list(timeline)));
+  return Promise.all(timelines.map((timeline) => archive.list(timeline, since)));
 }
 
 /** Finds a target in the given timeline, or else in the newest that has it. Errors: ArchiveError. */
 export async function planRestore(archive: Archive, target: Target, timeline?: number): Promise<Plan> {
-  const all = await listArchive(archive);
+  // A week of log can be half a million objects, so it is listed from a recent base unless that gives no plan.
+  const since = (bases: readonly Base[]): Base | undefined =>
+    bases.filter((base) => precedes(base, target)).at(-ARCHIVE_LIMITS.basesTried);
+  const recent = await listArchive(archive, since);
+  try {
+    return planIn(recent, target, timeline);
+  } catch (error) {
+    if (!(error instanceof ArchiveError)) throw error;
+    return planIn(await listArchive(archive), target, timeline);
+  }
+}
+
+function planIn(all: readonly Listing[], target: Target, timeline: number | undefined): Plan {
   const listings = all.filter((listing) => timeline === undefined || listing.timeline.number === timeline);
   const found = listings.flatMap((listing) =>
     chainsOf(listing)
@@ -129,7 +144,9 @@ function outside(
   const what = listings.length === 0 ? 'that timeline' : targetText(target);
   const shown = ranges.length > 4 ? [ranges[0], '...', ...ranges.slice(-3)] : ranges;
   const missing = listings.flatMap((listing) => missingTexts(listing)).slice(0, 3);
-  const text = [`${what} is not in the archive, which has ${shown.join(', ')}`, ...missing].join('; ');
+  const isLater = target.type === 'time' && all.every((listing) => (headOf(listing)?.timeMs ?? 0) < target.timeMs);
+  const advice = isLater ? ['--latest restores the newest point'] : [];
+  const text = [`${what} is not in the archive, which has ${shown.join(', ')}`, ...missing, ...advice].join('; ');
   return new ArchiveError('OUT_OF_RANGE', text);
 }
 

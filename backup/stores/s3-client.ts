@@ -19,6 +19,12 @@ export interface S3Request {
   readonly body?: readonly Uint8Array[];
 }
 
+const ADVICE: ReadonlyMap<string, string> = new Map([
+  ['PermanentRedirect', 'check AWS_REGION'],
+  ['AuthorizationHeaderMalformed', 'check AWS_REGION'],
+  ['RequestTimeTooSkewed', 'check the clock of this machine'],
+]);
+
 /** An error response. Only its status and code are kept, because S3's messages can quote credentials. */
 export class S3Error extends ArchiveError {
   readonly status: number;
@@ -26,8 +32,8 @@ export class S3Error extends ArchiveError {
 
   constructor(what: string, status: number, document: string) {
     const code = /^\w{1,64}$/.exec(elementsOf(document, 'Code')[0] ?? '')?.[0] ?? '';
-    const advice = status === 301 || code === 'AuthorizationHeaderMalformed' ? ' (check AWS_REGION)' : '';
-    super('UNAVAILABLE', `${`${what}: S3 responded with ${status} ${code}`.trim()}${advice}`);
+    const advice = ADVICE.get(status === 301 ? 'PermanentRedirect' : code);
+    super('UNAVAILABLE', `${`${what}: S3 responded with ${status} ${code}`.trim()}${advice ? ` (${advice})` : ''}`);
     this.status = status;
     this.s3Code = code;
   }
@@ -35,14 +41,22 @@ export class S3Error extends ArchiveError {
 
 const RETRIED_CODES = ['SlowDown', 'InternalError', 'RequestTimeout', 'ConditionalRequestConflict', 'OperationAborted'];
 
+export interface S3Options {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The attempts per request once the server has responded to any. */
+  readonly attempts?: number | undefined;
+}
+
 /** Sends signed requests to one bucket, and retries those that fail temporarily. It follows no redirects. */
 export class S3Client {
   readonly #settings: S3Settings;
-  readonly #io: { readonly clock: Clock; readonly random: Random };
+  readonly #io: S3Options;
   readonly #agent: HttpAgent;
   readonly #closed = new AbortController();
+  #attempts: number = S3_LIMITS.attempts;
 
-  constructor(settings: S3Settings, io: { readonly clock: Clock; readonly random: Random }) {
+  constructor(settings: S3Settings, io: S3Options) {
     this.#settings = settings;
     this.#io = io;
     this.#agent = settings.bucketUrl.startsWith('https:')
@@ -77,12 +91,13 @@ export class S3Client {
       try {
         return await attempt();
       } catch (error) {
-        if (count >= S3_LIMITS.attempts || this.#closed.signal.aborted || !isTemporary(error)) {
+        if (count >= this.#attempts || this.#closed.signal.aborted || !isTemporary(error)) {
           if (error instanceof ArchiveError) throw error;
-          throw new ArchiveError('UNAVAILABLE', `${this.#describe(request)}: ${messageOf(error)}`);
+          const advice = /self.signed|unable to (?:verify|get)/.test(messageOf(error)) ? ' (set AWS_CA_BUNDLE)' : '';
+          throw new ArchiveError('UNAVAILABLE', `${this.#describe(request)}: ${messageOf(error).trim()}${advice}`);
         }
       }
-      await sleep(clock, S3_LIMITS.firstRetryMs * 2 ** count * random.unit());
+      await sleep(clock, S3_LIMITS.firstRetryMs * 2 ** count * random.unit(), this.#closed.signal);
     }
   }
 
@@ -113,6 +128,7 @@ export class S3Client {
       for (const piece of body) sent.write(piece);
       sent.end();
     });
+    this.#attempts = this.#io.attempts ?? S3_LIMITS.attempts;
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
     throw new S3Error(this.#describe(request), status, await textOf(response));

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { pemText, userText } from '../../base/user-text.ts';
 import { errnoOf } from '../../io/node/disk-error.ts';
 import { ArchiveError, messageOf } from '../archive-error.ts';
@@ -33,9 +32,11 @@ export interface S3Settings {
 export function s3Settings(url: URL, environment: Environment): S3Settings {
   const variable = (name: string): string | undefined => environment[name]?.trim() || undefined;
   const home = variable('HOME') ?? homedir();
-  const profile = variable('AWS_PROFILE') ?? 'default';
-  const configFile = variable('AWS_CONFIG_FILE') ?? join(home, '.aws', 'config');
-  const credentialsFile = variable('AWS_SHARED_CREDENTIALS_FILE') ?? join(home, '.aws', 'credentials');
+  const profile = variable('AWS_PROFILE') ?? variable('AWS_DEFAULT_PROFILE') ?? 'default';
+  // Unit files and containers do not expand a tilde.
+  const expanded = (path: string): string => path.replace(/^~(?=\/)/, () => home);
+  const configFile = expanded(variable('AWS_CONFIG_FILE') ?? '~/.aws/config');
+  const credentialsFile = expanded(variable('AWS_SHARED_CREDENTIALS_FILE') ?? '~/.aws/credentials');
   const config = (): ReadonlyMap<string, string> => sectionOf(configFile, [`profile ${profile}`, profile]);
   const credentials = (): S3Credentials => {
     const found =
@@ -44,7 +45,7 @@ export function s3Settings(url: URL, environment: Environment): S3Settings {
       credentialsOf(config());
     if (found !== undefined) return found;
     throw invalid(
-      `no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add the profile "${profile}" to ${credentialsFile}`,
+      `no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add the profile "${profile}" to ${credentialsFile} and let this user read it; roles, web identity and SSO are not supported`,
     );
   };
   credentials();
@@ -63,7 +64,7 @@ export function s3Settings(url: URL, environment: Environment): S3Settings {
     bucketUrl: bucketUrlOf(url.host, region, endpoint),
     prefix: path.map((part) => `${part}/`).join(''),
     region,
-    ca: caFile === undefined ? undefined : certificatesIn(caFile),
+    ca: caFile === undefined ? undefined : certificatesIn(expanded(caFile)),
     credentials,
   };
 }
@@ -89,7 +90,10 @@ function credentialsOf(section: ReadonlyMap<string, string>): S3Credentials | un
 function credentialsIn(get: (name: string) => string | undefined): S3Credentials | undefined {
   const [accessKeyId, secretAccessKey] = [get('aws_access_key_id'), get('aws_secret_access_key')];
   const sessionToken = get('aws_session_token');
-  if (accessKeyId === undefined || secretAccessKey === undefined) return undefined;
+  if (accessKeyId === undefined && secretAccessKey === undefined) return undefined;
+  // Falling back to the next source would use another identity than the user meant.
+  if (accessKeyId === undefined || secretAccessKey === undefined)
+    throw invalid('the S3 credentials are incomplete: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY belong together');
   // Node's error for an invalid header would quote the value.
   if (/[^ -~]/.test(accessKeyId + (sessionToken ?? ''))) throw invalid('the S3 credentials have an invalid character');
   return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
@@ -111,8 +115,8 @@ function sectionOf(path: string, names: readonly string[]): ReadonlyMap<string, 
   for (const line of read.text.split('\n').map((each) => each.trim())) {
     const section = /^\[([^\]]*)\]/.exec(line)?.[1];
     if (section !== undefined) isInside = names.includes(section.trim().replaceAll(/\s+/g, ' '));
-    const [, name, value = ''] = /^(\w+)\s*=\s*(\S+)/.exec(line) ?? [];
-    if (isInside && name !== undefined) settings.set(name.toLowerCase(), value);
+    const [, name, value = ''] = /^(\w+)\s*[=:]\s*(\S.*)/.exec(line.replace(/\s[#;].*/, '').trim()) ?? [];
+    if (isInside && name !== undefined) settings.set(name.toLowerCase(), value.replace(/^(["'])(.*)\1$/, '$2'));
   }
   return settings;
 }

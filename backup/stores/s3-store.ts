@@ -1,9 +1,7 @@
-import type { Random } from '../../base/random.ts';
-import type { Clock } from '../../io/interfaces.ts';
 import { ArchiveError, messageOf } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
 import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
-import { elementsOf, S3Client, S3Error, type S3Request, textIn } from './s3-client.ts';
+import { elementsOf, S3Client, S3Error, type S3Options, type S3Request, textIn } from './s3-client.ts';
 import type { S3Settings } from './s3-settings.ts';
 
 /** Objects below a prefix of an S3 bucket. */
@@ -13,10 +11,7 @@ export class S3Store implements ObjectStore {
   readonly #pageKeys: string;
   #hasConditions = true;
 
-  constructor(
-    settings: S3Settings,
-    options: { readonly clock: Clock; readonly random: Random; readonly pageKeys?: number },
-  ) {
+  constructor(settings: S3Settings, options: S3Options & { readonly pageKeys?: number }) {
     this.#client = new S3Client(settings, options);
     this.#pageKeys = String(options.pageKeys ?? S3_LIMITS.pageKeys);
     this.#prefix = settings.prefix;

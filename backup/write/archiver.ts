@@ -60,7 +60,8 @@ export class Archiver {
     this.#logger = logger;
     this.#limits = { ...ARCHIVER_LIMITS, ...limits };
     this.#tail = new Tail(this.#mark(0), this.#limits);
-    this.#locator = new Locator(member, { archive, tail: this.#tail, cluster });
+    const waiting = { claimMs: this.#limits.claimMs, signal: this.#closing.signal };
+    this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, logger, ...waiting });
     this.#files = files !== undefined && archive.isEncrypted ? new FileUploader(archive, files) : undefined;
     const { retryMs, baseRetryMs, auditMs, filesMs } = this.#limits;
     const job = (name: string, pauseMs: number, retry: number): Job =>

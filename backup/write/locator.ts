@@ -1,3 +1,5 @@
+import type { Logger } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
 import type { Archive, Timeline } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
@@ -14,20 +16,29 @@ export interface Audit {
   readonly isSuperseded: boolean;
 }
 
+interface LocatorParts {
+  readonly archive: Archive;
+  readonly tail: Tail;
+  readonly cluster: string | undefined;
+  readonly logger: Logger;
+  readonly claimMs: number;
+  /** Aborts when the archiver closes. */
+  readonly signal: AbortSignal;
+}
+
 /** Finds the timeline that a member's history belongs to. Methods fail with ArchiveError or StoreError. */
 export class Locator {
   readonly #member: Member;
   readonly #archive: Archive;
   readonly #tail: Tail;
   readonly #cluster: string | undefined;
+  readonly #parts: LocatorParts;
   #position: Position | undefined;
   /** The id of a timeline that has another history than this member. */
   #forked: string | undefined;
 
-  constructor(
-    member: Member,
-    parts: { readonly archive: Archive; readonly tail: Tail; readonly cluster: string | undefined },
-  ) {
+  constructor(member: Member, parts: LocatorParts) {
+    this.#parts = parts;
     this.#cluster = parts.cluster;
     this.#member = member;
     this.#archive = parts.archive;
@@ -36,6 +47,27 @@ export class Locator {
 
   /** Returns the position that a leader continues from, in a new timeline if necessary. */
   async asLeader(): Promise<Position> {
+    const position = await this.#continueOrClaim();
+    if (position.timeline.isReplaceable === true && position.index === 0) await this.#confirm(position.timeline);
+    return position;
+  }
+
+  /**
+   * Waits until every rival that also found the timeline's number unused has written its record. The last record wins,
+   * and the other clusters write nothing. Source: Fischer's mutual exclusion, in Lamport 1987.
+   */
+  async #confirm({ id, number }: Timeline): Promise<void> {
+    const { logger, claimMs, signal } = this.#parts;
+    logger.warn(
+      { waitMs: claimMs },
+      'the object store ignores conditional writes; waiting before using a new timeline',
+    );
+    await sleep(this.#member.io.clock, claimMs, signal);
+    if (signal.aborted || !(await this.#archive.timelines()).some((timeline) => timeline.id === id))
+      throw new ArchiveError('UNAVAILABLE', `the claim of timeline ${number} did not last`);
+  }
+
+  async #continueOrClaim(): Promise<Position> {
     const [cluster, timelines] = await Promise.all([
       this.#cluster ?? clusterOf(this.#member),
       this.#archive.timelines(),

@@ -7,8 +7,11 @@ import { errnoOf } from '../../io/node/disk-error.ts';
 import type { CertDirectory } from '../flags/backup-options.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** The archived paths: the layout, then a certificate or key directly in the directory or in one of the server's own folders. */
-const ARCHIVED = /^(?:master|server)\/((?:pki\/|front-proxy\/)?\w[\w.-]*\.(?:crt|key|pub|pem))$/;
+/**
+ * The archived paths: the layout, then a certificate or key directly in the directory or in one of the server's own
+ * folders, or the settings that masters share.
+ */
+const ARCHIVED = /^(?:master|server)\/((?:pki\/|front-proxy\/)?\w[\w.-]*\.(?:crt|key|pub|pem)|cluster\.json)$/;
 
 /** Reads the certificates and keys of a control plane. A directory that does not exist yet has none. */
 export async function readCertificates({ layout, path }: CertDirectory): Promise<Files> {

@@ -6,7 +6,7 @@ import { planPruning, prune, type Retention } from '../../backup/prune.ts';
 import { listArchive, listedProblems } from '../../backup/read/plan.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { sizeText } from '../run/size-text.ts';
-import { progressOf } from './progress.ts';
+import { progressOf, whileWaiting } from './progress.ts';
 
 /** The result of a command, for `-o json` and as text. */
 export interface Report {
@@ -20,7 +20,7 @@ export function pointData({ revision, timeMs }: Point): { readonly revision: num
 }
 
 export async function listReport(archive: Archive): Promise<Report> {
-  const listings = await listArchive(archive);
+  const listings = await whileWaiting('Listing the archive', listArchive(archive));
   const problems = listings.flatMap((listing) => listedProblems(listing, listings));
   return {
     data: { encrypted: archive.isEncrypted, timelines: listings.map(timelineData), problems },
@@ -75,7 +75,7 @@ export async function pruneReport(
   archive: Archive,
   { retention, isDryRun }: { readonly retention: Retention; readonly isDryRun: boolean },
 ): Promise<Report> {
-  const prunings = await planPruning(archive, retention);
+  const prunings = await whileWaiting('Checking what must be kept', planPruning(archive, retention));
   if (!isDryRun) for (const pruning of prunings) await prune(archive, pruning, progressOf('Deleting'));
   const lines = prunings.map(
     ({ timeline, anchor, objects }) =>

@@ -19,7 +19,7 @@ import { assertNotForeign, pathsOf } from '../master/directory.ts';
 import { restoreConfig, restoreIo } from '../run/snapshot-restore.ts';
 import { UsageError } from '../usage-error.ts';
 import { checkCertificates, layoutOf, writeCertificates } from './certificates.ts';
-import { progressOf } from './progress.ts';
+import { progressOf, whileWaiting } from './progress.ts';
 import { counted, pointData, type Report } from './reports.ts';
 
 /** Fills a backend with the restored state. */
@@ -28,7 +28,7 @@ type Fill = (backend: Backend) => Promise<Restored>;
 /** Runs `keelson backup restore`. A failure leaves no data behind. Errors: ArchiveError, UsageError, DiskError. */
 export async function restoreReport(archive: Archive, settings: BackupRestoreSettings): Promise<Report> {
   const { target, snapshotFile } = settings;
-  const plan = await planRestore(archive, target, settings.timeline);
+  const plan = await whileWaiting('Listing the archive', planRestore(archive, target, settings.timeline));
   const { timeline } = plan.listing;
   const files = await newestFiles(archive, timeline);
   const { member, certDir, command } = destinationOf(settings, layoutOf(files));
@@ -57,7 +57,9 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
       `Restored ${pointText(point)} of timeline ${timeline.number} into ${snapshotFile ?? member.dataDir}: ${counted(keys, 'key')}, ${counted(leases, 'lease')}.`,
       `The store continues at revision ${revision}.`,
       ...(certDir === undefined ? [] : [`Restored the certificates and keys into ${certDir}.`]),
-      ...(snapshotFile === undefined ? [nextStep(member), `  keelson ${command} ...`] : []),
+      ...(snapshotFile === undefined && settings.startsMaster !== true
+        ? [nextStep(member), `  keelson ${command} ...`]
+        : []),
     ],
   };
 }
@@ -73,6 +75,10 @@ interface Destination {
 function destinationOf(settings: BackupRestoreSettings, layout: CertDirectory['layout'] | undefined): Destination {
   const { member, certDir, snapshotFile } = settings;
   const flags = `--name ${member.name} --data-dir ${member.dataDir}`;
+  if (settings.startsMaster === true && layout !== 'master')
+    throw new UsageError(
+      '--restore: the archive lacks the keys of masters, which only an encrypted one has; use keelson backup restore',
+    );
   if (layout === undefined && certDir !== undefined)
     throw new UsageError('--cert-dir: the archive has no certificates; `keelson server` archives them if it encrypts');
   if (layout === undefined || snapshotFile !== undefined) return { member, certDir, command: `member ${flags}` };

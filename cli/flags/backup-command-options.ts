@@ -59,6 +59,8 @@ export interface BackupRestoreSettings {
   /** If set, the result is this file instead of the member's data directory. */
   readonly snapshotFile: string | undefined;
   readonly certDir: string | undefined;
+  /** Whether the caller runs a master on the result, which needs the keys of one. */
+  readonly startsMaster?: boolean;
 }
 
 /** Errors: UsageError. */
@@ -84,7 +86,16 @@ function targetOf(flags: FlagReader, nowMs: number): Target {
   if (!flags.has('to-time')) return { type: 'latest' };
   const timeMs = parseTime(flags.text('to-time'), nowMs);
   if (timeMs !== undefined) return { type: 'time', timeMs };
-  throw new UsageError(
-    `invalid value "${flags.text('to-time')}" for --to-time: must be a time such as 2026-03-01T14:30:00Z, "2026-03-01 14:30" or "10m ago"`,
-  );
+  throw new UsageError(`invalid value "${flags.text('to-time')}" for --to-time: must be ${A_TIME}`);
+}
+
+const A_TIME = 'a time such as 2026-03-01T14:30:00Z, "2026-03-01 14:30" or "10m ago"';
+
+/** Parses the --restore of `keelson server`. Errors: UsageError. */
+export function restorePoint(text: string, nowMs: number): Target {
+  if (text.trim().toLowerCase() === 'latest') return { type: 'latest' };
+  if (/^[1-9]\d{0,14}$/.test(text.trim())) return { type: 'revision', revision: Number(text) };
+  const timeMs = parseTime(text, nowMs);
+  if (timeMs !== undefined) return { type: 'time', timeMs };
+  throw new UsageError(`invalid value "${text}" for --restore: must be latest, a revision, or ${A_TIME}`);
 }

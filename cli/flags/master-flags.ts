@@ -12,6 +12,12 @@ export const MASTER_FLAGS: readonly Flag[] = [
     group,
     help: 'create a cluster with its CAs at the first start, and print the command that joins it',
   },
+  {
+    name: 'restore',
+    group,
+    value: 'POINT',
+    help: 'like --init, but with the data, CAs and keys in --backup-url as of: latest, a time or a revision',
+  },
   { name: 'join', group, value: 'URL', help: 'join the cluster of the master at this URL at the first start' },
   { name: 'token', group, value: 'TOKEN', help: 'the token for --join (default: KEELSON_TOKEN)' },
   { name: 'token-file', group, value: 'FILE', help: 'a file with that token' },

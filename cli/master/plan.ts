@@ -9,6 +9,7 @@ import { MASTER_FLAGS } from '../flags/master-flags.ts';
 import { assertCanListen, checkApiServer, addressesOf as listenAddresses } from '../run/preflight.ts';
 import { UsageError } from '../usage-error.ts';
 import { type Authorities, createAuthorities } from './authorities.ts';
+import { restoredShared } from './cluster-settings.ts';
 import { hasStore, type MasterPaths, type MasterRecord, readRecord } from './directory.ts';
 import { findCluster, type JoinTarget, requestGrant } from './join-client.ts';
 import {
@@ -44,6 +45,7 @@ export interface MasterPlan {
 export async function planMaster(command: MasterCommand, say: (line: string) => void): Promise<MasterPlan> {
   const flags = new FlagReader(MASTER_FLAGS, command.master);
   if (flags.bool('init') && flags.has('join')) throw new UsageError('--init and --join exclude each other');
+  if (flags.has('restore') && flags.has('join')) throw new UsageError('--restore and --join exclude each other');
   if (flags.has('token') && flags.has('token-file'))
     throw new UsageError('--token and --token-file exclude each other');
   const stray = ['token', 'token-file'].find((name) => flags.has(name) && !flags.has('join'));
@@ -68,7 +70,7 @@ export function namesOf({ member }: ServerGiven, { address, peerUrl }: Addresses
 
 async function founding(command: MasterCommand): Promise<MasterPlan> {
   const address = givenAddress(command) ?? apiServerSettings(command.apiServer).endpoint.address ?? '127.0.0.1';
-  const base = await newRecord(command, address);
+  const base = await newRecord(command, address, restoredShared(command));
   return { record: { ...base, state: 'founding' }, authorities: () => createAuthorities(Date.now()) };
 }
 
@@ -94,10 +96,14 @@ async function joining(command: MasterCommand, target: JoinTarget): Promise<Mast
   };
 }
 
-async function newRecord(command: MasterCommand, address: string): Promise<Omit<MasterRecord, 'state'>> {
+async function newRecord(
+  command: MasterCommand,
+  address: string,
+  restored: MasterRecord['shared'] = {},
+): Promise<Omit<MasterRecord, 'state'>> {
   const addresses = addressesOf(command, address);
   const [name = ''] = namesOf(command, addresses);
-  const shared = { ...defaultShared(), ...givenShared(command) };
+  const shared = { ...defaultShared(), ...restored, ...givenShared(command) };
   const record = { formatVersion: 1, name, ...addresses, others: [], shared } as const;
   await checkPorts(command, record);
   return record;

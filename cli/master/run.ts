@@ -14,6 +14,7 @@ import { runUntilStopped } from '../run/shutdown.ts';
 import { UsageError } from '../usage-error.ts';
 import { MasterApiServer } from './api-server.ts';
 import { finishReplacing, placeAuthorities, readAuthorities } from './authorities.ts';
+import { writeClusterSettings } from './cluster-settings.ts';
 import { masterLeaves, writeAdminKubeconfig } from './credentials.ts';
 import { assertNotForeign, readRecord, writeRecord } from './directory.ts';
 import { MASTER_LIMITS } from './limits.ts';
@@ -42,7 +43,9 @@ export async function runMaster(command: MasterCommand, notices: readonly Notice
   assertNotForeign(paths);
   checkDirectory('data-dir', paths.root);
   const known = readRecord(paths);
-  const plan = await planMaster(command, (line) => createLogger(log, {}).info({}, line));
+  const say = (line: string): void => createLogger(log, {}).info({}, line);
+  if (command.master.has('restore')) await (await import('./restore.ts')).restoreMaster(command, say);
+  const plan = await planMaster(command, say);
   const logger = createLogger(log, { server: plan.record.address });
   logNotices(logger, notices);
   const lock = await lockedDirectory(paths.root);
@@ -57,6 +60,7 @@ export async function runMaster(command: MasterCommand, notices: readonly Notice
     await finishReplacing(paths);
     readAuthorities(paths);
     const master: Master = { paths, record: await writeRecord(paths, plan.record), given: command.member, logger };
+    await writeClusterSettings(command, master.record);
     const settings = apiServerSettings(apiServerGiven(command.apiServer, master));
     const leaves = leavesOf(master, settings);
     await ensureLeaves(leaves);

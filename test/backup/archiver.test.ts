@@ -4,9 +4,9 @@ import { type TestContext, test } from 'node:test';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { chainsOf } from '../../backup/chains.ts';
 import type { ArchiverLimits } from '../../backup/limits.ts';
-import type { Pieces } from '../../backup/object-store.ts';
+import type { Pieces, StoredObject } from '../../backup/object-store.ts';
 import { planPruning, prune } from '../../backup/prune.ts';
-import { listArchive } from '../../backup/read/plan.ts';
+import { listArchive, planRestore } from '../../backup/read/plan.ts';
 import { stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
@@ -26,6 +26,39 @@ class FlakyStore extends MemoryStore {
     if (this.isDown) throw new ArchiveError('UNAVAILABLE', 'down');
     await super.put(name, content);
   }
+}
+
+/** A connection to shared objects that ignores conditional writes. Its requests can be held. */
+class ReplacingStore extends MemoryStore {
+  override readonly objects: Map<string, Buffer>;
+  beforePut = async (): Promise<void> => undefined;
+  /** Called before the listings of timelines. */
+  beforeList = async (): Promise<void> => undefined;
+
+  constructor(shared: MemoryStore) {
+    super();
+    this.objects = shared.objects;
+  }
+
+  override async put(name: string, content: Pieces): Promise<void> {
+    await this.beforePut();
+    const own = new MemoryStore();
+    await own.put(name, content);
+    for (const [key, object] of own.objects) this.objects.set(key, object);
+  }
+
+  override async list(prefix: string, after?: string): Promise<readonly StoredObject[]> {
+    if (prefix === 'timelines/') await this.beforeList();
+    return super.list(prefix, after);
+  }
+}
+
+function latch(): { readonly opened: Promise<void>; open(): void } {
+  let open = quiet;
+  const opened = new Promise<void>((resolve) => {
+    open = resolve;
+  });
+  return { opened, open };
 }
 
 /** Archives the only member of a cluster. `put` writes a key, and `archived` waits until all writes are restorable. */
@@ -94,6 +127,33 @@ test('a second cluster at the same URL writes nothing, and an emptied archive is
   assert.equal(await until(() => latest(store).catch(() => undefined)), 'owner=first');
 });
 
+test('two clusters that claim one URL at once do not mix, even if the store ignores conditional writes', async (t) => {
+  const store = new MemoryStore();
+  const recorded = (): string => store.objects.get('timelines/00000001')?.toString('latin1') ?? '';
+  // Both find the URL unused. The late one writes its record after the early one has read back its own.
+  const [bothListed, earlyClaimed] = [latch(), latch()];
+  const [early, late] = [new ReplacingStore(store), new ReplacingStore(store)];
+  early.beforePut = () => bothListed.opened;
+  late.beforePut = () => {
+    bothListed.open();
+    return earlyClaimed.opened;
+  };
+  early.beforeList = async () => {
+    if (!recorded().includes('isReplaceable')) return;
+    earlyClaimed.open();
+    await until(() => second.archiver.status().revision > 0);
+  };
+  const [one, other] = await Promise.all([runningCluster(1), runningCluster(1)]);
+  const first = follow(t, one, early, { claimMs: 1 });
+  const second = follow(t, other, late, { claimMs: 1 });
+  await Promise.all([first.put('owner', 'first'), second.put('owner', 'second')]);
+  await until(() => first.archiver.status().isConflict);
+  await second.archived();
+  assert.equal(first.archiver.status().bytes, 0);
+  assert.equal(await latest(store), 'owner=second');
+  assert.deepEqual((await verifyArchive(archiveOn(store))).problems, []);
+});
+
 test('a cluster whose disk was rolled back starts a new timeline, and the old one stays restorable', async (t) => {
   const store = new MemoryStore();
   const cluster = await runningCluster(1);
@@ -131,6 +191,13 @@ test('a restore avoids a damaged base, and pruning keeps an intact base for ever
   }
   await cluster.member('m1').stop();
   await archiver.close();
+  for (let revision = 1; revision <= 5; revision++)
+    assert.equal((await stateAt(archive, { type: 'revision', revision })).point.revision, revision);
+  const { listing } = await planRestore(archive, { type: 'latest' });
+  assert.ok(
+    listing.segments.every(({ revision }) => revision > 2),
+    'the old log is not listed for the latest point',
+  );
   for (const name of store.objects.keys()) if (/\/base\/.*-5$/.test(name)) store.objects.set(name, Buffer.alloc(0));
   assert.equal(await latest(store), 'a=4');
 

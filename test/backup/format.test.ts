@@ -97,10 +97,24 @@ test('times in common input formats', () => {
     ['10m ago', '2026-03-01T11:50:00Z'],
     ['1h30m ago', '2026-03-01T10:30:00Z'],
     ['2 Days  3 hours ago', '2026-02-27T09:00:00Z'],
+    ['an hour ago', '2026-03-01T11:00:00Z'],
+    ['1 hour and 5 minutes ago', '2026-03-01T10:55:00Z'],
+    ['-10m', '2026-03-01T11:50:00Z'],
+    ['now', '2026-03-01T12:00:00Z'],
+    ['2026/3/1 2:30 PM', '2026-03-01T14:30:00'],
+    ['2026-03-01 12:05am', '2026-03-01T00:05:00'],
+    ['Sun, 01 Mar 2026 10:30:00 +0100', '2026-03-01T09:30:00Z'],
+    ['Sun Mar  1 10:30:00 UTC 2026', '2026-03-01T10:30:00Z'],
+    ['Sun Mar  1 10:30:00 CST 2026', undefined],
+    ['1 Foo 2026', undefined],
+    ['2026-03-01 14:30pm', undefined],
     ['@1772366400', '2026-03-01T12:00:00Z'],
     ...['', '10m', 'ago', '10 ago', '5 parsecs ago', '2026-02-30', '2026-03-01 24:61', '03/01/2026', '1'].map(
       (text) => [text, undefined] as const,
     ),
   ];
   for (const [text, time] of cases) assert.equal(parseTime(text, nowMs), time && Date.parse(time), text);
+  const localNoonMs = Date.parse('2026-03-01T12:00');
+  assert.equal(parseTime('9:15', localNoonMs), Date.parse('2026-03-01T09:15'));
+  assert.equal(parseTime('Yesterday at 23:00', localNoonMs), Date.parse('2026-02-28T23:00'));
 });

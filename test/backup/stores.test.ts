@@ -44,7 +44,7 @@ test('S3 profiles are read from files in common text encodings, and again after 
   const save = (secret: string): Promise<void> =>
     writeFile(
       join(home, '.aws', 'credentials'),
-      `\ufeff[prod]\r\nAWS_ACCESS_KEY_ID=id\r\naws_secret_access_key = ${secret}\r\n\r\n[default]\r\naws_access_key_id=no`,
+      `\ufeff[prod]\r\nAWS_ACCESS_KEY_ID=id\r\naws_secret_access_key = "${secret}" # rotated daily\r\n\r\n[default]\r\naws_access_key_id=no`,
     );
   await save('one/+=');
   await writeFile(join(home, '.aws', 'config'), '[default]\nregion=no\n[profile prod]\n# x\nregion = eu-north-1\n');
@@ -52,6 +52,9 @@ test('S3 profiles are read from files in common text encodings, and again after 
   assert.deepEqual([region, credentials()], ['eu-north-1', { accessKeyId: 'id', secretAccessKey: 'one/+=' }]);
   await save('two');
   assert.equal(credentials().secretAccessKey, 'two');
+  const named = { ...environment, AWS_SHARED_CREDENTIALS_FILE: '~/.aws/credentials' };
+  assert.equal(s3Settings(new URL('s3://b'), named).credentials().secretAccessKey, 'two');
+  assert.throws(() => s3Settings(new URL('s3://b'), { ...environment, AWS_ACCESS_KEY_ID: 'other' }), /incomplete/);
 });
 
 type Respond = (response: ServerResponse, request: IncomingMessage) => void;

@@ -7,8 +7,11 @@ import { backupRestoreSettings } from '../../cli/flags/backup-command-options.ts
 import { ARCHIVE_FLAGS, BACKUP_RESTORE_FLAGS } from '../../cli/flags/backup-flags.ts';
 import { archiveSettings } from '../../cli/flags/backup-options.ts';
 import { FlagReader } from '../../cli/flags/flag.ts';
+import { pathsOf } from '../../cli/master/directory.ts';
+import { restoreMaster } from '../../cli/master/restore.ts';
 import { snapshotStatus } from '../../cli/run/snapshot-status.ts';
 import { UsageError } from '../../cli/usage-error.ts';
+import { freePorts } from '../../io/node/free-ports.ts';
 import { FIXTURE_KEY, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
@@ -46,6 +49,37 @@ test('a restore needs one point and one destination', () => {
     const given = new Map(Object.entries(flags));
     assert.throws(() => backupRestoreSettings(new FlagReader(BACKUP_RESTORE_FLAGS, given), given, 0), message);
   }
+});
+
+test('a master is restored only from an archive that has its keys, and otherwise nothing is written', async (t) => {
+  const { path, remove } = await temporaryFolder();
+  t.after(remove);
+  const store = new FileStore(join(path, 'archive'));
+  for (const [name, object] of fixtureStore('format-2-plain').objects) await store.put(name, [object]);
+  const [client, peer, api] = await freePorts(3);
+  const urls = { 'listen-client-urls': `https://127.0.0.1:${client}`, 'listen-peer-urls': `https://127.0.0.1:${peer}` };
+  const withArchive = { ...urls, 'backup-url': `file://${path}/archive` };
+  const cases: readonly (readonly [Record<string, string>, Record<string, string>, RegExp])[] = [
+    [{ restore: 'teatime' }, withArchive, /must be latest, a revision, or a time/],
+    [{ restore: 'latest' }, urls, /needs --backup-url/],
+    [{ restore: 'latest', join: 'https://127.0.0.1:1' }, withArchive, /exclude each other/],
+    [{ restore: '8' }, withArchive, /revision 8 is not in the archive/],
+    [{ restore: 'latest' }, withArchive, /lacks the keys of masters/],
+  ];
+  for (const [master, member, message] of cases) {
+    const command = {
+      master: new Map(Object.entries(master)),
+      member: new Map(Object.entries(member)),
+      apiServer: new Map(Object.entries({ 'advertise-address': '127.0.0.1', 'secure-port': String(api) })),
+      paths: pathsOf(join(path, 'master')),
+      environment: {},
+    };
+    await assert.rejects(
+      restoreMaster(command, assert.fail),
+      (error) => error instanceof UsageError && message.test(error.message),
+    );
+  }
+  assert.deepEqual(await readdir(path), ['archive']);
 });
 
 test('restore writes a snapshot file, and nothing for a point outside the archive', async () => {

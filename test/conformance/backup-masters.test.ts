@@ -1,75 +1,112 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { copyFile, rm, stat, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { newestFiles } from '../../backup/files.ts';
-import { archiveKey } from '../../backup/format/keys.ts';
-import { stateAt } from '../../backup/read/restore.ts';
-import { FileStore } from '../../backup/stores/file-store.ts';
-import { archiveOn, keysOf } from '../backup/kit.ts';
-import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
-import { eventually, type Running, type RunResult } from '../kit/process.ts';
-import { createNetwork, type Host } from './hosts.ts';
+import type { ClusterStatus } from '../../cli/run/status.ts';
+import { temporaryFolder } from '../kit/cluster.ts';
+import { eventually } from '../kit/process.ts';
+import { createNetwork } from './hosts.ts';
+import { joinArgs, Load, Machine, output, WAIT } from './masters-kit.ts';
+import { S3_SECRET, startMinio } from './minio.ts';
 
-const WAIT = { timeoutMs: 120_000, everyMs: 300 };
+const statusOn = async (machine: Machine): Promise<ClusterStatus> =>
+  JSON.parse((await machine.keelson('status', '--json')).stdout) as ClusterStatus;
 
-async function output(running: Promise<RunResult>): Promise<string> {
-  const { code, stdout, stderr } = await running;
-  assert.equal(code, 0, stderr);
-  return stdout;
+/** Waits until the archive has everything that the cluster has acknowledged so far, and returns its timeline. */
+async function archived(machine: Machine): Promise<number> {
+  const { revision } = await eventually('the status', () => statusOn(machine), WAIT);
+  const reached = async (): Promise<number | undefined> => {
+    const { backup } = await statusOn(machine);
+    return backup !== undefined && backup.revision >= revision ? backup.timeline : undefined;
+  };
+  return eventually(`the upload of revision ${revision}`, reached, {
+    ...WAIT,
+    about: () => `${machine.server?.errors()}`,
+  });
 }
 
-test('a destroyed control plane returns on a blank machine with its CA and tokens, and another joins', async (t) => {
+test('three masters are destroyed under load, and one command restores the control plane from S3', async (t) => {
   const folder = await temporaryFolder();
-  const network = await createNetwork(2);
+  const network = await createNetwork(4);
   t.after(async () => {
     await network.close();
     await folder.remove();
   });
-  const [old, blank] = network.hosts as readonly [Host, Host];
   const at = (name: string): string => join(folder.path, name);
-  const secret = randomBytes(32);
-  await writeFile(at('key'), secret.toString('base64'));
-  const archive = archiveOn(new FileStore(at('archive')), [archiveKey(secret)]);
-  const backup = [`--backup-url=file://${at('archive')}`, `--backup-key-file=${at('key')}`];
-  const startMaster = async (host: Host, dir: string, args: readonly string[]): Promise<Running> => {
-    const master = host.start(process.execPath, [KEELSON, 'server', ...args, `--data-dir=${at(dir)}`, ...backup]);
-    await master.waitFor(/is ready/, WAIT.timeoutMs);
-    return master;
-  };
-  const kubectl = ({ address }: Host, args: string): Promise<string> => {
-    const flags = [
-      `--kubeconfig=${at('kubeconfig')}`,
-      `--cache-dir=${at('cache')}`,
-      `--server=https://${address}:6443`,
-    ];
-    return output(network.outside.run(client('KUBECTL'), [...flags, ...args.split(' ')]));
+  const { outside, hosts } = network;
+  const minio = await startMinio(folder.path, { address: outside.address, port: 9000, spawn: outside.start });
+  Object.assign(process.env, minio.env);
+  await writeFile(at('key'), randomBytes(32).toString('base64'));
+  const backup = ['--backup-url=s3://backups/prod', `--backup-key-file=${at('key')}`];
+  const machines = hosts.map((host) => new Machine(host, { folder: folder.path, clients: outside }));
+  for (const { home } of machines) await mkdir(home);
+  const [first, second, third, blank] = machines as [Machine, Machine, Machine, Machine];
+  const old = [first, second, third];
+  const logs: string[] = [];
+  const kill = async ({ server }: Machine): Promise<void> => {
+    await server?.stop('SIGKILL');
+    logs.push(`${server?.output()}${server?.errors()}`);
   };
 
-  const first = await startMaster(old, 'first', ['--init']);
-  await copyFile(at('first/kubeconfig'), at('kubeconfig'));
-  await kubectl(old, 'create serviceaccount robot');
-  const token = (await kubectl(old, 'create token robot')).trim();
-  const uid = await kubectl(old, 'create configmap precious -o jsonpath={.metadata.uid}');
-  const isArchived = async (): Promise<true | undefined> => {
-    const [timeline] = await archive.timelines();
-    const hasCa = timeline !== undefined && (await newestFiles(archive, timeline)).has('master/ca.key');
-    return (hasCa && keysOf((await stateAt(archive, { type: 'latest' })).machine).includes(uid)) || undefined;
-  };
-  await eventually('the upload', isArchived, WAIT);
-  await first.stop('SIGKILL');
-  await rm(at('first'), { recursive: true });
+  const founded = await first.start(['server', '--init', '--service-cluster-ip-range=10.200.0.0/24', ...backup]);
+  for (const machine of [second, third]) await machine.start([...joinArgs(founded), ...backup]);
+  await copyFile(join(first.dataDir, 'kubeconfig'), at('old.kubeconfig'));
+  await copyFile(join(first.dataDir, 'pki', 'ca.crt'), at('old-ca.crt'));
+  await output(first.kubectl('create serviceaccount robot'));
+  const token = (await output(first.kubectl('create token robot'))).trim();
+  const load = new Load(outside, old);
+  await load.startWith(first);
 
-  const restore = [KEELSON, 'backup', 'restore', '--latest', `--data-dir=${at('restored')}`, ...backup];
-  assert.match(await output(blank.run(process.execPath, restore)), /keelson server --init --data-dir \S+restored /);
-  assert.equal((await stat(at('restored/pki/ca.key'))).mode & 0o777, 0o600);
-  const restored = await startMaster(blank, 'restored', ['--init']);
-  await startMaster(old, 'joined', /keelson server (--join .*)/.exec(restored.output())?.[1]?.split(' ') ?? []);
-  for (const host of [blank, old])
-    assert.equal(await kubectl(host, 'get configmap precious -o jsonpath={.metadata.uid}'), uid);
-  const asRobot = ['--kubeconfig=/dev/null', `--certificate-authority=${at('joined/pki/ca.crt')}`, `--token=${token}`];
-  const whoami = [...asRobot, `--cache-dir=${at('cache')}`, `--server=https://${old.address}:6443`, 'auth', 'whoami'];
-  assert.match(await output(network.outside.run(client('KUBECTL'), whoami)), /system:serviceaccount:default:robot/);
-  await eventually('a second timeline', async () => (await archive.timelines())[1], WAIT);
+  // The archive continues across a change of leader.
+  await archived(first);
+  const leader = await eventually(
+    'the leader',
+    () => statusOn(first).then((status) => old.find(({ name }) => name === status.leader)),
+    WAIT,
+  );
+  await kill(leader);
+  await leader.start();
+  const safe = load.acknowledged();
+  assert.equal(await archived(first), 1);
+  await load.continues();
+  const destroyedMs = Date.now();
+  await Promise.all(old.map(kill));
+  await load.stop();
+  for (const { dataDir } of old) await rm(dataDir, { recursive: true });
+
+  const restored = await blank.start(['server', '--restore=latest', ...backup]);
+  assert.equal((await stat(join(blank.dataDir, 'pki', 'ca.key'))).mode & 0o777, 0o600);
+  const stored = new Set((await output(blank.kubectl('get configmaps -o name'))).split('\n'));
+  const lost = load.acknowledged().filter((name) => !stored.has(`configmap/${name}`));
+  const lostMs = destroyedMs - Date.parse(/^Restored revision \d+ \((\S+)\)/m.exec(restored)?.[1] ?? '');
+  t.diagnostic(
+    `lost ${lost.length} of ${load.acknowledged().length} acknowledged writes, within the last ${lostMs} ms`,
+  );
+  assert.ok(Number.isInteger(lostMs), restored);
+  assert.deepEqual(
+    safe.filter((name) => lost.includes(name)),
+    [],
+    'a write that the status reported as archived is lost',
+  );
+  for (const writer of old.keys()) {
+    const isOwn = (name: string): boolean => name.startsWith(`load-0-${writer}-`);
+    const [all, gone] = [load.acknowledged().filter(isOwn), lost.filter(isOwn)];
+    assert.deepEqual(gone, all.slice(all.length - gone.length), 'only the last writes may be lost');
+  }
+
+  for (const machine of [first, second]) await machine.start([...joinArgs(restored), ...backup]);
+  const roles = async (): Promise<string> => String((await statusOn(blank)).members.map(({ role }) => role).sort());
+  await eventually('three voters', async () => (await roles()) === 'follower,follower,leader' || undefined, WAIT);
+  assert.deepEqual(await readFile(join(first.dataDir, 'pki', 'ca.crt')), await readFile(at('old-ca.crt')));
+  const create = 'create service clusterip web --tcp=80 -o jsonpath={.spec.clusterIP}';
+  assert.match(await output(first.kubectl(create, { kubeconfig: at('old.kubeconfig') })), /^10\.200\.0\./);
+  const asRobot = `--certificate-authority=${at('old-ca.crt')} --token=${token} --server=${blank.url} auth whoami`;
+  assert.match(await output(blank.kubectl(asRobot, { kubeconfig: '/dev/null' })), /serviceaccount:default:robot/);
+
+  assert.equal(await archived(blank), 2);
+  await Promise.all([blank, first, second].map(kill));
+  assert.match(await output(blank.keelson('backup', 'verify', ...backup)), /in timeline 2\.\nThe archive is sound/);
+  assert.match(await output(blank.keelson('backup', 'list', ...backup)), /Timeline 2 \(.*, from timeline 1\)/);
+  assert.ok(!logs.join().includes(S3_SECRET));
 });

@@ -126,6 +126,12 @@ if [ "$(cat "$cache/helm/.done" 2>/dev/null)" != "$helm_package" ] && command -v
   micromamba create --yes --quiet --prefix "$cache/helm" --override-channels --channel conda-forge $helm_package >&2
   echo "$helm_package" > "$cache/helm/.done"
 fi
+if [ ! -e "$cache/rclone/.done" ] && command -v micromamba >/dev/null; then
+  echo 'clients: fetching the conda-forge package rclone' >&2
+  rm -rf "$cache/rclone"
+  micromamba create --yes --quiet --prefix "$cache/rclone" --override-channels --channel conda-forge rclone=1.73 >&2
+  touch "$cache/rclone/.done"
+fi
 jest_package='jest@30.5.2'
 if [ "$(cat "$cache/jest/.done" 2>/dev/null)" != "$jest_package" ]; then
   echo "clients: fetching the npm package $jest_package" >&2
