@@ -26,9 +26,9 @@ import type { ApiRequest } from './handlers/api-request.ts';
 import { create } from './handlers/create.ts';
 import { deleteCollection, deleteOne } from './handlers/delete.ts';
 import { get } from './handlers/get.ts';
-import { list } from './handlers/list.ts';
 import { patch } from './handlers/patch.ts';
 import { type Reply, textReply } from './handlers/reply.ts';
+import { listOrStale } from './handlers/stale.ts';
 import { update } from './handlers/update.ts';
 import { watch } from './handlers/watch.ts';
 import type { OpenApi } from './openapi/open-api.ts';
@@ -48,6 +48,7 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
       authentication(server),
       auditedRequests(server),
       impersonation(server),
+      ...(server.interceptor === undefined ? [] : [server.interceptor]),
       server.limit,
       deadline(server),
       authorization(server),
@@ -92,7 +93,7 @@ const pageNotFound = (): Reply => textReply(404, '404 page not found\n');
 /** The handler of each verb. */
 const VERBS: VerbHandlers = {
   get,
-  list,
+  list: listOrStale,
   watch,
   create,
   update,
@@ -108,6 +109,7 @@ export type ChainParts = AuthenticationParts &
   Parameters<typeof resources>[0] & {
     /** Limits the requests in flight. */
     readonly limit: Filter;
+    readonly interceptor?: Filter | undefined;
     readonly requestTimeoutMs?: number;
     readonly hsts?: string;
     readonly health: HealthChecks;

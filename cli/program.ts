@@ -4,6 +4,7 @@ import { apiServerCommand } from './commands/apiserver.ts';
 import { backupCommand } from './commands/backup.ts';
 import { balanceCommand } from './commands/balance.ts';
 import { certsCommand } from './commands/certs.ts';
+import { chaosCommand } from './commands/chaos.ts';
 import { checkStoreCommand } from './commands/check-store.ts';
 import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
@@ -55,6 +56,7 @@ Examples:
     kubeconfigCommand(),
     certsCommand(),
     checkStoreCommand(exit),
+    chaosCommand(exit),
     envtestCommand(),
     completionCommand(() => program),
     versionCommand(),
@@ -73,6 +75,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   member: 'Run:',
   apiserver: 'Run:',
   server: 'Run:',
+  chaos: 'Other:',
   envtest: 'Other:',
   completion: 'Other:',
   version: 'Other:',

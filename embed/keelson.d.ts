@@ -1,5 +1,9 @@
 /// <reference lib="esnext.disposable" />
 
+import type { Faults } from '../chaos/inject/types.d.ts';
+
+export type * from '../chaos/inject/types.d.ts';
+
 /** A whole control plane in this process: store members, API servers, controllers, a scheduler and simulated nodes. */
 export interface Cluster extends AsyncDisposable, Disposable {
   /**
@@ -38,6 +42,8 @@ export interface Cluster extends AsyncDisposable, Disposable {
    */
   stopMember(index: number): Promise<void>;
   startMember(index: number): Promise<void>;
+  /** Injects faults, and records requests. Without the option `faults`, its methods fail with a TypeError. */
+  readonly faults: Faults;
   /** Stops the cluster and removes its temporary files. Further calls do nothing. `await using` calls it too. */
   stop(): Promise<void>;
 }
@@ -81,6 +87,8 @@ export interface ClusterOptions {
   readonly dataDir?: string;
   /** A file that the logs are appended to. Default: nothing is logged. */
   readonly logFile?: string;
+  /** Enables `cluster.faults`. Default: false. */
+  readonly faults?: boolean;
 }
 
 /** Starts a cluster that listens on free ports of 127.0.0.1, and resolves when it is ready. */

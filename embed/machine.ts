@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Filter } from '../apiserver/filters/exchange.ts';
 import type { ApiServer } from '../apiserver/server.ts';
 import { APISERVER_FLAGS } from '../cli/flags/apiserver-flags.ts';
 import { apiServerSettings } from '../cli/flags/apiserver-options.ts';
@@ -26,12 +27,23 @@ export interface MachineOptions {
     readonly nodes: number;
     readonly flags: Readonly<Record<string, string | number | boolean>>;
   };
+  /** If set, the servers listen on free ports, and the front serves their URLs. */
+  readonly front?: {
+    readonly interceptor: Filter;
+    readonly open: (running: Running) => Promise<void>;
+    readonly close: (how: 'clean' | 'crash') => void;
+  };
+}
+
+export interface Running {
+  readonly member: RunningMember;
+  readonly server: ApiServer;
 }
 
 /** One machine of a control plane: a store member, and an API server on it without a socket between them. */
 export class EmbeddedMachine {
   readonly #options: MachineOptions;
-  #running: { readonly member: RunningMember; readonly server: ApiServer } | undefined;
+  #running: Running | undefined;
   /** Serializes starts and stops. */
   #last: Promise<void> = Promise.resolve();
 
@@ -67,17 +79,30 @@ export class EmbeddedMachine {
    * timeouts.
    */
   async start(): Promise<void> {
-    await this.#next(() => this.#start());
-    // Wait outside the start/stop queue, so that a machine that is waiting for its peers can still be stopped.
+    await this.launch();
+    await this.ready();
+  }
+
+  /** Starts the machine unless it is running. */
+  launch(): Promise<void> {
+    return this.between(() => this.#start());
+  }
+
+  /** Waits outside the start/stop queue, so that a machine that is waiting for its peers can still be stopped. */
+  async ready(): Promise<void> {
     const server = this.#running?.server;
     if (server !== undefined) await inTime(server.ready);
   }
 
   async #start(): Promise<void> {
     if (this.#running !== undefined) return;
-    const { place, names, network, logger, world, apiServer } = this.#options;
-    const settings = this.#settings();
-    const starting = startEmbeddedMember(place, names, { network, logger, io: world.storeIo });
+    const { place, names, network, logger, world, apiServer, front } = this.#options;
+    const isBehindFront = front !== undefined;
+    const given = this.#settings();
+    const settings = isBehindFront
+      ? { ...given, port: 0, tuning: { ...given.tuning, interceptor: front.interceptor } }
+      : given;
+    const starting = startEmbeddedMember(place, names, { network, logger, io: world.storeIo, isBehindFront });
     const kv = starting.then((member) => world.activity.counted(member.kv));
     kv.catch(() => undefined); // reported by `starting`
     const serving = runApiServer(settings, kv, logger, { ...world.serverIo, keys: apiServer.keys, isEmbedded: true });
@@ -86,18 +111,32 @@ export class EmbeddedMachine {
       throw error;
     });
     this.#running = { member, server };
+    await front?.open(this.#running);
   }
 
   stop(): Promise<void> {
-    return this.#next(async () => {
+    return this.between(async () => {
       const running = this.#running;
       this.#running = undefined;
+      this.#options.front?.close('clean');
       await running?.server.close();
       await running?.member.close();
     });
   }
 
-  #next(work: () => Promise<void>): Promise<void> {
+  /** Stops the member first, so that the API server can neither finish a request nor release its leases. */
+  crash(): Promise<void> {
+    return this.between(async () => {
+      const running = this.#running;
+      this.#running = undefined;
+      const abandoned = running?.member.abandon();
+      this.#options.front?.close('crash');
+      await Promise.all([abandoned, running?.server.close()]);
+    });
+  }
+
+  /** Runs `work` while the machine is neither starting nor stopping. */
+  between(work: () => Promise<void>): Promise<void> {
     const next = this.#last.then(work);
     this.#last = next.catch(() => undefined);
     return next;

@@ -12,8 +12,8 @@ export interface MemberPlace {
   readonly name: string;
   readonly dataDir: string;
   readonly clientUrl: string;
-  /** Undefined if the member uses the real disk. */
-  readonly memory: { readonly disk: Disk; readonly backends: BackendStore } | undefined;
+  /** Undefined if the member uses the real disk. A restore replaces it. */
+  memory: { readonly disk: Disk; readonly backends: BackendStore } | undefined;
 }
 
 /** Creates in-memory storage, which is lost when the process exits. */
@@ -29,14 +29,16 @@ export interface MemberWorld {
   readonly network: Network;
   readonly logger: Logger;
   /** Replacements for the system clock and random source. */
-  readonly io: Partial<Pick<MemberIo, 'clock' | 'random'>>;
+  readonly io: Partial<Pick<MemberIo, 'clock' | 'random' | 'soon' | 'freeDiskBytes'>>;
+  /** Whether the member listens on a free port instead of that of its URL. */
+  readonly isBehindFront?: boolean;
 }
 
 /** Starts the member of `place`, one of `names`. */
 export async function startEmbeddedMember(
   place: MemberPlace,
   names: readonly string[],
-  { network, logger, io: given }: MemberWorld,
+  { network, logger, io: given, isBehindFront }: MemberWorld,
 ): Promise<RunningMember> {
   const flags = {
     name: place.name,
@@ -58,7 +60,8 @@ export async function startEmbeddedMember(
   };
   // All members run in this process, so there is no earlier cluster to listen for.
   const limits = { ...config.limits, foundingListenMs: 0, ...(place.memory === undefined ? {} : SMALL_LOG) };
-  return runMember({ ...options, config: { ...config, ...addresses, limits } }, logger, io);
+  const listen = isBehindFront === true ? { listenClientUrls: ['http://127.0.0.1:0'] } : {};
+  return runMember({ ...options, ...listen, config: { ...config, ...addresses, limits } }, logger, io);
 }
 
 /** Limits that truncate an in-memory log early. */

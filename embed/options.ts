@@ -24,6 +24,7 @@ const CHECKS = new Map<string, Check>(
     seed: wholeNumber(0, EMBED_LIMITS.maxSeed),
     dataDir: path,
     logFile: path,
+    faults: (value) => (typeof value === 'boolean' ? undefined : 'true or false'),
   } satisfies Record<keyof ClusterOptions, Check>),
 );
 

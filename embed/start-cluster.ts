@@ -5,6 +5,7 @@ import { issueClient } from '../apiserver/pki/certificate.ts';
 import { createFrontProxy } from '../apiserver/pki/front-proxy.ts';
 import { writeKubeconfig } from '../apiserver/pki/kubeconfig.ts';
 import { createPki, type Pki } from '../apiserver/pki/store.ts';
+import type { Injector } from '../chaos/inject/injector.ts';
 import { type Balancer, startBalancer } from '../cli/balance/balancer.ts';
 import { Servers } from '../cli/balance/servers.ts';
 import type { Logger } from '../cli/log.ts';
@@ -12,9 +13,9 @@ import { type ClusterKeys, keysIn } from '../cli/run/apiserver.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
 import { apiClient } from './api-client.ts';
-import type { Cluster, ClusterOptions, ClusterUser } from './keelson.d.ts';
+import type { Cluster, ClusterOptions, ClusterUser, Faults } from './keelson.d.ts';
 import { EMBED_LIMITS } from './limits.ts';
-import { EmbeddedMachine } from './machine.ts';
+import { EmbeddedMachine, type MachineOptions } from './machine.ts';
 import { readManifests } from './manifest-files.ts';
 import { applyManifests, parseManifests } from './manifests.ts';
 import { memoryOfMember } from './member.ts';
@@ -63,6 +64,14 @@ async function loggerTo(file: string | undefined): Promise<Logger> {
 const nothing = (): void => undefined;
 const NO_LOG: Logger = { debug: nothing, info: nothing, warn: nothing, error: nothing, fatal: nothing };
 
+const off = (): never => {
+  throw new TypeError('fault injection is off: start the cluster with { faults: true }');
+};
+const NO_FAULTS: Faults = {
+  ...{ leader: off, inject: off, aim: off, kill: off, partition: off, heal: off, etcdEndpointsOf: off },
+  ...{ ready: off, active: off, events: off, requests: off, onRequest: off },
+};
+
 function keysInMemory(): ClusterKeys {
   const frontProxy = createFrontProxy();
   return { pki: createPki(), frontProxy: () => frontProxy };
@@ -76,6 +85,7 @@ class EmbeddedCluster implements Cluster {
   readonly #servers = new Servers([]);
   #balancer: Balancer | undefined;
   #pki: Pki | undefined;
+  #injector: Injector | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(options: ClusterOptions, directory: WorkDirectory) {
@@ -114,6 +124,10 @@ class EmbeddedCluster implements Cluster {
     return this.#pki?.ca.certificatePem ?? '';
   }
 
+  get faults(): Faults {
+    return this.#injector ?? NO_FAULTS;
+  }
+
   async start(count: number): Promise<void> {
     const { path, isKept } = this.#directory;
     const names = Array.from({ length: count }, (_, i) => `member-${i + 1}`);
@@ -122,28 +136,32 @@ class EmbeddedCluster implements Cluster {
     const [ports, keys] = await Promise.all([freePorts(2 * count, HOST), isKept ? keysIn(path) : keysInMemory()]);
     const { pki } = keys;
     this.#pki = pki;
-    this.#machines = names.map(
-      (name, i) =>
-        new EmbeddedMachine({
-          place: {
-            name,
-            dataDir: join(isKept ? path : '/', name),
-            clientUrl: `http://${HOST}:${ports[2 * i]}`,
-            memory: isKept ? undefined : memoryOfMember(),
-          },
-          names,
-          network,
-          logger,
-          world: this.#world,
-          apiServer: {
-            port: ports[2 * i + 1] ?? 0,
-            certDir: path,
-            keys,
-            nodes: this.#options.nodes ?? 1,
-            flags: this.#options.flags ?? {},
-          },
-        }),
+    const machines = names.map(
+      (name, i): MachineOptions => ({
+        place: {
+          name,
+          dataDir: join(isKept ? path : '/', name),
+          clientUrl: `http://${HOST}:${ports[2 * i]}`,
+          memory: isKept ? undefined : memoryOfMember(),
+        },
+        names,
+        network,
+        logger,
+        world: this.#world,
+        apiServer: {
+          port: ports[2 * i + 1] ?? 0,
+          certDir: path,
+          keys,
+          nodes: this.#options.nodes ?? 1,
+          flags: this.#options.flags ?? {},
+        },
+      }),
     );
+    if (this.#options.faults === true) {
+      const { machinesWithFaults } = await import('./faults/masters.ts');
+      const made = machinesWithFaults(machines, { network, servers: this.#servers, directory: path });
+      [this.#machines, this.#injector] = [made.machines, made.injector];
+    } else this.#machines = machines.map((machine) => new EmbeddedMachine(machine));
     this.#servers.replace(this.urls);
     if (count > 1) this.#balancer = await startBalancer(this.#servers, { host: HOST, port: 0 });
     const writing = writeKubeconfig(this.kubeconfig, this.balancerUrl, pki.ca.certificatePem, pki.admin);
@@ -216,6 +234,7 @@ class EmbeddedCluster implements Cluster {
   }
 
   async #stop(): Promise<void> {
+    await this.#injector?.close();
     await Promise.all(this.#machines.map((machine) => machine.stop()));
     await this.#balancer?.close();
     if (!this.#directory.isKept) await rm(this.#directory.path, { recursive: true, force: true });

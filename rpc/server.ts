@@ -17,6 +17,7 @@ import { RPC_LIMITS } from './limits.ts';
 import { type Listener, type ListenOptions, listen } from './listener.ts';
 import { type MemberView, REMOTE_MEMBER } from './member-view.ts';
 import { RpcMetrics } from './metrics.ts';
+import type { MethodHandler } from './service.ts';
 import { etcdHandlers } from './services.ts';
 
 export interface EtcdServerOptions {
@@ -48,6 +49,8 @@ export interface EtcdServerOptions {
   /** Maximum size of a write request (etcd's --max-request-bytes). Defaults to RPC_LIMITS.maxRequestBytes. */
   readonly maxRequestBytes?: number;
   readonly logger: Logger;
+  /** Wraps every method, for fault injection. */
+  readonly intercept?: (handler: MethodHandler) => MethodHandler;
   /** The gRPC transport. Defaults to `own`. */
   readonly transport?: TransportName;
   /** The registry that /metrics serves and that this server registers its metrics in. Use one server per registry. */
@@ -69,7 +72,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
   const { kv, logger, registry } = options;
   const metrics = new RpcMetrics(registry);
   const state = new ServingState();
-  const handlers = etcdHandlers({
+  const served = etcdHandlers({
     kv,
     auth: options.auth,
     member: options.member ?? REMOTE_MEMBER,
@@ -78,6 +81,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
     onClient: (type, version) => metrics.clientRequest(type, version),
     maxRequestBytes: options.maxRequestBytes ?? RPC_LIMITS.maxRequestBytes,
   });
+  const handlers = options.intercept === undefined ? served : served.map(options.intercept);
   const transport = options.transport === 'grpc-js' ? grpcJsTransport : grpcTransport;
   const grpc = await transport(handlers, { metrics, logger, connections: grantedTo(options.connections) });
   const shared = { kv: options.ownKv ?? kv, registry, metrics, logger };

@@ -3,6 +3,24 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
+const SHIPPED_CHAOS = ['chaos/checkers', 'chaos/models', 'chaos/timeline', 'chaos/inject'];
+const CLI = [
+  'base',
+  'backup',
+  'io',
+  'proto',
+  'raft',
+  'storage',
+  'watch',
+  'client',
+  'member',
+  'rpc',
+  'apiserver',
+  'workloads',
+  'console',
+  'chaos/inject',
+];
+
 /** Module -> modules it may import (itself always). A longer name wins: `storage/wal` before `storage`. */
 const MAY_IMPORT = {
   base: [],
@@ -37,8 +55,7 @@ const MAY_IMPORT = {
   workloads: ['base', 'io', 'apiserver'],
   console: ['base', 'proto', 'client', 'console/page'],
   'console/page': [],
-  chaos: ['base', 'backup', 'io', 'proto', 'raft', 'storage', 'watch', 'client', 'member', 'apiserver'],
-  cli: [
+  chaos: [
     'base',
     'backup',
     'io',
@@ -48,12 +65,30 @@ const MAY_IMPORT = {
     'watch',
     'client',
     'member',
-    'rpc',
+    'apiserver',
+    'workloads',
+    'chaos',
+  ],
+  // These parts of chaos/ are in the package, so they must not import the others.
+  'chaos/checkers': ['base', 'backup', 'proto', 'storage', 'chaos/models'],
+  'chaos/models': ['base', 'proto', 'chaos/checkers'],
+  'chaos/timeline': ['base', 'chaos/checkers'],
+  'chaos/inject': ['base', 'io', 'proto', 'client', 'member', 'rpc', 'apiserver'],
+  'chaos/runner': [
+    'base',
+    'io',
+    'proto',
+    'client',
     'apiserver',
     'workloads',
     'console',
+    'cli',
+    'embed',
+    ...SHIPPED_CHAOS,
   ],
-  embed: ['base', 'io', 'proto', 'storage', 'client', 'member', 'apiserver', 'workloads', 'cli'],
+  'cli/commands': [...CLI, 'cli', 'chaos/runner'],
+  cli: [...CLI, 'cli/commands'],
+  embed: ['base', 'io', 'proto', 'storage', 'client', 'member', 'apiserver', 'workloads', 'cli', 'chaos/inject'],
   'chaos/cluster': ['base', 'io', 'proto', 'storage', 'client', 'member', 'apiserver', 'cli', 'chaos'],
   'test/kit': ['base', 'io', 'proto', 'client'],
   bench: ['base', 'io', 'proto', 'http2', 'client', 'rpc', 'test/kit'],

@@ -32,6 +32,7 @@ export const resources =
       method,
       wantsUpgrade: request.wantsUpgrade === true,
       headers,
+      staleRevision: exchange.staleRevision,
       forwardedHeaders: () => forwardedHeaders(request, deps.identityHeaders),
       authorizeCreate: () => authorize(deps.authorizer, { ...info, verb: 'create' }, user),
       body: () => request.body(),

@@ -32,6 +32,8 @@ export class Exchange {
   audit: AuditRecord | undefined;
   /** Headers that filters add to every response. */
   headers: Headers | undefined;
+  /** Set by an interceptor: a read that allows stale data is served as of this revision. */
+  staleRevision: number | undefined;
   #user: UserInfo | undefined;
   #signal: CancelSignal | undefined;
 

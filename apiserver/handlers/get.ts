@@ -9,6 +9,8 @@ import { objectReply } from './object-reply.ts';
 import { flag, revision, text } from './query.ts';
 import type { Reply } from './reply.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
+import { select } from './selection.ts';
+import { staleObjects } from './stale.ts';
 import { includeObjectOf } from './table.ts';
 import { viewOf } from './view.ts';
 
@@ -42,7 +44,11 @@ async function read(call: ResourceCall): Promise<CachedObject> {
   const cache = deps.registry.cache(definition);
   await freshen(cache, wanted);
   cache.checkReadable(namespace, name);
-  const object = cache.get(namespace, name);
+  const stale =
+    call.staleRevision === undefined
+      ? undefined
+      : await staleObjects(call, select(definition, namespace, { labelSelector: '', fieldSelector: '' }));
+  const object = stale === undefined ? cache.get(namespace, name) : stale.find((one) => one.name === name);
   if (object === undefined) throw notFound(groupResource(definition), name);
   return object;
 }

@@ -53,6 +53,8 @@ export interface ResourceCall {
   /** Whether the client requests a protocol upgrade (exec, port-forward). */
   readonly wantsUpgrade: boolean;
   readonly headers: IncomingHttpHeaders;
+  /** The revision at which an injected fault serves this read (stale.ts). */
+  readonly staleRevision?: number | undefined;
   /** Returns the client's headers that another server may see. */
   forwardedHeaders(): OutgoingHttpHeaders;
   /**

@@ -8,6 +8,7 @@ import { PROTOBUF, protobufEvents } from './protobuf.ts';
 import type { Reply } from './reply.ts';
 import { type HandlerDeps, outputOf, placeOf, type ResourceCall, schemaOf } from './resource-call.ts';
 import { select } from './selection.ts';
+import { pastState } from './stale.ts';
 import { includeObjectOf, tableHead } from './table.ts';
 import { withColumnsOnce } from './table-watch.ts';
 import { jsonEvents } from './watch-events.ts';
@@ -31,27 +32,33 @@ export async function watch(call: ResourceCall): Promise<Reply> {
   // Wait for a future revision, and reject it if it does not arrive, before the stream begins.
   if (typeof start.atLeast === 'number') await freshen(deps.registry.cache(definition), start.atLeast);
   const form = isBinary ? protobufEvents(objects, schemaOf(call, output)) : jsonEvents(objects);
+  const past = start.initialState
+    ? await pastState(call, selection, { form, endBookmark: start.endBookmark })
+    : undefined;
   return {
     type: 'stream',
     status: 200,
     headers: { 'content-type': isBinary ? `${PROTOBUF};stream=watch` : 'application/json' },
-    run: (sink, onBegun) =>
-      new Watcher(
+    run: (client, onBegun) => {
+      const sink = isTable ? withColumnsOnce(client, tableHead(definition)) : client;
+      for (const parts of past?.events ?? []) sink.writeParts(parts);
+      return new Watcher(
         {
           cache: deps.registry.cache(definition),
           clock: deps.clock,
           random: deps.random,
           selection,
           form,
-          start,
+          start: past?.start ?? start,
           bookmarks: options.allowWatchBookmarks,
           timeoutMs: watchSeconds(options.timeoutSeconds, deps) * 1000,
           signal: deps.stopping,
           ...(onBegun === undefined ? {} : { onBegun }),
           onSent: (events) => deps.countWatchEvents(definition, events),
         },
-        isTable ? withColumnsOnce(sink, tableHead(definition)) : sink,
-      ).run(),
+        sink,
+      ).run();
+    },
   };
 }
 

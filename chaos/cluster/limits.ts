@@ -46,14 +46,6 @@ export const CLUSTER_LIMITS = {
   printedFindings: 20,
   /** The interval at which a condition is checked while the harness waits for it. */
   pollMs: 200,
-  /** Bytes that a proxy holds of one direction of a connection; beyond it, it stops to read. */
-  maxHeldBytes: 1024 * 1024,
-  /** A longer first frame is not a hello. */
-  maxHelloBytes: 64 * 1024,
-  /** TCP's initial retransmission timeout. */
-  retransmitMs: 200,
-  /** Data is delivered once its retransmission delay would exceed this. */
-  maxRetransmitMs: 3_000,
   /**
    * The size of a member's own file system in runs that fill disks: enough for its log, its backend and the writes of a
    * run.

@@ -19,7 +19,7 @@ import { prepareDirectory } from '../../member/start/data-directory.ts';
 import { rebuildCommand } from '../../member/start/forgotten.ts';
 import { otherClientUrls } from '../../member/start/join.ts';
 import { MemberRemovedError } from '../../member/start/removed.ts';
-import { type EtcdServerOptions, serveEtcd } from '../../rpc/server.ts';
+import { type EtcdServer, type EtcdServerOptions, serveEtcd } from '../../rpc/server.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
 import type { MemberOptions } from '../flags/member-options.ts';
@@ -40,7 +40,11 @@ export interface RunningMember {
   readonly ready: Promise<void>;
   /** Settles when the member stopped by itself. */
   readonly ended: Promise<Ending>;
+  /** Serves the etcd API at one more URL, with every method wrapped, until the member stops. Returns the bound URL. */
+  serveAlso(url: string, intercept: NonNullable<EtcdServerOptions['intercept']>): Promise<string>;
   close(): Promise<void>;
+  /** Stops as much like a crash as a live process can. The member does nothing more from the moment of the call. */
+  abandon(): Promise<void>;
 }
 
 /** Starts a member on its data directory and serves the etcd API. The caller can replace some of its I/O interfaces. */
@@ -95,7 +99,10 @@ export async function runMember(
   exportMemberMetrics(registry, member);
   exportPollingMetric(registry, polling);
   try {
-    const server = await serveEtcd(edgeOf(options, { member, registry, logger, clientTls }));
+    const edge = edgeOf(options, { member, registry, logger, clientTls });
+    const server = await serveEtcd(edge);
+    const servers = [server];
+    const close = (): Promise<void> => closeAll(servers, kv, member).finally(() => archiver?.close());
     logger.info({ clientUrls: server.urls, dataDir }, 'serving the etcd API');
     void published.then(() => logReady(logger, options, server));
     return {
@@ -103,7 +110,14 @@ export async function runMember(
       clientUrls: server.urls,
       ready: published,
       ended: member.ended.then(endingOf),
-      close: () => closeAll(server, kv, member).finally(() => archiver?.close()),
+      serveAlso: async (url, intercept) => {
+        const urls = { listenUrls: [url], listenHttpUrls: [], listenMetricsUrls: [] };
+        const added = await serveEtcd({ ...edge, ...urls, registry: new Registry(), intercept });
+        servers.push(added);
+        return added.urls[0] ?? url;
+      },
+      close,
+      abandon: () => member.abandon().then(close),
     };
   } catch (error) {
     await member.stop();
@@ -146,8 +160,8 @@ function edgeOf(
   };
 }
 
-async function closeAll(server: { close(): Promise<void> }, kv: KvClient, member: Member): Promise<void> {
-  await server.close();
+async function closeAll(servers: readonly EtcdServer[], kv: KvClient, member: Member): Promise<void> {
+  await Promise.all(servers.map((server) => server.close()));
   await kv.close();
   await member.stop();
 }

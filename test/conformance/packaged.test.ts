@@ -36,7 +36,7 @@ test('the package has the program and its licence, and no tests', () => {
   }).split('\n');
   assert.ok(files.includes('package/LICENSE'));
   assert.deepEqual(
-    files.filter((name) => /\/(test|chaos|tools)\/|\.map$/.test(name)),
+    files.filter((name) => /\/(test|tools|chaos\/(sim|cluster|mutations))\/|\.map$/.test(name)),
     [],
   );
 });

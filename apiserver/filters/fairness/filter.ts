@@ -51,9 +51,12 @@ const atMost = (limit: string | null, size: number): number => Math.min(size, Nu
 
 const untilBegun = (reply: Reply & { type: 'stream' }, leave: () => void): Reply => ({
   ...reply,
-  run: async (sink) => {
+  run: async (sink, onBegun) => {
     try {
-      await reply.run(sink, leave);
+      await reply.run(sink, () => {
+        leave();
+        onBegun?.();
+      });
     } finally {
       leave();
     }

@@ -6,8 +6,8 @@ import { connectKvClient } from '../../../client/grpc-client.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import type { StatusResponse } from '../../../proto/gen/etcd.ts';
+import type { PeerNetwork } from '../../inject/peer-network.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';
-import type { PeerNetwork } from './network.ts';
 import { ChaosProcess } from './process.ts';
 import { SmallDisk } from './small-disk.ts';
 

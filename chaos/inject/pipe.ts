@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { CLUSTER_LIMITS } from '../limits.ts';
+import { INJECT_LIMITS } from './limits.ts';
 
 /**
  * The treatment of bytes on a connection. `isCut`: no bytes arrive for now; `delayMs`: the delay of a chunk, drawn
@@ -34,6 +34,7 @@ export class Pipe {
       this.pump();
     });
     to.on('drain', () => this.pump());
+    to.on('close', () => this.pump());
   }
 
   /** Forwards the data that may pass now. Call it whenever the network changes. */
@@ -51,7 +52,7 @@ export class Pipe {
       this.#waitingBytes -= next.bytes.length;
       if (!this.#to.destroyed) this.#to.write(next.bytes);
     }
-    if (this.#isOver) this.#to.destroy();
+    if (this.#isOver) this.#to.destroySoon();
     else if (this.#from.isPaused()) this.#from.resume();
   }
 
@@ -60,7 +61,7 @@ export class Pipe {
     this.#lastDueMs = Math.max(this.#lastDueMs, performance.now() + this.#way.delayMs());
     this.#waiting.push({ bytes, dueMs: this.#lastDueMs });
     this.#waitingBytes += bytes.length;
-    if (this.#waitingBytes > CLUSTER_LIMITS.maxHeldBytes) this.#from.pause();
+    if (this.#waitingBytes > INJECT_LIMITS.maxHeldBytes) this.#from.pause();
     this.pump();
   }
 }

@@ -1,8 +1,8 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import type { Prng } from '../../../base/prng.ts';
-import { FrameReader } from '../../../member/peers/frames.ts';
-import { decodePeerFrame } from '../../../proto/gen/peer.ts';
-import { CLUSTER_LIMITS } from '../limits.ts';
+import type { Prng } from '../../base/prng.ts';
+import { FrameReader } from '../../member/peers/frames.ts';
+import { decodePeerFrame } from '../../proto/gen/peer.ts';
+import { INJECT_LIMITS } from './limits.ts';
 import { Pipe, type Way } from './pipe.ts';
 
 /** A fault of the connections from some members to others. Properties that are absent work normally. */
@@ -112,7 +112,7 @@ export class PeerNetwork {
 
   /** The first frame of a connection names the member that opened it. */
   #listenForHello(line: Line): void {
-    const reader = new FrameReader(CLUSTER_LIMITS.maxHelloBytes);
+    const reader = new FrameReader(INJECT_LIMITS.maxHelloBytes);
     const onData = (chunk: Buffer): void => {
       try {
         const [first] = reader.read(chunk);
@@ -142,8 +142,8 @@ export class PeerNetwork {
   #delayOf({ delayMs, loss }: Impairment): number {
     let sum = delayMs === undefined ? 0 : this.#prng.between(...delayMs);
     // Lost, sent again, lost again: the wait doubles each time (RFC 6298).
-    let waitMs: number = CLUSTER_LIMITS.retransmitMs;
-    for (; loss !== undefined && waitMs < CLUSTER_LIMITS.maxRetransmitMs && this.#prng.chance(loss); waitMs *= 2)
+    let waitMs: number = INJECT_LIMITS.retransmitMs;
+    for (; loss !== undefined && waitMs < INJECT_LIMITS.maxRetransmitMs && this.#prng.chance(loss); waitMs *= 2)
       sum += waitMs;
     return sum;
   }

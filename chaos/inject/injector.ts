@@ -1,0 +1,172 @@
+import { Aim } from './aim.ts';
+import { type AimedFault, describeFault, isAimed, parseFault } from './catalogue.ts';
+import { ClientFaults } from './client-faults.ts';
+import type { ControlPlane } from './control-plane.ts';
+import { INJECT_LIMITS } from './limits.ts';
+import type { InjectorLink } from './link.ts';
+import { MasterFaults } from './master-faults.ts';
+import { FaultRecord } from './record.ts';
+import type {
+  ActiveFault,
+  ClientFault,
+  ControlPlaneFault,
+  Fault,
+  FaultEvent,
+  FaultHook,
+  Faults,
+  InjectedFault,
+  RecordedRequest,
+  Target,
+} from './types.d.ts';
+
+interface Entry {
+  readonly state: ActiveFault;
+  readonly undo: () => Promise<void> | void;
+  timer?: NodeJS.Timeout;
+}
+
+/** The faults of one cluster; `Faults` documents the methods. */
+export class Injector implements Faults {
+  readonly #plane: ControlPlane;
+  readonly #record = new FaultRecord();
+  readonly #clients = new ClientFaults(this.#record, ({ id }) => void this.#take(id));
+  readonly #masters: MasterFaults;
+  readonly #active = new Map<number, Entry>();
+  readonly #etcdEndpoints = new Map<string, Promise<readonly string[]>>();
+  readonly #closed = new AbortController();
+  #lastId = 0;
+
+  constructor(plane: ControlPlane) {
+    this.#plane = plane;
+    this.#masters = new MasterFaults(plane, this.#closed.signal);
+  }
+
+  /** Returns the link for the interceptors of the master with this index. */
+  linkOf(master: number): InjectorLink {
+    return this.#clients.linkOf(master);
+  }
+
+  leader(): Promise<number> {
+    return this.#masters.leader();
+  }
+
+  async inject(given: Fault, onFired?: FaultHook): Promise<InjectedFault> {
+    this.#closed.signal.throwIfAborted();
+    const fault = parseFault(given);
+    if (onFired !== undefined && (typeof onFired !== 'function' || !isAimed(fault)))
+      throw new TypeError('a hook must be a function, and needs a fault that is aimed at a user');
+    if (this.#active.size >= INJECT_LIMITS.maxActiveFaults)
+      throw new RangeError(`${INJECT_LIMITS.maxActiveFaults} faults are active: heal some first`);
+    const state = isAimed(fault) ? await this.#aim(fault, onFired) : await this.#hitMasters(fault);
+    const entry = this.#active.get(state.id);
+    if (entry !== undefined && 'forMs' in fault)
+      entry.timer = setTimeout(() => this.#record.guarded(() => this.healOne(state.id)), fault.forMs);
+    return {
+      ...copyOf(state),
+      get fired() {
+        return state.fired;
+      },
+      heal: () => this.healOne(state.id),
+    };
+  }
+
+  aim(user: string, fault: ClientFault, onFired?: FaultHook): Promise<InjectedFault> {
+    return this.inject({ ...fault, user }, onFired);
+  }
+
+  kill(target: Target = 'leader'): Promise<InjectedFault> {
+    return this.inject({ kind: 'kill', target });
+  }
+
+  partition(target: Target = 'leader'): Promise<InjectedFault> {
+    return this.inject({ kind: 'partition', target });
+  }
+
+  async heal(): Promise<void> {
+    this.#closed.signal.throwIfAborted();
+    await Promise.all([...this.#active.keys()].map((id) => this.healOne(id)));
+    await this.#masters.untilServing();
+    this.#record.rethrow();
+  }
+
+  ready(): Promise<void> {
+    return this.#masters.untilServing();
+  }
+
+  /** Heals the fault with this ID, if it is active. */
+  async healOne(id: number): Promise<void> {
+    const entry = this.#take(id);
+    if (entry === undefined) return;
+    this.#record.note('healed', entry.state);
+    await entry.undo();
+  }
+
+  active(): readonly ActiveFault[] {
+    return [...this.#active.values()].map(({ state }) => copyOf(state));
+  }
+
+  events(): readonly FaultEvent[] {
+    return this.#record.events();
+  }
+
+  requests(user?: string): readonly RecordedRequest[] {
+    return this.#record.requests(user);
+  }
+
+  onRequest(listener: (request: RecordedRequest) => void): () => void {
+    return this.#record.subscribe(listener);
+  }
+
+  async etcdEndpointsOf(user: string): Promise<readonly string[]> {
+    this.#closed.signal.throwIfAborted();
+    if (typeof user !== 'string' || user === '') throw new TypeError('user must be a name');
+    const known = this.#etcdEndpoints.get(user);
+    if (known !== undefined) return known;
+    if (this.#etcdEndpoints.size >= INJECT_LIMITS.maxEtcdUsers)
+      throw new RangeError(`at most ${INJECT_LIMITS.maxEtcdUsers} users can have etcd endpoints`);
+    const urls = Promise.all(this.#plane.masters.map((master) => master.serveUser(user)));
+    this.#etcdEndpoints.set(user, urls);
+    return urls;
+  }
+
+  /** Releases everything that waits, so that the cluster can stop. Masters that are down stay down. */
+  async close(): Promise<void> {
+    this.#closed.abort(new TypeError('the cluster was stopped'));
+    await Promise.all([...this.#active.keys()].map((id) => this.#take(id)?.undo()));
+    await this.#masters.idle();
+    for (const master of this.#plane.masters) master.setFrozen(false);
+  }
+
+  async #aim(given: AimedFault, onFired: FaultHook | undefined): Promise<ActiveFault> {
+    const isOpen = given.kind === 'stale-read' && given.revision === undefined;
+    const fault = isOpen ? { ...given, revision: await this.#masters.revision() } : given;
+    const aim = new Aim({ id: ++this.#lastId, text: describeFault(fault) }, fault, onFired);
+    this.#active.set(aim.id, { state: aim, undo: () => this.#clients.remove(aim) });
+    this.#record.note('injected', aim);
+    this.#clients.add(aim);
+    return aim;
+  }
+
+  async #hitMasters(fault: ControlPlaneFault): Promise<ActiveFault> {
+    const masters = await this.#masters.targetsOf(fault);
+    const names = masters.map((i) => this.#plane.masters[i]?.name).join(', ');
+    const state = { id: ++this.#lastId, fault, text: describeFault(fault, names), masters, fired: 1 };
+    this.#record.note('injected', state);
+    try {
+      await this.#masters.apply(fault, masters, (undo) => this.#active.set(state.id, { state, undo }));
+    } catch (error) {
+      await this.healOne(state.id);
+      throw error;
+    }
+    return state;
+  }
+
+  #take(id: number): Entry | undefined {
+    const entry = this.#active.get(id);
+    this.#active.delete(id);
+    clearTimeout(entry?.timer);
+    return entry;
+  }
+}
+
+const copyOf = ({ id, fault, text, masters, fired }: ActiveFault): ActiveFault => ({ id, fault, text, masters, fired });

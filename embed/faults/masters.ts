@@ -1,0 +1,27 @@
+import { join } from 'node:path';
+import { Injector } from '../../chaos/inject/injector.ts';
+import type { Servers } from '../../cli/balance/servers.ts';
+import type { Network } from '../../io/interfaces.ts';
+import type { EmbeddedMachine, MachineOptions } from '../machine.ts';
+import { EmbeddedMaster } from './master.ts';
+import { CuttableNetwork } from './network.ts';
+
+/** Creates the machines of a cluster with faults, and their injector. */
+export function machinesWithFaults(
+  options: readonly MachineOptions[],
+  cluster: { readonly network: Network; readonly servers: Servers; readonly directory: string },
+): { readonly machines: readonly EmbeddedMachine[]; readonly injector: Injector } {
+  const network = new CuttableNetwork(cluster.network);
+  const masters: EmbeddedMaster[] = [];
+  const injector = new Injector({
+    masters,
+    backupPath: join(cluster.directory, 'faults-backup.db'),
+    part: (group, others) => network.part(group, others),
+  });
+  for (const [i, each] of options.entries()) {
+    const onReady = (isReady: boolean): void => cluster.servers.setReady(master.machine.url, isReady);
+    const master = new EmbeddedMaster(each, { network, link: injector.linkOf(i), onReady });
+    masters.push(master);
+  }
+  return { machines: masters.map(({ machine }) => machine), injector };
+}
