@@ -27,6 +27,10 @@ export class Writer {
     return this.#bytes.length;
   }
 
+  get sizeBytes(): number {
+    return this.#position;
+  }
+
   reset(): void {
     this.#position = 0;
   }

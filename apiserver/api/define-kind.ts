@@ -69,6 +69,7 @@ export interface KindFacts<T> {
   readonly definition?: Partial<
     Pick<
       ResourceDefinition,
+      | 'textFields'
       | 'unknownFieldSelector'
       | 'rejectsNamespaceSelector'
       | 'internalAnnotations'

@@ -1,17 +1,27 @@
+import type { Clock } from '../../io/interfaces.ts';
+import { Pacer } from '../../io/pacer.ts';
 import { objectPath } from '../store/keys.ts';
 import { unreadableObject } from '../store/unreadable.ts';
 import { Entry } from './entry.ts';
-import { SortedObjects } from './sorted-objects.ts';
+import { Indexes } from './indexes.ts';
+import { ObjectsByPath } from './sorted-objects.ts';
 import type { Change, Place, UnreadableEntry } from './store-source.ts';
 import type { CacheEvent } from './types.ts';
 
 /**
  * The keys of one resource: its objects, and the keys whose values cannot be read. An object that becomes unreadable
- * keeps its last readable state in `objects`, so that no subscriber takes it for deleted.
+ * keeps its last readable state, so that no subscriber takes it for deleted.
  */
 export class CachedState {
-  readonly objects = new SortedObjects<Entry>();
+  readonly objects = new ObjectsByPath<Entry>();
   readonly unreadable = new Map<string, UnreadableEntry>();
+  readonly indexes: Indexes;
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.indexes = new Indexes(this.objects, clock);
+  }
 
   get keyCount(): number {
     return this.objects.size + [...this.unreadable.keys()].filter((path) => !this.objects.get(path)).length;
@@ -34,37 +44,60 @@ export class CachedState {
 
   /** Applies a change. Returns its event, unless no readable state is affected. */
   apply({ place, entry, revision }: Change): CacheEvent | undefined {
-    const path = pathOf(place);
+    const path = entry instanceof Entry ? entry.path : pathOf(place);
     if (entry !== undefined && !(entry instanceof Entry)) {
       this.unreadable.set(path, entry);
       return undefined;
     }
     this.unreadable.delete(path);
     const previous = this.objects.get(path);
-    if (entry !== undefined) {
-      this.objects.set(path, entry);
-      return { type: previous ? 'MODIFIED' : 'ADDED', object: entry, previous, resourceVersion: revision };
-    }
-    if (previous === undefined) return undefined;
-    this.objects.delete(path);
-    return { type: 'DELETED', object: previous.at(revision), previous, resourceVersion: revision };
+    const event = entry === undefined ? previous && deletion(previous, revision) : write(entry, previous);
+    if (entry !== undefined) this.objects.set(entry);
+    else this.objects.delete(path);
+    if (event !== undefined) this.indexes.apply(event);
+    return event;
   }
 
-  /** Replaces the state and returns the differences as events. Deletions carry `revision`, because theirs is lost. */
-  replace(entries: readonly (Entry | UnreadableEntry)[], revision: number): readonly CacheEvent[] {
-    const paths = new Set(entries.map(pathOf));
-    const gone = this.objects.scan('').filter((old) => !paths.has(pathOf(old)));
-    // After a change of the store's history, the same revision may stand for another value.
-    const changed = entries.filter(
-      (entry) => !(entry instanceof Entry && this.objects.get(pathOf(entry))?.bytes.equals(entry.bytes)),
-    );
-    if (this.objects.size > 0) changed.sort((a, b) => a.resourceVersion - b.resourceVersion);
-    this.unreadable.clear();
-    return [
-      ...changed.map((entry) => this.apply({ place: entry, entry, revision: entry.resourceVersion })),
-      ...gone.map((place) => this.apply({ place, entry: undefined, revision })),
-    ].filter((event) => event !== undefined);
+  /**
+   * Builds the state that holds `entries`, in slices, and returns it with its differences from this one, which must not
+   * change meanwhile. Deletions carry `revision`, because theirs is lost.
+   */
+  async successor(
+    entries: readonly (Entry | UnreadableEntry)[],
+    revision: number,
+  ): Promise<{ readonly state: CachedState; readonly differences: readonly CacheEvent[] }> {
+    const state = new CachedState(this.#clock);
+    const pacer = new Pacer(this.#clock);
+    const differences: CacheEvent[] = [];
+    await pacer.each(entries, (entry) => {
+      const previous = this.objects.get(entry instanceof Entry ? entry.path : pathOf(entry));
+      if (!(entry instanceof Entry)) state.unreadable.set(pathOf(entry), entry);
+      // After a change of the store's history, the same revision may stand for another value.
+      const isNew = entry instanceof Entry && previous?.bytes.equals(entry.bytes) !== true;
+      if (isNew) differences.push(write(entry, previous));
+      const kept = isNew ? entry : previous;
+      if (kept !== undefined) state.objects.set(kept);
+    });
+    if (this.objects.size > 0) differences.sort((a, b) => a.resourceVersion - b.resourceVersion);
+    await pacer.each(this.objects.scan(''), (old) => {
+      if (state.objects.get(old.path) === undefined) differences.push(deletion(old, revision));
+    });
+    return { state, differences };
   }
 }
 
 const pathOf = ({ namespace, name }: Place): string => objectPath(namespace, name);
+
+const write = (object: Entry, previous: Entry | undefined): CacheEvent => ({
+  type: previous ? 'MODIFIED' : 'ADDED',
+  object,
+  previous,
+  resourceVersion: object.resourceVersion,
+});
+
+const deletion = (previous: Entry, resourceVersion: number): CacheEvent => ({
+  type: 'DELETED',
+  object: previous.at(resourceVersion),
+  previous,
+  resourceVersion,
+});

@@ -1,24 +1,35 @@
 import { readJson } from '../scheme/exact-json.ts';
 import type { Json, KubeObject } from '../scheme/json.ts';
+import { objectPath } from '../store/keys.ts';
 import { bodyStart, labelsIn, replaceResourceVersion } from '../store/served-bytes.ts';
 import type { CachedObject } from './types.ts';
 
+/** A list, because an object has few selected fields and a Map for each object would be several times as large. */
+interface Remembered {
+  readonly id: string;
+  readonly text: string;
+  readonly next: Remembered | undefined;
+}
+
 /**
- * A cached object. Only its bytes are retained: labels are extracted once, and the decoded object is kept only while
- * memory allows.
+ * A cached object. Only its bytes are retained: labels and fields are extracted once, and the decoded object is kept
+ * only while memory allows.
  */
 export class Entry implements CachedObject {
   readonly namespace: string;
   readonly name: string;
+  readonly path: string;
   readonly resourceVersion: number;
   readonly bytes: Buffer;
   #bodyStart = 0;
   #labels: Readonly<Record<string, string>> | undefined;
   #decoded: WeakRef<KubeObject> | undefined;
+  #remembered: Remembered | undefined;
 
   constructor(place: { readonly namespace: string; readonly name: string }, resourceVersion: number, bytes: Buffer) {
     this.namespace = place.namespace;
     this.name = place.name;
+    this.path = objectPath(place.namespace, place.name);
     this.resourceVersion = resourceVersion;
     this.bytes = bytes;
   }
@@ -38,6 +49,13 @@ export class Entry implements CachedObject {
     const decoded = deepFreeze(readJson(this.bytes.toString('utf8')) as KubeObject);
     this.#decoded = new WeakRef(decoded);
     return decoded;
+  }
+
+  remember(id: string, read: (object: CachedObject) => string): string {
+    for (let known = this.#remembered; known !== undefined; known = known.next) if (known.id === id) return known.text;
+    const text = read(this);
+    this.#remembered = { id, text, next: this.#remembered };
+    return text;
   }
 
   /** Returns the same state with a later resourceVersion, as a DELETED event carries it. */

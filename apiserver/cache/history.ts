@@ -12,6 +12,7 @@ export class History {
   #head = 0;
   #bytes = 0;
   #start: number;
+  #isFull = false;
 
   /** Events up to and including the revision `start` are unknown. */
   constructor(start: number) {
@@ -20,6 +21,11 @@ export class History {
 
   get start(): number {
     return this.#start;
+  }
+
+  /** Reports whether the last event was dropped for lack of space, rather than for its age. */
+  get isFull(): boolean {
+    return this.#isFull;
   }
 
   push(event: CacheEvent, nowMs: number): void {
@@ -50,6 +56,7 @@ export class History {
       const tooOld = count > CACHE_LIMITS.minHistoryEvents && (this.#times[this.#head] as number) < oldestMs;
       if (count <= 1 || !(tooMany || tooOld)) break;
       const dropped = this.#events[this.#head] as CacheEvent;
+      this.#isFull = tooMany;
       this.#start = dropped.resourceVersion;
       this.#bytes -= dropped.object.bytes.length;
       this.#head++;

@@ -18,6 +18,8 @@ export const CACHE_LIMITS = {
    */
   maxStoreHistoryEvents: 20_000,
   storeHistoryTimeoutMs: 15_000,
+  /** How long those events are kept for other watchers. */
+  storeHistoryKeptMs: 10_000,
   /** How long a read waits for the cache to catch up with the store. */
   freshTimeoutMs: 3_000,
   /** The interval between progress requests while a reader waits. */
@@ -37,6 +39,14 @@ export const CACHE_LIMITS = {
   comparedKeysPerPage: 10_000,
   /** Objects in one chunk of the order index; a full one is split. */
   orderChunk: 512,
+  /** Fewer objects than this are scanned instead of indexed. */
+  minIndexedObjects: 500,
+  /** Labels that one cache indexes. Fields need no limit, because a kind has few. */
+  maxLabelIndexes: 8,
+  /** An index that no list has used for this long is dropped. */
+  idleIndexMs: 3_600_000,
+  /** A longer response of the store is applied in parts of about this many changes. A revision is never split. */
+  changesPerStep: 64,
 } as const;
 
 assert(

@@ -2,6 +2,7 @@ import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { WatchStream } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { Pacer } from '../../io/pacer.ts';
 import { sleep } from '../../io/timers.ts';
 import { decodeKeyValue, type Event, EventType, type KeyValue, type WatchResponse } from '../../proto/gen/etcd.ts';
 import { ApiError } from '../errors.ts';
@@ -27,7 +28,7 @@ export interface Snapshot {
 
 /** The receiver of changes. Calls come in revision order. */
 export interface FeedTarget extends KnownState {
-  refill(snapshot: Snapshot): void;
+  refill(snapshot: Snapshot): Promise<void>;
   apply(changes: readonly Change[]): void;
   progress(revision: number): void;
   /** Called when the target is known to be a state of the store, before each watch. */
@@ -205,16 +206,17 @@ export class StoreFeed {
     const call = { signal: this.#stop.signal, timeoutMs: STORE_LIMITS.callTimeoutMs };
     let revision = 0;
     let last: KeyValue | undefined;
+    const pacer = new Pacer(this.#clock);
     for await (const page of pagesUnder(kv, prefix, {}, call)) {
       revision = page.revision;
-      for (const entry of await eachWithConversions(page.values, (value) => this.#entryOf(value))) entries.push(entry);
+      entries.push(...(await eachWithConversions(page.values, (value) => this.#entryOf(value), pacer)));
       for (const value of page.values) if (value.modRevision > (last?.modRevision ?? 0)) last = value;
     }
     // A copy, because the value is a view of a whole page.
     this.#lastWrite = last && { ...last, value: Uint8Array.from(last.value) };
     this.#undecryptable = undefined;
     const isNewHistory = this.#next === 'start-over' || revision < this.#target.revision;
-    this.#target.refill({ entries, revision, isNewHistory });
+    await this.#target.refill({ entries, revision, isNewHistory });
   }
 
   /** Follows the store until the watch ends. */
@@ -229,6 +231,7 @@ export class StoreFeed {
       for (;;) {
         const responses = await stream.next();
         if (responses === undefined || this.#stop.signal.aborted) return;
+        const pacer = new Pacer(this.#clock);
         for (const response of responses) {
           if (response.compactRevision > 0) {
             this.#next = 'fill';
@@ -236,7 +239,7 @@ export class StoreFeed {
           }
           if (response.canceled) throw new StoreError('WATCH_CANCELED', response.cancelReason);
           if (response.created) this.#createdMs = this.#clock.nowMs();
-          await this.#take(response);
+          await this.#take(response, pacer);
           if (this.#stop.signal.aborted) return;
         }
       }
@@ -246,7 +249,7 @@ export class StoreFeed {
     }
   }
 
-  async #take(response: WatchResponse): Promise<void> {
+  async #take(response: WatchResponse, pacer: Pacer): Promise<void> {
     if (response.events.length > 0) {
       let last = this.#lastWrite;
       const changeOf = ({ type, kv: bytes }: Event): Change[] => {
@@ -256,10 +259,13 @@ export class StoreFeed {
         if (entry !== undefined && kv.modRevision > (last?.modRevision ?? 0)) last = kv;
         return [{ place: entry ?? placeOfKey(this.#source, kv.key), entry, revision: kv.modRevision }];
       };
-      const changes = await eachWithConversions(response.events, changeOf);
-      if (this.#stop.signal.aborted) return;
+      const changes = await eachWithConversions(response.events, changeOf, pacer);
+      for (const step of stepsOf(changes.flat())) {
+        if (pacer.isDue()) await pacer.pause();
+        if (this.#stop.signal.aborted) return;
+        this.#target.apply(step);
+      }
       this.#lastWrite = last;
-      this.#target.apply(changes.flat());
     } else if (this.#isOrdered && !response.created && response.header !== undefined) {
       // Only a response without events reports progress: while a watch catches up, the header is ahead of the events.
       this.#progressWanted = false;
@@ -283,5 +289,15 @@ export class StoreFeed {
       const reason = error instanceof UnreadableValue ? error.message : 'the value is malformed';
       return { ...place, key, reason, resourceVersion };
     }
+  }
+}
+
+/** Splits changes into short runs of whole revisions. */
+function* stepsOf(changes: readonly Change[]): Generator<readonly Change[]> {
+  for (let start = 0; start < changes.length; ) {
+    let end = Math.min(changes.length, start + CACHE_LIMITS.changesPerStep);
+    while (changes[end]?.revision === changes[end - 1]?.revision) end++;
+    yield changes.slice(start, end);
+    start = end;
   }
 }

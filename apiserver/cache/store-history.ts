@@ -1,5 +1,6 @@
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { Pacer } from '../../io/pacer.ts';
 import { every } from '../../io/timers.ts';
 import { decodeKeyValue, type Event, EventType, type KeyValue, type WatchResponse } from '../../proto/gen/etcd.ts';
 import { eachWithConversions } from '../scheme/remote-conversion.ts';
@@ -43,10 +44,11 @@ export async function readStoreHistory(
         if (isLate || signal.aborted) throw new StoreError('DEADLINE_EXCEEDED');
         throw new StoreError('WATCH_CANCELED', 'the watch ended');
       }
+      const pacer = new Pacer(clock);
       for (const response of responses) {
         if (response.compactRevision > 0) return undefined;
         if (response.canceled) throw new StoreError('WATCH_CANCELED', response.cancelReason);
-        for (const event of await eachWithConversions(response.events, (one) => eventOf(source, one, upTo)))
+        for (const event of await eachWithConversions(response.events, (one) => eventOf(source, one, upTo), pacer))
           if (event !== undefined) events.push(event);
         if (events.length > CACHE_LIMITS.maxStoreHistoryEvents) return undefined;
         created ||= response.created;

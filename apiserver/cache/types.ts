@@ -7,6 +7,8 @@ import type { KubeObject } from '../scheme/json.ts';
 export interface CachedObject {
   readonly namespace: string;
   readonly name: string;
+  /** `<namespace>/<name>`, or the name alone. Lists are in the order of paths. */
+  readonly path: string;
   readonly resourceVersion: number;
   /** Starts with `{"kind":…,"apiVersion":…,"metadata":{` so that list writers can cut kind and apiVersion off. */
   readonly bytes: Buffer;
@@ -15,6 +17,22 @@ export interface CachedObject {
   readonly bodyStart: number;
   /** Frozen; copy before changing. */
   object(): KubeObject;
+  /** Returns the result of `read`, which is called once for each `id`. */
+  remember(id: string, read: (object: CachedObject) => string): string;
+}
+
+/** A field or label by which objects are selected. See attributes.ts. */
+export interface Attribute {
+  readonly id: string;
+  readonly isLabel: boolean;
+  /** Returns undefined for a missing label. */
+  of(object: CachedObject): string | undefined;
+}
+
+/** The requirement that an attribute has one value. */
+export interface Term {
+  readonly attribute: Attribute;
+  readonly value: string;
 }
 
 export interface CacheEvent {
@@ -57,6 +75,10 @@ export interface ResourceCache {
    * to the namespace, or includes it if `namespace` is ''.
    */
   page(namespace: string, start: string, limit: number): ObjectsPage;
+  /** Builds an index for `terms` if that pays off, so that `candidates` returns few other objects. */
+  index(terms: readonly Term[], namespace: string): Promise<void>;
+  /** Like `listReadable` from the path `start` on, as in `page`, but may omit objects that lack one of `terms`. */
+  candidates(terms: readonly Term[], namespace: string, start?: string): readonly CachedObject[];
   /** Waits until `revision` is in. Errors: ApiError Timeout "Too large resource version" after `timeoutMs`. */
   waitFor(revision: number, timeoutMs: number): Promise<void>;
   /** Waits until everything the store had committed when called is in (a linearizable point). */
@@ -67,18 +89,20 @@ export interface ResourceCache {
    * For a revision before the window, reads the store's own history up to where the window begins. Follow it with
    * `since` of the last revision returned. Errors: ApiError Expired when the store has compacted it.
    */
-  storeHistory(
-    revision: number,
-    signal: AbortSignal,
-  ): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }>;
+  storeHistory(revision: number): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }>;
   /**
    * `onEvents` is called in revision order, synchronously, after the cache holds the change. When the store has
    * compacted the changes in between, only the differences can be reported: changes are missing in them, and an object
    * that was deleted and recreated looks modified. Subscribers that only follow the state get these differences.
    * Subscribers that pass on every change provide `onGap`, which is called instead, and must end. It is also called
    * when an object becomes unreadable or readable. It gets a reason if the subscriber's revisions are no longer valid.
+   * With a `term`, `onEvents` is only called for objects that have it, or had it before the event.
    */
-  subscribe(onEvents: (events: readonly CacheEvent[]) => void, onGap?: (reason?: ApiError) => void): () => void;
+  subscribe(
+    onEvents: (events: readonly CacheEvent[]) => void,
+    onGap?: (reason?: ApiError) => void,
+    term?: Term,
+  ): () => void;
   /** Aborted by close(): the resource is gone or has changed its shape, and watchers must end. */
   readonly closed: AbortSignal;
   close(): void;

@@ -3,6 +3,7 @@ import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { type ApiError, expired } from '../errors.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
+import { objectPath } from '../store/keys.ts';
 import type { StoreCall } from '../store/object-store.ts';
 import {
   reinitializing,
@@ -16,10 +17,12 @@ import { CachedState } from './cached-state.ts';
 import type { FreshRevision } from './fresh-revision.ts';
 import { History } from './history.ts';
 import { CACHE_LIMITS } from './limits.ts';
+import { OlderEvents } from './older-events.ts';
 import { type FeedTarget, type Snapshot, StoreFeed } from './store-feed.ts';
 import { readStoreHistory } from './store-history.ts';
 import type { Change, Place, StoreSource } from './store-source.ts';
-import type { CachedObject, CacheEvent, ObjectsPage, ResourceCache } from './types.ts';
+import { Subscribers } from './subscribers.ts';
+import type { CachedObject, CacheEvent, ObjectsPage, ResourceCache, Term } from './types.ts';
 
 export interface WatchCacheOptions {
   readonly source: StoreSource;
@@ -33,11 +36,6 @@ export interface WatchCacheOptions {
   readonly onError: (what: string, error: unknown) => void;
 }
 
-interface Subscriber {
-  readonly onEvents: (events: readonly CacheEvent[]) => void;
-  readonly onGap: ((reason?: ApiError) => void) | undefined;
-}
-
 interface Waiter {
   readonly revision: number;
   readonly done: () => void;
@@ -46,12 +44,15 @@ interface Waiter {
 
 const HISTORY_CHANGED = 'The history of the store has changed, for example by a restore. List the objects again.';
 
+const prefixOf = (namespace: string): string => objectPath(namespace, '');
+
 /** The watch cache over one store watch. See ResourceCache. */
 export class WatchCache implements ResourceCache, FeedTarget {
   readonly #options: WatchCacheOptions;
-  readonly #state = new CachedState();
-  readonly #subscribers = new Set<Subscriber>();
+  readonly #subscribers: Subscribers;
+  readonly #older: OlderEvents;
   readonly #feed: StoreFeed;
+  #state: CachedState;
   #history = new History(0);
   #waiters: Waiter[] = [];
   #revision = 0;
@@ -72,6 +73,10 @@ export class WatchCache implements ResourceCache, FeedTarget {
   constructor(options: WatchCacheOptions) {
     setMaxListeners(0, this.#closed.signal); // every watcher listens
     this.#options = options;
+    this.#state = new CachedState(options.clock);
+    this.#subscribers = new Subscribers((error) => options.onError('a subscriber of the watch cache failed', error));
+    const read = (after: number, upTo: number) => readStoreHistory(options, { from: after + 1, upTo }, this.closed);
+    this.#older = new OlderEvents(read, options.clock);
     this.#feed = new StoreFeed(options, this);
     this.#feed.start();
   }
@@ -103,7 +108,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
   }
 
   get(namespace: string, name: string): CachedObject | undefined {
-    return this.#state.objects.get(namespace === '' ? name : `${namespace}/${name}`);
+    return this.#state.objects.get(objectPath(namespace, name));
   }
 
   checkReadable(namespace: string, name?: string): void {
@@ -116,14 +121,24 @@ export class WatchCache implements ResourceCache, FeedTarget {
   }
 
   listReadable(namespace = ''): readonly CachedObject[] {
-    return this.#state.objects.scan(namespace === '' ? '' : `${namespace}/`);
+    return this.#state.objects.scan(prefixOf(namespace));
   }
 
   page(namespace: string, start: string, limit: number): ObjectsPage {
     this.checkReadable(namespace);
-    const prefix = namespace === '' ? '' : `${namespace}/`;
-    const { items, remaining } = this.#state.objects.page(prefix, prefix + start, limit);
-    return { objects: items, remaining };
+    const sorted = this.#state.objects;
+    const prefix = prefixOf(namespace);
+    const objects = sorted.scan(prefix, prefix + start, limit);
+    return { objects, remaining: sorted.count(prefix, prefix + start) - objects.length };
+  }
+
+  index(terms: readonly Term[], namespace: string): Promise<void> {
+    return this.#state.indexes.prepare(terms, prefixOf(namespace));
+  }
+
+  candidates(terms: readonly Term[], namespace: string, start = ''): readonly CachedObject[] {
+    const prefix = prefixOf(namespace);
+    return this.#state.indexes.narrow(terms).scan(prefix, prefix + start);
   }
 
   async waitFor(revision: number, timeoutMs: number): Promise<void> {
@@ -150,28 +165,26 @@ export class WatchCache implements ResourceCache, FeedTarget {
     return this.#history.since(revision);
   }
 
-  async storeHistory(
-    revision: number,
-    signal: AbortSignal,
-  ): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }> {
+  async storeHistory(revision: number): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }> {
     if (revision < this.#historyStart) throw expired(HISTORY_CHANGED);
+    // The start of a full history moves on with every event, so the watcher would fall behind it again.
+    if (this.#history.isFull) throw expired(WATCH_EXPIRED);
     const upTo = this.#history.start;
-    const { call, source, clock } = this.#options;
-    const events = await readStoreHistory({ source, clock }, { from: revision + 1, upTo }, signal).catch(
-      (error: unknown) => {
-        // Old revisions are never rewritten, so the usable history ends at the last unreadable one.
-        if (error instanceof TransformError || error instanceof UnreadableValue) return undefined;
-        throw storeFailure(error, { verb: 'watch', resource: call.resource, write: false });
-      },
-    );
+    const events = await this.#older.between(revision, upTo).catch((error: unknown) => {
+      // Old revisions are never rewritten, so the usable history ends at the last unreadable one.
+      if (error instanceof TransformError || error instanceof UnreadableValue) return undefined;
+      throw storeFailure(error, { verb: 'watch', resource: this.#options.call.resource, write: false });
+    });
     if (events === undefined) throw expired(WATCH_EXPIRED);
     return { events, upTo };
   }
 
-  subscribe(onEvents: (events: readonly CacheEvent[]) => void, onGap?: (reason?: ApiError) => void): () => void {
-    const subscriber: Subscriber = { onEvents, onGap };
-    this.#subscribers.add(subscriber);
-    return () => this.#subscribers.delete(subscriber);
+  subscribe(
+    onEvents: (events: readonly CacheEvent[]) => void,
+    onGap?: (reason?: ApiError) => void,
+    term?: Term,
+  ): () => void {
+    return this.#subscribers.add({ onEvents, onGap }, term);
   }
 
   get closed(): AbortSignal {
@@ -183,20 +196,23 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#feed.close();
     this.#progressTimer?.();
     this.#subscribers.clear();
+    this.#older.forget();
     for (const waiter of this.#waiters.splice(0)) waiter.done();
   }
 
   /** FeedTarget: the whole state as of a revision. */
-  refill({ entries, revision, isNewHistory }: Snapshot): void {
+  async refill({ entries, revision, isNewHistory }: Snapshot): Promise<void> {
     const isGap = this.#filled;
-    const differences = this.#state.replace(entries, revision);
+    const { state, differences } = await this.#state.successor(entries, revision);
+    this.#state = state;
+    this.#older.forget();
     // The changes in the gap are unknown: no watch may resume from before its end.
     this.#history = new History(revision);
     this.#filled = true;
     this.#revision = revision;
     if (isNewHistory) this.#historyStart = revision;
     const reason = isNewHistory ? expired(HISTORY_CHANGED) : undefined;
-    if (isGap) this.#notify(({ onEvents, onGap }) => (onGap === undefined ? onEvents(differences) : onGap(reason)));
+    if (isGap) this.#subscribers.gap(differences, reason);
     this.#heard();
   }
 
@@ -214,7 +230,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     if (isGap) {
       // An unreadable state cannot be passed on, so the events around it are not a complete history.
       this.#history = new History(revision);
-      this.#notify(({ onEvents, onGap }) => (onGap === undefined ? onEvents(events) : onGap()));
+      this.#subscribers.gap(events);
     } else this.#emit(events);
     this.#advance(revision);
     this.#heard();
@@ -254,17 +270,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     if (events.length === 0) return;
     const now = this.#options.clock.nowMs();
     for (const event of events) this.#history.push(event, now);
-    this.#notify(({ onEvents }) => onEvents(events));
-  }
-
-  #notify(how: (subscriber: Subscriber) => void): void {
-    for (const subscriber of this.#subscribers) {
-      try {
-        how(subscriber);
-      } catch (error) {
-        this.#options.onError('a subscriber of the watch cache failed', error);
-      }
-    }
+    this.#subscribers.emit(events);
   }
 
   #advance(revision: number): void {

@@ -82,15 +82,16 @@ function policyIndex({ catalog, registry }: Storage): PolicyIndex | undefined {
   });
 }
 
-function nodeIndex({ catalog, registry }: Storage): NodeIndex {
+function nodeIndex({ catalog, registry, clock }: Storage): NodeIndex {
   const cacheOf = (group: string, plural: string) => {
     const definition = catalog.lookup(group, 'v1', plural);
     return definition === undefined ? undefined : registry.cache(definition);
   };
-  return new NodeIndex({
+  const caches = {
     pods: cacheOf('', 'pods'),
     persistentVolumes: cacheOf('', 'persistentvolumes'),
     volumeAttachments: cacheOf('storage.k8s.io', 'volumeattachments'),
     resourceSlices: cacheOf('resource.k8s.io', 'resourceslices'),
-  });
+  };
+  return new NodeIndex(caches, clock);
 }

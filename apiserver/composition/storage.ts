@@ -17,6 +17,7 @@ export interface Storage {
   readonly store: ObjectStore;
   readonly caches: CachePool;
   readonly registry: StoreRegistry;
+  readonly clock: Clock;
 }
 
 interface StorageParts {
@@ -43,7 +44,7 @@ export function buildStorage(parts: StorageParts): Storage {
   });
   const onUnreadable = exportUnreadable(metrics, () => caches);
   const caches: CachePool = new CachePool({ store, catalog, clock, random, onError, onUnreadable });
-  return { catalog, store, caches, registry: new StoreRegistry({ store, caches, admission, clock, random }) };
+  return { catalog, store, caches, clock, registry: new StoreRegistry({ store, caches, admission, clock, random }) };
 }
 
 /** Returns the store's size for metrics, or undefined if the store is unreachable. */

@@ -1,8 +1,8 @@
 import { notFound } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { listReply } from './encode.ts';
 import { formFor } from './forms.ts';
 import { parseListOptions, validateListOptions } from './list-options.ts';
+import { listReply } from './list-reply.ts';
 import { entryOf, objectReply } from './object-reply.ts';
 import type { Reply } from './reply.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';

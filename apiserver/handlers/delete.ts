@@ -4,10 +4,11 @@ import { REGISTRY_LIMITS } from '../registry/limits.ts';
 import { metaOf } from '../registry/object-meta.ts';
 import type { DeleteOptions } from '../registry/registry.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
-import { documentReply, listReply } from './encode.ts';
+import { documentReply } from './encode.ts';
 import { formFor } from './forms.ts';
 import { readPage } from './list.ts';
 import { parseListOptions, validateListOptions } from './list-options.ts';
+import { listReply } from './list-reply.ts';
 import { objectReply } from './object-reply.ts';
 import type { Reply } from './reply.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
@@ -66,9 +67,9 @@ export async function deleteCollection(call: ResourceCall): Promise<Reply> {
   if (deletion.preconditions?.uid !== undefined)
     throw badRequest('preconditions cannot name one object of a collection');
   const { objects, meta } = await readPage(call, options, selection);
-  const waiting = [...objects];
+  const waiting = objects.values();
   const worker = async (): Promise<void> => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+    for (const next of waiting) {
       if (context.signal.aborted) throw timeout('request did not complete within the allotted timeout', 0);
       await deps.registry.delete(definition, next.namespace, next.name, deletion).catch(ignoreGone);
     }

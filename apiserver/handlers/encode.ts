@@ -1,13 +1,10 @@
-import type { Clock } from '../../io/interfaces.ts';
-import type { CachedObject } from '../cache/types.ts';
 import { readJson, writeJson } from '../scheme/exact-json.ts';
 import type { Json } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { yaml } from '../scheme/yaml-library.ts';
-import type { Item, ListMeta, ObjectForm } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import type { OutputForm } from './negotiation.ts';
-import { documentInProtobuf, listInProtobuf, PROTOBUF } from './protobuf.ts';
+import { documentInProtobuf, PROTOBUF } from './protobuf.ts';
 import { bytesReply, type Reply } from './reply.ts';
 
 /** The formatting of the response text. */
@@ -40,6 +37,15 @@ function lay(json: Buffer, { mediaType, pretty, schema }: Layout): Buffer {
   return json.at(-1) === 0x0a ? json : Buffer.concat([json, NEWLINE]);
 }
 
+/** Returns JSON with indentation, to stand at `depth` in a document. Very deeply nested JSON stays compact. */
+export function indented(json: string, depth: number): string {
+  const value = readJson(json);
+  if (indentationOf(value, depth) > MAX_ITEM_GROWTH * json.length) return json;
+  return writeJson(value, 2).replaceAll('\n', `\n${'  '.repeat(depth)}`);
+}
+
+const MAX_ITEM_GROWTH = 16;
+
 /** Indentation can make a deeply nested document hundreds of times as large; such a document stays compact. */
 const SPARE_INDENTATION = 16 * 1024 * 1024;
 
@@ -48,74 +54,6 @@ function indentationOf(value: Json | undefined, depth: number): number {
   if (typeof value === 'object' && value !== null)
     for (const inner of Object.values(value)) spaces += indentationOf(inner, depth + 1);
   return spaces;
-}
-
-/**
- * Returns a list response: head, comma-separated items, tail. Long lists are streamed in parts instead of being
- * concatenated.
- */
-export async function listReply(
-  form: ObjectForm,
-  meta: ListMeta,
-  objects: readonly CachedObject[],
-  { clock, ...layout }: Layout & { readonly clock: Clock },
-): Promise<Reply> {
-  const isNull = form.nullWhenEmpty === true && objects.length === 0;
-  const head = Buffer.from(isNull ? form.listHead(meta).replace(/\[$/, 'null') : form.listHead(meta));
-  const tail = Buffer.from(isNull ? form.listTail.slice(1) : form.listTail);
-  if (layout.mediaType === PROTOBUF) {
-    const list = {
-      head,
-      tail,
-      count: objects.length,
-      itemAt: (index: number) => form.item(objects[index] as CachedObject),
-    };
-    const body = await listInProtobuf(form, meta, objects, { schema: layout.schema, clock });
-    return { ...bytesReply(200, PROTOBUF, body), document: () => Buffer.concat([...listChunks(list)].flat()) };
-  }
-  // The encoded items are kept between counting and writing.
-  const made = form.makesItems ? objects.map((object) => form.item(object)) : undefined;
-  const itemAt = (index: number): Item => made?.[index] ?? form.item(objects[index] as CachedObject);
-  let sizeBytes = head.length + tail.length + Math.max(0, objects.length - 1);
-  for (let index = 0; index < objects.length; index++) sizeBytes += sizeOf(itemAt(index));
-  const list = { head, tail, count: objects.length, itemAt };
-  const plain =
-    layout.mediaType === 'application/json' && !(layout.pretty && sizeBytes <= HANDLER_LIMITS.maxPrettyBytes);
-  if (!plain || sizeBytes <= HANDLER_LIMITS.chunkBytes)
-    return documentReply(200, Buffer.concat([...listChunks(list)].flat(), sizeBytes), layout);
-  const headers = { 'content-type': 'application/json' };
-  const document = () => Buffer.concat([...listChunks(list)].flat(), sizeBytes);
-  return { type: 'chunks', status: 200, headers, chunks: listChunks(list), sizeBytes, document };
-}
-
-interface List {
-  readonly head: Buffer;
-  readonly tail: Buffer;
-  readonly count: number;
-  readonly itemAt: (index: number) => Item;
-}
-
-const sizeOf = ({ before, start, end, after }: Item): number => before.length + end - start + after.length;
-const COMMA = Buffer.from(',');
-
-/** Yields a list's bytes in chunks, as views of the objects, which are not copied before framing. */
-function* listChunks({ head, tail, count, itemAt }: List): Generator<readonly Buffer[]> {
-  let parts: Buffer[] = [head];
-  let sizeBytes = head.length;
-  for (let index = 0; index < count; index++) {
-    const { before, bytes, start, end, after } = itemAt(index);
-    if (index > 0) parts.push(COMMA);
-    if (before.length > 0) parts.push(before);
-    parts.push(bytes.subarray(start, end));
-    if (after.length > 0) parts.push(after);
-    sizeBytes += end - start;
-    if (sizeBytes < HANDLER_LIMITS.chunkBytes) continue;
-    yield parts;
-    parts = [];
-    sizeBytes = 0;
-  }
-  parts.push(tail);
-  yield parts;
 }
 
 /** Gathers the parts of events into pieces of some size, without copying them. No event is split. */

@@ -66,7 +66,17 @@ export function formFor(
 
 const OPEN = Buffer.from('{');
 const NOTHING = Buffer.alloc(0);
-const whole = (bytes: Buffer): Item => ({ before: NOTHING, bytes, start: 0, end: bytes.length, after: NOTHING });
+
+export const wholeItem = (bytes: Buffer): Item => ({
+  before: NOTHING,
+  bytes,
+  start: 0,
+  end: bytes.length,
+  after: NOTHING,
+});
+
+export const textOfItem = ({ before, bytes, start, end, after }: Item): string =>
+  `${before.toString('utf8')}${bytes.toString('utf8', start, end)}${after.toString('utf8')}`;
 
 function plainForm(definition: ResourceDefinition): ObjectForm {
   const apiVersion = apiVersionOf(definition);
@@ -83,7 +93,7 @@ function plainForm(definition: ResourceDefinition): ObjectForm {
     // Items of built-in lists take their type from the list; custom items carry their own.
     item: (object) => {
       const bytes = bytesOf(object);
-      if (!definition.builtIn) return whole(bytes);
+      if (!definition.builtIn) return wholeItem(bytes);
       return {
         before: OPEN,
         bytes,
@@ -106,7 +116,7 @@ function partialForm(definition: ResourceDefinition, metaVersion: string): Objec
   const item = (object: CachedObject): Item => {
     if (!makesItems) return { before: opening, bytes: object.bytes, ...metadataSpan(object.bytes), after: closing };
     const metadata = Buffer.from(writeJson(partialMetadata(definition, object.object())));
-    return { ...whole(metadata), before: opening, after: closing };
+    return { ...wholeItem(metadata), before: opening, after: closing };
   };
   return {
     key: `partial ${metaVersion} ${makesItems}`,
@@ -154,7 +164,7 @@ export function tableForm(
         Buffer.from(']}'),
       ]),
     listHead,
-    item: (object) => whole(row(object)),
+    item: (object) => wholeItem(row(object)),
     makesItems: true,
     listTail: ']}\n',
     bookmark: (resourceVersion, annotations) => {

@@ -11,8 +11,12 @@ export const HANDLER_LIMITS = {
   chunkBytes: 128 * 1024,
   /** How long a read with a resourceVersion waits for the cache. Source: cacher blockTimeout. */
   blockTimeoutMs: 3_000,
+  /** A page at an older revision is served from the watch cache if at most this many events must be undone. */
+  maxUndoneEvents: 10_000,
   /** A watch without timeoutSeconds lasts between this and twice as long. Source: MinRequestTimeout. */
   minWatchSeconds: 1_800,
+  /** A watcher that is behind by at most this many events receives them at once and is up to date. */
+  liveBacklogEvents: 64,
   bookmarkIntervalMs: 60_000,
   /** The last bookmark is sent this long before the watch ends. */
   lastBookmarkMs: 2_000,
@@ -20,8 +24,6 @@ export const HANDLER_LIMITS = {
   stalledWatchMs: 60_000,
   /** Indenting requires decoding, so longer responses are sent as they are stored. */
   maxPrettyBytes: 32 * 1024 * 1024,
-  /** Number of list items that are encoded to protobuf per turn. */
-  protobufItemsPerTurn: 500,
   /** The same limit for YAML, which takes about a hundred times as long to format. */
   maxYamlBytes: 1024 * 1024,
   /** How long one end of a tunnel may make no progress after the other has closed. */

@@ -1,13 +1,15 @@
-import type { CachedObject, CacheEvent, ResourceCache } from '../cache/types.ts';
+import { Pacer } from '../../io/pacer.ts';
+import type { CachedObject, ResourceCache } from '../cache/types.ts';
 import { ApiError } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { decodeContinue, encodeContinue } from '../store/continue.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { INCONSISTENT_CONTINUE, tooLargeResourceVersion } from '../store/store-failure.ts';
-import { listReply } from './encode.ts';
+import { type Chosen, chosen, chosenAt, type PagePlace } from './chosen.ts';
 import { formFor, type ListMeta } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { type ListOptions, listSource, parseListOptions, validateListOptions } from './list-options.ts';
+import { listReply } from './list-reply.ts';
 import type { Reply } from './reply.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { type Selection, select } from './selection.ts';
@@ -46,7 +48,7 @@ export async function readPage(call: ResourceCall, options: ListOptions, selecti
     case 'cache': {
       const cache = call.deps.registry.cache(call.definition);
       await freshen(cache, source.atLeast);
-      return pageOfCache(cache, selection, source.limit);
+      return paged(await chosen(cache, selection, source.limit, call.deps.clock), selection);
     }
     case 'store':
       return pageAt(call, selection, { start: '', revision: source.exactly, limit: options.limit });
@@ -60,29 +62,6 @@ export async function freshen(cache: ResourceCache, atLeast: 'now' | number): Pr
   await cache.ready();
   if (atLeast === 'now') await cache.waitFresh();
   else if (atLeast > 0) await cache.waitFor(atLeast, HANDLER_LIMITS.blockTimeoutMs);
-}
-
-/** Returns the chosen objects of a cache as it is now, in order. */
-export function chosen(cache: ResourceCache, selection: Selection): readonly CachedObject[] {
-  const { namespace, name, everything } = selection;
-  if (everything) return cache.list(namespace);
-  if (name !== undefined && namespace !== '') {
-    cache.checkReadable(namespace, name);
-    const one = cache.get(namespace, name);
-    return one !== undefined && selection.matches(one) ? [one] : [];
-  }
-  return cache.list(namespace).filter((object) => selection.matches(object));
-}
-
-function pageOfCache(cache: ResourceCache, selection: Selection, limit: number): Page {
-  const { revision } = cache;
-  if (limit > 0 && selection.everything) {
-    const { objects, remaining } = cache.page(selection.namespace, '', limit);
-    return paged(objects, remaining, selection, revision);
-  }
-  const all = chosen(cache, selection);
-  const objects = limit === 0 ? all : all.slice(0, limit);
-  return paged(objects, all.length - objects.length, selection, revision);
 }
 
 const listMeta = (revision: number, token: string, selection: Selection, remaining: number): ListMeta => ({
@@ -108,63 +87,22 @@ async function continued(call: ResourceCall, selection: Selection, token: string
 async function pageAt(call: ResourceCall, selection: Selection, place: PagePlace): Promise<Page> {
   const { definition, context, deps } = call;
   const isPlain = !/[\x80-\uffff]/.test(place.start);
-  const held =
+  const cache =
     place.revision > 0 && isPlain
       ? await deps.registry.reads.cacheAt(definition, place.revision, context.signal)
       : undefined;
-  return held === undefined ? pageOfStore(call, selection, place) : pageOfHistory(held, selection, place);
+  const found = cache && (await chosenAt(cache, selection, place, deps.clock));
+  return found === undefined ? pageOfStore(call, selection, place) : paged(found, selection);
 }
 
-interface PagePlace {
-  readonly start: string;
-  readonly revision: number;
-  readonly limit: number;
-}
-
-function pageOfHistory(
-  { cache, since }: { readonly cache: ResourceCache; readonly since: readonly CacheEvent[] },
-  selection: Selection,
-  { start, revision, limit }: PagePlace,
-): Page {
-  const { namespace, everything } = selection;
-  if (everything && since.length === 0) {
-    const { objects, remaining } = cache.page(namespace, start, limit === 0 ? Number.POSITIVE_INFINITY : limit);
-    return paged(objects, remaining, selection, revision);
-  }
-  const from = namespace === '' ? start : `${namespace}/${start}`;
-  const all = undo(cache.list(namespace), since, namespace).filter((object) => pathOf(object) >= from);
-  const matching = everything ? all : all.filter((object) => selection.matches(object));
-  const objects = limit === 0 ? matching : matching.slice(0, limit);
-  return paged(objects, matching.length - objects.length, selection, revision);
-}
-
-/** Returns the objects before `events` happened: of each object the state that its first event replaced. */
-function undo(
-  objects: readonly CachedObject[],
-  events: readonly CacheEvent[],
-  namespace: string,
-): readonly CachedObject[] {
-  const before = new Map<string, CachedObject | undefined>();
-  for (const { object, previous } of events) {
-    const path = pathOf(object);
-    if (!before.has(path) && (namespace === '' || object.namespace === namespace)) before.set(path, previous);
-  }
-  if (before.size === 0) return objects;
-  const kept = objects.filter((object) => !before.has(pathOf(object)));
-  for (const previous of before.values()) if (previous !== undefined) kept.push(previous);
-  return kept.sort((a, b) => (pathOf(a) < pathOf(b) ? -1 : 1));
-}
-
-const pathOf = ({ namespace, name }: CachedObject): string => (namespace === '' ? name : `${namespace}/${name}`);
-
-function paged(objects: readonly CachedObject[], remaining: number, selection: Selection, revision: number): Page {
+function paged({ objects, remaining, revision }: Chosen, selection: Selection): Page {
   const last = objects.at(-1);
   if (remaining === 0 || last === undefined) return { objects, meta: { resourceVersion: String(revision) } };
   return { objects, meta: listMeta(revision, tokenAfter(last, selection, revision), selection, remaining) };
 }
 
 function tokenAfter(last: CachedObject, { namespace }: Selection, revision: number): string {
-  const path = namespace === '' ? pathOf(last) : last.name;
+  const path = namespace === '' ? last.path : last.name;
   return encodeContinue({ start: `${Buffer.from(path).toString('latin1')}\0`, revision });
 }
 
@@ -179,13 +117,20 @@ async function pageOfStore(
   const objects: CachedObject[] = [];
   let from = start;
   let asOf = revision;
-  let readLimit = limit;
+  const pacer = new Pacer(deps.clock);
+  let readLimit = Math.min(limit || STORE_LIMITS.pageObjects, STORE_LIMITS.pageObjects);
   for (;;) {
     const page = await deps.registry.reads
-      .page(definition, selection.namespace, { start: from, limit: readLimit, revision: asOf }, context.signal)
+      .page(
+        definition,
+        selection.namespace,
+        { start: from, limit: readLimit, revision: asOf },
+        { signal: context.signal, pacer },
+      )
       .catch((error: unknown) => explainFuture(call, error, revision));
     asOf = page.revision;
     for (const [index, object] of page.objects.entries()) {
+      if (pacer.isDue()) await pacer.pause();
       if (!selection.matches(object)) continue;
       objects.push(object);
       const left = page.remaining + page.objects.length - index - 1;
@@ -195,7 +140,7 @@ async function pageOfStore(
     }
     if (page.next === undefined) return { objects, meta: { resourceVersion: String(asOf) } };
     from = page.next;
-    readLimit = Math.min(Math.max(readLimit * 2, 1), STORE_LIMITS.maxFilteredPage);
+    readLimit = Math.min(readLimit * 2, STORE_LIMITS.pageObjects);
   }
 }
 
@@ -211,7 +156,7 @@ async function oneOfStore(call: ResourceCall, selection: Selection, revision: nu
   const { definition, context, deps } = call;
   const place = { start: selection.name ?? '', limit: 1, revision };
   const page = await deps.registry.reads
-    .page(definition, selection.namespace, place, context.signal)
+    .page(definition, selection.namespace, place, { signal: context.signal, pacer: new Pacer(deps.clock) })
     .catch((error: unknown) => explainFuture(call, error, revision));
   const objects = page.objects.filter((object) => selection.matches(object));
   return { objects, meta: { resourceVersion: String(page.revision) } };

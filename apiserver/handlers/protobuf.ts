@@ -1,7 +1,7 @@
-import type { Clock } from '../../io/interfaces.ts';
+import type { Pacer } from '../../io/pacer.ts';
 import { Writer } from '../../proto/writer.ts';
 import type { CachedObject } from '../cache/types.ts';
-import { encodeEnvelope, encodeEnvelopeOf } from '../scheme/envelope.ts';
+import { encodeEnvelope, envelopeAround } from '../scheme/envelope.ts';
 import { readJson } from '../scheme/exact-json.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { listMeta, objectMeta, status } from '../scheme/meta-v1.ts';
@@ -9,7 +9,7 @@ import { encodeMessage } from '../scheme/protobuf-encode.ts';
 import { noteRawTexts, rawPathsOf } from '../scheme/raw-extension.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { kind, list, message } from '../scheme/shapes.ts';
-import type { ListMeta, ObjectForm } from './forms.ts';
+import { type ListMeta, type ObjectForm, textOfItem } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import type { EventForm } from './watch-events.ts';
 
@@ -43,32 +43,31 @@ export function documentInProtobuf(json: Buffer, schema: Schema): Buffer {
   return viewOf(encodeEnvelope(object, object.kind === 'Status' && object.apiVersion === 'v1' ? status : schema));
 }
 
-/** Encodes a list of objects of the given shape. Long lists yield to other work periodically. */
+/** Encodes a list of objects of the given shape, in slices. */
 export async function listInProtobuf(
   form: ObjectForm,
   meta: ListMeta,
   objects: readonly CachedObject[],
-  { schema, clock }: { readonly schema: Schema; readonly clock: Clock },
-): Promise<Buffer> {
+  { schema, pacer }: { readonly schema: Schema; readonly pacer: Pacer },
+): Promise<{ readonly chunks: readonly Buffer[]; readonly sizeBytes: number }> {
   const head = readJson(`${form.listHead(meta)}${form.listTail}`) as KubeObject;
   const rawPaths = rawPathsOf({ apiVersion: head.apiVersion, kind: schema.groupVersionKinds?.[0]?.kind });
-  const items: Uint8Array[] = [];
-  const item = new Writer(1024);
-  for (const [index, object] of objects.entries()) {
-    if (index % HANDLER_LIMITS.protobufItemsPerTurn === HANDLER_LIMITS.protobufItemsPerTurn - 1) await clock.turn();
-    const { before, bytes, start, end, after } = form.item(object);
-    const json = `${before.toString('utf8')}${bytes.toString('utf8', start, end)}${after.toString('utf8')}`;
-    item.reset();
+  const pieces: Uint8Array[] = [];
+  const writer = new Writer(1024);
+  encodeMessage({ metadata: head.metadata ?? {} }, anyList, writer);
+  await pacer.each(objects, (object) => {
+    const json = textOfItem(form.item(object));
     const decoded = readJson(json) as JsonObject;
     noteRawTexts(decoded, json, rawPaths);
-    encodeMessage(decoded, schema, item);
-    items.push(item.finish());
-  }
-  const whole = encodeEnvelopeOf(head, (writer) => {
-    encodeMessage({ metadata: head.metadata ?? {} }, anyList, writer);
-    for (const bytes of items) writer.bytes(ITEMS, bytes);
+    const item = writer.open(ITEMS);
+    encodeMessage(decoded, schema, writer);
+    writer.close(item);
+    if (writer.sizeBytes < HANDLER_LIMITS.chunkBytes) return;
+    pieces.push(writer.finish());
+    writer.reset();
   });
-  return viewOf(whole);
+  const chunks = envelopeAround(head, [...pieces, writer.take()]).map(viewOf);
+  return { chunks, sizeBytes: chunks.reduce((sum, { length }) => sum + length, 0) };
 }
 
 const DELIMITED = 2;

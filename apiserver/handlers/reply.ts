@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { CancelSignal } from '../../base/cancel.ts';
+import type { Pacer } from '../../io/pacer.ts';
 
 /** The destination of a long response: a socket with flow control. */
 export interface Sink {
@@ -27,6 +28,8 @@ export type Reply = { readonly document?: Document | undefined } & (
       /** The body in chunks, each a list of buffers. */
       readonly chunks: Iterable<readonly Buffer[]>;
       readonly sizeBytes: number;
+      /** Divides the writing into slices, because a fast client never fills the socket. */
+      readonly pacer: Pacer;
     }
   /**
    * Hands the connection over to another server, for clients that requested an upgrade. `early` holds the bytes that

@@ -1,10 +1,11 @@
-import type { CachedObject } from '../cache/types.ts';
+import { fieldAttribute, labelAttribute, NAME, NAMESPACE, textAttribute } from '../cache/attributes.ts';
+import type { Attribute, CachedObject, Term } from '../cache/types.ts';
 import { badRequest } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { objectInVersion } from '../registry/stored-form.ts';
+import { isCachedVersion, objectInVersion } from '../registry/stored-form.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
-import { type FieldSelector, matchesFields, parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
-import { parseLabelSelector } from '../selectors/label-selector.ts';
+import { matchesFields, parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
+import { labelRequirements, parseLabelSelector } from '../selectors/label-selector.ts';
 
 /** The objects that a list or watch selects. */
 export interface Selection {
@@ -19,6 +20,8 @@ export interface Selection {
   /** The selectors as the client wrote them, for messages. */
   readonly label: string;
   readonly field: string;
+  /** Values that every matching object has, apart from `namespace`; fields come before labels. */
+  readonly terms: readonly Term[];
   matches(object: CachedObject): boolean;
 }
 
@@ -33,6 +36,13 @@ export function select(
   for (const { field } of fields) checkField(definition, field);
   const everything = labels.everything && fields.length === 0;
   const name = requiredValue(fields, 'metadata.name');
+  const attributes = new Map(
+    [...new Set(fields.map(({ field }) => field))].map((one) => [one, attributeOf(definition, one)]),
+  );
+  const fieldTerms = [...attributes].flatMap(([field, attribute]) => {
+    const value = requiredValue(fields, field);
+    return value === undefined ? [] : [{ attribute, value }];
+  });
   const ofMeta = fields.filter(({ field }) => META_FIELDS.has(field));
   const ofObject = fields.filter(({ field }) => !META_FIELDS.has(field));
   return {
@@ -42,17 +52,24 @@ export function select(
     everything,
     label: options.labelSelector,
     field: options.fieldSelector,
+    terms: [...fieldTerms, ...labelTerms(options.labelSelector)],
     matches(object) {
       if (namespace !== '' && object.namespace !== namespace) return false;
       if (everything) return true;
-      // Check the cheap selectors first. Only fields outside metadata need the decoded object.
+      // Check the cheap selectors first. Only fields outside metadata need the object's bytes.
       return (
         matchesFields(ofMeta, (field) => (field === 'metadata.name' ? object.name : object.namespace)) &&
         (labels.everything || labels.matches(object.labels)) &&
-        (ofObject.length === 0 || matchesObject(definition, ofObject, object))
+        (ofObject.length === 0 || matchesFields(ofObject, (field) => attributes.get(field)?.of(object) ?? ''))
       );
     },
   };
+}
+
+/** Returns the term that probably rules out the most events for a watcher, if it has any. */
+export function narrowestTerm({ name, namespace, terms }: Selection): Term | undefined {
+  if (name !== undefined) return { attribute: NAME, value: name };
+  return namespace === '' ? terms[0] : { attribute: NAMESPACE, value: namespace };
 }
 
 const META_FIELDS = new Set(['metadata.name', 'metadata.namespace']);
@@ -70,25 +87,21 @@ function checkField(definition: ResourceDefinition, field: string): void {
   );
 }
 
-/** The values of an object's selectable fields, read once per object and definition. */
-const known = new WeakMap<
-  CachedObject,
-  { readonly definition: ResourceDefinition; readonly texts: Map<string, string> }
->();
-
-function matchesObject(definition: ResourceDefinition, selector: FieldSelector, object: CachedObject): boolean {
-  let memo = known.get(object);
-  if (memo === undefined || memo.definition !== definition) {
-    memo = { definition, texts: new Map() };
-    known.set(object, memo);
-  }
-  const { texts } = memo;
-  return matchesFields(selector, (field) => {
-    let value = texts.get(field);
-    if (value === undefined) {
-      value = definition.fieldSelectors[field]?.(objectInVersion(definition, object)) ?? '';
-      texts.set(field, value);
-    }
-    return value;
-  });
+/** Returns the attribute of a field that `checkField` accepts. */
+function attributeOf(definition: ResourceDefinition, field: string): Attribute {
+  if (field === NAME.id) return NAME;
+  if (field === NAMESPACE.id) return NAMESPACE;
+  if (definition.textFields?.includes(field) && isCachedVersion(definition)) return textAttribute(field);
+  const read = (object: CachedObject): string =>
+    definition.fieldSelectors[field]?.(objectInVersion(definition, object)) ?? '';
+  return fieldAttribute(`${apiVersionOf(definition)} ${field}`, read);
 }
+
+/** Returns the first few terms of a label selector that require one value. */
+const labelTerms = (selector: string): readonly Term[] =>
+  labelRequirements(selector)
+    .filter(({ operator, values }) => operator === 'in' && values.length === 1)
+    .slice(0, MAX_LABEL_TERMS)
+    .map(({ key, values: [value = ''] }) => ({ attribute: labelAttribute(key), value }));
+
+const MAX_LABEL_TERMS = 8;

@@ -1,15 +1,17 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { Pacer } from '../../io/pacer.ts';
 import { sleep } from '../../io/timers.ts';
 import type { CacheEvent, ResourceCache } from '../cache/types.ts';
 import { ApiError, expired, internalError } from '../errors.ts';
 import { WATCH_EXPIRED } from '../store/store-failure.ts';
+import { chosen } from './chosen.ts';
 import { coalesce } from './encode.ts';
 import { HANDLER_LIMITS } from './limits.ts';
-import { chosen, freshen } from './list.ts';
+import { freshen } from './list.ts';
 import type { WatchStart } from './list-options.ts';
 import type { Sink } from './reply.ts';
-import type { Selection } from './selection.ts';
+import { narrowestTerm, type Selection } from './selection.ts';
 import { bookmarkLine, burstOf, type EventForm, errorLine, eventLine, stateLine } from './watch-events.ts';
 
 export interface WatcherOptions {
@@ -73,6 +75,7 @@ export class Watcher {
       unsubscribe = cache.subscribe(
         (events) => this.#take(events),
         (reason) => this.#gap(reason),
+        narrowestTerm(this.#options.selection),
       );
       await this.#catchUp(stop);
       await this.#bookmarks(stop, deadlineMs);
@@ -88,12 +91,12 @@ export class Watcher {
 
   /** Writes the initial state, or the events since the start revision. */
   async #begin(stop: AbortSignal): Promise<void> {
-    const { cache, start, selection, form } = this.#options;
+    const { cache, clock, start, selection, form } = this.#options;
     await freshen(cache, start.atLeast);
     if (start.after !== undefined) return this.#resume(start.after, stop);
-    const objects = start.initialState ? chosen(cache, selection) : [];
-    this.#position = cache.revision;
-    const at = this.#position;
+    const none = { objects: [], revision: cache.revision };
+    const { objects, revision: at } = start.initialState ? await chosen(cache, selection, 0, clock) : none;
+    this.#position = at;
     await this.#writeAll(linesOf(objects, form), stop);
     this.#options.onSent(objects.length);
     if (start.endBookmark) await this.#write([bookmarkLine(form, at, INITIAL_EVENTS_END)], stop);
@@ -104,7 +107,7 @@ export class Watcher {
     this.#position = after;
     if (cache.since(after) !== undefined) return;
     // The revision predates this cache's window or this server's start, but the store may still have it.
-    const { events, upTo } = await cache.storeHistory(after, stop);
+    const { events, upTo } = await cache.storeHistory(after);
     await this.#writeEvents(events, stop);
     this.#position = upTo;
   }
@@ -114,9 +117,10 @@ export class Watcher {
     while (!stop.aborted) {
       const events = this.#options.cache.since(this.#position);
       if (events === undefined) throw expired(WATCH_EXPIRED);
-      if (events.length === 0) {
+      // A short backlog is taken in one step, or a watcher that has to wait for its turns could trail forever.
+      if (events.length <= HANDLER_LIMITS.liveBacklogEvents) {
         this.#live = true;
-        return;
+        return this.#take(events);
       }
       await this.#writeEvents(events, stop);
       this.#position = (events.at(-1) as CacheEvent).resourceVersion;
@@ -194,18 +198,23 @@ export class Watcher {
   }
 
   async #writeEvents(events: readonly CacheEvent[], stop: AbortSignal): Promise<void> {
-    const { selection, form, onSent } = this.#options;
+    const { clock, selection, form, onSent } = this.#options;
     const lines: (readonly Buffer[])[] = [];
-    for (const event of events) {
+    await new Pacer(clock).each(events, (event) => {
       const line = eventLine(event, selection, form);
       if (line !== undefined) lines.push([line]);
-    }
+    });
     onSent(lines.length);
     await this.#writeAll(lines, stop);
   }
 
   async #writeAll(lines: Iterable<readonly Buffer[]>, stop: AbortSignal): Promise<void> {
-    for (const parts of coalesce(lines)) await this.#write(parts, stop);
+    const pacer = new Pacer(this.#options.clock);
+    for (const parts of coalesce(lines)) {
+      if (stop.aborted) return;
+      await this.#write(parts, stop);
+      if (pacer.isDue()) await pacer.pause();
+    }
   }
 
   async #write(parts: readonly Buffer[], stop: AbortSignal): Promise<void> {

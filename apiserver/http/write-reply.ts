@@ -84,6 +84,7 @@ async function writeChunks(
   if (zipped) await writeZipped(response, reply.chunks);
   else {
     for (const chunk of reply.chunks) {
+      if (reply.pacer.isDue()) await reply.pacer.pause();
       if (response.isGone) return;
       if (!response.writeParts(chunk)) await response.drained();
     }

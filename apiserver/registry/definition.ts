@@ -159,6 +159,8 @@ export interface ResourceDefinition {
   readonly rowConditions?: (object: KubeObject) => readonly JsonObject[];
   /** Field selectors beyond metadata.name and metadata.namespace. */
   readonly fieldSelectors: Readonly<Record<string, (object: KubeObject) => string>>;
+  /** Those of `fieldSelectors` that are the string at their own path. Selecting by them decodes no object. */
+  readonly textFields?: readonly string[];
   /** Returns the error for any other field, for kinds with their own message. */
   readonly unknownFieldSelector?: (field: string) => string;
   /** `metadata.namespace` is not a selectable field (some cluster-scoped kinds). */

@@ -2,8 +2,6 @@
 export const REGISTRY_LIMITS = {
   /** From this many concurrent linearizable reads of single objects, they share one read of the store's revision. */
   sharedReads: 4,
-  /** A list at an older revision is served from the watch cache if at most this many events must be undone. */
-  maxUndoneEvents: 1_000,
   /** Number of names tried for a generateName before 409. Source: apiserver maxNameGenerationCreateAttempts. */
   generateNameAttempts: 8,
   /** A generateName is cut to this before five characters are added. Source: apiserver storage/names. */

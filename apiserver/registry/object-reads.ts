@@ -1,6 +1,7 @@
 import type { CancelSignal } from '../../base/cancel.ts';
+import type { Pacer } from '../../io/pacer.ts';
 import { Entry } from '../cache/entry.ts';
-import type { CachedObject, CacheEvent, ResourceCache } from '../cache/types.ts';
+import type { CachedObject, ResourceCache } from '../cache/types.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { eachWithConversions, withConversions } from '../scheme/remote-conversion.ts';
@@ -83,14 +84,11 @@ export class ObjectReads {
     definition: ResourceDefinition,
     revision: number,
     signal: CancelSignal,
-  ): Promise<{ readonly cache: ResourceCache; readonly since: readonly CacheEvent[] } | undefined> {
+  ): Promise<ResourceCache | undefined> {
     const cache = this.#caches.warm(definition);
     if (cache === undefined || cache.revision < revision || cache.since(revision) === undefined) return undefined;
     await this.#store.checkKept(revision, { resource: groupResource(definition), signal });
-    const since = cache.since(revision);
-    return since === undefined || since.length > REGISTRY_LIMITS.maxUndoneEvents || cache.closed.aborted
-      ? undefined
-      : { cache, since };
+    return cache.closed.aborted ? undefined : cache;
   }
 
   /**
@@ -101,7 +99,7 @@ export class ObjectReads {
     definition: ResourceDefinition,
     namespace: string,
     { start, limit, revision }: { readonly start: string; readonly limit: number; readonly revision: number },
-    signal: CancelSignal,
+    { signal, pacer }: { readonly signal: CancelSignal; readonly pacer: Pacer },
   ): Promise<ObjectPage> {
     const root = resourcePrefix(this.#store.prefix, definition);
     const prefix = resourcePrefix(this.#store.prefix, definition, namespace);
@@ -111,14 +109,15 @@ export class ObjectReads {
       { resource: groupResource(definition), signal },
     );
     const cached = this.#caches.cachedAs(definition);
-    const objects = await eachWithConversions(page.items, ({ key, value, revision: written }) => {
+    const entryOf = ({ key, value, revision: written }: StoredValue): Entry => {
       const place = parseObjectPath(cached, key.slice(root.length));
       return new Entry(
         place,
         written,
         readable(key, () => servedBytes(cached, value, written)),
       );
-    });
+    };
+    const objects = await eachWithConversions(page.items, entryOf, pacer);
     const last = page.items.at(-1)?.key.slice(prefix.length);
     const next = page.more && last !== undefined ? `${last}\0` : undefined;
     return { objects, revision: page.revision, next, remaining: page.count - page.items.length };

@@ -36,29 +36,30 @@ export function decodeEnvelope(
 }
 
 /** An object in Kubernetes' protobuf form, in its envelope. */
-export const encodeEnvelope = (object: KubeObject, schema: Schema): Uint8Array =>
-  encodeEnvelopeOf(object, (writer) => encodeMessage(object, schema, writer));
-
-/** Like `encodeEnvelope`, for the message that `write` writes. */
-export function encodeEnvelopeOf(
-  object: Pick<KubeObject, 'apiVersion' | 'kind'>,
-  write: (writer: Writer) => void,
-): Uint8Array {
+export function encodeEnvelope(object: KubeObject, schema: Schema): Uint8Array {
   const writer = new Writer(1024);
+  encodeMessage(object, schema, writer);
+  return Buffer.concat(envelopeAround(object, [writer.take()]));
+}
+
+const OPENING = Uint8Array.from(MAGIC);
+/** An empty contentEncoding and an empty contentType. */
+const CLOSING = Uint8Array.of(field(3), 0, field(4), 0);
+
+/** Returns the pieces of an envelope around the pieces of an encoded message, which are not copied. */
+export function envelopeAround(
+  { apiVersion = '', kind = '' }: Pick<KubeObject, 'apiVersion' | 'kind'>,
+  message: readonly Uint8Array[],
+): readonly Uint8Array[] {
+  const writer = new Writer(128);
   const typeMeta = writer.open(field(1));
-  writer.text(field(1), object.apiVersion ?? '');
-  writer.text(field(2), object.kind ?? '');
+  writer.text(field(1), apiVersion);
+  writer.text(field(2), kind);
   writer.close(typeMeta);
-  const raw = writer.open(field(2));
-  write(writer);
-  writer.close(raw);
-  writer.text(field(3), '');
-  writer.text(field(4), '');
-  const unknown = writer.take();
-  const bytes = new Uint8Array(MAGIC.length + unknown.length);
-  bytes.set(MAGIC);
-  bytes.set(unknown, MAGIC.length);
-  return bytes;
+  // The tag and the length of `raw` are two varints, like the tag and the value of a number.
+  const sizeBytes = message.reduce((sum, { length }) => sum + length, 0);
+  writer.uint64(field(2), sizeBytes);
+  return [OPENING, writer.take(), ...message, CLOSING];
 }
 
 /** runtime.Unknown: typeMeta = 1 {apiVersion = 1, kind = 2}, raw = 2, contentEncoding = 3, contentType = 4. */

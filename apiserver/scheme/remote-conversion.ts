@@ -1,3 +1,4 @@
+import type { Pacer } from '../../io/pacer.ts';
 import { internalError } from '../errors.ts';
 import { copyJson } from './defaults.ts';
 import { writeJson } from './exact-json.ts';
@@ -69,7 +70,11 @@ export async function withConversions<T>(work: () => T): Promise<T> {
 const LIMITS = { rounds: 100, batch: 500 } as const;
 
 /** Like `withConversions`, for many items. Conversions that are requested at the same time are sent together. */
-export async function eachWithConversions<I, T>(items: readonly I[], work: (item: I) => T): Promise<T[]> {
+export async function eachWithConversions<I, T>(
+  items: readonly I[],
+  work: (item: I) => T,
+  pacer?: Pacer,
+): Promise<T[]> {
   const results: T[] = [];
   const known: Map<string, KubeObject>[] = [];
   let open: readonly number[] = items.map((_, index) => index);
@@ -77,6 +82,7 @@ export async function eachWithConversions<I, T>(items: readonly I[], work: (item
     if (round === LIMITS.rounds) throw internalError('an object is converted from version to version without an end');
     const requests = new Map<number, ConversionRequest>();
     for (const index of open) {
+      if (pacer?.isDue()) await pacer.pause();
       const outer = conversions;
       conversions = known[index];
       try {

@@ -18,16 +18,27 @@ export interface Span {
 
 /** Returns the value of property `name` of the object that starts at `start`, or undefined if it has none. */
 export function findProperty(bytes: Buffer, start: number, name: string): Span | undefined {
+  const at = valueStart(bytes, start, name);
+  return at < 0 ? undefined : { start: at, end: skipValue(bytes, at) };
+}
+
+/** Returns the string at a path of property names, or '' if there is none. */
+export function textAt(bytes: Buffer, path: readonly string[]): string {
+  let at = 0;
+  for (const name of path) at = bytes[at] === OPEN_OBJECT ? valueStart(bytes, at, name) : -1;
+  return bytes[at] === QUOTE ? (JSON.parse(bytes.toString('utf8', at, skipString(bytes, at))) as string) : '';
+}
+
+/** Returns the offset of a property's value, or -1. */
+function valueStart(bytes: Buffer, start: number, name: string): number {
   let position = start + 1;
   while (bytes[position] === QUOTE) {
     const keyEnd = skipString(bytes, position);
-    const found = keyEnd - position - 2 === name.length && startsWithAt(bytes, name, position + 1);
-    const valueStart = keyEnd + 1;
-    const valueEnd = skipValue(bytes, valueStart);
-    if (found) return { start: valueStart, end: valueEnd };
+    if (keyEnd - position - 2 === name.length && startsWithAt(bytes, name, position + 1)) return keyEnd + 1;
+    const valueEnd = skipValue(bytes, keyEnd + 1);
     position = bytes[valueEnd] === COMMA ? valueEnd + 1 : valueEnd;
   }
-  return undefined;
+  return -1;
 }
 
 /** Reports whether the bytes from `start` on begin with `text`, which is ASCII. */

@@ -7,10 +7,8 @@ export const STORE_LIMITS = {
   settlePauseMs: 25,
   /** A single-key read that takes longer is retried on another member, because this one may be hung. */
   attemptTimeoutMs: 1_000,
-  /** Objects fetched in one Range when a whole resource is read. Memory per page is bounded by it. */
+  /** Objects fetched in one Range at most. Memory per page is bounded by it. */
   pageObjects: 1_000,
-  /** A filtered page grows up to this many objects per Range while it looks for matches. Source: etcd3 maxLimit. */
-  maxFilteredPage: 10_000,
   /**
    * Objects with a time to live share one lease for this long, so that a flood of events is not a flood of leases.
    * Source: etcd3 lease manager.

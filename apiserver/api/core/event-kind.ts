@@ -18,6 +18,9 @@ export const events = defineKind(event, {
     source: ({ source, reportingComponent = '' }) => source?.component || reportingComponent,
     type: ({ type = '' }) => type,
   },
+  definition: {
+    textFields: ['reason', 'type', ...['kind', 'namespace', 'name', 'uid'].map((part) => `involvedObject.${part}`)],
+  },
   validate: (object) => validateEvent(object, 'reportingComponent'),
   strategy: {
     dependents: 'None',

@@ -41,6 +41,7 @@ export const secrets = defineKind(secret, {
   plural: 'secrets',
   scope: 'Namespaced',
   fieldSelectors: { type: ({ type = '' }) => type },
+  definition: { textFields: ['type'] },
   defaults: (object) => {
     mergeStringData(object);
     object.type ||= 'Opaque';

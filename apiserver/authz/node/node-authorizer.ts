@@ -16,8 +16,10 @@ interface NodeRequest {
   readonly index: NodeIndex;
 }
 
+type Decided = AccessDecision | Promise<AccessDecision>;
+
 /** Resources whose requests are decided object by object; all others follow the rules that all nodes share. */
-const DECIDERS: Readonly<Record<string, (asked: NodeRequest) => AccessDecision>> = {
+const DECIDERS: Readonly<Record<string, (asked: NodeRequest) => Decided>> = {
   '/secrets': readNeeded,
   '/configmaps': readNeeded,
   '/persistentvolumeclaims': (asked) =>
@@ -64,11 +66,11 @@ const PREFIX = 'system:node:';
 export const nodeOf = ({ name, groups }: UserInfo): string | undefined =>
   name.startsWith(PREFIX) && groups.includes('system:nodes') ? name.slice(PREFIX.length) : undefined;
 
-function needed({ node, request, index }: NodeRequest): AccessDecision {
+async function needed({ node, request, index }: NodeRequest): Promise<AccessDecision> {
   const { resource, namespace, name } = request;
   if (name === '') return refused('No Object name found');
   if (resource === 'persistentvolumes' && namespace !== '') return unrelated(node);
-  return index.isNeeded(node, resource, namespace, name) ? ALLOWED : unrelated(node);
+  return (await index.isNeeded(node, resource, namespace, name)) ? ALLOWED : unrelated(node);
 }
 
 const unrelated = (node: string): AccessDecision =>
@@ -79,7 +81,7 @@ function ofNode({ node, request, index }: NodeRequest, resource: Parameters<Node
   return index.isOn(node, resource, request.namespace, request.name) ? ALLOWED : unrelated(node);
 }
 
-function readNeeded(asked: NodeRequest): AccessDecision {
+function readNeeded(asked: NodeRequest): Decided {
   const { verb, subresource, namespace } = asked.request;
   if (!isRead(verb)) return refused('can only read resources of this type');
   if (subresource !== '') return refused('cannot read subresource');
@@ -89,7 +91,7 @@ function readNeeded(asked: NodeRequest): AccessDecision {
 
 const isRead = (verb: string): boolean => verb === 'get' || verb === 'list' || verb === 'watch';
 
-function getNeeded(asked: NodeRequest): AccessDecision {
+function getNeeded(asked: NodeRequest): Decided {
   return onlyGet(asked) ?? needed(asked);
 }
 
@@ -99,12 +101,12 @@ function onlyGet({ request }: NodeRequest): AccessDecision | undefined {
   return request.subresource === '' ? undefined : refused('cannot get subresource');
 }
 
-function updateStatus(asked: NodeRequest): AccessDecision {
+function updateStatus(asked: NodeRequest): Decided {
   const { verb } = asked.request;
   return verb === 'update' || verb === 'patch' ? needed(asked) : refused('can only get/update/patch this type');
 }
 
-function serviceAccount(asked: NodeRequest): AccessDecision {
+function serviceAccount(asked: NodeRequest): Decided {
   const { verb, subresource, name } = asked.request;
   if (verb === 'get' && subresource === '') return readNeeded(asked);
   if (verb !== 'create' || name === '') return refused('can only create tokens for individual service accounts');

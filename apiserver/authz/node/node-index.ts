@@ -1,8 +1,9 @@
+import type { Clock } from '../../../io/interfaces.ts';
+import { Pacer } from '../../../io/pacer.ts';
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
 import type { Pod } from '../../api/core/pod.ts';
-import type { ResourceSlice } from '../../api/resource/resource-slice.ts';
-import type { VolumeAttachment } from '../../api/storage/volume-attachment.ts';
-import type { CachedObject, CacheEvent, ResourceCache } from '../../cache/types.ts';
+import { textAttribute } from '../../cache/attributes.ts';
+import type { CachedObject, ResourceCache } from '../../cache/types.ts';
 import { referencesOfPod, referencesOfVolume, referenceTo } from './references.ts';
 
 /** The watch caches of the resources that tie objects to nodes; undefined: this server does not serve the resource. */
@@ -13,43 +14,62 @@ export interface NodeCaches {
   readonly resourceSlices: ResourceCache | undefined;
 }
 
-interface PodEntry {
-  readonly node: string;
-  readonly references: readonly string[];
-}
+const NODE_NAME = textAttribute('spec.nodeName');
 
-/** Which objects the Pods of each node refer to; follows the caches, so that a decision costs no scan. */
+/**
+ * Which objects the Pods of each node refer to. The Pods of a node come from an index of the watch cache, and a Pod is
+ * decoded only when its node asks for something.
+ */
 export class NodeIndex {
   readonly #caches: NodeCaches;
-  readonly #pods = new Map<string, PodEntry>();
-  /** For each node, the number of its Pods that hold each reference. */
-  readonly #byNode = new Map<string, Map<string, number>>();
+  readonly #clock: Clock;
+  readonly #references = new WeakMap<CachedObject, readonly string[]>();
   /** Secret to the volumes that need it, `secrets a/b` to `pv1`, and back. */
   readonly #volumesOf = new Map<string, Set<string>>();
   readonly #secretsOf = new Map<string, readonly string[]>();
-  readonly #unsubscribe: (() => void)[] = [];
+  #unsubscribe: (() => void) | undefined;
 
-  constructor(caches: NodeCaches) {
+  constructor(caches: NodeCaches, clock: Clock) {
     this.#caches = caches;
+    this.#clock = clock;
   }
 
   /** Resolves when the caches are filled and indexed. Errors: ApiError when one cannot be filled. */
   async start(): Promise<void> {
     await Promise.all(Object.values(this.#caches).map((cache: ResourceCache | undefined) => cache?.ready()));
-    this.#follow(this.#caches.pods, (pod, isGone) => this.#takePod(pod, isGone));
-    this.#follow(this.#caches.persistentVolumes, (volume, isGone) => this.#takeVolume(volume, isGone));
+    const volumes = this.#caches.persistentVolumes;
+    if (volumes === undefined) return;
+    this.#unsubscribe = volumes.subscribe((events) => {
+      for (const { type, object } of events) this.#takeVolume(object, type === 'DELETED');
+    });
+    await new Pacer(this.#clock).each(volumes.listReadable(), (volume) => {
+      // A volume that changed in the meantime was handled by its event.
+      if (volumes.get('', volume.name) === volume) this.#takeVolume(volume, false);
+    });
   }
 
   close(): void {
-    for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    this.#unsubscribe?.();
   }
 
   /** Reports whether a Pod on the node refers to the object, or needs it for a volume. */
-  isNeeded(node: string, resource: string, namespace: string, name: string): boolean {
-    if (resource === 'persistentvolumes') return this.#isVolumeNeeded(node, name);
+  async isNeeded(node: string, resource: string, namespace: string, name: string): Promise<boolean> {
+    const { pods } = this.#caches;
+    if (pods === undefined) return false;
+    const terms = [{ attribute: NODE_NAME, value: node }];
+    await pods.index(terms, '');
     const reference = referenceTo(resource, namespace, name);
-    if (this.#byNode.get(node)?.has(reference)) return true;
-    return [...(this.#volumesOf.get(reference) ?? [])].some((volume) => this.#isVolumeNeeded(node, volume));
+    const wanted = new Set(
+      resource === 'persistentvolumes'
+        ? this.#claimsOf([name])
+        : [reference, ...this.#claimsOf(this.#volumesOf.get(reference) ?? [])],
+    );
+    const pacer = new Pacer(this.#clock);
+    for (const pod of pods.candidates(terms, '')) {
+      if (pacer.isDue()) await pacer.pause();
+      if (NODE_NAME.of(pod) === node && this.#referencesOf(pod).some((one) => wanted.has(one))) return true;
+    }
+    return false;
   }
 
   /** Reports whether `spec.nodeName` of the object is the node. */
@@ -59,48 +79,22 @@ export class NodeIndex {
     namespace: string,
     name: string,
   ): boolean {
-    const object = this.#caches[resource]?.get(namespace, name)?.object();
-    return (object as Pod | VolumeAttachment | ResourceSlice | undefined)?.spec.nodeName === node;
+    const object = this.#caches[resource]?.get(namespace, name);
+    return object !== undefined && NODE_NAME.of(object) === node;
   }
 
-  #isVolumeNeeded(node: string, name: string): boolean {
-    const volume = this.#caches.persistentVolumes?.get('', name)?.object() as PersistentVolume | undefined;
-    const claim = volume && referencesOfVolume(volume)?.claim;
-    return claim !== undefined && this.#byNode.get(node)?.has(claim) === true;
+  #referencesOf(pod: CachedObject): readonly string[] {
+    let references = this.#references.get(pod);
+    if (references === undefined) this.#references.set(pod, (references = referencesOfPod(pod.object() as Pod)));
+    return references;
   }
 
-  #follow(cache: ResourceCache | undefined, take: (object: CachedObject, isGone: boolean) => void): void {
-    if (cache === undefined) return;
-    const onEvents = (events: readonly CacheEvent[]): void => {
-      for (const { type, object } of events) take(object, type === 'DELETED');
-    };
-    this.#unsubscribe.push(cache.subscribe(onEvents));
-    for (const object of cache.listReadable()) take(object, false);
-  }
-
-  #takePod(pod: CachedObject, isGone: boolean): void {
-    const key = `${pod.namespace}/${pod.name}`;
-    const before = this.#pods.get(key);
-    if (before !== undefined) this.#count(before, -1);
-    this.#pods.delete(key);
-    if (isGone) return;
-    const object = pod.object() as Pod;
-    const { nodeName: node } = object.spec;
-    if (!node) return;
-    const entry = { node, references: referencesOfPod(object) };
-    this.#pods.set(key, entry);
-    this.#count(entry, 1);
-  }
-
-  #count({ node, references }: PodEntry, change: 1 | -1): void {
-    let counts = this.#byNode.get(node);
-    if (counts === undefined) this.#byNode.set(node, (counts = new Map()));
-    for (const reference of references) {
-      const count = (counts.get(reference) ?? 0) + change;
-      if (count > 0) counts.set(reference, count);
-      else counts.delete(reference);
-    }
-    if (counts.size === 0) this.#byNode.delete(node);
+  /** Returns references to the claims that volumes are bound to. */
+  #claimsOf(volumes: Iterable<string>): readonly string[] {
+    return [...volumes].flatMap((name) => {
+      const volume = this.#caches.persistentVolumes?.get('', name)?.object() as PersistentVolume | undefined;
+      return (volume && referencesOfVolume(volume)?.claim) ?? [];
+    });
   }
 
   #takeVolume(volume: CachedObject, isGone: boolean): void {

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../io/interfaces.ts';
-import { SortedObjects } from '../../cache/sorted-objects.ts';
+import { ObjectsByPath } from '../../cache/sorted-objects.ts';
 import type { EncodedEvent, EncodedObject } from '../../client/informer.ts';
 import { readJson } from '../../scheme/exact-json.ts';
 import type { KubeObject } from '../../scheme/json.ts';
@@ -25,7 +25,7 @@ export interface MirrorOptions {
 /** A copy of one watch cache on the controllers' thread. Its objects are decoded, and have no managedFields. */
 export class Mirror implements ObjectSource {
   readonly #options: MirrorOptions;
-  readonly #objects = new SortedObjects<MirroredObject>();
+  readonly #objects = new ObjectsByPath<MirroredObject>();
   /** The latest object of each owner, by the owner's uid. */
   readonly #models = new Map<string, KubeObject>();
   readonly #subscribers = new Set<(events: readonly EncodedEvent[]) => void>();
@@ -138,12 +138,12 @@ export class Mirror implements ObjectSource {
     const previous = this.#objects.get(path);
     const owner = ownerReferences?.[0]?.uid ?? '';
     const shared = shareValues(decoded, this.#models.get(owner) ?? this.#latest, previous?.object()) as KubeObject;
-    const object = new MirroredObject(shared);
+    const object = new MirroredObject(previous?.path ?? path, shared);
     if (this.#models.size >= THREAD_LIMITS.models) this.#models.clear();
     this.#models.set(owner, shared);
     this.#latest = shared;
     if (type === 'delete') this.#objects.delete(path);
-    else this.#objects.set(path, object);
+    else this.#objects.set(object);
     return { type: type === 'delete' ? 'DELETED' : previous === undefined ? 'ADDED' : 'MODIFIED', object, previous };
   }
 
@@ -159,9 +159,11 @@ export class Mirror implements ObjectSource {
 }
 
 class MirroredObject implements EncodedObject {
+  readonly path: string;
   readonly #object: KubeObject;
 
-  constructor(object: KubeObject) {
+  constructor(path: string, object: KubeObject) {
+    this.path = path;
     this.#object = object;
   }
 

@@ -8,6 +8,7 @@ import { referencesOfPod } from '../../../apiserver/authz/node/references.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import { FakeCache } from '../controllers/fake-registry.ts';
 import { decoded } from '../kit/decoded.ts';
+import { ManualClock } from '../kit/manual-clock.ts';
 
 const secretRef = { name: 'ref' };
 const pod = decoded(podShape, {
@@ -55,7 +56,7 @@ describe('the permissions of a node', () => {
     volumeAttachments: new FakeCache(),
     resourceSlices: new FakeCache(),
   };
-  const index = new NodeIndex(caches);
+  const index = new NodeIndex(caches, new ManualClock(0));
   let authorizer: Authorizer;
   const volume = (name: string, claim: string): KubeObject => ({
     metadata: { name },

@@ -24,64 +24,40 @@ const key = (name: string) => `/registry/configmaps/ns/${name}`;
 const namesOf = (objects: readonly { readonly name: string }[]) => objects.map(({ name }) => name);
 
 describe('the order index', () => {
-  it('is a sorted map', () => {
-    const commands = fc.array(fc.tuple(fc.boolean(), fc.string({ maxLength: 3 })), { maxLength: 2000 });
+  const pathsOf = (items: readonly { readonly path: string }[]) => items.map(({ path }) => path);
+
+  it('scans and counts from any path, like a sorted list', () => {
+    const command = fc.tuple(fc.boolean(), fc.stringMatching(/^[ab]\/[a-c]{0,3}$/));
+    const commands = fc.array(command, { size: 'max', maxLength: 200 });
+    const starts = fc.stringMatching(/^[a-d]{0,3}$/);
+    const prefixes = fc.constantFrom('', 'a/', 'b/', 'c/');
     fc.assert(
-      fc.property(commands, fc.string({ maxLength: 1 }), (list, prefix) => {
-        const sorted = new SortedObjects<string>();
-        const model = new Map<string, string>();
-        for (const [add, name] of list) {
-          if (add) {
-            sorted.set(name, name);
-            model.set(name, name);
-          } else assert.equal(sorted.delete(name), model.get(name), void model.delete(name) as unknown as string);
+      fc.property(commands, starts, prefixes, fc.nat(20), (list, start, prefix, limit) => {
+        const sorted = new SortedObjects();
+        const model = new Set<string>();
+        for (const [add, path] of list) {
+          if (add) sorted.set({ path });
+          else sorted.delete(path);
+          model[add ? 'add' : 'delete'](path);
         }
-        const expected = [...model.keys()]
-          .filter((name) => name.startsWith(prefix))
-          .sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
-        assert.deepEqual(sorted.scan(prefix), expected);
+        const expected = [...model].filter((path) => path.startsWith(prefix) && path >= prefix + start).sort();
+        assert.deepEqual(pathsOf(sorted.scan(prefix, prefix + start, limit)), expected.slice(0, limit));
+        assert.equal(sorted.count(prefix, prefix + start), expected.length);
         assert.equal(sorted.size, model.size);
       }),
-      { numRuns: 30 },
     );
   });
-  it('returns a page from any key, and the number of remaining items', () => {
-    const names = fc.uniqueArray(fc.stringMatching(/^[ab]\/[a-c]{0,4}$/), { maxLength: 60 });
-    fc.assert(
-      fc.property(
-        names,
-        fc.stringMatching(/^[a-d]{0,3}$/),
-        fc.constantFrom('', 'a/', 'b/', 'c/'),
-        fc.nat(20),
-        (all, start, prefix, limit) => {
-          const sorted = new SortedObjects<string>();
-          for (const name of all) sorted.set(name, name);
-          const expected = sorted.scan(prefix).filter((name) => name >= prefix + start);
-          const { items, remaining } = sorted.page(prefix, prefix + start, limit);
-          assert.deepEqual(items, expected.slice(0, limit));
-          assert.equal(remaining, expected.length - items.length);
-        },
-      ),
-      { numRuns: 300 },
-    );
-  });
+
   it('finds pages across chunks', () => {
-    const sorted = new SortedObjects<number>();
+    const sorted = new SortedObjects();
     const count = CACHE_LIMITS.orderChunk * 5;
-    for (let i = 0; i < count; i++) sorted.set(`ns/${String((i * 7919) % count).padStart(6, '0')}`, (i * 7919) % count);
-    for (let at = 0; at < count; at += 333) {
-      const { items, remaining } = sorted.page('ns/', `ns/${String(at).padStart(6, '0')}`, 700);
-      assert.deepEqual(
-        [items[0], items.length, remaining],
-        [at, Math.min(700, count - at), Math.max(0, count - at - 700)],
-      );
+    const paths = Array.from({ length: count }, (_, i) => `ns/${String(i).padStart(6, '0')}`);
+    for (let i = 0; i < count; i++) sorted.set({ path: paths[(i * 7919) % count] ?? '' });
+    for (let at = 0; at < count; at += 37) {
+      const start = `${paths[at]}\0`;
+      assert.deepEqual(pathsOf(sorted.scan('ns/', start, 700)), paths.slice(at + 1, at + 701));
+      assert.equal(sorted.count('ns/', start), count - at - 1);
     }
-  });
-  it('splits chunks that are full', () => {
-    const sorted = new SortedObjects<number>();
-    for (let i = 0; i < CACHE_LIMITS.orderChunk * 5; i++) sorted.set(String((i * 7919) % 100_000).padStart(6, '0'), i);
-    const keys = sorted.scan('').length;
-    assert.equal(keys, sorted.size);
   });
 });
 
@@ -352,7 +328,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
       assert.deepEqual(texts(cache), texts(fresh));
       assert.equal(cache.revision, kv.revision);
       assert.deepEqual(gaps, [410]);
-      await assert.rejects(cache.storeHistory(backup - 1, new AbortController().signal), { code: 410 });
+      await assert.rejects(cache.storeHistory(backup - 1), { code: 410 });
     });
   }
 

@@ -50,6 +50,10 @@ export class FakeCache implements ResourceCache {
   listReadable(namespace?: string): readonly CachedObject[] {
     return this.list(namespace);
   }
+  async index(): Promise<void> {}
+  candidates(): readonly CachedObject[] {
+    return this.list();
+  }
   checkReadable(): void {}
   page(namespace: string): { readonly objects: readonly CachedObject[]; readonly remaining: number } {
     return { objects: this.list(namespace === '' ? undefined : namespace), remaining: 0 };
@@ -84,15 +88,18 @@ export class FakeCache implements ResourceCache {
   }
 
   #cached(namespace: string, name: string, object: KubeObject): CachedObject {
-    return {
+    const cached: CachedObject = {
       namespace,
       name,
+      path: `${namespace}/${name}`,
       resourceVersion: this.revision,
       bytes: Buffer.from(JSON.stringify(object)),
       labels: {},
       bodyStart: 0,
       object: () => object,
+      remember: (_, read) => read(cached),
     };
+    return cached;
   }
 
   #tell(event: CacheEvent): void {

@@ -9,6 +9,8 @@ import { H2Server } from '../../../apiserver/http/h2-server.ts';
 import { HTTP_LIMITS } from '../../../apiserver/http/limits.ts';
 import { HTTP2_LIMITS } from '../../../http2/limits.ts';
 import { CLIENT_PREFACE, ErrorCode, Flag, FrameType, Setting } from '../../../http2/protocol.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { Pacer } from '../../../io/pacer.ts';
 import { codeName, data, FrameClient, frame, headerBlock, headers, settings, uint32 } from '../../http2/frames.ts';
 import { eventually } from '../../kit/process.ts';
 
@@ -49,7 +51,7 @@ suite('the HTTP/2 of the API server', () => {
     if (request.url === '/large') {
       const part = Buffer.alloc(10_000, 'l');
       const chunks = Array.from({ length: 50 }, () => [part, part]);
-      return { type: 'chunks', status: 200, headers: {}, chunks, sizeBytes: 50 * 20_000 };
+      return { type: 'chunks', pacer: new Pacer(nodeClock), status: 200, headers: {}, chunks, sizeBytes: 50 * 20_000 };
     }
     try {
       return bytesReply(200, 'text/plain', await request.body());

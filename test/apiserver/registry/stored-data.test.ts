@@ -1,13 +1,20 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { configMap } from '../../../apiserver/api/core/config-map.ts';
-import { encodeEnvelope, encodeEnvelopeOf } from '../../../apiserver/scheme/envelope.ts';
+import { encodeEnvelope, envelopeAround } from '../../../apiserver/scheme/envelope.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { encodeMessage } from '../../../apiserver/scheme/protobuf-encode.ts';
 import { readReports } from '../../../apiserver/store/unreadable-report.ts';
+import { Writer } from '../../../proto/writer.ts';
 import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
+
+function encodeEnvelopeOf(object: JsonObject, write: (writer: Writer) => void): Uint8Array {
+  const writer = new Writer(1024);
+  write(writer);
+  return Buffer.concat(envelopeAround(object, [writer.take()]));
+}
 
 /** Tests how a complete server handles values that other programs have stored. */
 

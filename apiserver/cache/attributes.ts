@@ -1,0 +1,25 @@
+import { ownOf } from '../scheme/json.ts';
+import { textAt } from '../store/json-bytes.ts';
+import type { Attribute, CachedObject } from './types.ts';
+
+export const NAME: Attribute = { id: 'metadata.name', isLabel: false, of: ({ name }) => name };
+export const NAMESPACE: Attribute = { id: 'metadata.namespace', isLabel: false, of: ({ namespace }) => namespace };
+
+export const labelAttribute = (key: string): Attribute => ({
+  id: `label ${key}`,
+  isLabel: true,
+  of: ({ labels }) => ownOf(labels, key),
+});
+
+/** A field that `read` computes, once for each object. Fields with the same `id` must have the same values. */
+export const fieldAttribute = (id: string, read: (object: CachedObject) => string): Attribute => ({
+  id,
+  isLabel: false,
+  of: (object) => object.remember(id, read),
+});
+
+/** A field that is the string at a dotted path, or '' if there is none. Reading it does not decode the object. */
+export function textAttribute(path: string): Attribute {
+  const names = path.split('.');
+  return fieldAttribute(path, ({ bytes }) => textAt(bytes, names));
+}

@@ -1,0 +1,47 @@
+import type { Clock } from './interfaces.ts';
+
+/** How long one piece of work may hold the thread. */
+const SLICE_MS = 5;
+/** The steps in a slice if the clock stands still, as it does in the simulator. */
+const SLICE_STEPS = 4_096;
+
+/** The last turn that was handed out on each clock. */
+const lastTurns = new WeakMap<Clock, Promise<void>>();
+
+/**
+ * Divides a long loop into slices, between which other work runs: `if (pacer.isDue()) await pacer.pause()`. Paused loops
+ * continue one at a time, so that many of them together delay a request no longer than one does.
+ */
+export class Pacer {
+  readonly #clock: Clock;
+  #endMs: number;
+  #steps = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#endMs = clock.nowMs() + SLICE_MS;
+  }
+
+  /** Counts a step, and reports whether the slice is over. */
+  isDue(): boolean {
+    return ++this.#steps > SLICE_STEPS || this.#clock.nowMs() >= this.#endMs;
+  }
+
+  /** Resolves when the next slice begins. */
+  async pause(): Promise<void> {
+    const clock = this.#clock;
+    const turn = (lastTurns.get(clock) ?? Promise.resolve()).then(() => clock.turn());
+    lastTurns.set(clock, turn);
+    await turn;
+    this.#steps = 0;
+    this.#endMs = clock.nowMs() + SLICE_MS;
+  }
+
+  /** Calls `visit` for each item, in slices. */
+  async each<T>(items: Iterable<T>, visit: (item: T) => void): Promise<void> {
+    for (const item of items) {
+      if (this.isDue()) await this.pause();
+      visit(item);
+    }
+  }
+}

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { Entry } from '../../../apiserver/cache/entry.ts';
+import { OlderEvents } from '../../../apiserver/cache/older-events.ts';
+import type { CacheEvent } from '../../../apiserver/cache/types.ts';
+import { ManualClock } from '../kit/manual-clock.ts';
+
+it('watchers that resume together share their reads of the store', async () => {
+  const object = new Entry({ namespace: '', name: 'x' }, 1, Buffer.from('{}'));
+  const event = (resourceVersion: number): CacheEvent => ({
+    type: 'ADDED',
+    object,
+    previous: undefined,
+    resourceVersion,
+  });
+  const reads: number[] = [];
+  const older = new OlderEvents(async (after, upTo) => {
+    reads.push(after);
+    return after < 5 ? undefined : Array.from({ length: upTo - after }, (_, i) => event(after + i + 1));
+  }, new ManualClock(0));
+  const results = await Promise.all([7, 8, 4, 6, 3, 7, 9].map((after) => older.between(after, 9)));
+  assert.deepEqual(
+    results.map((events) => events?.map(({ resourceVersion }) => resourceVersion).join('')),
+    ['89', '9', undefined, '789', undefined, '89', ''],
+  );
+  assert.deepEqual(reads, [7, 4, 6]);
+});
