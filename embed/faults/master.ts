@@ -12,8 +12,9 @@ import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
 import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
+import { RESTORING } from '../../member/start/restored-directory.ts';
 import { EmbeddedMachine, type MachineOptions, type Running } from '../machine.ts';
-import { memoryOfMember, peerUrl } from '../member.ts';
+import { type MemberPlace, memoryOfMember, peerUrl } from '../member.ts';
 import { Gate } from './gate.ts';
 import type { CuttableNetwork } from './network.ts';
 
@@ -129,7 +130,7 @@ export class EmbeddedMaster implements Master {
     });
     await restoreEtcdFile(
       config,
-      { ...restoreIo(), ...place.memory, freeDiskBytes: (at) => this.#freeDiskBytes(at) },
+      { ...restoreIo(), ...(place.memory && forRestore(place.memory)), freeDiskBytes: (at) => this.#freeDiskBytes(at) },
       { ...options, path },
     );
   }
@@ -194,4 +195,19 @@ export class EmbeddedMaster implements Master {
     if (this.#frozen === undefined) run();
     else this.#frozen.deferred.push(run);
   }
+}
+
+type Memory = NonNullable<MemberPlace['memory']>;
+
+/** A restore ends by moving its directory. Backends in memory would not move along, so they start in their final place. */
+function forRestore({ disk, backends }: Memory): Memory {
+  const final = (path: string): string => path.replace(`/${RESTORING}/`, '/');
+  return {
+    disk,
+    backends: {
+      open: (path, order) => backends.open(final(path), order),
+      remove: (path) => backends.remove(final(path)),
+      rename: (from, to) => backends.rename(final(from), final(to)),
+    },
+  };
 }
