@@ -11,6 +11,7 @@ import {
   version,
 } from './endpoints/documents.ts';
 import { type HealthChecks, health } from './endpoints/health.ts';
+import { type PastServices, pastRequests } from './endpoints/past.ts';
 import { resources, type VerbHandlers } from './endpoints/resources.ts';
 import { auditedAnswers, auditedRequests } from './filters/audit.ts';
 import { type AuthenticationParts, authentication } from './filters/authentication.ts';
@@ -61,6 +62,7 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
 function serveRoute(server: ChainParts): Handler {
   const serveResource = resources(server, VERBS);
   const serveAggregated = aggregatedApis(server.aggregation, server.identityHeaders);
+  const servePast = server.past && pastRequests(server.past);
   const serveDocument = firstOf([
     readsOnly,
     health(server.health),
@@ -79,6 +81,8 @@ function serveRoute(server: ChainParts): Handler {
         return serveResource(exchange, route);
       case 'aggregated':
         return serveAggregated(exchange, route.api);
+      case 'past':
+        return servePast?.(exchange, route.operation) ?? pageNotFound();
       case 'document':
         return serveDocument(exchange);
       case 'none':
@@ -118,6 +122,7 @@ export type ChainParts = AuthenticationParts &
     readonly aggregation: Parameters<typeof aggregatedApis>[0];
     readonly discovery: Discovery;
     readonly openApi: OpenApi;
+    readonly past?: PastServices;
     readonly tokenIssuer: TokenIssuer;
   };
 

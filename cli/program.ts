@@ -13,6 +13,7 @@ import { downCommand } from './commands/down.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { memberHelp } from './commands/member-help.ts';
+import { diffCommand, historyCommand, undeleteCommand } from './commands/past.ts';
 import { serverCommand } from './commands/server.ts';
 import { snapshotCommand } from './commands/snapshot.ts';
 import { statusCommand } from './commands/status.ts';
@@ -51,6 +52,9 @@ Examples:
     statusCommand(),
     snapshotCommand(),
     backupCommand(exit),
+    historyCommand(),
+    diffCommand(),
+    undeleteCommand(exit),
     clusterCommand(),
     tokenCommand(),
     kubeconfigCommand(),

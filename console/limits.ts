@@ -15,6 +15,8 @@ export const CONSOLE_LIMITS = {
   apiAttemptMs: 3_000,
   /** The delay before a repeatable request is retried after all servers failed. */
   apiPauseMs: 50,
+  /** The timeout of a request for deleted objects or an undelete: a little more than the API server's own. */
+  pastMs: 610_000,
   maxApiSockets: 16,
   /** Largest response from an API server, in bytes. */
   maxAnswerBytes: 64 * 1024 * 1024,

@@ -6,6 +6,7 @@ import { readEvents } from './cluster/events.ts';
 import { currentObject, historyOf, versionAt } from './cluster/history.ts';
 import { type Kind, listPath, readKinds } from './cluster/kinds.ts';
 import { objectPath } from './cluster/object-path.ts';
+import { askPast } from './cluster/past.ts';
 import { pulse } from './cluster/pulse.ts';
 import { restore } from './cluster/restore.ts';
 import { isSecret, masked } from './cluster/secrets.ts';
@@ -17,6 +18,7 @@ import { CONSOLE_LIMITS } from './limits.ts';
 import { lineDiff } from './line-diff.ts';
 import type {
   ApiServerState,
+  DeletedObjects,
   DiffLine,
   History,
   ObjectTree,
@@ -24,6 +26,7 @@ import type {
   Pulse,
   SessionInfo,
   StoreState,
+  Undeletion,
 } from './page/contract.ts';
 import type { Session } from './sessions.ts';
 import type { StoreMembers } from './store/members.ts';
@@ -91,6 +94,7 @@ export function routes(
   });
 
   objectRoutes(app, sessionOf);
+  deletedRoutes(app, sessionOf);
 }
 
 type ObjectQuery = { Querystring: Readonly<Record<string, string | undefined>> };
@@ -140,6 +144,24 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
   app.post('/api/restore', async (request) => {
     const { path, version, seen } = (request.body ?? {}) as Readonly<Record<string, unknown>>;
     return { resourceVersion: await restore(sessionOf(request).api, objectPath(path), version, seen) };
+  });
+}
+
+function deletedRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest) => Session): void {
+  app.get<ObjectQuery>('/api/deleted', async (request): Promise<DeletedObjects> => {
+    const { namespace = '', since } = request.query;
+    return (await askPast(sessionOf(request).api, 'deleted', { namespace, since })) as DeletedObjects;
+  });
+
+  app.post('/api/undelete', async (request): Promise<Undeletion> => {
+    const body = (request.body ?? {}) as Readonly<Record<string, unknown>>;
+    const text = (field: string): string | undefined => (body[field] === undefined ? undefined : String(body[field]));
+    const parameters = {
+      ...Object.fromEntries(['group', 'resource', 'namespace', 'name', 'at'].map((field) => [field, text(field)])),
+      dryRun: body['dryRun'] === true ? 'All' : undefined,
+      skipExisting: body['skipExisting'] === true ? 'true' : undefined,
+    };
+    return (await askPast(sessionOf(request).api, 'undelete', parameters)) as Undeletion;
   });
 }
 

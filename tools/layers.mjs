@@ -130,7 +130,7 @@ const APISERVER_LAYERS = [
   ['authn', 'authz', 'admission', 'crd', 'allocation', 'aggregation', 'audit'],
   ['client'],
   ['controllers'],
-  ['discovery', 'openapi', 'store-check'],
+  ['discovery', 'openapi', 'store-check', 'past'],
   ['handlers'],
   ['http'],
   ['filters'],

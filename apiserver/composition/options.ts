@@ -13,6 +13,7 @@ import type { Extension } from '../client/api-client.ts';
 import type { Thread } from '../controllers/thread/session.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
+import type { PastArchive } from '../past/span.ts';
 import type { KeyPair } from '../pki/certificate.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
 import type { AuthorizationMode, AuthorizationWebhook } from './authorization.ts';
@@ -53,6 +54,10 @@ export interface ServerSettings {
   readonly transformerOf?: TransformerOf;
   /** How much of the store's history is kept; 0: this server does not compact. Default: five minutes. */
   readonly compactionIntervalMs?: number;
+  /** The archive that history, diff and undelete read. Default: they only read the store's own history. */
+  readonly archive?: PastArchive | undefined;
+  /** How often the store's revision is noted, to find the state at a time. Default: only with other requests. */
+  readonly revisionSampleMs?: number | undefined;
   /** Verifies client certificates; published for servers that authenticate the clients of this one. PEM. */
   readonly clientCaPem: string;
   /** Signs certificates that were requested and approved. Undefined if another program signs them. */

@@ -6,6 +6,7 @@ import type { Authenticator } from '../authn/authenticator.ts';
 import { frontProxyUser } from '../authn/front-proxy.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { Discovery } from '../discovery/discovery.ts';
+import type { PastServices } from '../endpoints/past.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
 import { handlerChain } from '../handler-chain.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
@@ -26,6 +27,7 @@ interface HandlerParts {
   readonly aggregation: Aggregation;
   readonly authenticator: Authenticator;
   readonly authorizer: Authorizer;
+  readonly past: PastServices;
   readonly metrics: MetricsRegistry;
   readonly audit: AuditLog | undefined;
   /** Aborted when the server begins to stop: watches end. */
@@ -46,6 +48,7 @@ export function buildRequestHandler(
     aggregation,
     authenticator,
     authorizer,
+    past,
     metrics: register,
     audit,
     stopping,
@@ -77,6 +80,7 @@ export function buildRequestHandler(
     identityHeaders: settings.identityHeaders ?? requestHeaders,
     frontProxyUser: trustsFrontProxies && requestHeaders ? frontProxyUser(requestHeaders) : undefined,
     authorizer,
+    past,
     limit,
     metrics,
     health: healthChecks({ ...settings, stopping: retiring, problem }),

@@ -29,6 +29,8 @@ import { admissionTimers } from '../filters/admission-metrics.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { clusterLookup, clusterNamespaces, clusterObjects, secretLabels, systemSecrets } from '../lookup.ts';
+import { collectorGuard } from '../past/collector-guard.ts';
+import { keepSampling } from '../past/sampling.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { buildAggregation, exportAvailability } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
@@ -74,7 +76,8 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
 
   const plugins: AdmissionPlugin[] = [];
   const timers = admissionTimers(metrics, clock);
-  const storage = buildStorage({ ...settings, admission: admissionChain(plugins, timers), metrics, onError });
+  const admission = admissionChain(plugins, timers);
+  const storage = buildStorage({ ...settings, admission, metrics, onError });
   const { catalog, registry, store } = storage;
 
   const lookup = clusterLookup(catalog, registry);
@@ -143,7 +146,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   // they reject.
   if (authorization.policies !== undefined) plugins.push(escalationCheck(authorization.policies, authorizer));
   if (settings.allowPrivileged === false) plugins.push(noPrivilegedContainers);
-  plugins.push(...admissionPlugins(settings, storage, { authorizer, timers }));
+  plugins.push(collectorGuard(catalog, registry), ...admissionPlugins(settings, storage, { authorizer, timers }));
 
   const aggregation = buildAggregation(storage, { clock, identity: settings.proxyClient }, onError);
   exportAvailability(metrics, aggregation.apis);
@@ -155,7 +158,11 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     stopping,
   );
   const audit = settings.audit === undefined ? undefined : new AuditLog(settings.audit, { metrics, logger });
+  const { storeClock = clock, archive, revisionSampleMs: intervalMs } = settings;
+  if (intervalMs !== undefined) void keepSampling(store, { clock: storeClock, intervalMs, signal: stopping.signal });
+  const past = { store, catalog, admission, authorizer, archive, pools: { ...pools, registry } };
   const handle = buildRequestHandler(settings, {
+    past: { ...past, clock: storeClock, stopping: stopping.signal },
     audit,
     storage,
     aggregation,

@@ -7,7 +7,10 @@ import type { Filter } from './exchange.ts';
 export const authorization =
   ({ authorizer }: { readonly authorizer: Authorizer }): Filter =>
   async (exchange, next) => {
-    await authorize(authorizer, exchange.info, exchange.user, exchange.audit);
+    const { route, info, user, audit } = exchange;
+    // A diff and a list of deleted objects cover many resources, and their handler authorizes each.
+    const isDeferred = route.type === 'past' && !info.isResourceRequest && user.groups.includes('system:authenticated');
+    if (!isDeferred) await authorize(authorizer, info, user, audit);
     return next(exchange);
   };
 

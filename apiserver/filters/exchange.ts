@@ -73,7 +73,7 @@ const STREAMING_SUBRESOURCES: ReadonlySet<string> = new Set(['attach', 'exec', '
 
 /** An Upgrade header alone does not exempt a request from the deadline and from priority and fairness. */
 function isLongRunning(route: Route, info: RequestInfo, request: ApiRequest): boolean {
-  if (info.verb === 'watch' || route.type === 'connect') return true;
+  if (info.verb === 'watch' || route.type === 'connect' || route.type === 'past') return true;
   return route.type === 'aggregated' && (request.wantsUpgrade === true || STREAMING_SUBRESOURCES.has(info.subresource));
 }
 

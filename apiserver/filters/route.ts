@@ -6,6 +6,7 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import type { Connect, Subresource } from '../registry/subresource.ts';
 import type { RequestInfo, Verb } from '../request.ts';
 import { decodePath } from '../scheme/url-path.ts';
+import { type PastOperation, resolvePast } from './past-route.ts';
 import { type ParsedRequest, parseRequest } from './request-info.ts';
 
 /** The destination of a request. */
@@ -27,6 +28,8 @@ export type Route =
       readonly path: string;
     }
   | { readonly type: 'aggregated'; readonly api: APIService }
+  /** History, diff and undelete. */
+  | { readonly type: 'past'; readonly operation: PastOperation }
   /** No route exists. Without `error` the API version is not served either, and the response is a plain-text 404. */
   | { readonly type: 'none'; readonly error?: () => ApiError };
 
@@ -54,6 +57,9 @@ export function resolveRequest(routes: Routes, method: string, url: string): Res
   const sent = mark < 0 ? url : url.slice(0, mark);
   const path = decodePath(sent);
   const parsed = parseRequest(method, path ?? sent, query);
+  const past = resolvePast(parsed.info, query);
+  if (typeof past === 'function') return { info: parsed.info, query, route: { type: 'none', error: past } };
+  if (past !== undefined) return { info: past.info, query, route: { type: 'past', operation: past.operation } };
   return { info: parsed.info, query, route: path === undefined ? BAD_ESCAPE : routeOf(routes, method, parsed) };
 }
 

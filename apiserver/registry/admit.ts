@@ -66,7 +66,7 @@ export async function admitConnection(
 
 /** Runs the validating plugins. Errors: ApiError. */
 export async function admitValidation(
-  { admission }: RegistryParts,
+  { admission }: Pick<RegistryParts, 'admission'>,
   target: WriteTarget,
   change: AdmittedChange,
 ): Promise<Undo> {

@@ -6,6 +6,7 @@ import {
   CompareResult,
   CompareTarget,
   decodeKeyValue,
+  EMPTY_PUT_REQUEST,
   type KeyValue,
   type RangeResponse,
   type TxnRequest,
@@ -17,6 +18,7 @@ import { TransformError } from './encryption/transformer.ts';
 import { LeasePool } from './lease-pool.ts';
 import { STORE_LIMITS } from './limits.ts';
 import { rangeOf } from './range-request.ts';
+import { RevisionTimes } from './revision-times.ts';
 import { type Attempt, storeFailure } from './store-failure.ts';
 import { type ConditionalWrite, writeThroughFailover } from './write-retry.ts';
 
@@ -44,6 +46,14 @@ export type WriteResult =
   /** Another writer won. `current` is the present value, if any. */
   | { readonly done: false; readonly current: StoredValue | undefined };
 
+/** A write of a key that must still be at `expected`; with 0, it must not exist. */
+export interface ConditionalPut {
+  readonly key: string;
+  readonly value: Buffer;
+  readonly expected: number;
+  readonly resource: GroupResource;
+}
+
 export interface StoreCall {
   readonly resource: GroupResource;
   readonly signal?: CancelSignal | undefined;
@@ -62,6 +72,8 @@ export class ObjectStore {
   readonly kv: KvClient;
   /** `/registry`, without a slash at the end. */
   readonly prefix: string;
+  /** When the responses showed each revision. */
+  readonly times = new RevisionTimes();
   readonly #leases: LeasePool;
   readonly #clock: Clock;
   readonly #answered: StoreObserver | undefined;
@@ -123,6 +135,23 @@ export class ObjectStore {
   /** Writes a key that must still be at `expected`. */
   update(key: string, value: Buffer, expected: number, ttlSeconds: number, call: StoreCall): Promise<WriteResult> {
     return this.#put('update', key, value, { expected, ttlSeconds }, call);
+  }
+
+  /** Writes several keys at one revision, while others are `unchanged`. Returns false if a condition fails. */
+  async putAll(puts: readonly ConditionalPut[], unchanged: ReadonlyMap<string, number>): Promise<boolean> {
+    const request: TxnRequest = {
+      compare: [
+        ...puts.map(({ key, expected }) => isAt(key, expected)),
+        ...[...unchanged].map((pair) => isAt(...pair)),
+      ],
+      success: puts.map(({ key, value, resource }) => {
+        const requestPut = { ...EMPTY_PUT_REQUEST, key, value: this.#transformerOf(resource).toStorage(value, key) };
+        return { request: { case: 'requestPut', requestPut } };
+      }),
+      failure: [],
+    };
+    const call = { resource: puts[0]?.resource ?? { group: '', resource: '' } };
+    return (await this.#guard('create', true, call, (o) => this.kv.txn(request, o))).succeeded;
   }
 
   delete(key: string, expected: number, call: StoreCall): Promise<WriteResult> {
@@ -244,6 +273,7 @@ export class ObjectStore {
       const signal = write ? undefined : call.signal;
       const response = await run({ timeoutMs: STORE_LIMITS.callTimeoutMs, ...(signal ? { signal } : {}) });
       this.#seenRevision = typeof response === 'number' ? response : revisionOf(response);
+      this.times.add(this.#seenRevision, this.#clock.wallMs());
       return response;
     } catch (error) {
       hasFailed = true;

@@ -3,6 +3,8 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from '../flags/apiserver-flags.ts';
 import { grouped } from '../flags/apiserver-groups.ts';
+import { ARCHIVE_FLAGS } from '../flags/backup-flags.ts';
+import { FlagReader } from '../flags/flag.ts';
 import { checkApiServer } from '../run/preflight.ts';
 
 /** `keelson apiserver`: one stateless API server. */
@@ -12,7 +14,10 @@ export function apiServerCommand(exit: (code: number) => void): Command {
     .description(
       "Runs one API server. It is stateless: any number can share one store, either a Keelson or an etcd cluster.\nIt takes kube-apiserver's flags.",
     );
-  const given = addFlags(command, grouped([...STORE_FLAGS, PREFIX_FLAG, ...APISERVER_FLAGS]));
+  const given = addFlags(command, [
+    ...grouped([...STORE_FLAGS, PREFIX_FLAG, ...APISERVER_FLAGS]),
+    ...ARCHIVE_FLAGS.map((flag) => ({ ...flag, group: 'The archive that history, diff and undelete read' })),
+  ]);
   command.addHelpText(
     'after',
     `
@@ -26,6 +31,8 @@ Examples:
     const { apiServerSettings, storeSettings } = await import('../flags/apiserver-options.ts');
     const settings = apiServerSettings(given);
     const store = storeSettings(given);
+    const { archiveSettings } = await import('../flags/backup-options.ts');
+    const archive = archiveSettings(new FlagReader(ARCHIVE_FLAGS, given), process.env);
     const [{ createLogger }, { connectKvClient }, { runApiServer }, { runUntilStopped }, { reread }] =
       await Promise.all([
         import('../log.ts'),
@@ -51,7 +58,7 @@ Examples:
       (changed) => Object.assign(tls, changed),
       { logger, what },
     );
-    const server = await runApiServer(settings, kv, logger, { storeServers });
+    const server = await runApiServer(settings, kv, logger, { storeServers, archive });
     const stop = async (): Promise<void> => {
       stopRereading();
       await server.close();

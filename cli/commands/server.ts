@@ -1,16 +1,13 @@
 import { Command } from 'commander';
-import type { KvClient } from '../../client/kv-client.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { APISERVER_FLAGS, PREFIX_FLAG } from '../flags/apiserver-flags.ts';
 import { grouped } from '../flags/apiserver-groups.ts';
-import type { ApiServerSettings } from '../flags/apiserver-options.ts';
 import { withCertificates } from '../flags/backup-options.ts';
 import { type Flag, type Given, isForCompatibility } from '../flags/flag.ts';
 import { MASTER_FLAGS } from '../flags/master-flags.ts';
 import { MEMBER_FLAGS, MEMBER_SECTIONS } from '../flags/member-flags.ts';
 import { guardedMemberOptions } from '../flags/member-options.ts';
 import { memberSettings, withPlaces } from '../flags/member-sources.ts';
-import type { Logger } from '../log.ts';
 import { checkApiServer, checkMember } from '../run/preflight.ts';
 import { isMaster, serveAsMaster } from './server-master.ts';
 
@@ -61,7 +58,9 @@ Examples:
     const starting = runMember(withCertificates({ ...options, busyPollMs }, certificates), logger);
     const kv = starting.then((member) => member.kv);
     kv.catch(() => undefined); // reported by `starting`
-    const serving = startApiServerOn(kv, settings, logger);
+    const serving = import('../run/apiserver.ts').then(({ runApiServer }) =>
+      runApiServer(settings, kv, logger, { archive: options.backup }),
+    );
     const [member, server] = await Promise.all([starting, serving]).catch(async (error: unknown) => {
       await (await starting).close();
       throw error;
@@ -80,15 +79,6 @@ Examples:
       }),
     );
   });
-}
-
-async function startApiServerOn(
-  kv: Promise<KvClient>,
-  settings: ApiServerSettings,
-  logger: Logger,
-): Promise<{ close(): Promise<void> }> {
-  const { runApiServer } = await import('../run/apiserver.ts');
-  return runApiServer(settings, kv, logger);
 }
 
 /** Returns the API server's flags. A flag that both halves have may be given in etcd's spelling. */

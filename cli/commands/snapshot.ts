@@ -5,6 +5,7 @@ import type { Flag, Given } from '../flags/flag.ts';
 import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from '../flags/snapshot-flags.ts';
 import { importSettings, restoreSettings, saveSettings } from '../flags/snapshot-options.ts';
 import { UsageError } from '../usage-error.ts';
+import { inspectCommand } from './snapshot-inspect.ts';
 
 /** `keelson snapshot`: backups of Keelson or etcd, in etcd's file format. */
 export function snapshotCommand(): Command {
@@ -16,6 +17,7 @@ export function snapshotCommand(): Command {
   return command
     .addCommand(saveCommand())
     .addCommand(statusCommand())
+    .addCommand(inspectCommand())
     .addCommand(restoreCommand())
     .addCommand(importCommand());
 }

@@ -123,7 +123,8 @@ async function up(given: Given): Promise<NodeJS.Signals> {
   logLevelOf(flags.text('log-level'));
   const memberArgs = flags.has('grpc-transport') ? [`--grpc-transport=${grpcTransportOf(flags)}`] : [];
   archiveSettings(flags, process.env); // a mistake is reported once, before anything is written
-  for (const { name } of ARCHIVE_FLAGS) if (flags.has(name)) memberArgs.push(`--${name}=${flags.text(name)}`);
+  const archiveArgs = ARCHIVE_FLAGS.flatMap(({ name }) => (flags.has(name) ? [`--${name}=${flags.text(name)}`] : []));
+  memberArgs.push(...archiveArgs);
   const dataDir = flags.directory('data-dir');
   const { planCluster, checkMembers, savePlan, assertPortsFree, keptSettings } = await import('../up/plan.ts');
   const members = flags.has('members') ? flags.integer('members', 1) : undefined;
@@ -171,6 +172,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
       memberArgs,
       apiServerArgs: [
         `--simulated-nodes=${nodes}`,
+        ...archiveArgs,
         ...(given.has('controllers') ? [] : [`--controllers=${CONTROLLERS}`]),
         ...PASSED.flatMap(({ name }) =>
           given.has(name) ? [`--${name}=${absolute(name, given.get(name) ?? '')}`] : [],

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { unencrypted } from '../../apiserver/store/encryption/encryption.ts';
-import type { CheckOptions } from '../../apiserver/store-check/check-store.ts';
+import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { UsageError } from '../usage-error.ts';
 import { storePrefix } from './apiserver-options.ts';

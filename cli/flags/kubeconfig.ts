@@ -11,6 +11,7 @@ import { asUsageErrors, readBytes, readPem, readText } from './files.ts';
 export interface KubeContext {
   readonly apiServers: ApiServers;
   readonly identity: Identity;
+  readonly namespace: string;
 }
 
 type Section = Readonly<Record<string, unknown>>;
@@ -49,6 +50,8 @@ export function readKubeconfig(path: string): KubeContext {
       ...(typeof serverName === 'string' && { serverName }),
     },
     identity: identityOf(user, pem, path),
+    namespace:
+      typeof context['namespace'] === 'string' && context['namespace'] !== '' ? context['namespace'] : 'default',
   };
 }
 

@@ -6,7 +6,10 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { formatAddress } from '../../io/node/address.ts';
 import { ensureLeaves, type Leaf } from '../certs/leaves.ts';
 import type { ApiServerSettings } from '../flags/apiserver-options.ts';
+import { ARCHIVE_FLAGS } from '../flags/backup-flags.ts';
+import { archiveSettings } from '../flags/backup-options.ts';
 import { readPem } from '../flags/files.ts';
+import { FlagReader } from '../flags/flag.ts';
 import { runApiServer } from '../run/apiserver.ts';
 import { reread } from '../run/reread.ts';
 import type { Ending } from '../run/shutdown.ts';
@@ -60,7 +63,8 @@ export class MasterApiServer {
     const trusted = pemBlocks(authorities['sa.pub']).map(({ pem }) => pem);
     const serviceAccountKeys = [...trusted, ...(settings.serviceAccountKeys ?? [])];
     const { kubelets, stop } = this.#kubeletAccess();
-    const options = { keys: await clusterKeys(paths), ownRoutes };
+    const archive = archiveSettings(new FlagReader(ARCHIVE_FLAGS, this.#master.given), process.env);
+    const options = { keys: await clusterKeys(paths), ownRoutes, archive };
     const server = await runApiServer(
       { ...settings, port: this.#port, serviceAccountKeys, kubelets },
       kv,

@@ -19,6 +19,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 import { workloads } from '../../workloads/workloads.ts';
 import type { ApiServerSettings } from '../flags/apiserver-options.ts';
+import type { ArchiveSettings } from '../flags/backup-options.ts';
 import type { Logger } from '../log.ts';
 import { UsageError } from '../usage-error.ts';
 import { openAudit } from './audit.ts';
@@ -41,6 +42,8 @@ export interface RunOptions {
   /** Defaults to the keys in --cert-dir. */
   readonly keys?: ClusterKeys;
   readonly ownRoutes?: ApiServerOptions['ownRoutes'];
+  /** The archive that history, diff and undelete read. */
+  readonly archive?: ArchiveSettings | undefined;
   /** The server shares its process with the caller, so it starts no thread and does not manage the memory. */
   readonly isEmbedded?: boolean;
 }
@@ -67,6 +70,7 @@ export async function runApiServer(
     random = nodeRandom,
     keys: given,
     ownRoutes,
+    archive: archived,
     isEmbedded = false,
   }: RunOptions = {},
 ): Promise<ApiServer> {
@@ -90,7 +94,11 @@ export async function runApiServer(
   const signing = settings.serviceAccountSigningKey ?? pki.serviceAccountKeyPem;
   const verifying = verifyingKeys(settings, signing);
   const audit = settings.audit === undefined ? {} : { audit: await openAudit(settings.audit, logger) };
+  const archive = archived && (await import('../past/archive.ts')).openPastArchive(archived);
   const server = await startApiServer({
+    archive,
+    // A cluster inside a test stays idle between the test's requests.
+    revisionSampleMs: isEmbedded ? undefined : 1_000,
     ...audit,
     ...(ownRoutes === undefined ? {} : { ownRoutes }),
     clock,
@@ -170,6 +178,7 @@ export async function runApiServer(
       stopIssuers?.();
       stopAuthorizers?.();
       encryption.stop();
+      archive?.close();
       return server.close();
     },
   };

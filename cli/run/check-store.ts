@@ -82,4 +82,4 @@ export function reportText({ prefix, revision, objects, findings }: CheckReport)
 }
 
 /** Keys and field names come from the store and must not control the terminal. */
-const printable = (line: string): string => line.replace(/\p{Cc}/gu, (found) => encodeURIComponent(found));
+export const printable = (line: string): string => line.replace(/\p{Cc}/gu, (found) => encodeURIComponent(found));

@@ -33,6 +33,8 @@ export interface ApiRequest {
   readonly repeatable?: boolean;
   /** Retry until the deadline instead of once per server. */
   readonly persistent?: true;
+  /** The deadline of all attempts together, if it is not the usual one. */
+  readonly timeoutMs?: number;
 }
 
 export interface ApiAnswer {
@@ -71,7 +73,7 @@ export class ApiClient {
   async send(request: ApiRequest): Promise<ApiAnswer> {
     const { urls } = this.#servers;
     const isRepeatable = request.repeatable ?? (request.method ?? 'GET') === 'GET';
-    const untilMs = Date.now() + CONSOLE_LIMITS.apiMs;
+    const untilMs = Date.now() + (request.timeoutMs ?? CONSOLE_LIMITS.apiMs);
     for (let tries = 1; ; tries++) {
       const at = this.#at;
       const leftMs = Math.max(1, untilMs - Date.now());

@@ -9,6 +9,9 @@ export interface Kind {
   /** The group version's path, such as `/apis/apps/v1`. `plural` follows it, such as `deployments`. */
   readonly root: string;
   readonly plural: string;
+  readonly group: string;
+  readonly singular: string;
+  readonly shortNames: readonly string[];
 }
 
 const DISCOVERY = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
@@ -33,6 +36,8 @@ interface Group {
     readonly version: string;
     readonly resources?: readonly {
       readonly resource: string;
+      readonly singularResource?: string;
+      readonly shortNames?: readonly string[];
       readonly responseKind?: { readonly kind: string };
       readonly scope: string;
       readonly verbs?: readonly string[];
@@ -44,7 +49,7 @@ function kindsOf({ metadata, versions = [] }: Group): readonly Kind[] {
   const group = metadata?.name ?? '';
   const found = new Map<string, Kind>();
   for (const { version, resources = [] } of versions) {
-    for (const { resource, responseKind, scope, verbs = [] } of resources) {
+    for (const { resource, responseKind, scope, verbs = [], singularResource = '', shortNames = [] } of resources) {
       if (found.has(resource) || !verbs.includes('list')) continue;
       found.set(resource, {
         kind: responseKind?.kind ?? resource,
@@ -52,6 +57,9 @@ function kindsOf({ metadata, versions = [] }: Group): readonly Kind[] {
         namespaced: scope === 'Namespaced',
         root: group === '' ? `/api/${version}` : `/apis/${group}/${version}`,
         plural: resource,
+        group,
+        singular: singularResource,
+        shortNames,
       });
     }
   }

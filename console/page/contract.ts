@@ -151,3 +151,34 @@ export interface DiffLine {
 export interface Failure {
   readonly message: string;
 }
+
+/** The name of an object, as the API server reports it for deleted ones. */
+export interface PastName {
+  readonly group: string;
+  readonly resource: string;
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export interface PastPoint {
+  readonly revision: number;
+  readonly time?: string;
+}
+
+export interface DeletedObjects {
+  /** Newest first. */
+  readonly objects: readonly (PastName & { readonly deleted: PastPoint })[];
+  readonly notes: readonly string[];
+}
+
+/** The result of an undelete or of its dry run. */
+export interface Undeletion {
+  readonly point: PastPoint;
+  /** Whether names that are taken prevent it. */
+  readonly blocked: boolean;
+  readonly objects: readonly (PastName & {
+    readonly outcome: 'restored' | 'exists' | 'conflict' | 'skipped' | 'failed';
+    readonly notes: readonly string[];
+  })[];
+}

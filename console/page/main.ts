@@ -1,5 +1,6 @@
 import { forgetSession, get, isSignedOut, signOut } from './api.ts';
 import type { SessionInfo } from './contract.ts';
+import { deletedView } from './deleted.ts';
 import { h, update } from './dom.ts';
 import { membersView } from './members.ts';
 import { actionBegins, failure, notice } from './notice.ts';
@@ -25,15 +26,16 @@ const homeOf = (name: string): string => /^system:serviceaccount:([^:]+):/.exec(
 /** Returns the namespace that an address refers to, or undefined if the address is not about objects. */
 function namespaceOf(address: string): string | undefined {
   if (address.startsWith('/')) return /\/namespaces\/([^/]+)\//.exec(address)?.[1] ?? '';
-  return /^objects\/([^/]*)/.exec(address)?.[1];
+  return /^(?:objects|deleted)\/([^/]*)/.exec(address)?.[1];
 }
 
 /**
  * Returns the view for an address. `#/api/…` and `#/apis/…` show the object with that API path, `#objects/NAMESPACE`
- * shows a namespace's objects, and `#objects/NAMESPACE/FILTER` filters them.
+ * shows a namespace's objects, `#objects/NAMESPACE/FILTER` filters them, and `#deleted/NAMESPACE` shows deleted ones.
  */
 function viewOf(info: SessionInfo, address: string): View {
   if (/^\/apis?\//.test(address)) return objectView(address);
+  if (address.startsWith('deleted')) return deletedView(decodeURIComponent(namespace));
   if (info.members && !address.startsWith('objects')) return membersView(info);
   return objectsView(decodeURIComponent(namespace), decodeURIComponent(address.split('/')[2] ?? ''));
 }
@@ -53,12 +55,14 @@ function route(): void {
   const address = location.hash.slice(1);
   namespace = namespaceOf(address) ?? namespace;
   const isMembers = session.members && (address === '' || address === 'members');
+  const isDeleted = address.startsWith('deleted');
   const link = (href: string, text: string, isCurrent: boolean): HTMLElement =>
     h('a', { href, 'aria-current': isCurrent && 'page' }, text);
   update(
     nav,
     session.members && link('#members', 'Members', isMembers),
-    link(`#objects/${namespace}`, 'Objects', !isMembers),
+    link(`#objects/${namespace}`, 'Objects', !isMembers && !isDeleted),
+    link(`#deleted/${namespace}`, 'Deleted', isDeleted),
   );
   show(viewOf(session, address));
 }

@@ -15,13 +15,16 @@ const NAMES: Readonly<Record<string, string>> = {
 export const nameOf = (namespace: string): string => NAMES[namespace] ?? namespace;
 
 /** Creates the namespace selector: a list, or a text input for users who may not list namespaces. */
-export function namespaceField(namespace: string): { readonly element: HTMLElement; run(signal: AbortSignal): void } {
+export function namespaceField(
+  namespace: string,
+  view: 'objects' | 'deleted' = 'objects',
+): { readonly element: HTMLElement; run(signal: AbortSignal): void } {
   const list = h('select', { id: 'namespace' }, optionOf(namespace, true));
   const text = h('input', { id: 'namespace', value: namespace, autocomplete: 'off', spellcheck: 'false' });
   const element = h('span', { class: 'field' }, h('label', { for: 'namespace' }, 'Namespace'), list);
   for (const field of [list, text])
     field.onchange = () => {
-      location.hash = `objects/${encodeURIComponent(field.value.trim())}`;
+      location.hash = `${view}/${encodeURIComponent(field.value.trim())}`;
     };
   const refresh = async (): Promise<void> => {
     const names = await get<readonly string[] | null>('/api/namespaces');
@@ -29,7 +32,7 @@ export function namespaceField(namespace: string): { readonly element: HTMLEleme
       if (list.isConnected) list.replaceWith(text);
       return;
     }
-    const all = [...new Set([CLUSTER, EVERYWHERE, ...names, namespace])];
+    const all = [...new Set([...(view === 'objects' ? [CLUSTER] : []), EVERYWHERE, ...names, namespace])];
     update(list, ...all.map((name) => optionOf(name, name === namespace)));
   };
   // Ignore errors: the objects are refreshed more often, and that refresh reports them.

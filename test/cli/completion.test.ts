@@ -20,7 +20,7 @@ const ROWS: readonly (readonly [line: readonly string[], offered: readonly strin
   [['sna'], ['snapshot']],
   [
     ['snapshot', ''],
-    ['import', 'restore', 'save', 'status'],
+    ['import', 'inspect', 'restore', 'save', 'status'],
   ],
   [['up', '--mem'], ['--members']],
   [['member', '--listen-peer'], ['--listen-peer-urls']],

@@ -221,6 +221,24 @@ describe('the console in a browser', {
     await browser.waitFor(/ConfigMap short-lived has been deleted[\s\S]*Last state\s+apiVersion: v1/);
   });
 
+  it('lists a deleted namespace, and undeletes it after a dry run', async () => {
+    const uid = ['get', 'deployment/till', '--namespace=shop', '--output=jsonpath={.metadata.uid}'];
+    await kubectl.ok(['create', 'namespace', 'shop']);
+    await kubectl.ok(['create', 'deployment', 'till', '--image=nginx', '--namespace=shop']);
+    const original = await kubectl.ok(uid);
+    await kubectl.ok(['delete', 'namespace', 'shop']);
+    await browser.click('Deleted');
+    await browser.waitFor(/Namespace shop/, 60_000);
+    await picture('deleted');
+    await browser.click('Undelete Namespace shop');
+    await browser.waitFor(/Deployment till\s+to restore/, 60_000);
+    await picture('undelete');
+    await browser.click('Undelete');
+    await browser.waitFor(/Restored \d+ objects/, 60_000);
+    await browser.click('Close');
+    assert.equal(await kubectl.ok(uid), original);
+  });
+
   it('waits for an unresponsive cluster, and then shows the page in the address', async () => {
     const source = `{
       const real = fetch;

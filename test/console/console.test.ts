@@ -194,6 +194,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     const api = new ApiClient({ urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] }, {});
     const kinds = ['pods', 'ships', 'secrets', 'deleted'].map((resource) => ({
       ...{ kind: resource, resource, plural: resource, namespaced: true, root: '/api/v1' },
+      ...{ group: '', singular: '', shortNames: [] },
     }));
     try {
       const { roots, ...rest } = await objectTree(api, kinds, 'default');

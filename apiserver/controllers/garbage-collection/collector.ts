@@ -84,6 +84,7 @@ class GarbageCollector implements ObjectListener {
 
   observe(key: string, object: CachedObject): void {
     const { uid, owners, deletion } = ownershipOf(object.bytes);
+    this.#owners.seen(uid, object.resourceVersion);
     const before = this.#dependents.set(key, uid, owners);
     if (before !== undefined) this.#release(before.owners);
     if (deletion === 'foreground') this.#waiting.set(uid, key);
@@ -92,9 +93,9 @@ class GarbageCollector implements ObjectListener {
     if (this.#isFilled && dependent !== undefined && deletion === undefined) this.#checkOwners(dependent);
   }
 
-  vanished(key: string, uid: string): void {
+  vanished(key: string, uid: string, revision?: number): void {
     this.#waiting.delete(uid);
-    this.#owners.gone(uid);
+    this.#owners.gone(uid, revision);
     if (this.#dependents.get(key)?.uid === uid) this.#release(this.#dependents.delete(key)?.owners ?? []);
     for (const dependent of this.#dependents.of(uid)) this.#queue.add(dependent.key);
   }
@@ -131,7 +132,7 @@ class GarbageCollector implements ObjectListener {
       if (state.deletion === 'orphan') await this.#orphan(key, state);
       else if (state.deletion === 'foreground') await this.#finishForeground(key, state);
       else if (state.deletion === undefined && state.owners.length > 0)
-        await this.#collect(key, state, String(object.resourceVersion));
+        await this.#collect(key, state, object.resourceVersion);
     } catch (error) {
       if (error instanceof UnknownKind) this.#unknown.add(key);
       else if (isConflict(error)) this.#queue.addAfter(key, CONTROLLER_LIMITS.changedRetryMs);
@@ -140,10 +141,10 @@ class GarbageCollector implements ObjectListener {
   }
 
   /** Deletes an object without owners, or takes the references away that hold nothing. */
-  async #collect(key: string, state: Ownership, resourceVersion: string): Promise<void> {
+  async #collect(key: string, state: Ownership, revision: number): Promise<void> {
     const { uid, owners } = state;
     const states = new Map<OwnerReference, OwnerState>();
-    for (const owner of owners) states.set(owner, await this.#owners.stateOf(owner, key, uid));
+    for (const owner of owners) states.set(owner, await this.#owners.stateOf(owner, { key, uid, revision }));
     const inState = (wanted: OwnerState): readonly OwnerReference[] =>
       owners.filter((owner) => states.get(owner) === wanted);
     // A cluster-wide object cannot belong to a namespaced one: it is left alone, whatever else it refers to.
@@ -154,7 +155,7 @@ class GarbageCollector implements ObjectListener {
       if (idle.length > 0) await this.#removeOwners(key, uid, idle);
       return;
     }
-    const preconditions = { uid, resourceVersion };
+    const preconditions = { uid, resourceVersion: String(revision) };
     const dependents = this.#dependents.of(uid);
     if (waiting.length === 0 || dependents.size === 0)
       return this.#delete(key, { propagationPolicy: policyOf(state), preconditions });

@@ -24,24 +24,43 @@ interface Place {
   readonly namespace: string;
 }
 
+/** An undelete brings a UID back, so an absence only holds for dependents that were written until `revision`. */
+interface Absence {
+  readonly revision: number;
+  /** Whether the UID exists in another namespace. */
+  readonly isElsewhere: boolean;
+}
+
+/** The object that refers to an owner, as of the revision that wrote it. */
+interface Referrer {
+  readonly key: string;
+  readonly uid: string;
+  readonly revision: number;
+}
+
 /** Determines which owners exist. It uses the watch caches, and confirms with the store that an owner is gone. */
 export class Owners {
   readonly #services: ControllerServices;
   readonly #resources: FollowedResources;
-  /**
-   * Owners known to be absent, oldest first: UIDs, and locations that do not hold a UID. The value is true if the UID
-   * exists in another namespace.
-   */
-  readonly #absent = new Map<string, boolean>();
+  /** Owners known to be absent, oldest first: UIDs, and locations that do not hold a UID. */
+  readonly #absent = new Map<string, Absence>();
+  /** The newest revision of any object that was observed. */
+  #revision = 0;
 
   constructor(services: ControllerServices, resources: FollowedResources) {
     this.#services = services;
     this.#resources = resources;
   }
 
-  /** Records that the object with this UID was deleted. UIDs are never reused. */
-  gone(uid: string): void {
-    this.#remember(uid, false);
+  /** Records that the object with this UID existed at a revision. */
+  seen(uid: string, revision: number): void {
+    this.#revision = Math.max(this.#revision, revision);
+    this.#absent.delete(uid);
+  }
+
+  /** Records that the object with this UID was deleted. */
+  gone(uid: string, revision = this.#revision): void {
+    this.#remember(uid, { revision, isElsewhere: false });
   }
 
   /** Forgets which owners are gone, so that the store is read again. */
@@ -56,14 +75,16 @@ export class Owners {
     return cached !== undefined && servedUid(cached.bytes) === owner.uid;
   }
 
-  /** `dependent`: the key and the uid of the object that refers to the owner. Errors: UnknownKind; ApiError of the store. */
-  async stateOf(owner: OwnerReference, dependent: string, dependentUid: string): Promise<OwnerState> {
+  /** Returns the state of a reference's target. Errors: UnknownKind; ApiError of the store. */
+  async stateOf(owner: OwnerReference, referrer: Referrer): Promise<OwnerState> {
+    const { key: dependent, uid: dependentUid, revision } = referrer;
     const place = this.#placeOf(owner, dependent);
     if (place?.definition.scope === 'Namespaced' && place.namespace === '') {
       if (this.#isElsewhere(owner, place)) await this.#report(owner, dependent, dependentUid);
       return 'impossible';
     }
-    if (this.#absent.has(owner.uid)) return 'absent';
+    const deleted = this.#absent.get(owner.uid);
+    if (deleted !== undefined && (place === undefined || revision <= deleted.revision)) return 'absent';
     if (place === undefined) throw new UnknownKind(`${owner.apiVersion} ${owner.kind}`);
     const { definition, namespace } = place;
     const cache = this.#resources.cacheOf(definition);
@@ -74,14 +95,15 @@ export class Owners {
       if (uid === owner.uid) return deletion === 'foreground' ? 'waiting' : 'solid';
     }
     const id = [owner.uid, owner.apiVersion, owner.kind, namespace, owner.name].join(' ');
-    let isElsewhere = this.#absent.get(id);
-    if (isElsewhere === undefined) {
+    let absence = this.#absent.get(id);
+    if (absence === undefined || revision > absence.revision) {
+      const readAfter = Math.max(this.#revision, revision);
       const live = await unless(this.#services.registry.get(definition, namespace, owner.name), isNotFound);
       if (live !== undefined && live.metadata?.uid === owner.uid) return isWaiting(live) ? 'waiting' : 'solid';
-      isElsewhere = this.#isElsewhere(owner, place);
-      this.#remember(id, isElsewhere);
+      absence = { revision: readAfter, isElsewhere: this.#isElsewhere(owner, place) };
+      this.#remember(id, absence);
     }
-    if (isElsewhere) await this.#report(owner, dependent, dependentUid);
+    if (absence.isElsewhere) await this.#report(owner, dependent, dependentUid);
     return 'absent';
   }
 
@@ -92,8 +114,8 @@ export class Owners {
     return { definition, namespace };
   }
 
-  #remember(id: string, isElsewhere: boolean): void {
-    this.#absent.set(id, isElsewhere);
+  #remember(id: string, absence: Absence): void {
+    this.#absent.set(id, absence);
     if (this.#absent.size <= CONTROLLER_LIMITS.absentOwners) return;
     const [oldest = ''] = this.#absent.keys();
     this.#absent.delete(oldest);

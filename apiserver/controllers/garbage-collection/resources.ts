@@ -21,8 +21,8 @@ type Followed = FollowedResource & { readonly stop: () => void };
 export interface ObjectListener {
   /** Called for an existing or changed object. */
   observe(key: string, object: CachedObject): void;
-  /** Called when the object with this UID is permanently gone. */
-  vanished(key: string, uid: string): void;
+  /** Called when the object with this UID is gone, with the revision of its deletion if that is known. */
+  vanished(key: string, uid: string, revision?: number): void;
   /** A cache has missed changes. After a restore of the store, deleted objects may exist again. */
   reloaded(): void;
   /** Called when the catalog changes, so that a previously unknown kind may be known. */
@@ -223,7 +223,7 @@ export class FollowedResources {
   #take(definition: ResourceDefinition, { type, object, previous }: CacheEvent): void {
     const key = keyOf(definition, object.namespace, object.name);
     if (type === 'DELETED') {
-      this.#listener.vanished(key, servedUid(object.bytes));
+      this.#listener.vanished(key, servedUid(object.bytes), object.resourceVersion);
       return;
     }
     // After a gap in the history, an object that was deleted and recreated looks modified.

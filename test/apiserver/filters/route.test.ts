@@ -32,6 +32,7 @@ function outcome(request: string): string {
   const { info, route } = resolveRequest(routes, method, url);
   if (route.type === 'none') return String(route.error?.().code ?? 404);
   if (route.type === 'document' || route.type === 'aggregated') return `${route.type} ${info.path}`;
+  if (route.type === 'past') return `${route.operation} ${info.verb} ${info.resource} ${info.namespace}:${info.name}`;
   const resource = [route.definition.plural, route.subresource?.name].filter(Boolean).join('/');
   const verb = route.type === 'connect' ? `connect${route.path}` : route.verb;
   return `${verb} ${resource} ${info.namespace}:${info.name}`;

@@ -1,5 +1,5 @@
 import { type Node, node as nodeShape } from '../../../apiserver/api/core/node.ts';
-import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type Service, service as serviceShape } from '../../../apiserver/api/core/service.ts';
 import {
   type Endpoint,
@@ -22,6 +22,7 @@ import {
   portOn,
   reachablePods,
   referenceTo,
+  seemsIncomplete,
   selectedPods,
 } from './service-pods.ts';
 import { TriggerTimes, withTriggerTime } from './trigger-times.ts';
@@ -57,6 +58,9 @@ export function endpointSliceController(): ControllerRecord {
     ],
     begin: () => triggers.forgetAll(),
     async reconcile(key, tools) {
+      const first = triggers.isNew(key) ? tools.get(serviceShape, key.namespace, key.name) : undefined;
+      if (first !== undefined && seemsIncomplete(tools, first, tools.controlledBy(sliceShape, first)[0]))
+        await tools.fresh(sliceShape, podShape);
       const service = tools.get(serviceShape, key.namespace, key.name);
       if (service === undefined) triggers.forget(key);
       // A deleted Service's slices are garbage collected.

@@ -5,7 +5,7 @@ import {
   type Endpoints,
   endpoints as endpointsShape,
 } from '../../../apiserver/api/core/endpoints.ts';
-import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type Service, service as serviceShape } from '../../../apiserver/api/core/service.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
@@ -21,6 +21,7 @@ import {
   portOn,
   reachablePods,
   referenceTo,
+  seemsIncomplete,
   selectedPods,
 } from './service-pods.ts';
 import { TriggerTimes, withTriggerTime } from './trigger-times.ts';
@@ -44,6 +45,9 @@ export function endpointsController(): ControllerRecord {
     begin: () => triggers.forgetAll(),
     async reconcile(key, tools) {
       const { namespace, name } = key;
+      const [first, seen] = [tools.get(serviceShape, namespace, name), tools.get(endpointsShape, namespace, name)];
+      if (triggers.isNew(key) && (first === undefined ? seen !== undefined : seemsIncomplete(tools, first, seen)))
+        await tools.fresh(serviceShape, endpointsShape, podShape);
       const service = tools.get(serviceShape, namespace, name);
       const current = tools.get(endpointsShape, namespace, name);
       if (service === undefined) {

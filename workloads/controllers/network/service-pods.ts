@@ -66,3 +66,10 @@ export const referenceTo = ({ metadata }: Pod) => ({
 export function labelsOf({ metadata }: Service, own: readonly string[]): Record<string, string> {
   return Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([key]) => !own.includes(key)));
 }
+
+/**
+ * Reports whether the caches show a Service without its endpoints or without Pods. An undelete writes them all at once,
+ * so for a new Service that may only mean that a cache is behind.
+ */
+export const seemsIncomplete = (tools: Tools, service: Service, endpoints: object | undefined): boolean =>
+  isManaged(service) && (endpoints === undefined || selectedPods(tools, service).length === 0);

@@ -42,6 +42,11 @@ export class TriggerTimes {
     return earliest === '' ? undefined : earliest;
   }
 
+  /** Reports whether `next` has not been called for a Service. */
+  isNew(service: Key): boolean {
+    return !this.#seen.has(keyText(service));
+  }
+
   forget(service: Key): void {
     this.#seen.delete(keyText(service));
   }

@@ -76,15 +76,25 @@ export const claimBindingController = defineController({
 
 /** Maintains a bound claim. If its volume is gone, the claim has lost its data. */
 async function keep(tools: Tools, claim: PersistentVolumeClaim): Promise<void> {
-  const volume = tools.get(volumeShape, '', claim.spec.volumeName ?? '');
+  const name = claim.spec.volumeName ?? '';
+  // An undelete writes both at once, and the cache of volumes may be behind.
+  const volume =
+    tools.get(volumeShape, '', name) ?? (name === '' ? undefined : await tools.live(volumeShape, '', name));
   if (volume !== undefined && isMeantFor(volume, claim)) {
     if (claim.status.phase !== 'Bound') await bind(tools, claim, volume);
+    else if (volume.status.phase === 'Released') await rebind(tools, claim, volume);
     return;
   }
   if (claim.status.phase === 'Lost') return;
   await setPhase(tools, claim, 'Lost');
   const message = 'Bound claim has lost its PersistentVolume. Data on the volume is lost!';
   tools.event(claim, { type: 'Warning', reason: 'ClaimLost', message });
+}
+
+/** Binds a retained volume whose claim was undeleted. The cached claim may also be one that was just deleted. */
+async function rebind(tools: Tools, { metadata }: PersistentVolumeClaim, volume: PersistentVolume): Promise<void> {
+  const live = await tools.live(claimShape, metadata.namespace ?? '', metadata.name ?? '');
+  if (live?.metadata.uid === metadata.uid) await setVolumePhase(tools, volume, 'Bound');
 }
 
 const setPhase = (tools: Tools, claim: PersistentVolumeClaim, phase: string): Promise<PersistentVolumeClaim> =>

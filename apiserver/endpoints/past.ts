@@ -1,0 +1,175 @@
+import { setMaxListeners } from 'node:events';
+import { StoreError } from '../../base/store-error.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
+import type { Authorizer } from '../authz/authorizer.ts';
+import { ApiError, badRequest, timeout } from '../errors.ts';
+import type { Exchange } from '../filters/exchange.ts';
+import type { PastOperation } from '../filters/past-route.ts';
+import { bytesReply, type Reply } from '../handlers/reply.ts';
+import { Access } from '../past/access.ts';
+import { deletedSince } from '../past/deleted.ts';
+import { diffSince } from '../past/diff.ts';
+import { PAST_LIMITS } from '../past/limits.ts';
+import { openLiveSpan } from '../past/live-span.ts';
+import { objectHistory } from '../past/object-history.ts';
+import { PastObjects } from '../past/objects.ts';
+import { type Moment, Past } from '../past/past.ts';
+import type { PastQuery } from '../past/query.ts';
+import type { PastArchive } from '../past/span.ts';
+import { type UndeleteParts, undelete } from '../past/undelete/undelete.ts';
+import type { UserInfo } from '../request.ts';
+import { writeJson } from '../scheme/exact-json.ts';
+import type { JsonObject } from '../scheme/json.ts';
+import { storeFailure } from '../store/store-failure.ts';
+
+export interface PastServices extends Pick<UndeleteParts, 'store' | 'catalog' | 'admission' | 'pools'> {
+  /** The clock of the store, which runs even if a test controls that of the API. */
+  readonly clock: Clock;
+  readonly authorizer: Authorizer;
+  readonly archive: PastArchive | undefined;
+  readonly stopping: AbortSignal;
+}
+
+/** Serves history, diff and undelete. They can take minutes, so they have limits of their own. Errors: ApiError. */
+export function pastRequests(services: PastServices): (exchange: Exchange, operation: PastOperation) => Promise<Reply> {
+  const { clock, stopping } = services;
+  const turns = new Turns(clock);
+  return async (exchange, operation) => {
+    const leave = turns.enter(exchange.user);
+    const ending = new AbortController();
+    setMaxListeners(0, ending.signal); // concurrent reads listen
+    const end = (): void => ending.abort();
+    const cancel = clock.after(PAST_LIMITS.requestMs, end);
+    // An undelete continues without its client, so that it does not stay half done.
+    const signals = operation === 'undelete' ? [stopping] : [stopping, exchange.signal];
+    for (const signal of signals) signal.addEventListener('abort', end);
+    try {
+      const report = await withQuery({ services, turns, exchange, signal: ending.signal }, (query) =>
+        run(operation, { query, exchange, services, signal: ending.signal }),
+      );
+      const body = Buffer.from(writeJson(report as JsonObject));
+      // Only the report of an undelete goes to the audit log: the others may hold Secrets of any age.
+      return { ...bytesReply(200, 'application/json', body), ...(operation === 'undelete' && { document: body }) };
+    } catch (error) {
+      if (ending.signal.aborted) throw timeout('the request was interrupted; it can be repeated', 0);
+      throw storeFailure(error, { verb: 'list', resource: exchange.info, write: false });
+    } finally {
+      for (const signal of signals) signal.removeEventListener('abort', end);
+      cancel();
+      turns.leaveArchive(ending.signal);
+      leave();
+    }
+  };
+}
+
+interface Call {
+  readonly services: PastServices;
+  readonly exchange: Exchange;
+  readonly signal: AbortSignal;
+}
+
+/** Runs `work`, and starts again if the store is compacted meanwhile. An undelete reads the past before it writes. */
+async function withQuery<T>(
+  call: Call & { readonly turns: Turns },
+  work: (query: PastQuery) => Promise<T>,
+): Promise<T> {
+  const { services, turns, exchange, signal } = call;
+  const { store, clock, archive: source, authorizer } = services;
+  const archive = source && (() => turns.enterArchive(signal).then(() => source));
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const past = new Past({ store, clock, signal, archive, live: await openLiveSpan(store, clock, signal) });
+      const objects = new PastObjects(services, past);
+      return await work({ past, objects, access: new Access(authorizer, exchange.user, objects) });
+    } catch (error) {
+      if (!(error instanceof StoreError && error.code === 'COMPACTED') || attempt === 3) throw error;
+    }
+  }
+}
+
+function run(operation: PastOperation, call: Call & { readonly query: PastQuery }): Promise<unknown> {
+  const { query, exchange, services, signal } = call;
+  const { info, user, auditId, warnings, audit, request, query: parameters } = exchange;
+  const since = momentOf(parameters, 'since');
+  const namespace = parameters.get('namespace') ?? '';
+  switch (operation) {
+    case 'history':
+      return objectHistory(query, info, { since, limit: limitOf(parameters) });
+    case 'diff':
+      if (since === undefined) throw badRequest('the parameter since is required');
+      return diffSince(query, namespace, since);
+    case 'deleted':
+      return deletedSince(query, { namespace, since, prefix: services.store.prefix });
+    case 'undelete': {
+      const userAgent = request.headers['user-agent'] ?? '';
+      const warn = (text: string): void => warnings.add(text);
+      return undelete(query, info, {
+        ...services,
+        signal,
+        context: { info, user, query: parameters, userAgent, auditId, signal, audit, warn },
+        at: momentOf(parameters, 'at'),
+        dryRun: isSet(parameters, 'dryRun', 'All'),
+        skipExisting: isSet(parameters, 'skipExisting', 'true'),
+        skipAdmission: isSet(parameters, 'skipAdmission', 'true'),
+      });
+    }
+  }
+}
+
+function momentOf(parameters: URLSearchParams, name: string): Moment | undefined {
+  const text = parameters.get(name);
+  if (text === null) return undefined;
+  if (/^[1-9]\d{0,14}$/.test(text)) return { revision: Number(text) };
+  const timeMs = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
+  if (Number.isNaN(timeMs)) throw badRequest(`the parameter ${name} must be a revision or a time in RFC 3339`);
+  return { timeMs };
+}
+
+function limitOf(parameters: URLSearchParams): number {
+  const limit = Number(parameters.get('limit') ?? PAST_LIMITS.versions);
+  if (Number.isInteger(limit) && limit >= 1 && limit <= PAST_LIMITS.maxVersions) return limit;
+  throw badRequest(`the parameter limit must be from 1 to ${PAST_LIMITS.maxVersions}`);
+}
+
+function isSet(parameters: URLSearchParams, name: string, only: string): boolean {
+  if (parameters.getAll(name).some((text) => text !== only)) throw badRequest(`the parameter ${name} must be ${only}`);
+  return parameters.has(name);
+}
+
+/** Limits the requests in flight, and lets one at a time hold a part of the archive in memory. */
+class Turns {
+  readonly #clock: Clock;
+  readonly #users: string[] = [];
+  /** The request that reads the archive. */
+  #reader: AbortSignal | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Returns the function that ends the request. Errors: ApiError 429. */
+  enter({ name, groups }: UserInfo): () => void {
+    const isFull = this.#users.length >= PAST_LIMITS.requests && !groups.includes('system:masters');
+    if (isFull || this.#users.filter((user) => user === name).length >= PAST_LIMITS.requestsOfUser)
+      throw busy('too many requests for history are in progress');
+    this.#users.push(name);
+    return () => void this.#users.splice(this.#users.indexOf(name), 1);
+  }
+
+  async enterArchive(request: AbortSignal): Promise<void> {
+    const untilMs = this.#clock.nowMs() + PAST_LIMITS.archiveTurnMs;
+    while (this.#reader !== undefined && this.#reader !== request) {
+      if (request.aborted || this.#clock.nowMs() > untilMs) throw busy('another request is reading the archive');
+      await sleep(this.#clock, PAST_LIMITS.pollMs, request);
+    }
+    this.#reader = request;
+  }
+
+  leaveArchive(request: AbortSignal): void {
+    if (this.#reader === request) this.#reader = undefined;
+  }
+}
+
+const busy = (why: string): ApiError =>
+  new ApiError(429, 'TooManyRequests', `${why}, please try again later`, { retryAfterSeconds: 1 });

@@ -1,0 +1,189 @@
+import type { Clock } from '../../io/interfaces.ts';
+import type { CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
+import { builtIn } from '../controllers/controller.ts';
+import { storageDefinitionOf } from '../crd/definitions-of.ts';
+import { type GroupResource, internalError, notFound } from '../errors.ts';
+import type { Catalog } from '../registry/catalog.ts';
+import type { ResourceDefinition } from '../registry/definition.ts';
+import { groupResource, metaOf } from '../registry/object-meta.ts';
+import { objectFromStore, storedApiVersion } from '../registry/stored-form.ts';
+import { readStoredObject, type StoredObject } from '../registry/stored-object.ts';
+import { apiVersionOf } from '../scheme/decode.ts';
+import type { KubeObject } from '../scheme/json.ts';
+import { TransformError } from '../store/encryption/transformer.ts';
+import { objectKey, parseObjectPath, resourcePrefix } from '../store/keys.ts';
+import type { ObjectStore } from '../store/object-store.ts';
+import { UnreadableValue } from '../store/unreadable.ts';
+import { PAST_LIMITS } from './limits.ts';
+import type { Past } from './past.ts';
+import type { ObjectName } from './reports.ts';
+import { keysUnder, type PastValue, type Point, valueAt } from './span.ts';
+
+/** The place of one object. `definition` is the storage version of its resource. */
+export interface Located {
+  readonly definition: ResourceDefinition;
+  readonly namespace: string;
+  readonly name: string;
+  readonly key: string;
+}
+
+/** The object that a request names. */
+export type Named = GroupResource & { readonly namespace: string; readonly name: string };
+
+export const objectName = ({ definition, namespace, name }: Located): ObjectName => ({
+  ...groupResource(definition),
+  kind: definition.kind,
+  namespace,
+  name,
+});
+
+/** Reports whether a definition is a built-in kind. */
+export const isKind = ({ definition }: Pick<Located, 'definition'>, ...kinds: readonly string[]): boolean =>
+  definition.builtIn && kinds.includes(definition.kind);
+
+/** Events expire, and only describe other objects. */
+export const expires = ({ strategy }: ResourceDefinition): boolean => strategy.ttlSeconds !== undefined;
+
+/** Finds and decodes the objects in past values, including those of CRDs that no longer exist. */
+export class PastObjects {
+  readonly namespaces: ResourceDefinition;
+  readonly #crds: ResourceDefinition;
+  readonly #store: ObjectStore;
+  readonly #catalog: Catalog;
+  readonly #clock: Clock;
+  readonly #past: Past;
+  readonly #namespaceUids = new Map<string, Promise<string | undefined>>();
+
+  constructor(parts: { readonly store: ObjectStore; readonly catalog: Catalog; readonly clock: Clock }, past: Past) {
+    const namespaces = builtIn(parts.catalog, '', 'v1', 'namespaces');
+    const crds = builtIn(parts.catalog, 'apiextensions.k8s.io', 'v1', 'customresourcedefinitions');
+    if (namespaces === undefined || crds === undefined) throw internalError('namespaces or CRDs are not served');
+    this.namespaces = namespaces;
+    this.#crds = crds;
+    this.#store = parts.store;
+    this.#catalog = parts.catalog;
+    this.#clock = parts.clock;
+    this.#past = past;
+  }
+
+  locate(definition: ResourceDefinition, namespace: string, name: string): Located {
+    const home = definition.scope === 'Namespaced' ? namespace : '';
+    return { definition, namespace: home, name, key: objectKey(this.#store.prefix, definition, home, name) };
+  }
+
+  /** Returns the place of a key that belongs to `definition`. */
+  locateKey(definition: ResourceDefinition, key: string): Located {
+    const path = key.slice(resourcePrefix(this.#store.prefix, definition).length);
+    return { definition, key, ...parseObjectPath(definition, path) };
+  }
+
+  /** Returns the Namespace and the CRD without which an object cannot exist. */
+  containersOf({ definition, namespace }: Located): readonly Located[] {
+    return [
+      ...(namespace === '' ? [] : [this.locate(this.namespaces, '', namespace)]),
+      ...(definition.builtIn ? [] : [this.locate(this.#crds, '', `${definition.plural}.${definition.group}`)]),
+    ];
+  }
+
+  /** Returns a resource by its present definition, or else by its last CRD. Errors: ApiError 404. */
+  async resource({ group, resource }: GroupResource): Promise<ResourceDefinition> {
+    const [served] = this.#catalog.versionsOf(group, resource).filter(({ stored }) => stored);
+    const known = served?.builtIn ? this.#builtIns().find((one) => one.storagePath === served.storagePath) : served;
+    if (known !== undefined) return known;
+    if (group.includes('.')) {
+      for await (const { value } of this.#past.states(this.locate(this.#crds, '', `${resource}.${group}`).key)) {
+        const definition = value && this.#definedBy(value);
+        if (definition !== undefined) return definition;
+      }
+    }
+    throw notFound({ group: '', resource: 'resource type' }, group === '' ? resource : `${resource}.${group}`);
+  }
+
+  /** Returns the resources that existed at any of the points, without Events. */
+  async resources(...points: readonly Point[]): Promise<readonly ResourceDefinition[]> {
+    const found = new Map(this.#builtIns().map((definition) => [definition.storagePath, definition]));
+    for (const point of points) {
+      for await (const [{ name }, value] of this.list(this.#crds, '', point)) {
+        const [plural, ...group] = name.split('.');
+        const definition = found.has(`${group.join('.')}/${plural}`) ? undefined : this.#definedBy(value);
+        if (definition !== undefined && !found.has(definition.storagePath))
+          found.set(definition.storagePath, definition);
+        await this.#clock.turn();
+      }
+    }
+    return [...found.values()].filter((definition) => !expires(definition));
+  }
+
+  /** Yields the objects of a resource at a point, in one namespace or in all. */
+  async *list(
+    definition: ResourceDefinition,
+    namespace: string,
+    { span, revision }: Point,
+  ): AsyncGenerator<readonly [Located, PastValue]> {
+    let count = 0;
+    for await (const value of span.read(
+      keysUnder(resourcePrefix(this.#store.prefix, definition, namespace)),
+      revision,
+    )) {
+      if (++count % PAST_LIMITS.objectsPerTurn === 0) await this.#clock.turn();
+      yield [this.locateKey(definition, value.key), value];
+    }
+  }
+
+  /** Decodes a value in the version in which it was stored. Returns the reason if that fails. */
+  decode(definition: ResourceDefinition, { key, value }: PastValue): StoredObject | string {
+    try {
+      return readStoredObject(definition, this.#store.reveal(groupResource(definition), key, value));
+    } catch (error) {
+      if (error instanceof TransformError) return 'it cannot be decrypted with the present keys';
+      if (error instanceof UnreadableValue) return `it cannot be decoded: ${error.message}`;
+      throw error;
+    }
+  }
+
+  /** Like `decode`, with the resourceVersion, for a response. */
+  shown(definition: ResourceDefinition, value: PastValue): KubeObject | string {
+    const decoded = this.decode(definition, value);
+    if (typeof decoded === 'string') return decoded;
+    metaOf(decoded.object).resourceVersion = String(value.revision);
+    return decoded.object;
+  }
+
+  /** Returns an object at a point. One that cannot be decoded has no metadata. */
+  async at(point: Point, { definition, key }: Located): Promise<KubeObject | undefined> {
+    const value = await valueAt(point, key);
+    const shown = value && this.shown(definition, value);
+    return typeof shown === 'string' ? {} : shown;
+  }
+
+  /** Reports whether the namespace of this name at a point is the one that exists now. */
+  async isSameNamespace(name: string, point: Point): Promise<boolean> {
+    const [then, now] = await Promise.all([this.#namespaceUid(name, point), this.#namespaceUid(name, this.#past.now)]);
+    return then !== undefined && then === now;
+  }
+
+  #namespaceUid(name: string, point: Point): Promise<string | undefined> {
+    const id = `${point.revision} ${name}`;
+    const uid =
+      this.#namespaceUids.get(id) ??
+      this.at(point, this.locate(this.namespaces, '', name)).then((found) => found?.metadata?.uid);
+    this.#namespaceUids.set(id, uid);
+    return uid;
+  }
+
+  #builtIns(): readonly ResourceDefinition[] {
+    return this.#catalog
+      .all()
+      .filter((one) => one.builtIn && one.stored && storedApiVersion(one) === apiVersionOf(one));
+  }
+
+  #definedBy({ key, value }: PastValue): ResourceDefinition | undefined {
+    try {
+      const plain = this.#store.reveal(groupResource(this.#crds), key, value);
+      return storageDefinitionOf(objectFromStore(this.#crds, this.#crds, plain, 0) as CustomResourceDefinition);
+    } catch (error) {
+      if (error instanceof TransformError || error instanceof UnreadableValue) return undefined;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,225 @@
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
+import { namespaces } from '../api/core/namespace.ts';
+import { badRequest, expired, serviceUnavailable } from '../errors.ts';
+import { groupResource } from '../registry/object-meta.ts';
+import { readStoredObject } from '../registry/stored-object.ts';
+import { objectKey } from '../store/keys.ts';
+import type { ObjectStore } from '../store/object-store.ts';
+import { PAST_LIMITS } from './limits.ts';
+import type { LiveSpan } from './live-span.ts';
+import type { PointReport } from './reports.ts';
+import {
+  type ArchivedSpan,
+  type Change,
+  oneKey,
+  type PastArchive,
+  type PastValue,
+  type Point,
+  type Span,
+  valueAt,
+} from './span.ts';
+
+/** A point as a client names it. */
+export type Moment = { readonly revision: number } | { readonly timeMs: number };
+
+/** One state of a key, which lasted at least until `at`. */
+export interface KeyState {
+  /** Undefined if the key did not exist. */
+  readonly value: PastValue | undefined;
+  /** The revision that led to this state; undefined for an absence that began before the span. */
+  readonly since: number | undefined;
+  readonly at: Point;
+  /** The state at the start of a span. The next span may repeat it. */
+  readonly isEdge: boolean;
+}
+
+export interface PastParts {
+  readonly store: ObjectStore;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly live: LiveSpan;
+  /** Undefined if the server has no archive. Resolves when it is this request's turn to read it. */
+  readonly archive: (() => Promise<PastArchive>) | undefined;
+}
+
+/** The live history and the archive as one sequence of spans, for one request. Methods fail with ApiError. */
+export class Past {
+  readonly live: LiveSpan;
+  /** The present, as of the start of the request. */
+  readonly now: Point;
+  /** Whether the caller may read the archive. */
+  usesArchive = false;
+  readonly #parts: PastParts;
+  readonly #beganMs: number;
+  #listed: Promise<readonly ArchivedSpan[]> | undefined;
+  #opened: { readonly entry: ArchivedSpan; readonly span: Span } | undefined;
+  /** The start of the oldest span that a search has reached, and whether a limit ended it there. */
+  #searched: { readonly revision: number; readonly isCut: boolean };
+
+  constructor(parts: PastParts) {
+    this.#parts = parts;
+    this.live = parts.live;
+    this.now = { span: parts.live, revision: parts.live.to };
+    this.#beganMs = parts.clock.nowMs();
+    this.#searched = { revision: parts.live.from, isCut: false };
+  }
+
+  /** Finds a moment, preferably in the live history. Errors: ApiError 410 with the range that exists. */
+  async locate(moment: Moment): Promise<Point> {
+    const { live } = this;
+    const isTime = 'timeMs' in moment;
+    if (isTime ? moment.timeMs > this.#parts.clock.wallMs() + PAST_LIMITS.clockSkewMs : moment.revision > live.to)
+      throw badRequest(`${momentText(moment)} is in the future`);
+    const revision = isTime ? live.revisionAt(moment.timeMs) : moment.revision;
+    if (revision !== undefined && revision >= live.from) return { span: live, revision: Math.min(revision, live.to) };
+    const archived = await this.#archived();
+    const entry = archived.findLast(({ from, to, fromMs, toMs }) =>
+      isTime ? fromMs <= moment.timeMs && moment.timeMs <= toMs : from <= moment.revision && moment.revision <= to,
+    );
+    if (entry !== undefined) {
+      const span = await this.#open(entry);
+      return { span, revision: isTime ? (span.revisionAt(moment.timeMs) ?? span.from) : moment.revision };
+    }
+    if (revision !== undefined && isTime && archived.some(({ from, to }) => from <= revision && revision <= to))
+      return this.locate({ revision });
+    throw expired(`${momentText(moment)} is not in the history: ${this.#rangeText(archived)}`);
+  }
+
+  /** Yields the spans that begin at or before `start`, newest first. */
+  async *spans(start: Point = this.now): AsyncGenerator<Point> {
+    yield start;
+    let reached = start.span.from;
+    if (reached <= 1) return;
+    for (const entry of (await this.#archived()).toReversed()) {
+      if (entry.from >= reached) continue;
+      const isCut = this.#parts.clock.nowMs() - this.#beganMs > PAST_LIMITS.searchMs;
+      this.#searched = { revision: isCut ? reached : entry.from, isCut };
+      if (isCut) return;
+      const span = await this.#open(entry);
+      yield { span, revision: Math.min(span.to, reached) };
+      reached = entry.from;
+    }
+  }
+
+  /** Yields the states of a key from `start` back in time. */
+  async *states(key: string, start: Point = this.now): AsyncGenerator<KeyState> {
+    for await (const { span, revision: end } of this.spans(start)) {
+      const { changes, isCut } = await newestChanges(span, key, end);
+      let revision = end;
+      for (const { value, revision: since } of changes.toReversed()) {
+        yield { value: value && { key, revision: since, value }, since, at: { span, revision }, isEdge: false };
+        revision = since - 1;
+      }
+      if (isCut) {
+        this.#searched = { revision, isCut };
+        return;
+      }
+      const value = await valueAt({ span, revision }, key);
+      yield { value, since: value?.revision, at: { span, revision }, isEdge: true };
+    }
+  }
+
+  /** Explains where a search that ran to its end has stopped. */
+  endText(): string {
+    const { revision, isCut } = this.#searched;
+    if (isCut) return `the search stopped at revision ${revision}: name an earlier time`;
+    if (revision <= 1) return 'the history is complete';
+    return `the history begins at revision ${revision}${this.#archiveHint()}`;
+  }
+
+  #archiveHint(): string {
+    if (this.#parts.archive === undefined) return '; the API server has no archive (--backup-url)';
+    return this.usesArchive ? '' : '; reading the archive requires the verb "history"';
+  }
+
+  #rangeText(archived: readonly ArchivedSpan[]): string {
+    const { from, to } = this.live;
+    const sinceMs = this.#parts.store.times.knownSince(from);
+    const live = `the store has revisions ${from} to ${to}${sinceMs === undefined ? '' : `, with times since ${iso(sinceMs)}`}`;
+    const ranges: { fromMs: number; toMs: number; to: number }[] = [];
+    for (const span of archived) {
+      const last = ranges.at(-1);
+      if (last !== undefined && span.from <= last.to) Object.assign(last, { toMs: span.toMs, to: span.to });
+      else ranges.push({ fromMs: span.fromMs, toMs: span.toMs, to: span.to });
+    }
+    const texts = ranges.slice(-4).map(({ fromMs, toMs }) => `${iso(fromMs)} to ${iso(toMs)}`);
+    const earlier = ranges.length > texts.length ? ', and earlier points' : '';
+    return `${live}${texts.length === 0 ? this.#archiveHint() : `; the archive has ${texts.join(', ')}${earlier}`}`;
+  }
+
+  async #archived(): Promise<readonly ArchivedSpan[]> {
+    const { archive } = this.#parts;
+    if (archive === undefined || !this.usesArchive) return [];
+    this.#listed ??= archive().then((source) => this.#list(source));
+    return this.#listed;
+  }
+
+  /** The archive is a moment behind the store, which matters right after a compaction. */
+  async #list(source: PastArchive): Promise<readonly ArchivedSpan[]> {
+    const { clock, signal, live } = this.#parts;
+    const untilMs = clock.nowMs() + PAST_LIMITS.archiveLagMs;
+    for (;;) {
+      const spans = await source.spans(live.clusterId).catch(unreadable);
+      if ((spans.at(-1)?.to ?? 0) >= live.from || clock.nowMs() > untilMs || signal.aborted) return spans;
+      await sleep(clock, 5 * PAST_LIMITS.pollMs, signal);
+    }
+  }
+
+  async #open(entry: ArchivedSpan): Promise<Span> {
+    if (this.#opened?.entry === entry) return this.#opened.span;
+    this.#opened = undefined;
+    const span = await entry.open(this.#parts.signal).catch(unreadable);
+    // The id of a cluster derives from its flags, so an unrelated one may have had the same.
+    const [then, now] = [await this.#identityAt({ span, revision: span.to }), await this.#identityAt(this.now)];
+    if (then !== undefined && then !== now) unreadable('it belongs to another cluster');
+    this.#opened = { entry, span };
+    return span;
+  }
+
+  /** Returns the UID of the namespace `default`, which cannot be deleted; undefined if it cannot be read. */
+  async #identityAt(point: Point): Promise<string | undefined> {
+    const { store } = this.#parts;
+    const found = await valueAt(point, objectKey(store.prefix, namespaces, '', 'default'));
+    try {
+      const plain = found && store.reveal(groupResource(namespaces), found.key, found.value);
+      return plain && readStoredObject(namespaces, plain).object.metadata?.uid;
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+/** Returns a key's changes until `end`, without the oldest if they are too large. */
+async function newestChanges(
+  span: Span,
+  key: string,
+  end: number,
+): Promise<{ readonly changes: readonly Change[]; readonly isCut: boolean }> {
+  const changes: Change[] = [];
+  let sizeBytes = 0;
+  let isCut = false;
+  for await (const change of span.changes(oneKey(key))) {
+    if (change.revision > end) break;
+    changes.push(change);
+    sizeBytes += change.value?.length ?? 0;
+    if (sizeBytes <= PAST_LIMITS.versionBytes) continue;
+    for (const { value } of changes.splice(0, changes.length >> 1)) sizeBytes -= value?.length ?? 0;
+    isCut = true;
+  }
+  return { changes, isCut };
+}
+
+function unreadable(error: unknown): never {
+  throw serviceUnavailable(`cannot read the archive: ${error instanceof Error ? error.message : String(error)}`);
+}
+
+const iso = (timeMs: number): string => new Date(timeMs).toISOString();
+const momentText = (moment: Moment): string =>
+  'timeMs' in moment ? iso(moment.timeMs) : `revision ${moment.revision}`;
+
+/** Describes a revision of a span for a response. */
+export function pointReport({ span, revision }: Point): PointReport {
+  const timeMs = span.timeOf(revision);
+  return { revision, ...(timeMs === undefined ? {} : { time: iso(timeMs) }), source: span.source };
+}

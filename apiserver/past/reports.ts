@@ -1,0 +1,70 @@
+import type { KubeObject } from '../scheme/json.ts';
+
+/** The responses of /keelson/v1. docs/operating/undelete.md describes them. */
+
+export type PointReport = {
+  readonly revision: number;
+  /** When the revision was written, if that is known. */
+  readonly time?: string;
+  readonly source: 'live' | 'archive';
+};
+
+export type ObjectName = {
+  readonly group: string;
+  readonly resource: string;
+  readonly kind: string;
+  /** Empty for a cluster-scoped object. */
+  readonly namespace: string;
+  readonly name: string;
+};
+
+export type VersionReport = PointReport & {
+  /** `existed`: the oldest known version, whose predecessor is unknown. */
+  readonly event: 'created' | 'undeleted' | 'changed' | 'terminating' | 'deleted' | 'existed';
+  /** Absent for a deletion. */
+  readonly object?: KubeObject;
+};
+
+export type HistoryReport = ObjectName & {
+  /** Newest first. */
+  readonly versions: readonly VersionReport[];
+  readonly notes: readonly string[];
+};
+
+export type DiffReport = {
+  readonly since: PointReport;
+  readonly until: PointReport;
+  /** A created object has no `before`, and a deleted one no `after`. */
+  readonly objects: readonly (ObjectName & { readonly before?: KubeObject; readonly after?: KubeObject })[];
+  readonly notes: readonly string[];
+};
+
+export type DeletedReport = {
+  /** Newest first. */
+  readonly objects: readonly (ObjectName & { readonly uid: string; readonly deleted: PointReport })[];
+  readonly notes: readonly string[];
+};
+
+/**
+ * `restored`: written, or to be written in a dry run. `exists`: the same object is there. `conflict`: the name is
+ * taken. `skipped`: it would not last. `failed`: admission rejected it, or it cannot be read.
+ */
+export type Outcome = 'restored' | 'exists' | 'conflict' | 'skipped' | 'failed';
+
+export type UndeleteReport = {
+  /** The point whose state is restored. */
+  readonly point: PointReport;
+  readonly dryRun: boolean;
+  /** Conflicts prevent the undelete, so nothing is written. */
+  readonly blocked: boolean;
+  readonly objects: readonly (ObjectName & {
+    readonly uid: string;
+    readonly outcome: Outcome;
+    /** The reason for the outcome, and what had to be changed. */
+    readonly notes: readonly string[];
+  })[];
+};
+
+/** Returns a resource's name as kubectl accepts it: `pods`, `deployments.apps`. */
+export const resourceText = ({ group, resource }: Pick<ObjectName, 'group' | 'resource'>): string =>
+  group === '' ? resource : `${resource}.${group}`;

@@ -1,0 +1,156 @@
+import { sleep } from '../../../io/timers.ts';
+import { ApiError, timeout } from '../../errors.ts';
+import type { Undo } from '../../registry/admit.ts';
+import { groupBy } from '../../scheme/lists.ts';
+import { encodeStored } from '../../store/served-bytes.ts';
+import { PAST_LIMITS } from '../limits.ts';
+import type { Allocations } from './allocations.ts';
+import { type BatchParts, type Write, writeBatch } from './batch.ts';
+import { type Item, isContainer, settle } from './item.ts';
+import { type Group, isEarly, wavesOf } from './waves.ts';
+
+export interface WriterParts extends BatchParts {
+  readonly allocations: Allocations;
+  /** Runs admission for a new object. Errors: ApiError. */
+  readonly admit: (item: Item) => Promise<Undo>;
+  /** Aborted when the server stops or the time is up. A client that disconnects does not end the work. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Writes the items of an undelete, of which the root is first. A dependent is stored without its owner references,
+ * and gets them in the transaction that creates its last owner. The store is thus consistent after every transaction:
+ * no owner lacks its dependents, and no dependent names an absent owner. Errors: ApiError.
+ */
+export class Writer {
+  readonly #parts: WriterParts;
+  readonly #items: readonly Item[];
+  readonly #dependents: ReadonlyMap<string, readonly { readonly item: Item }[]>;
+  /** The UIDs that are neither stored nor in the batch. */
+  readonly #absent: Set<string>;
+  /** The root, if it may be written before others. It is finished last. */
+  #held: Item | undefined;
+  #batch: Write[] = [];
+  #batchBytes = 0;
+  readonly #guards = new Set<string>();
+  /** Reverts the allocations and quota charges of the batch's items. */
+  readonly #undo = new Map<Item, Undo[]>();
+
+  constructor(parts: WriterParts, items: readonly Item[]) {
+    this.#parts = parts;
+    this.#items = items;
+    this.#absent = new Set(items.filter(({ todo }) => todo === 'create').map(({ uid }) => uid));
+    const links = items.flatMap((item) => item.owners.map(({ uid }) => ({ uid, item })));
+    this.#dependents = groupBy(links, ({ uid }) => uid);
+  }
+
+  async run(): Promise<void> {
+    const { clock, signal } = this.#parts;
+    const [root] = this.#items;
+    const waves = wavesOf(this.#items.filter(({ todo }) => todo === 'create'));
+    const isAlone = waves.flat().length <= 1;
+    if (root !== undefined && isEarly(root) && (root.todo === 'finish' || !isAlone)) this.#held = root;
+    for (const [i, wave] of waves.entries()) {
+      if (i > 0) await sleep(clock, PAST_LIMITS.settleMs, signal);
+      for (const group of wave) await this.#create(group);
+      await this.#flush();
+    }
+    for (const item of this.#items) await this.#finish(item);
+    await this.#flush();
+    // While its content is incomplete, a Namespace or CRD keeps the annotation, so that a repetition continues.
+    const hasFailed = this.#items.some(({ outcome }) => outcome === 'failed');
+    if (root !== undefined && !(hasFailed && isContainer(root))) {
+      this.#held = undefined;
+      await this.#finish(root);
+      await this.#flush();
+    }
+    for (const item of this.#items)
+      if (item.todo === 'finish' && this.#lacksOwner(item))
+        item.notes.push('it has no owner, because that is not restored');
+  }
+
+  async #create(group: Group): Promise<void> {
+    const admitted: Item[] = [];
+    const undo = new Map<Item, Undo[]>();
+    for (const item of group) {
+      const steps = await this.#prepare(item, { isAdmitted: admitted.some(isContainer) });
+      if (steps === undefined) continue;
+      admitted.push(item);
+      undo.set(item, steps);
+    }
+    if (!this.#fits(admitted)) await this.#flush();
+    for (const item of admitted) {
+      this.#absent.delete(item.uid);
+      const waits = item === this.#held || this.#lacksOwner(item);
+      await this.#add({ type: waits ? 'unfinished' : 'whole', item });
+      this.#undo.set(item, undo.get(item) ?? []);
+    }
+    for (const { uid } of admitted) for (const { item } of this.#dependents.get(uid) ?? []) await this.#finish(item);
+  }
+
+  /**
+   * Allocates for an item and admits it. The default objects of a Namespace are admitted with it, because admission
+   * needs the stored Namespace. Returns undefined if the item is rejected. Errors: the rejection of the root.
+   */
+  async #prepare(item: Item, { isAdmitted }: { readonly isAdmitted: boolean }): Promise<Undo[] | undefined> {
+    const { allocations, admit, signal } = this.#parts;
+    if (signal.aborted) throw timeout('the undelete was interrupted', 0);
+    const steps: Undo[] = [];
+    try {
+      const reservation = await allocations.reserve(item, { dryRun: false });
+      if (reservation !== undefined) steps.push(() => reservation.undo());
+      if (!isAdmitted) steps.push(await admit(item));
+      return steps;
+    } catch (error) {
+      for (const step of steps) await step();
+      if (!(error instanceof ApiError)) throw error;
+      settle(item, 'failed', error.message);
+      if (item === this.#items[0]) throw error;
+      return undefined;
+    }
+  }
+
+  #lacksOwner({ owners }: Item): boolean {
+    return owners.some(({ uid }) => this.#absent.has(uid));
+  }
+
+  async #finish(item: Item): Promise<void> {
+    if (
+      item.todo !== 'finish' ||
+      item === this.#held ||
+      this.#lacksOwner(item) ||
+      this.#batch.some((write) => write.item === item)
+    )
+      return;
+    await this.#add({ type: 'finish', item });
+  }
+
+  #fits(items: readonly Item[]): boolean {
+    return (
+      this.#batch.length + items.length <= PAST_LIMITS.batchObjects &&
+      this.#guards.size < PAST_LIMITS.batchGuards &&
+      items.reduce((sum, item) => sum + sizeOf(item), this.#batchBytes) <= PAST_LIMITS.batchBytes
+    );
+  }
+
+  async #add(write: Write): Promise<void> {
+    if (!this.#fits([write.item])) await this.#flush();
+    this.#batch.push(write);
+    this.#batchBytes += sizeOf(write.item);
+    for (const { key } of this.#parts.objects.containersOf(write.item)) this.#guards.add(key);
+  }
+
+  async #flush(): Promise<void> {
+    const batch = this.#batch;
+    this.#batch = [];
+    this.#batchBytes = 0;
+    this.#guards.clear();
+    await writeBatch(this.#parts, batch);
+    for (const { item } of batch) {
+      if (item.outcome === 'conflict') for (const step of this.#undo.get(item) ?? []) await step();
+      this.#undo.delete(item);
+    }
+  }
+}
+
+const sizeOf = ({ object }: Item): number => encodeStored(object).length;

@@ -1,0 +1,83 @@
+import { Command } from 'commander';
+import type { ReadOptions, UndeleteOptions } from '../past/commands.ts';
+import { EXIT } from '../usage-error.ts';
+import { addOutput } from './output.ts';
+
+const TIME = '2026-03-01T14:30:00Z, "2026-03-01 14:30" (local time), "10m ago" or a revision';
+const OF_OBJECT = "namespace of the object (default: that of the kubeconfig's context)";
+const SECRETS = ['--show-secrets', 'print the values of Secrets instead of masks'] as const;
+
+const clusterCommand = (name: string): Command =>
+  new Command(name)
+    .option('--kubeconfig <FILE>', 'the cluster and the user (default: KUBECONFIG, then ~/.kube/config)')
+    .allowExcessArguments(false);
+
+/** `keelson history`: the versions of one object. */
+export function historyCommand(): Command {
+  const command = clusterCommand('history')
+    .summary('show the versions of an object, even a deleted one')
+    .description(
+      "Shows the versions of an object, newest first, with the fields that changed and the manager that changed them. It reads the store's history, and the archive of continuous backup if the API server has one.",
+    )
+    .argument('<object...>', 'KIND/NAME, with any name of the kind that kubectl accepts')
+    .option('-n, --namespace <NAME>', OF_OBJECT)
+    .option('--since <TIME>', `go back to this time: ${TIME}`)
+    .option('--limit <N>', 'most versions to show', '20')
+    .option(...SECRETS)
+    .addHelpText(
+      'after',
+      '\nExamples:\n  keelson history deploy/web -n shop\n  keelson history ns/shop --since 2d -o json',
+    );
+  const print = addOutput(command);
+  return command.action(async (words: string[], options: ReadOptions & { readonly limit: string }) => {
+    const { data, text } = await (await import('../past/commands.ts')).history(words, options);
+    print(data, text);
+  });
+}
+
+/** `keelson diff`: what has changed since a time. */
+export function diffCommand(): Command {
+  const command = clusterCommand('diff')
+    .summary('show the objects that were created, changed or deleted since a time')
+    .description('Compares the objects at a time with those of now. It covers the resources that you may list.')
+    .requiredOption('--since <TIME>', `the time to compare with: ${TIME}`)
+    .option('-n, --namespace <NAME>', 'compare only this namespace (default: the whole cluster)')
+    .option(...SECRETS)
+    .addHelpText('after', '\nExample:\n  keelson diff --since "3m ago" -n shop');
+  const print = addOutput(command);
+  return command.action(async (options: ReadOptions) => {
+    const { data, text } = await (await import('../past/commands.ts')).diff(options);
+    print(data, text);
+  });
+}
+
+/** `keelson undelete`: brings back an object with everything that was deleted with it. */
+export function undeleteCommand(exit: (code: number) => void): Command {
+  const command = clusterCommand('undelete')
+    .summary('bring back a deleted namespace or object, with its dependents')
+    .description(
+      'Restores a deleted object and everything that was deleted with it, with the same UIDs, owners and status. It never changes an existing object, and can be repeated after an interruption.\nIt needs the verbs "undelete" and "create" for every object. The exit code is 1 if a name is taken or an object is rejected.',
+    )
+    .argument('[object...]', 'KIND/NAME, with any name of the kind that kubectl accepts')
+    .option('-n, --namespace <NAME>', OF_OBJECT)
+    .option('--at <TIME>', `restore the state at this time, instead of that before the last deletion: ${TIME}`)
+    .option('--dry-run', 'report what would be restored, and write nothing')
+    .option('--skip-existing', 'restore the other objects although some names are taken')
+    .option('--skip-admission', 'do not run admission; needs all permissions in the cluster')
+    .option('--list', 'list the deleted objects of --namespace, or of the whole cluster')
+    .option('--since <TIME>', "how far back --list looks (default: the store's own history)")
+    .addHelpText(
+      'after',
+      `
+Examples:
+  keelson undelete --list
+  keelson undelete namespace/shop --dry-run
+  keelson undelete deploy/web -n shop --at "10m ago"`,
+    );
+  const print = addOutput(command);
+  return command.action(async (words: string[], options: UndeleteOptions) => {
+    const { data, text, isComplete } = await (await import('../past/commands.ts')).undelete(words, options);
+    print(data, text);
+    if (!isComplete) exit(EXIT.failure);
+  });
+}

@@ -1,0 +1,35 @@
+import { Command, Option } from 'commander';
+import { addFlags } from '../flags/add-flags.ts';
+import { CHECK_STORE_FLAGS } from '../flags/check-store-flags.ts';
+import { FlagReader } from '../flags/flag.ts';
+import type { InspectOptions } from '../past/inspect.ts';
+
+const FLAGS = CHECK_STORE_FLAGS.filter(({ name }) => ['etcd-prefix', 'encryption-provider-config'].includes(name));
+
+/** `keelson snapshot inspect`: the Kubernetes objects in a snapshot file. */
+export function inspectCommand(): Command {
+  const command = new Command('inspect')
+    .summary('print the Kubernetes objects in a snapshot file')
+    .description(
+      'Reads Kubernetes objects from a snapshot of etcd or Keelson, without a server. It decodes JSON and protobuf, and decrypts with --encryption-provider-config. The exit code is 1 if an object is missing or cannot be read.',
+    )
+    .argument('<file>', 'file to read')
+    .argument('[object...]', 'KIND or KIND/NAME (default: all kinds)')
+    .option('-n, --namespace <NAME>', 'only this namespace (default: all)')
+    .addOption(
+      new Option('-o, --output <FORMAT>', 'text, yaml or json').choices(['text', 'yaml', 'json']).default('text'),
+    );
+  const given = addFlags(command, FLAGS);
+  command.addHelpText(
+    'after',
+    `
+Examples:
+  keelson snapshot inspect backup.db
+  keelson snapshot inspect backup.db deployments -n shop
+  keelson snapshot inspect backup.db secret/db -n shop -o yaml --encryption-provider-config encryption.yaml`,
+  );
+  return command.action(async (file: string, words: string[], options: InspectOptions) => {
+    const { inspectSnapshot } = await import('../past/inspect.ts');
+    await inspectSnapshot(file, { ...options, words, flags: new FlagReader(FLAGS, given) });
+  });
+}

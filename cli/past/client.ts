@@ -1,0 +1,79 @@
+import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.ts';
+import { parseDuration, parseTime } from '../../backup/parse-time.ts';
+import { ApiClient } from '../../console/cluster/api-client.ts';
+import { readKinds } from '../../console/cluster/kinds.ts';
+import { askPast } from '../../console/cluster/past.ts';
+import { isRecord } from '../../console/cluster/writers.ts';
+import { ConsoleError } from '../../console/errors.ts';
+import { kubeconfigPath, readKubeconfig } from '../flags/kubeconfig.ts';
+import { printable } from '../run/check-store.ts';
+import { EXIT, ExitError, UsageError } from '../usage-error.ts';
+import { findKind, type KindNames, parseKind, splitName } from './names.ts';
+
+/** The options that `history`, `diff` and `undelete` share. */
+export interface ClusterOptions {
+  readonly kubeconfig?: string;
+  readonly namespace?: string;
+}
+
+/** The connection of one command. */
+export interface PastClient {
+  /** Errors: ConsoleError. */
+  ask(operation: Parameters<typeof askPast>[1], parameters: Parameters<typeof askPast>[2]): Promise<unknown>;
+  /** Resolves `KIND/NAME` to the parameters that name the object. Errors: UsageError, ConsoleError. */
+  resolve(words: readonly string[]): Promise<Readonly<Record<string, string>>>;
+}
+
+/** Runs a command against the cluster of the kubeconfig. Errors: UsageError; ExitError with the server's message. */
+export async function withCluster<T>(options: ClusterOptions, work: (client: PastClient) => Promise<T>): Promise<T> {
+  if (options.namespace === '') throw new UsageError('--namespace must not be empty');
+  const context = readKubeconfig(kubeconfigPath(options.kubeconfig ?? '', process.env));
+  const api = new ApiClient(context.apiServers, context.identity);
+  const namespace = options.namespace ?? context.namespace;
+  const resolve: PastClient['resolve'] = async (words) => {
+    const { kind: text, name } = splitName(words);
+    if (name === undefined) throw new UsageError(`expected KIND/NAME, such as deployment/web, not "${text}"`);
+    const kind = findKind(await readKinds(api), text) ?? findKind(await deletedKinds(api), text);
+    if (kind !== undefined)
+      return { group: kind.group, resource: kind.plural, namespace: kind.namespaced ? namespace : '', name };
+    const { name: resource, groups } = parseKind(text);
+    if (groups[0] !== undefined) return { group: groups[0], resource, namespace, name };
+    throw new UsageError(`the server has no resource type "${text}"; if its CRD was deleted, use PLURAL.GROUP/NAME`);
+  };
+  try {
+    return await work({ ask: (operation, parameters) => askPast(api, operation, parameters), resolve });
+  } catch (error) {
+    if (!(error instanceof ConsoleError)) throw error;
+    const message = printable(error.message.replaceAll('\n', ' '));
+    throw error.status === 400 || error.status === 410 ? new UsageError(message) : new ExitError(EXIT.failure, message);
+  } finally {
+    api.close();
+  }
+}
+
+/** Returns the kinds of recently deleted CRDs, as far as the user may see them. */
+async function deletedKinds(api: ApiClient): Promise<readonly (KindNames & { readonly namespaced: boolean })[]> {
+  const kinds: (KindNames & { readonly namespaced: boolean })[] = [];
+  try {
+    for (const { kind, group, resource, name } of ((await askPast(api, 'deleted', {})) as DeletedReport).objects) {
+      if (kind !== 'CustomResourceDefinition') continue;
+      const { versions } = (await askPast(api, 'history', { group, resource, name, limit: '2' })) as HistoryReport;
+      const spec = versions.at(-1)?.object?.['spec'];
+      if (!isRecord(spec) || !isRecord(spec['names'])) continue;
+      const names = { singular: '', shortNames: [], kind: '', plural: '', ...spec['names'] };
+      kinds.push({ ...names, group: String(spec['group']), namespaced: spec['scope'] === 'Namespaced' });
+    }
+  } catch (error) {
+    if (!(error instanceof ConsoleError && error.status < 500)) throw error;
+  }
+  return kinds;
+}
+
+/** Converts a revision, a time or a duration before now to a parameter. Errors: UsageError. */
+export function momentParameter(flag: string, text: string | undefined, nowMs = Date.now()): string | undefined {
+  if (text === undefined || /^[1-9]\d{0,14}$/.test(text)) return text;
+  const time = new Date(parseTime(text, nowMs) ?? nowMs - (parseDuration(text) ?? Number.NaN));
+  if (!Number.isNaN(time.getTime())) return time.toISOString();
+  const forms = '2026-03-01T14:30:00Z, "2026-03-01 14:30" (local time), "10m ago", 10m or a revision';
+  throw new UsageError(`invalid value "${text}" for --${flag}: expected ${forms}`);
+}

@@ -1,0 +1,382 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { StoreError } from '../../../base/store-error.ts';
+import { eventually } from '../../kit/process.ts';
+import { type Body, PastCluster } from './kit.ts';
+import { crd, deployment } from './shop.ts';
+
+const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const RBAC = 'rbac.authorization.k8s.io';
+const core = (namespace: string, plural: string): string => `/api/v1/namespaces/${namespace}/${plural}`;
+const apps = (namespace: string, plural: string): string => `/apis/apps/v1/namespaces/${namespace}/${plural}`;
+const ownedBy = ({ apiVersion, kind, metadata: { name, uid } }: Body) => [{ apiVersion, kind, name, uid }];
+const names = ({ objects }: Body): readonly string[] =>
+  objects.map(({ resource, name }: Body) => `${resource}/${name}`);
+
+let cluster: PastCluster;
+before(async () => {
+  cluster = await PastCluster.start();
+  await cluster.ok('POST', CRDS, crd('orders', 'Order'));
+  await cluster.until('/apis/acme.io/v1/orders');
+});
+after(() => cluster?.close());
+
+async function rejects(code: number, message: RegExp, ...request: Parameters<PastCluster['ask']>): Promise<void> {
+  const answer = await cluster.ask(...request);
+  assert.equal(answer.code, code, JSON.stringify(answer.body));
+  assert.match(answer.body.message, message);
+}
+
+describe('undelete of an application', () => {
+  const shop = { resource: 'namespaces', name: 'shop' };
+  const web = { group: 'apps', resource: 'deployments', namespace: 'shop', name: 'web' };
+  let original: Body;
+  const removeShop = async (): Promise<void> => {
+    await cluster.remove('/api/v1/namespaces/shop');
+    await cluster.until('/api/v1/persistentvolumes', ({ items }) => items.length === 0);
+  };
+
+  it('brings a namespace back identical, with working tokens, and records it', async () => {
+    await cluster.openShop('shop');
+    original = await cluster.settled('shop');
+    const { token } = (await cluster.ok('POST', `${core('shop', 'serviceaccounts')}/clerk/token`, { spec: {} })).status;
+    await removeShop();
+    const plan = await cluster.undelete({ ...shop, dryRun: 'All' });
+    assert.equal((await cluster.send('GET', '/api/v1/namespaces/shop')).code, 404);
+    assert.deepEqual(await cluster.undelete(shop), plan);
+    assert.equal(plan.filter((line) => line.includes(' restored')).length, Object.keys(original).length);
+    assert.deepEqual(await cluster.settled('shop'), original);
+    const review = await cluster.ok('POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } });
+    assert.equal(review.status.authenticated, true);
+    const { verb, object, annotations } = cluster.audited.at(-1) ?? {};
+    assert.deepEqual([verb, object?.resource, object?.name], ['undelete', 'namespaces', 'shop']);
+    assert.match(annotations?.['undelete.keelson/restored'] ?? '', /deployments\.apps\/shop\/web/);
+  });
+
+  it('continues after an interruption at every transaction, and after lost responses', async () => {
+    await removeShop();
+    let attempts = 0;
+    for (let code = 0; code !== 200 && attempts < 20; attempts++) {
+      let isFirst = true;
+      cluster.onWrite = async (send) => {
+        if (!isFirst) throw new StoreError('NO_SPACE');
+        const response = await send();
+        isFirst = !response.succeeded;
+        if (attempts % 2 === 1) throw new StoreError('TIMEOUT');
+        return response;
+      };
+      ({ code } = await cluster.ask('undelete', shop));
+    }
+    cluster.onWrite = undefined;
+    assert.ok(attempts > 5 && attempts < 20, `${attempts} attempts`);
+    assert.deepEqual(await cluster.settled('shop'), original);
+  });
+
+  it('brings back a Deployment that was deleted in the foreground', async () => {
+    await cluster.remove(`${apps('shop', 'deployments')}/web`, { propagationPolicy: 'Foreground' });
+    assert.equal((await cluster.undelete(web)).length, 5);
+    const workloads = (all: Body) => Object.entries(all).filter(([name]) => !name.startsWith('endpoint'));
+    assert.deepEqual(workloads(await cluster.settled('shop')), workloads(original));
+  });
+
+  it("protects restored dependents from kube-controller-manager's memory of deleted owners", async () => {
+    const [{ metadata }] = (await cluster.ok('GET', apps('shop', 'replicasets'))).items;
+    const headers = {
+      'user-agent': 'kube-controller-manager/v1.34.0 (linux/amd64) kubernetes/0/generic-garbage-collector',
+    };
+    const answer = await cluster.send('DELETE', `${apps('shop', 'replicasets')}/${metadata.name}`, undefined, headers);
+    assert.match(answer.body.message, /its owner Deployment "web" exists/);
+  });
+
+  it('does not bring back what was deleted after an undelete, unless a time is named', async () => {
+    const at = await cluster.revision();
+    await cluster.remove(`/apis/${RBAC}/v1/namespaces/shop/rolebindings/clerk`);
+    const pod = Object.keys(original).find((name) => name.startsWith('pods/web-')) ?? '';
+    await cluster.remove(`/api/v1/namespaces/shop/${pod}`);
+    const changed = (lines: readonly string[]) => lines.filter((line) => !line.endsWith(' exists'));
+    assert.ok(changed(await cluster.undelete(shop)).every((line) => line.endsWith('deleted after the undelete')));
+    const lines = changed(await cluster.undelete({ ...shop, at })).toSorted();
+    assert.match(
+      lines.join('\n'),
+      /^pods\/web-\S+ skipped: its owner ReplicaSet .* manages it\nrolebindings\/clerk restored$/,
+    );
+  });
+
+  it('keeps an address and a port where they are free, and reports the others', async () => {
+    const services = core('shop', 'services');
+    const ports = [80, 81].map((port) => ({ name: `p${port}`, port, nodePort: 30_000 + port }));
+    const { spec } = await cluster.ok('POST', services, {
+      metadata: { name: 'two' },
+      spec: { type: 'NodePort', ports },
+    });
+    await cluster.remove(`${services}/two`);
+    const rival = { type: 'NodePort', clusterIP: spec.clusterIP, ports: ports.slice(0, 1) };
+    await cluster.ok('POST', services, { metadata: { name: 'rival' }, spec: rival });
+    const [line] = await cluster.undelete({ resource: 'services', namespace: 'shop', name: 'two' });
+    const now = (await cluster.ok('GET', `${services}/two`)).spec;
+    const changes = `cluster IP ${spec.clusterIP} is not available, so it has ${now.clusterIP}: node port 30080 is not available, so it has ${now.ports[0].nodePort}`;
+    assert.equal(line, `services/two restored: ${changes}`);
+    const again = { metadata: { name: 'third' }, spec: { type: 'NodePort', ports: ports.slice(1) } };
+    assert.match(
+      (await cluster.send('POST', services, again)).body.message,
+      /30081: provided port is already allocated/,
+    );
+  });
+
+  it('binds a retained volume again', async () => {
+    const volume = `/api/v1/persistentvolumes/${original.volume.metadata.name}`;
+    await cluster.ok('PATCH', volume, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+    await cluster.remove(`${apps('shop', 'statefulsets')}/db`);
+    await cluster.remove(`${core('shop', 'persistentvolumeclaims')}/data-db-0`);
+    await cluster.until(volume, ({ status }) => status.phase === 'Released');
+    await cluster.undelete({ resource: 'persistentvolumeclaims', namespace: 'shop', name: 'data-db-0' });
+    await cluster.until(volume, ({ status }) => status.phase === 'Bound');
+  });
+});
+
+describe('undelete of single objects', () => {
+  const maps = core('default', 'configmaps');
+  const map = (name: string) => ({ resource: 'configmaps', namespace: 'default', name });
+
+  it('never replaces an object', async () => {
+    const owner = await cluster.ok('POST', maps, { metadata: { name: 'owner' } });
+    await cluster.ok('POST', maps, { metadata: { name: 'part', ownerReferences: ownedBy(owner) }, data: { v: 'old' } });
+    await cluster.remove(`${maps}/owner`);
+    await cluster.until(`${maps}/part`, (body) => body === undefined);
+    await rejects(409, /its owner ConfigMap "owner" is deleted/, 'undelete', map('part'));
+    const taken = await cluster.ok('POST', maps, { metadata: { name: 'part' }, data: { v: 'new' } });
+    assert.equal((await cluster.ask('undelete', map('owner'))).body.blocked, true);
+    assert.equal((await cluster.send('GET', `${maps}/owner`)).code, 404);
+    assert.deepEqual(await cluster.undelete({ ...map('owner'), skipExisting: 'true' }), [
+      'configmaps/owner restored',
+      'configmaps/part conflict: another object has this name now',
+    ]);
+    assert.deepEqual(await cluster.ok('GET', `${maps}/part`), taken);
+  });
+
+  it('keeps an object that takes the name while it writes', async () => {
+    await cluster.remove(`${maps}/part`);
+    cluster.onWrite = async (send) => {
+      cluster.onWrite = undefined;
+      await cluster.ok('POST', maps, { metadata: { name: 'part' }, data: { v: 'racer' } });
+      return send();
+    };
+    assert.deepEqual(await cluster.undelete(map('part')), [
+      'configmaps/part conflict: another object has this name now',
+    ]);
+    assert.equal((await cluster.ok('GET', `${maps}/part`)).data.v, 'racer');
+  });
+
+  it('brings back a CRD with its objects and their dependents, in several transactions', async () => {
+    await cluster.ok('POST', CRDS, crd('fleets', 'Fleet', 'Cluster'));
+    await cluster.until('/apis/acme.io/v1/fleets');
+    const body = { apiVersion: 'acme.io/v1', kind: 'Fleet', metadata: { name: 'one' } };
+    const fleet = await cluster.ok('POST', '/apis/acme.io/v1/fleets', body);
+    await cluster.namespace('fleet');
+    const ships = `/apis/acme.io/v1/namespaces/fleet/orders`;
+    for (let i = 0; i < 130; i++)
+      await cluster.ok('POST', ships, {
+        ...body,
+        kind: 'Order',
+        metadata: { name: `o${i}`, ownerReferences: ownedBy(fleet) },
+      });
+    const metadataOf = ({ items }: Body) => items.map(({ metadata }: Body) => ({ ...metadata, resourceVersion: '' }));
+    const original = metadataOf(await cluster.ok('GET', ships));
+    await cluster.remove(`${CRDS}/fleets.acme.io`);
+    await cluster.until(ships, ({ items }) => items.length === 0);
+    await rejects(409, /its CustomResourceDefinition "fleets.acme.io" is deleted/, 'undelete', {
+      group: 'acme.io',
+      resource: 'fleets',
+      name: 'one',
+    });
+    await cluster.undelete({
+      group: 'apiextensions.k8s.io',
+      resource: 'customresourcedefinitions',
+      name: 'fleets.acme.io',
+    });
+    assert.equal((await cluster.until('/apis/acme.io/v1/fleets/one')).metadata.uid, fleet.metadata.uid);
+    assert.deepEqual(metadataOf(await cluster.ok('GET', ships)), original);
+  });
+
+  it('brings back objects that own each other', async () => {
+    const first = await cluster.ok('POST', maps, { metadata: { name: 'hen' } });
+    const second = await cluster.ok('POST', maps, { metadata: { name: 'egg', ownerReferences: ownedBy(first) } });
+    await cluster.ok('PATCH', `${maps}/hen`, { metadata: { ownerReferences: ownedBy(second) } });
+    await cluster.remove(`${maps}/hen`);
+    await cluster.until(`${maps}/egg`, (body) => body === undefined);
+    await cluster.undelete(map('hen'));
+    const { annotations, ownerReferences } = (await cluster.ok('GET', `${maps}/hen`)).metadata;
+    assert.deepEqual([annotations, ownerReferences], [undefined, ownedBy(second)]);
+  });
+
+  it('rejects bad requests', async () => {
+    await cluster.ok('POST', maps, { metadata: { name: 'held', finalizers: ['acme.io/hold'] } });
+    await cluster.ok('DELETE', `${maps}/held`);
+    await rejects(409, /still being deleted/, 'undelete', map('held'));
+    await rejects(409, /exists and was not deleted recently/, 'undelete', map('kube-root-ca.crt'));
+    await rejects(404, /"never" not found; the history is complete/, 'undelete', map('never'));
+    await rejects(404, /did not exist at that time/, 'undelete', { ...map('hen'), at: '2' });
+    await rejects(400, /in the future/, 'undelete', { ...map('hen'), at: '2999-01-01T00:00:00Z' });
+    await rejects(400, /must be a revision or a time/, 'undelete', { ...map('hen'), at: 'noon' });
+    await rejects(400, /dryRun must be All/, 'undelete', { ...map('hen'), dryRun: 'true' });
+    await rejects(400, /may not be/, 'history', { ...map('default/hen'), namespace: '' });
+    await rejects(400, /name a namespace/, 'history', { ...map('hen'), namespace: '' });
+    await rejects(404, /resource type "nothings.acme.io" not found/, 'history', {
+      ...map('x'),
+      group: 'acme.io',
+      resource: 'nothings',
+    });
+    assert.equal((await cluster.send('GET', '/keelson/v1/undelete?resource=namespaces&name=shop')).code, 405);
+  });
+});
+
+describe('a user with few rights', () => {
+  const named = (resource: string, name: string, group = '') => ({ group, resource, namespace: 'team', name });
+  const secret = { metadata: { name: 'key' }, stringData: { word: 'first' } };
+  let since: string;
+
+  before(async () => {
+    await cluster.namespace('team');
+    await cluster.ok('POST', core('team', 'secrets'), secret);
+    await cluster.ok('POST', core('team', 'configmaps'), { metadata: { name: 'former' } });
+    since = await cluster.revision();
+    await cluster.remove('/api/v1/namespaces/team');
+    await cluster.namespace('team');
+  });
+
+  it('sees nothing of an earlier namespace with the same name', async () => {
+    await cluster.grant('tenant', 'team', ['*'], ['*']);
+    await rejects(404, /not found/, 'history', named('secrets', 'key'), 'tenant');
+    await rejects(404, /not found/, 'undelete', named('secrets', 'key'), 'tenant');
+    await rejects(404, /did not exist/, 'undelete', { ...named('secrets', 'key'), at: since }, 'tenant');
+    await rejects(403, /cluster scope/, 'undelete', named('namespaces', 'team'), 'tenant');
+    await rejects(403, /cluster scope/, 'history', named('clusterroles', 'admin', RBAC), 'tenant');
+    await cluster.ok('POST', core('team', 'secrets'), { ...secret, stringData: { word: 'second' } });
+    const { versions } = (await cluster.ask('history', named('secrets', 'key'), 'tenant')).body;
+    assert.deepEqual(
+      versions.map(({ object }: Body) => atob(object.data.word)),
+      ['second'],
+    );
+    const { objects } = (await cluster.ask('diff', { namespace: 'team', since }, 'tenant')).body;
+    assert.ok(objects.length > 0 && objects.every((object: Body) => object.before === undefined));
+    assert.deepEqual(names((await cluster.ask('deleted', { namespace: 'team' }, 'tenant')).body), []);
+    assert.equal((await cluster.ask('history', named('secrets', 'key'))).body.versions.length, 3);
+  });
+
+  it('reads only what it may list, and nothing once its binding is revoked', async () => {
+    const binding = await cluster.grant('reader', 'team', ['list'], ['configmaps']);
+    await cluster.grant('reader', 'team', ['get'], ['secrets']);
+    const since = await cluster.revision();
+    await cluster.ok('POST', core('team', 'configmaps'), { metadata: { name: 'notes' } });
+    await cluster.remove(`${core('team', 'secrets')}/key`);
+    assert.deepEqual(names((await cluster.ask('diff', { namespace: 'team', since }, 'reader')).body), [
+      'configmaps/notes',
+    ]);
+    await cluster.remove(`${core('team', 'configmaps')}/notes`);
+    assert.deepEqual(names((await cluster.ask('deleted', { namespace: 'team' }, 'reader')).body), ['configmaps/notes']);
+    await rejects(403, /cannot list resource "secrets"/, 'history', named('secrets', 'key'), 'reader');
+    await rejects(403, /cannot list/, 'history', { ...named('configmaps', 'hen'), namespace: 'default' }, 'reader');
+    await rejects(403, /cannot list any resource at the cluster scope/, 'diff', { since }, 'reader');
+    await rejects(403, /cannot list any resource/, 'deleted', { namespace: 'default' }, 'reader');
+    await rejects(403, /cannot get path/, 'deleted', { namespace: 'team' }, 'system:anonymous');
+    await cluster.remove(binding);
+    const isForbidden = async () => (await cluster.ask('history', named('configmaps', 'notes'), 'reader')).code === 403;
+    await eventually('the history is forbidden', async () => (await isForbidden()) || undefined, { timeoutMs: 30_000 });
+  });
+
+  it('needs the verbs undelete and create for every object', async () => {
+    const web = named('deployments', 'web', 'apps');
+    await cluster.ok('POST', apps('team', 'deployments'), deployment('web', 0));
+    await cluster.until(apps('team', 'replicasets'), ({ items }) => items.length === 1);
+    await cluster.remove(`${apps('team', 'deployments')}/web`, { propagationPolicy: 'Foreground' });
+    await cluster.grant('dev', 'team', ['list', 'create'], ['deployments']);
+    await rejects(403, /cannot undelete resource "deployments"/, 'undelete', web, 'dev');
+    await cluster.grant('dev', 'team', ['undelete'], ['deployments']);
+    await rejects(403, /^replicasets.apps is forbidden: .* cannot undelete/, 'undelete', web, 'dev');
+    await cluster.grant('dev', 'team', ['undelete'], ['*']);
+    await rejects(403, /cannot create resource "replicasets"/, 'undelete', web, 'dev');
+    await cluster.grant('dev', 'team', ['create'], ['replicasets', 'rolebindings', 'pods']);
+    assert.equal((await cluster.undelete(web, 'dev')).length, 2);
+  });
+
+  it('cannot escalate through a deleted binding or a privileged Pod', async () => {
+    const bindings = `/apis/${RBAC}/v1/namespaces/team/rolebindings`;
+    const owner = await cluster.ok('POST', apps('team', 'deployments'), deployment('bait', 0));
+    const roleRef = { apiGroup: RBAC, kind: 'ClusterRole', name: 'cluster-admin' };
+    const subjects = [{ kind: 'User', name: 'dev' }];
+    await cluster.ok('POST', bindings, { metadata: { name: 'boss' }, roleRef, subjects });
+    await cluster.ok('POST', bindings, {
+      metadata: { name: 'owned', ownerReferences: ownedBy(owner) },
+      roleRef,
+      subjects,
+    });
+    const containers = [{ name: 'main', image: 'x', securityContext: { privileged: true } }];
+    await cluster.ok('POST', core('team', 'pods'), { metadata: { name: 'root' }, spec: { containers } });
+    await cluster.remove(`${bindings}/boss`);
+    await cluster.remove(`${apps('team', 'deployments')}/bait`, { propagationPolicy: 'Foreground' });
+    await cluster.until(`${bindings}/owned`, (body) => body === undefined);
+    await cluster.ok('PATCH', '/api/v1/namespaces/team', {
+      metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } },
+    });
+    await cluster.remove(`${core('team', 'pods')}/root`);
+
+    await rejects(403, /attempting to grant RBAC permissions/, 'undelete', named('rolebindings', 'boss', RBAC), 'dev');
+    const lines = await cluster.undelete(named('deployments', 'bait', 'apps'), 'dev');
+    assert.ok(
+      lines.some((line) => /^rolebindings\/owned failed: .*attempting to grant/.test(line)),
+      lines.join('\n'),
+    );
+    assert.equal((await cluster.send('GET', `${bindings}/owned`)).code, 404);
+    await rejects(403, /violates PodSecurity/, 'undelete', named('pods', 'root'), 'dev');
+    await rejects(
+      403,
+      /cannot \* resource "\*"/,
+      'undelete',
+      { ...named('pods', 'root'), skipAdmission: 'true' },
+      'tenant',
+    );
+    assert.deepEqual(await cluster.undelete({ ...named('pods', 'root'), skipAdmission: 'true' }), [
+      'pods/root restored',
+    ]);
+  });
+});
+
+describe('history and diff', () => {
+  const path = core('log', 'configmaps');
+  const story = { resource: 'configmaps', namespace: 'log', name: 'story' };
+  const events = async (more = {}): Promise<string> =>
+    (await cluster.ask('history', { ...story, ...more })).body.versions.map(({ event }: Body) => event).join(' ');
+
+  it('names every step of an object, and the differences since a time', async () => {
+    await cluster.namespace('log');
+    for (const name of ['story', 'gone', 'same'])
+      await cluster.ok('POST', path, { metadata: { name }, data: { v: '1' } });
+    const revision = await cluster.revision();
+    const since = new Date().toISOString();
+    await eventually('time passes', async () => Date.now() > Date.parse(since) + 1 || undefined, {
+      everyMs: 1,
+      timeoutMs: 30_000,
+    });
+    await cluster.ok('PATCH', `${path}/story`, { data: { v: '2' } });
+    await cluster.remove(`${path}/story`, { propagationPolicy: 'Foreground' });
+    await cluster.undelete(story);
+    await cluster.remove(`${path}/gone`);
+    await cluster.ok('POST', path, { metadata: { name: 'new' } });
+    assert.equal(await events(), 'undeleted deleted terminating changed created');
+    assert.equal(await events({ limit: '2' }), 'undeleted deleted');
+    for (const moment of [since, revision]) {
+      const { objects } = (await cluster.ask('diff', { namespace: 'log', since: moment })).body;
+      const seen = objects.map(({ name, before, after }: Body) => `${name} ${before?.data.v} ${after?.data?.v}`);
+      assert.deepEqual(seen, ['gone 1 undefined', 'new undefined undefined', 'story 1 2']);
+    }
+    assert.deepEqual(names((await cluster.ask('deleted', { namespace: 'log', since })).body), ['configmaps/gone']);
+  });
+
+  it('says where the history ends after a compaction', async () => {
+    const revision = Number(await cluster.revision());
+    await cluster.kv.compact({ revision, physical: true });
+    assert.equal(await events(), 'existed');
+    await rejects(404, /begins at revision \d+; the API server has no archive/, 'undelete', { ...story, name: 'gone' });
+    await rejects(410, new RegExp(`the store has revisions ${revision} to`), 'diff', { since: String(revision - 1) });
+  });
+});
