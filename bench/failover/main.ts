@@ -5,13 +5,17 @@ import { type Store, startKeelson, startRealEtcd } from '../../test/kit/etcd.ts'
 import { installClients } from '../clients.ts';
 import { machineText, thisMachine } from '../report/machine.ts';
 import { median } from '../report.ts';
-import { measureSchedulingOutage } from './scheduling.ts';
+import { ControlPlane } from './control-plane.ts';
+import { type Loss, measureLoss, measureRestart, prepare, type Restart, WATCHERS } from './masters.ts';
 import { measureOutage, type Outage } from './writes.ts';
 
-const HELP = `keelson bench failover: how long writes stop when the leader of three members fails, beside etcd, and how long
-scheduling stops when an API server fails
+const HELP = `keelson bench failover: what clients see when one of three fails or restarts
 
-  npm run bench -- failover [--rounds N (5)]
+  npm run bench -- failover [--rounds N (1)] [--only stores|masters]
+
+  stores    how long writes stop when the leader is killed, frozen or stopped, beside etcd; 35 s a round
+  masters   writes and scheduling when a master is killed or stopped, and a rolling restart under load, beside etcd,
+            kube-apiserver, kube-controller-manager and kube-scheduler; 3 minutes a round
 `;
 
 const FAULTS = [
@@ -26,12 +30,13 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 export async function benchFailover(args: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({
     args: args.slice(1),
-    options: { rounds: { type: 'string' } },
+    options: { rounds: { type: 'string' }, only: { type: 'string' } },
     strict: false,
   });
-  const { rounds: given = '5', ...others } = values;
+  const { rounds: given = '1', only, ...others } = values;
   const rounds = Number(given);
-  if (Object.keys(others).length > 0 || positionals.length > 0 || !Number.isInteger(rounds) || rounds < 1) {
+  const isKnown = Object.keys(others).length === 0 && [undefined, 'stores', 'masters'].some((part) => part === only);
+  if (!isKnown || positionals.length > 0 || !Number.isInteger(rounds) || rounds < 1) {
     process.stdout.write(HELP);
     return values['help'] === true ? 0 : 2;
   }
@@ -39,10 +44,8 @@ export async function benchFailover(args: readonly string[]): Promise<number> {
   const folder = await temporaryFolder();
   try {
     print(`${machineText(thisMachine())}\n`);
-    await compareStores(folder.path, rounds);
-    print('\n| API server | scheduling stops for |\n|---|--:|');
-    for (const [name, signal] of FAULTS.filter(([fault]) => fault !== 'frozen'))
-      print(`| ${name} | ${Math.round(await measureSchedulingOutage(join(folder.path, name), signal))} ms |`);
+    if (only !== 'masters') await compareStores(folder.path, rounds);
+    if (only !== 'stores') await compareMasters(folder.path, rounds);
     return 0;
   } finally {
     await folder.remove();
@@ -72,4 +75,55 @@ function rowOf(name: string, sides: readonly (readonly Outage[])[]): string {
   const spreads = gaps.map((each) => `${median(each)} ms (${Math.min(...each)} to ${Math.max(...each)})`);
   const failed = sides.map((outages) => outages.reduce((sum, outage) => sum + outage.failed, 0));
   return `| ${[name, ...spreads, (ours / theirs).toFixed(2), ...failed].join(' | ')} |`;
+}
+
+interface Round {
+  readonly killed: Loss;
+  readonly stopped: Loss;
+  readonly restart: Restart;
+}
+
+/** The sides run one after the other, because twelve Kubernetes processes use CPU even when they are idle. */
+async function compareMasters(folder: string, rounds: number): Promise<void> {
+  const sides: (readonly Round[])[] = [];
+  for (const name of ['keelson', 'kubernetes'] as const) {
+    const measure = async (plane: ControlPlane): Promise<readonly Round[]> => {
+      await prepare(plane);
+      const measured: Round[] = [];
+      while (measured.length < rounds) {
+        const killed = await measureLoss(plane, 'SIGKILL');
+        const stopped = await measureLoss(plane, 'SIGTERM');
+        measured.push({ killed, stopped, restart: await measureRestart(plane) });
+      }
+      return measured;
+    };
+    sides.push(await ControlPlane.use(name, join(folder, `masters-${name}`), measure));
+  }
+  const row = (what: string, cell: (side: readonly Round[]) => string): void =>
+    print(`| ${[what, ...sides.map(cell)].join(' | ')} |`);
+  const time = (of: (round: Round) => number) => (side: readonly Round[]) => `${Math.round(median(side.map(of)))} ms`;
+  const sum = (side: readonly Round[], of: (round: Round) => number): number => side.map(of).reduce((a, b) => a + b);
+  const failed = (fault: keyof Round) => (side: readonly Round[]) =>
+    `${sum(side, (round) => round[fault].failed)} of ${sum(side, (round) => round[fault].sent)}`;
+  print('\n| three masters | Keelson | Kubernetes |\n|---|--:|--:|');
+  for (const fault of ['killed', 'stopped'] as const) {
+    row(
+      `one ${fault}: writes stop for`,
+      time((round) => round[fault].gapMs),
+    );
+    row(`one ${fault}: failed writes`, failed(fault));
+    row(
+      `one ${fault}: a new Pod has a node after`,
+      time((round) => round[fault].schedulingMs),
+    );
+  }
+  row(
+    'rolling restart: writes stop for',
+    time(({ restart }) => restart.gapMs),
+  );
+  row('rolling restart: failed writes', failed('restart'));
+  row(
+    `rolling restart: times that ${WATCHERS} watchers listed again`,
+    (side) => `${sum(side, ({ restart }) => restart.relists)}`,
+  );
 }

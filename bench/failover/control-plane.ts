@@ -1,0 +1,173 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { freePorts } from '../../io/node/free-ports.ts';
+import { client, clientAt, KEELSON } from '../../test/kit/cluster.ts';
+import { eventually, type Running, start } from '../../test/kit/process.ts';
+import type { SideName } from '../kube/servers.ts';
+import { ApiClient, TOKEN } from './api-client.ts';
+
+export const MASTERS = [0, 1, 2] as const;
+const WAIT = { timeoutMs: 180_000, everyMs: 100 };
+
+/** Returns the path of a Kubernetes program, which `KEELSON_TEST_KUBE_APISERVER` and the like may override. */
+const kubeProgram = (name: string): string =>
+  process.env[`KEELSON_TEST_${name.toUpperCase().replaceAll('-', '_')}`] ?? clientAt(`conda/bin/${name}`);
+
+/**
+ * Three masters behind `keelson balance`. A master is one `keelson server`, or etcd, kube-apiserver,
+ * kube-controller-manager and kube-scheduler stacked as kubeadm does. Election and lease times are the defaults.
+ */
+export class ControlPlane {
+  readonly api = new ApiClient();
+  readonly #name: SideName;
+  readonly #folder: string;
+  readonly #ports: readonly number[];
+  /** The processes of each master, in the order of their start. */
+  readonly #processes: Running[][] = [[], [], []];
+  #balancer: Running | undefined;
+
+  constructor(name: SideName, { folder, ports }: { readonly folder: string; readonly ports: readonly number[] }) {
+    this.#name = name;
+    this.#folder = folder;
+    this.#ports = ports;
+  }
+
+  /** Starts a control plane, calls `use` and stops it. */
+  static async use<T>(name: SideName, folder: string, use: (plane: ControlPlane) => Promise<T>): Promise<T> {
+    await mkdir(folder, { recursive: true });
+    const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+    await writeFile(join(folder, 'sa.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 });
+    await writeFile(join(folder, 'tokens'), `${TOKEN},admin,admin,system:masters\n`, { mode: 0o600 });
+    const plane = new ControlPlane(name, { folder, ports: await freePorts(10) });
+    try {
+      await Promise.all(MASTERS.map((i) => plane.start(i)));
+      const flags = [`--listen=${new URL(plane.url).host}`, `--servers=${MASTERS.map((i) => plane.apiUrl(i)).join()}`];
+      plane.#balancer = start(process.execPath, [KEELSON, 'balance', ...flags]);
+      await plane.#balancer.waitFor(/(?:API server is ready[\s\S]*){3}/, WAIT.timeoutMs);
+      return await use(plane);
+    } finally {
+      plane.api.close();
+      await Promise.all([plane.#balancer, ...plane.#processes.flat()].map((each) => each?.stop('SIGKILL')));
+    }
+  }
+
+  /** The balancer's URL. */
+  get url(): string {
+    return this.apiUrl(3);
+  }
+
+  apiUrl(i: number): string {
+    return `https://127.0.0.1:${this.#ports[i]}`;
+  }
+
+  /** Starts a master, and resolves when its API server is ready. */
+  async start(i: number): Promise<void> {
+    const processes: Running[] = [];
+    this.#processes[i] = processes;
+    const about = (): string => processes.map((each) => each.errors().slice(-2000)).join('\n');
+    if (this.#name === 'keelson') {
+      const flags = [...this.#storeFlags(i), ...this.#apiFlags(i), `--cert-dir=${this.#folder}`];
+      const own = ['--admin-kubeconfig=none', '--controllers=*,workloads'];
+      processes.push(start(process.execPath, [KEELSON, 'server', ...flags, ...own]));
+    } else {
+      processes.push(start(client('ETCD'), this.#storeFlags(i)));
+      const isHealthy = async (): Promise<true | undefined> =>
+        (await fetch(`${this.#storeUrl(i)}/health`)).ok || undefined;
+      await eventually(`etcd ${i} is healthy`, isHealthy, { ...WAIT, about });
+      processes.push(start(kubeProgram('kube-apiserver'), [...this.#apiFlags(i), ...this.#kubeApiserverFlags(i)]));
+    }
+    const isReady = async (): Promise<true | undefined> =>
+      (await this.api.send('GET', `${this.apiUrl(i)}/readyz`)).status === 200 || undefined;
+    await eventually(`master ${i} is ready`, isReady, { ...WAIT, about });
+    if (this.#name === 'keelson') return;
+    const flags = [`--kubeconfig=${await this.#kubeconfig(i)}`, '--secure-port=0'];
+    processes.push(start(kubeProgram('kube-controller-manager'), flags), start(kubeProgram('kube-scheduler'), flags));
+  }
+
+  /** Kills all processes of a master at once, or stops them in the reverse order of their start. */
+  async stop(i: number, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+    const processes = this.#processes[i] ?? [];
+    if (signal === 'SIGKILL') await Promise.all(processes.map((each) => each.stop(signal)));
+    else for (const each of processes.toReversed()) await each.stop(signal);
+    this.#processes[i] = [];
+  }
+
+  /** Returns the master that runs the controllers, after making it the leader of the store as well. */
+  async leadingMaster(): Promise<number> {
+    const leader = await eventually('a master runs the controllers', () => this.#controllersLeader(), WAIT);
+    const status = (i: number) =>
+      this.#callStore<{ header: { member_id: string }; leader: string }>(i, 'maintenance/status', {});
+    const leads = async (): Promise<true | undefined> => {
+      const { header, leader: current } = await status(leader);
+      if (header.member_id === current) return true;
+      // Only the leader accepts the request.
+      for (const i of MASTERS)
+        await this.#callStore(i, 'maintenance/transfer-leadership', { targetID: header.member_id });
+      return undefined;
+    };
+    await eventually(`master ${leader} leads the store`, leads, WAIT);
+    return leader;
+  }
+
+  async #controllersLeader(): Promise<number | undefined> {
+    if (this.#name === 'kubernetes')
+      return MASTERS.find((i) => /successfully acquired lease/i.test(this.#processes[i]?.[2]?.errors() ?? ''));
+    const key = btoa('/keelson/registry/controllers');
+    const { kvs } = await this.#callStore<{ kvs?: readonly { value: string }[] }>(0, 'kv/range', { key });
+    return MASTERS.find((i) => atob(kvs?.[0]?.value ?? '').endsWith(`:${this.#ports[i]}`));
+  }
+
+  async #callStore<T>(i: number, path: string, body: object): Promise<T> {
+    const options = { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(10_000) };
+    return (await (await fetch(`${this.#storeUrl(i)}/v3/${path}`, options)).json()) as T;
+  }
+
+  #storeUrl(i: number): string {
+    return `http://127.0.0.1:${this.#ports[4 + i]}`;
+  }
+
+  #storeFlags(i: number): readonly string[] {
+    const peerUrl = (m: number): string => `http://127.0.0.1:${this.#ports[7 + m]}`;
+    return [
+      ...[`--name=m${i}`, `--data-dir=${join(this.#folder, `m${i}`)}`],
+      ...[`--listen-client-urls=${this.#storeUrl(i)}`, `--advertise-client-urls=${this.#storeUrl(i)}`],
+      ...[`--listen-peer-urls=${peerUrl(i)}`, `--initial-advertise-peer-urls=${peerUrl(i)}`],
+      `--initial-cluster=${MASTERS.map((m) => `m${m}=${peerUrl(m)}`).join()}`,
+    ];
+  }
+
+  #apiFlags(i: number): readonly string[] {
+    return [
+      ...['--bind-address=127.0.0.1', `--secure-port=${this.#ports[i]}`, '--authorization-mode=RBAC'],
+      ...[`--token-auth-file=${join(this.#folder, 'tokens')}`, '--shutdown-delay-duration=2s'],
+    ];
+  }
+
+  #kubeApiserverFlags(i: number): readonly string[] {
+    const key = join(this.#folder, 'sa.key');
+    return [
+      ...[`--etcd-servers=${this.#storeUrl(i)}`, `--cert-dir=${join(this.#folder, `certs${i}`)}`],
+      ...[
+        '--advertise-address=192.0.2.10',
+        '--endpoint-reconciler-type=none',
+        '--service-cluster-ip-range=10.0.0.0/24',
+      ],
+      ...['--service-account-issuer=https://kubernetes.default.svc', `--service-account-signing-key-file=${key}`],
+      // Without a grace period, it waits a minute for open watches before it exits.
+      ...[`--service-account-key-file=${key}`, '--shutdown-watch-termination-grace-period=1s'],
+    ];
+  }
+
+  async #kubeconfig(i: number): Promise<string> {
+    const path = join(this.#folder, `kubeconfig${i}`);
+    const config = {
+      ...{ apiVersion: 'v1', kind: 'Config', 'current-context': 'bench' },
+      contexts: [{ name: 'bench', context: { cluster: 'bench', user: 'bench' } }],
+      clusters: [{ name: 'bench', cluster: { server: this.apiUrl(i), 'insecure-skip-tls-verify': true } }],
+      users: [{ name: 'bench', user: { token: TOKEN } }],
+    };
+    await writeFile(path, JSON.stringify(config), { mode: 0o600 });
+    return path;
+  }
+}
