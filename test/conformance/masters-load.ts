@@ -29,7 +29,7 @@ function create(url: string, name: string): Promise<boolean> {
 
 await Promise.all(
   urls.map(async (url, writer) => {
-    for (let i = 0; ; i++, await pause(50)) {
+    for (let i = 0; ; i++, await pause(100)) {
       const name = `${prefix}-${writer}-${i}`;
       if (await create(url, name)) process.stdout.write(`${name}\n`);
     }

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { cp, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { freePorts } from '../../io/node/free-ports.ts';
+import { Cluster, client, clientAt, temporaryFolder } from '../kit/cluster.ts';
+import { eventually, type Running, run, start } from '../kit/process.ts';
+
+/** A real Prometheus scrapes a cluster with the manual's configuration, and evaluates its dashboard and its rules. */
+
+const DOCS = join(import.meta.dirname, '../../../docs/operating');
+const WAIT = { timeoutMs: 90_000, everyMs: 250 };
+
+let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+let cluster: Cluster;
+let prometheus: Running;
+let url = '';
+
+async function kubectl(args: string): Promise<string> {
+  const flags = [`--kubeconfig=${cluster.endpoints.kubeconfig}`, `--cache-dir=${join(folder.path, 'cache')}`];
+  const { code, stdout, stderr } = await run(client('KUBECTL'), [...flags, ...args.split(' ')]);
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+async function api<T>(path: string): Promise<T> {
+  const response = await fetch(`${url}/api/v1/${path}`, { signal: AbortSignal.timeout(30_000) });
+  const { data, error } = (await response.json()) as { readonly data: T; readonly error?: string };
+  assert.equal(error, undefined);
+  return data;
+}
+
+async function valuesOf(query: string): Promise<readonly number[]> {
+  type Samples = { readonly result: readonly { readonly value: readonly [number, string] }[] };
+  return (await api<Samples>(`query?query=${encodeURIComponent(query)}`)).result.map(({ value }) => Number(value[1]));
+}
+
+before(async () => {
+  folder = await temporaryFolder();
+  const file = (name: string): string => join(folder.path, name);
+  cluster = await Cluster.start(file('keelson-data'), ['--members=1', '--nodes=0', '--console=false']);
+  await kubectl('create serviceaccount prometheus');
+  await kubectl('create clusterrole metrics-reader --verb=get --non-resource-url=/metrics');
+  await kubectl(
+    'create clusterrolebinding prometheus --clusterrole=metrics-reader --serviceaccount=default:prometheus',
+  );
+  await writeFile(file('prometheus.token'), await kubectl('create token prometheus'));
+  const targets = [cluster.clientUrls[0], cluster.endpoints.apiservers[0]?.url].map((each) => new URL(each ?? '').host);
+  const jobs = (await readFile(join(DOCS, 'prometheus.yml'), 'utf8')).replace(
+    /\['127.*\]/g,
+    () => `['${targets.shift()}']`,
+  );
+  await writeFile(file('prometheus.yml'), `global: { scrape_interval: 2s, evaluation_interval: 2s }\n${jobs}`);
+  await cp(join(DOCS, 'prometheus-rules.yml'), file('prometheus-rules.yml'));
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  url = `http://${address}`;
+  const flags = ['--config.file=prometheus.yml', '--storage.tsdb.path=tsdb', `--web.listen-address=${address}`];
+  prometheus = start(clientAt('prometheus/usr/bin/prometheus'), flags, { cwd: folder.path });
+  const isScraped = async (): Promise<true | undefined> => (await valuesOf('up')).join() === '1,1' || undefined;
+  await eventually('both jobs are scraped', isScraped, { ...WAIT, about: prometheus.errors });
+});
+after(async () => {
+  await Promise.all([prometheus?.stop('SIGKILL'), cluster?.stop()]);
+  await folder?.remove();
+});
+
+test('every panel of the Grafana dashboard has data', async () => {
+  const { panels } = JSON.parse(await readFile(join(DOCS, 'grafana-dashboard.json'), 'utf8')) as {
+    readonly panels: readonly { readonly title: string; readonly targets: readonly { readonly expr: string }[] }[];
+  };
+  assert.ok(panels.length > 10);
+  let writes = 0;
+  for (const { title, targets } of panels) {
+    for (const { expr } of targets) {
+      const hasData = async (): Promise<true | undefined> => {
+        if ((await valuesOf(expr.replaceAll('$__rate_interval', '5m'))).some(Number.isFinite)) return true;
+        // Rates and quantiles need activity between two scrapes.
+        await kubectl(`create configmap activity-${writes++}`);
+        return undefined;
+      };
+      await eventually(`${title}: ${expr}`, hasData, WAIT);
+    }
+  }
+});
+
+test('every alerting rule is evaluated, and reads metrics that exist', async () => {
+  type Rule = { readonly name: string; readonly query: string; readonly health: string };
+  const rules = await eventually(
+    'all rules are evaluated',
+    async () => {
+      const { groups } = await api<{ readonly groups: readonly { readonly rules: readonly Rule[] }[] }>('rules');
+      const all = groups.flatMap((group) => group.rules);
+      return all.every(({ health }) => health === 'ok') ? all : undefined;
+    },
+    WAIT,
+  );
+  assert.ok(rules.length > 10);
+  const scraped = await api<readonly string[]>('label/__name__/values');
+  const read = rules.flatMap(({ query }) => query.match(/\b(?:apiserver|etcd|keelson)_\w+/g) ?? []);
+  // These have samples only with a backup, and with an unreadable object.
+  assert.deepEqual(
+    read.filter((name) => !scraped.includes(name) && !/^keelson_backup_|_unreadable_/.test(name)),
+    [],
+  );
+});
