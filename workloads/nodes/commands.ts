@@ -1,83 +1,106 @@
-import { NODE_LIMITS } from './limits.ts';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
+import { commandOutcome } from '../../apiserver/api/core/simulated-command.ts';
+import type { Outcome } from '../../base/shell/outcome.ts';
+import type { Files } from '../../base/shell/programs.ts';
 
-/** The simulated outcome of a container's command. Nothing is executed. */
-export interface Outcome {
-  /** Infinity: it never ends. */
-  readonly runMs: number;
-  readonly exitCode: number;
-  /** False if the command also runs a program whose run time is unknown and that is assumed to succeed. */
-  readonly isExact: boolean;
+/** Returns the outcome of one run of a container. `restarts` identifies the run. */
+export type OutcomeOf = (pod: Pod, container: Container, restarts: number) => Outcome;
+
+/** The names of the files in a volume; undefined once an unknown program may have changed them. */
+interface Content {
+  names: Set<string> | undefined;
 }
 
-const UNKNOWN: Outcome = { runMs: 0, exitCode: 0, isExact: false };
-const DONE: Outcome = { runMs: 0, exitCode: 0, isExact: true };
-const ENDLESS: Outcome = { ...DONE, runMs: Number.POSITIVE_INFINITY };
-const UNIT_MS: Readonly<Record<string, number>> = { '': 1000, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-const SHELLS = ['sh', 'bash', 'ash', 'dash'];
-const INSTANT = ['true', ':', 'echo', 'printf', 'date', 'env', 'set', 'trap', 'cd', 'export', 'touch', 'mkdir'];
-
-/** Derives the outcome from `command` and `args`: a single command, or a simple script after `sh -c`. */
-export function outcomeOf(words: readonly string[]): Outcome {
-  const [program = '', ...rest] = words;
-  if (!SHELLS.includes(nameOf(program))) return commandOutcome(words);
-  const at = rest.findIndex((word) => !word.startsWith('-'));
-  const flags = rest.slice(0, at).filter((flag) => !flag.startsWith('--'));
-  const script = rest[at];
-  if (script === undefined || script.length > NODE_LIMITS.scriptLength || !flags.join('').includes('c')) return UNKNOWN;
-  return scriptOutcome(script, flags.join(''));
+interface PodState {
+  readonly emptyDirs: Map<string, Content>;
+  /** By container. A run that used files is evaluated only once, since it changes them. */
+  readonly runs: Map<string, { readonly restarts: number; readonly outcome: Outcome }>;
 }
 
-const nameOf = (program: string): string => program.slice(program.lastIndexOf('/') + 1);
+const LIMITS = { hostPaths: 1000, files: 1000, name: 255 } as const;
 
-function commandOutcome([program = '', ...args]: readonly string[]): Outcome {
-  const name = nameOf(program);
-  if (name === 'sleep') return sleepOutcome(args);
-  if (name === 'false') return { ...DONE, exitCode: 1 };
-  if (name === 'tail' && args.some((arg) => /^-[fF]$/.test(arg))) return ENDLESS;
-  return INSTANT.includes(name) && (name !== 'env' || args.length === 0) ? DONE : UNKNOWN;
-}
+/**
+ * Evaluates the commands of one node's containers, and remembers the files that they create in volumes that start
+ * empty: `emptyDir`, and `hostPath` of type `DirectoryOrCreate`. The files are in memory, so a new leader starts without.
+ */
+export class Commands {
+  readonly #hostPaths = new Map<string, Content>();
+  readonly #pods = new Map<string, PodState>();
 
-function sleepOutcome(args: readonly string[]): Outcome {
-  let runMs = 0;
-  for (const arg of args) {
-    if (/^inf(?:inity)?$/i.test(arg)) return ENDLESS;
-    const [, amount, unit = ''] = /^(\d+(?:\.\d+)?)([smhd]?)$/.exec(arg) ?? [];
-    if (amount === undefined) return UNKNOWN;
-    runMs += Number(amount) * (UNIT_MS[unit] ?? 0);
+  readonly outcomeOf: OutcomeOf = (pod, container, restarts) => {
+    const { uid = '' } = pod.metadata;
+    const known = this.#pods.get(uid)?.runs.get(container.name);
+    if (known?.restarts === restarts) return known.outcome;
+    let usesFiles = false;
+    const locate = (path: string): { readonly content: Content; readonly name: string } | undefined => {
+      const [, folder, name = ''] = /^(\/.*)\/([^/]*[^/.])$/.exec(path) ?? [];
+      const mount = container.volumeMounts?.find(({ mountPath }) => mountPath.replace(/\/$/, '') === folder);
+      const content = mount === undefined || name.length > LIMITS.name ? undefined : this.#contentOf(pod, mount.name);
+      usesFiles ||= content !== undefined;
+      return content && { content, name };
+    };
+    let isForgotten = false;
+    const files: Files = {
+      has: (path) => {
+        const file = isForgotten ? undefined : locate(path);
+        return file?.content.names?.has(file.name);
+      },
+      set: (path, exists) => {
+        // A relative path may lead into any volume.
+        if (!path.startsWith('/')) isForgotten = true;
+        const { content, name = '' } = locate(path) ?? {};
+        if (!exists) content?.names?.delete(name);
+        else if (content?.names !== undefined && content.names.add(name).size > LIMITS.files) content.names = undefined;
+      },
+      forget: () => {
+        isForgotten = true;
+      },
+    };
+    const outcome = commandOutcome(pod, container, files);
+    if (usesFiles) this.#stateOf(pod).runs.set(container.name, { restarts, outcome });
+    if (isForgotten) this.#forget(pod, container, usesFiles);
+    return outcome;
+  };
+
+  /** Called when a Pod has ended or is gone. */
+  release(uid: string): void {
+    this.#pods.delete(uid);
   }
-  return { ...DONE, runMs };
-}
 
-/** Follows commands that are joined by `;`, newlines, `&&` and `||`. Other syntax makes the outcome unknown. */
-function scriptOutcome(script: string, flags: string): Outcome {
-  // Comments and quoted text cannot affect the control flow.
-  const bare = script.replace(/'[^']*'|"[^"]*"|(?<!\S)#.*|\\\n|\d?>&\d/g, (text) =>
-    /^['"]/.test(text) ? text.slice(1, -1).replace(/[^\w./-]/g, '_') : ' ',
-  );
-  const parts = bare.split(/(&&|\|\||[;\n])/);
-  let total = DONE;
-  let stopsOnError = flags.includes('e');
-  let operator = ';';
-  for (let i = 0; i < parts.length && total.runMs < ENDLESS.runMs; i += 2) {
-    const text = (parts[i] ?? '').trim();
-    if (text === '') continue;
-    if (/^while\s+(?:true|:|sleep\s+\d+|\[ 1 \])$/.test(text))
-      return /\b(?:break|exit)\b/.test(parts.slice(i).join('')) ? UNKNOWN : ENDLESS;
-    if (/^(?:if|for|while|until|case|function)\b|^\{|[&|(`]|<</.test(text)) return UNKNOWN;
-    const isSkipped = operator === (total.exitCode === 0 ? '||' : '&&');
-    operator = parts[i + 1] ?? ';';
-    if (isSkipped) continue;
-    const [first, ...args] = text.split(/\s+/);
-    if (first === 'exit') {
-      const code = Number(args[0] ?? total.exitCode);
-      return Number.isInteger(code) ? { ...total, exitCode: code & 255 } : { ...total, exitCode: 0 };
+  /** Marks the container's volumes as unknown. An `emptyDir` matters only to this container, and only if it looks. */
+  #forget(pod: Pod, { volumeMounts = [] }: Container, usesFiles: boolean): void {
+    for (const { name, readOnly } of volumeMounts) {
+      const isShared = pod.spec.volumes?.some((volume) => volume.name === name && volume.hostPath !== undefined);
+      const content = readOnly !== true && (usesFiles || isShared) ? this.#contentOf(pod, name) : undefined;
+      if (content !== undefined) content.names = undefined;
     }
-    if (first === 'set' && /^[-+]\w*e/.test(args[0] ?? '')) stopsOnError = text.includes(' -');
-    const one = commandOutcome(first === 'exec' ? args : text.split(/\s+/));
-    total = { runMs: total.runMs + one.runMs, exitCode: one.exitCode, isExact: total.isExact && one.isExact };
-    const isTested = operator === '&&' || operator === '||';
-    if ((first === 'exec' && !/^\d?[<>]/.test(args[0] ?? '')) || (stopsOnError && one.exitCode !== 0 && !isTested))
-      break;
   }
-  return total;
+
+  /** Returns undefined for other volumes, and for one that several containers mount: their timing is not modeled. */
+  #contentOf(pod: Pod, name: string): Content | undefined {
+    const { initContainers = [], containers, volumes = [] } = pod.spec;
+    const [mount, second] = [...initContainers, ...(containers ?? [])].flatMap(({ volumeMounts = [] }) =>
+      volumeMounts.filter((one) => one.name === name),
+    );
+    if (second !== undefined || mount?.subPath || mount?.subPathExpr) return undefined;
+    const { emptyDir, hostPath } = volumes.find((volume) => volume.name === name) ?? {};
+    if (emptyDir !== undefined) return contentIn(this.#stateOf(pod).emptyDirs, name);
+    if (hostPath?.type !== 'DirectoryOrCreate') return undefined;
+    const [oldest] = this.#hostPaths.keys();
+    if (oldest !== undefined && this.#hostPaths.size > LIMITS.hostPaths) this.#hostPaths.delete(oldest);
+    return contentIn(this.#hostPaths, hostPath.path);
+  }
+
+  #stateOf({ metadata: { uid = '' } }: Pod): PodState {
+    const state = this.#pods.get(uid) ?? { emptyDirs: new Map(), runs: new Map() };
+    this.#pods.set(uid, state);
+    return state;
+  }
+}
+
+function contentIn(contents: Map<string, Content>, key: string): Content {
+  const content = contents.get(key) ?? { names: new Set<string>() };
+  contents.set(key, content);
+  return content;
 }

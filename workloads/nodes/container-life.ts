@@ -1,7 +1,8 @@
 import type { ContainerState, ContainerStatus, Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
+import { commandOutcome } from '../../apiserver/api/core/simulated-command.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
-import { outcomeOf } from './commands.ts';
+import type { OutcomeOf } from './commands.ts';
 import { type Probed, probed } from './probes.ts';
 import { type Behaviour, type Overrides, overridesOf } from './simulation.ts';
 
@@ -19,6 +20,8 @@ export interface Setting {
   readonly nowMs: number;
   /** Returns the reason why a container cannot be created, such as a missing Secret. */
   readonly configError?: ((container: Container) => string | undefined) | undefined;
+  /** Evaluates commands with the files of the node. Default: without any. */
+  readonly outcomeOf?: OutcomeOf | undefined;
 }
 
 /** One run of a container. */
@@ -36,6 +39,8 @@ const MAX_RESTART_MS = 300_000;
 const PULL_ERROR_MS = 2_000;
 /** The run time of a program that is expected to end, if its command does not reveal it. */
 const TASK_MS = 1_000;
+/** The same for an image's own entry point, which is often a server: a client that polls must see it run. */
+const ENTRY_POINT_MS = 4_000;
 
 export const msOf = (time: string | null | undefined): number => Date.parse(time ?? '') || 0;
 
@@ -127,11 +132,12 @@ interface Plan extends Pick<Probed, 'startedMs' | 'readyMs'> {
 
 /** Annotations override the command and the probes. An unknown program is a server if it is always restarted. */
 function planOf(container: Container, setting: Setting, restarts: number): Plan {
-  const { role } = setting;
+  const { pod, role } = setting;
   const overrides = settingsFor(container, setting, restarts);
   const { startedMs, readyMs, killedMs } = probed(container, overrides);
-  const outcome = outcomeOf([...(container.command ?? []), ...(container.args ?? [])]);
-  const unknownMs = role === 'init' ? 0 : policyOf(container, setting) === 'Always' ? NEVER : TASK_MS;
+  const outcome = setting.outcomeOf?.(pod, container, restarts) ?? commandOutcome(pod, container);
+  const taskMs = (container.command ?? container.args) === undefined ? ENTRY_POINT_MS : TASK_MS;
+  const unknownMs = role === 'init' ? 0 : policyOf(container, setting) === 'Always' ? NEVER : taskMs;
   const ownMs = outcome.isExact ? outcome.runMs : Math.max(outcome.runMs, unknownMs);
   const isKilled = overrides.runMs === undefined && killedMs < ownMs;
   return {

@@ -20,12 +20,10 @@ export const NODE_LIMITS = {
   addresses: 254,
   /** The interval at which the simulation file is read again. */
   rereadMs: 1_000,
-  /** Longer values of variables are cut, because each reference to another variable can double their length. */
-  variableLength: 4096,
   /** Distinct sets of requests that Pods share in memory. */
   sharedRequests: 1_000,
-  /** Longer scripts are not interpreted. */
-  scriptLength: 4096,
+  /** A status that only acknowledges a new generation waits this long, so that it conflicts with few further updates. */
+  acknowledgeMs: 200,
   /** A Pod is checked again after at most this time, because timers cannot wait for months. */
   longestWaitMs: 24 * 3_600_000,
 } as const;

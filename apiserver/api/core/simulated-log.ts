@@ -1,14 +1,15 @@
 import { badRequest } from '../../errors.ts';
 import type { Written } from '../../registry/subresource.ts';
 import type { ContainerStatus, Pod } from './pod.ts';
+import { commandOutcome } from './simulated-command.ts';
 
 /** The Pod annotation that holds the log of its containers. With `.NAME` after it, it holds that of one container. */
 const LOGS = 'simulation.keelson/logs';
 
 /**
- * Returns the log of a container on a simulated node: the Pod's annotation, or a line stating that nothing runs there.
- * A followed log gets the lines that are added to the annotation, and ends with the container. `query` is the query for
- * a kubelet. Errors: ApiError 400 with a kubelet's message before the container has started.
+ * Returns the log of a container on a simulated node: the Pod's annotation, the output of its script, or a line stating
+ * that nothing runs there. A followed log gets the lines that are added to the annotation, and ends with the container.
+ * `query` is the query for a kubelet. Errors: ApiError 400 with a kubelet's message before the container has started.
  */
 export function simulatedLog(pod: Pod, container: string, query: URLSearchParams): Written {
   const { name = '', uid, resourceVersion } = pod.metadata;
@@ -56,10 +57,17 @@ function statusOf({ status }: Pod, container: string): ContainerStatus | undefin
   return all.find(({ name }) => name === container);
 }
 
-function linesOf({ metadata: { annotations = {} }, spec }: Pod, container: string): readonly string[] {
+function linesOf(pod: Pod, container: string): readonly string[] {
+  const { annotations = {} } = pod.metadata;
   const text =
     annotations[`${LOGS}.${container}`] ??
     annotations[LOGS] ??
-    `${spec.nodeName} is a simulated node: ${container} runs nothing there.`;
+    (outputOf(pod, container) || `${pod.spec.nodeName} is a simulated node: ${container} runs nothing there.`);
   return text === '' ? [] : text.replace(/\n$/, '').split('\n');
+}
+
+function outputOf(pod: Pod, name: string): string | undefined {
+  const { initContainers = [], containers, ephemeralContainers = [] } = pod.spec;
+  const container = [...initContainers, ...(containers ?? []), ...ephemeralContainers].find((one) => one.name === name);
+  return container && commandOutcome(pod, container).output;
 }

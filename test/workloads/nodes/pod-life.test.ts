@@ -2,32 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerStatus, Pod } from '../../../apiserver/api/core/pod.ts';
 import type { Container } from '../../../apiserver/api/core/pod-spec/containers.ts';
-import { outcomeOf } from '../../../workloads/nodes/commands.ts';
 import { lifeAt } from '../../../workloads/nodes/pod-life.ts';
 import { behaviourOf } from '../../../workloads/nodes/simulation.ts';
-
-const FOREVER = Number.POSITIVE_INFINITY;
-
-test('run time and exit code follow from simple scripts', () => {
-  for (const [script, seconds, exitCode, isExact] of [
-    ['sleep 1000000', 1_000_000, 0, true],
-    ['/bin/sleep 1m 0.5; exit 3; sleep 9', 60.5, 3, true],
-    ['echo "a; exit 1" >&2 # exit 2\nsleep 2', 2, 0, true],
-    ['false && sleep 5 || exit 7', 0, 7, true],
-    ['true ||\n exit 1', 0, 0, true],
-    ['set -eu; false; sleep 5', 0, 1, true],
-    ['exec sleep 4; exit 1', 4, 0, true],
-    ['migrate && sleep 30', 30, 0, false],
-    ['echo up; while true; do date; sleep 1; done', FOREVER, 0, true],
-    ['tail -f /dev/null; exit 1', FOREVER, 0, true],
-    ['while true; do check && break; done', 0, 0, false],
-    ['if [ -f x ]; then exit 1; fi', 0, 0, false],
-    ['test -f x || exit 1', 0, 0, false],
-    ['sleep 9 & wait', 0, 0, false],
-    ['sleep $TIME', 0, 0, false],
-  ] as const)
-    assert.deepEqual(outcomeOf(['/bin/sh', '-c', script]), { runMs: seconds * 1000, exitCode, isExact }, script);
-});
 
 const container = (name: string, script: string, more: Partial<Container> = {}): Container => ({
   name,

@@ -101,6 +101,8 @@ test('a sidecar ends with the other containers', async () => {
   await clock.advance(500);
   assert.deepEqual(await stateOf(), ['Running', true, ['running']]);
   await clock.advance(3_000);
+  assert.deepEqual(await stateOf(), ['Running', true, ['running']], 'an entry point takes four seconds');
+  await clock.advance(1_000);
   assert.deepEqual(await stateOf(), ['Succeeded', false, ['terminated']]);
   await stop();
   assert.deepEqual(errors, []);
