@@ -3,7 +3,7 @@ import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
 import type { Informers } from '../../apiserver/client/informer.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
-import { type Amounts, amountsOf, requestsOf } from './requests.ts';
+import { type Amounts, amountsOf, heldSpecOf, mayBeResized, requestsOf } from './requests.ts';
 
 /** A Pod that has a node. */
 export interface PlacedPod {
@@ -76,6 +76,8 @@ export class ClusterView {
   readonly nodeInfos = new Map<string, NodeInfo>();
   /** Pods with anti-affinity, which must be checked for every new Pod. */
   readonly repellent = new Map<string, { readonly nodeInfo: NodeInfo; readonly placed: PlacedPod }>();
+  /** Pods whose affinity or preferred anti-affinity can change the score of nodes for a new Pod. */
+  readonly attractive = new Map<string, { readonly nodeInfo: NodeInfo; readonly placed: PlacedPod }>();
   readonly #places = new Map<string, NodeInfo>();
   /** The nominated node of each waiting Pod, by the Pod's UID. */
   readonly #nominations = new Map<string, NodeInfo>();
@@ -83,8 +85,11 @@ export class ClusterView {
   #row: readonly NodeInfo[] | undefined;
   #turn = 0;
 
-  /** Follows the caches, and calls `onCapacity` when an unschedulable Pod may fit. Returns a function that stops it. */
-  follow(caches: Informers, onCapacity: () => void): () => void {
+  /**
+   * Follows the caches, and calls `onChance` when an unschedulable Pod may fit: because capacity `isFreed`, or because
+   * its neighbours have changed. Returns a function that stops it.
+   */
+  follow(caches: Informers, onChance: (change: { readonly isFreed: boolean }) => void): () => void {
     const [nodes, pods] = [caches.of(nodeShape), caches.of(podShape)];
     if (nodes === undefined || pods === undefined) return () => undefined;
     for (const node of nodes.list()) this.#setNode(node.metadata.name ?? '', node);
@@ -94,7 +99,7 @@ export class ClusterView {
         const name = (now ?? before)?.metadata.name ?? '';
         this.#setNode(name, now);
         // Pods that are to be spread evenly may have waited for a node that is gone.
-        if (now === undefined || before === undefined || hasChanged(before, now)) onCapacity();
+        if (now === undefined || before === undefined || hasChanged(before, now)) onChance({ isFreed: true });
       }),
       pods.listen(({ now, before }) => {
         if (now !== undefined) this.#setPod(now);
@@ -102,7 +107,8 @@ export class ClusterView {
           this.release(before);
           this.nominate(before, undefined);
         }
-        if (hasLeft(before, now) || isNewlyPlaced(before, now) || isOtherNeighbour(before, now)) onCapacity();
+        const isFreed = hasLeft(before, now);
+        if (isFreed || isNewlyPlaced(before, now) || isOtherNeighbour(before, now)) onChance({ isFreed });
       }),
     ];
     return () => {
@@ -146,8 +152,11 @@ export class ClusterView {
     const uid = pod.metadata.uid ?? '';
     nodeInfo.add(placed);
     this.#places.set(uid, nodeInfo);
-    if (pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length)
+    const { podAffinity, podAntiAffinity } = pod.spec.affinity ?? {};
+    if (podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length)
       this.repellent.set(uid, { nodeInfo, placed });
+    if (podAffinity !== undefined || podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution?.length)
+      this.attractive.set(uid, { nodeInfo, placed });
   }
 
   /** Takes a Pod off its node. */
@@ -157,6 +166,7 @@ export class ClusterView {
     nodeInfo.remove(uid);
     this.#places.delete(uid);
     this.repellent.delete(uid);
+    this.attractive.delete(uid);
     if (nodeInfo.node === undefined && nodeInfo.pods.size === 0) this.#forget(nodeInfo.name);
   }
 
@@ -195,16 +205,17 @@ export class ClusterView {
   }
 }
 
-const placedOf = (pod: Pod): PlacedPod => ({
-  pod,
-  requests: requestsOf(pod.spec),
-  modestRequests: requestsOf(pod.spec, { modest: true }),
-  ports: portsOf(pod),
-});
+function placedOf(pod: Pod): PlacedPod {
+  const spec = heldSpecOf(pod);
+  return { pod, requests: requestsOf(spec), modestRequests: requestsOf(spec, { modest: true }), ports: portsOf(pod) };
+}
 
 /** Reports whether two states of a Pod are the same to the scheduler. */
-const isAlike = ({ metadata: a }: Pod, { metadata: b }: Pod): boolean =>
-  a.generation === b.generation && a.deletionTimestamp === b.deletionTimestamp && same(a.labels, b.labels);
+function isAlike(one: Pod, other: Pod): boolean {
+  const [a, b] = [one.metadata, other.metadata];
+  if (a.generation !== b.generation || a.deletionTimestamp !== b.deletionTimestamp) return false;
+  return same(a.labels, b.labels) && (!mayBeResized(one) || same(heldSpecOf(one), heldSpecOf(other)));
+}
 
 /** Heartbeats change nothing for Pods. */
 function hasChanged(before: Node, now: Node): boolean {

@@ -2,8 +2,8 @@ import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { claimsOf } from '../controllers/storage/pod-claims.ts';
 import { type ClusterView, type NodeInfo, type PlacedPod, portsOf } from './cluster-view.ts';
 import type { ClaimedDevices } from './devices/claims.ts';
-import { changeBy, isInhabited, type Moves, type Neighbourhood, neighbourhoodOf, repellentsOf } from './neighbours.ts';
-import { untolerated, wantsNode } from './node-match.ts';
+import { changeBy, isInhabited, type Moves, type Neighbourhood, neighbourhoodsOf, repellentsOf } from './neighbours.ts';
+import { tolerates, untolerated, wantsNode } from './node-match.ts';
 import { type Amounts, requestsOf } from './requests.ts';
 import { domainOf, type NamespaceLabels, type Spread, skewOn, spreadOf } from './topology.ts';
 import { type ClaimedVolumes, isInZoneOf, volumeRefusals } from './volumes.ts';
@@ -33,12 +33,8 @@ export function requirementsOf(
   pod: Pod,
   { labelsOf, volumes, devices }: Pick<PodRequirements, 'volumes' | 'devices'> & { readonly labelsOf: NamespaceLabels },
 ): PodRequirements {
-  const { affinity, topologySpreadConstraints = [] } = pod.spec;
-  const [near = [], apart = []] = [affinity?.podAffinity, affinity?.podAntiAffinity].map((rules) =>
-    rules?.requiredDuringSchedulingIgnoredDuringExecution?.map((term) =>
-      neighbourhoodOf(view, term, { pod, labelsOf }),
-    ),
-  );
+  const { topologySpreadConstraints = [] } = pod.spec;
+  const { near, apart } = neighbourhoodsOf(view, pod, labelsOf);
   const requirements = {
     pod,
     requests: requestsOf(pod.spec),
@@ -46,7 +42,7 @@ export function requirementsOf(
     ports: portsOf(pod),
     spreads: topologySpreadConstraints
       .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule')
-      .map((constraint) => spreadOf(view, pod, constraint)),
+      .map((constraint, _, all) => spreadOf(view, pod, constraint, all)),
     near,
     apart,
     repellents: repellentsOf(view, pod, labelsOf),
@@ -84,16 +80,14 @@ interface FilterEntry {
 
 const refuse = (reason: string, { final }: { readonly final: boolean }): Refusal => ({ reasons: [reason], final });
 
+const CORDON = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 const EXCLUSIVE_CLAIM = 'PersistentVolumeClaim with ReadWriteOncePod access mode';
 
 /** In kube-scheduler's order; the first rejection wins. Source: pkg/scheduler/framework/plugins. */
 const FILTERS: readonly FilterEntry[] = [
   {
     refuses: ({ pod }, { node }) =>
-      node?.spec.unschedulable === true &&
-      !(pod.spec.tolerations ?? []).some(
-        ({ key, operator }) => operator === 'Exists' && (!key || key === 'node.kubernetes.io/unschedulable'),
-      )
+      node?.spec.unschedulable === true && !tolerates(pod.spec.tolerations, CORDON)
         ? refuse('node(s) were unschedulable', { final: true })
         : undefined,
   },

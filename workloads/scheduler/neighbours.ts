@@ -4,7 +4,7 @@ import type { PodAffinityTerm } from '../../apiserver/api/core/pod-spec/scheduli
 import type { ClusterView } from './cluster-view.ts';
 import { concerns, countByDomain, domainOf, type NamespaceLabels } from './topology.ts';
 
-/** Required affinity and anti-affinity between Pods. Source: pkg/scheduler interpodaffinity. */
+/** Affinity and anti-affinity between Pods. Source: pkg/scheduler interpodaffinity. */
 
 /** Differences between a node as it was counted and as it is evaluated: victims leave it, nominated Pods arrive. */
 export interface Moves {
@@ -21,15 +21,60 @@ export interface Neighbourhood {
   readonly isFirst: boolean;
 }
 
-export function neighbourhoodOf(
+/** Returns the neighbourhoods of a Pod's required affinity, where a Pod must match all terms, and anti-affinity. */
+export function neighbourhoodsOf(
   view: ClusterView,
-  term: PodAffinityTerm,
-  { pod, labelsOf }: { readonly pod: Pod; readonly labelsOf: NamespaceLabels },
-): Neighbourhood {
-  const { topologyKey } = term;
-  const matches = (other: Pod): boolean => concerns(term, pod, { other, labelsOf });
-  const counts = countByDomain(view, topologyKey, (placed) => matches(placed.pod));
-  return { topologyKey, matches, counts, isFirst: [...counts.values()].every((count) => count === 0) && matches(pod) };
+  pod: Pod,
+  labelsOf: NamespaceLabels,
+): { readonly near: readonly Neighbourhood[]; readonly apart: readonly Neighbourhood[] } {
+  const { podAffinity, podAntiAffinity } = pod.spec.affinity ?? {};
+  const of = ({ topologyKey }: PodAffinityTerm, terms: readonly PodAffinityTerm[]): Neighbourhood => {
+    const matches = (other: Pod): boolean => terms.every((term) => concerns(term, pod, { other, labelsOf }));
+    const counts = countByDomain(view, topologyKey, (placed) => matches(placed.pod));
+    return { topologyKey, matches, counts, isFirst: [...counts.values()].every((n) => n === 0) && matches(pod) };
+  };
+  return {
+    near: (podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map((term, _, all) => of(term, all)),
+    apart: (podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map((term) => of(term, [term])),
+  };
+}
+
+type Weighted = readonly [weight: number, term: PodAffinityTerm];
+
+function preferencesOf({ spec: { affinity } }: Pod): readonly Weighted[] {
+  return [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap((rules, i) =>
+    (rules?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(
+      ({ weight, podAffinityTerm }): Weighted => [i === 0 ? weight : -weight, podAffinityTerm],
+    ),
+  );
+}
+
+/**
+ * Returns the sum of the weights that draw a Pod to a node: its own preferences for other Pods, and theirs for it.
+ * Their required affinity has the weight 1. Returns undefined if there are none.
+ */
+export function attractionOf(
+  view: ClusterView,
+  pod: Pod,
+  labelsOf: NamespaceLabels,
+): ((node: Node | undefined) => number) | undefined {
+  const byKey = new Map<string, Map<string | undefined, number>>();
+  const add = (key: string, domain: string | undefined, weight: number): void => {
+    const sums = byKey.get(key) ?? new Map<string | undefined, number>();
+    if (domain !== undefined) byKey.set(key, sums.set(domain, (sums.get(domain) ?? 0) + weight));
+  };
+  for (const [weight, term] of preferencesOf(pod)) {
+    const counts = countByDomain(view, term.topologyKey, ({ pod: other }) => concerns(term, pod, { other, labelsOf }));
+    for (const [domain, count] of counts) add(term.topologyKey, domain, weight * count);
+  }
+  for (const { nodeInfo, placed } of view.attractive.values()) {
+    const required = placed.pod.spec.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+    for (const [weight, term] of [...preferencesOf(placed.pod), ...required.map((one): Weighted => [1, one])])
+      if (concerns(term, placed.pod, { other: pod, labelsOf }))
+        add(term.topologyKey, domainOf(nodeInfo.node, term.topologyKey), weight);
+  }
+  if (byKey.size === 0) return undefined;
+  return (node) => [...byKey].reduce((sum, [key, sums]) => sum + (sums.get(domainOf(node, key)) ?? 0), 0);
 }
 
 /** Returns the Pods whose anti-affinity rejects this Pod, one entry for each topology key. */

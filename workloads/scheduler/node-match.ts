@@ -13,6 +13,13 @@ export function wantsNode({ nodeSelector = {}, affinity }: PodSpec, node: Node):
   return fitsSelector(required, node);
 }
 
+/** Returns the node to which a required affinity confines a Pod by name, as for the Pods of a DaemonSet. */
+export function onlyNodeOf({ affinity }: PodSpec): string | undefined {
+  const [term, other] = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
+  const field = term?.matchFields?.find(({ key, operator }) => key === 'metadata.name' && operator === 'In');
+  return other === undefined && field?.values?.length === 1 ? field.values[0] : undefined;
+}
+
 /** Reports whether a node matches a selector. Without a selector, every node does. */
 export const fitsSelector = (selector: NodeSelector | undefined, node: Node): boolean =>
   selector === undefined || (selector.nodeSelectorTerms ?? []).some((term) => fitsTerm(term, node));
@@ -37,13 +44,15 @@ function holds({ operator, values = [] }: NodeSelectorRequirement, value: string
     case 'DoesNotExist':
       return value === undefined;
     case 'Gt':
-      return value !== undefined && Number(value) > Number(values[0]);
+      return integerOf(value) > integerOf(values[0]);
     case 'Lt':
-      return value !== undefined && Number(value) < Number(values[0]);
+      return integerOf(value) < integerOf(values[0]);
     default:
       return false;
   }
 }
+
+const integerOf = (text = ''): number => (/^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN);
 
 export const tolerates = (tolerations: readonly Toleration[] | undefined, taint: Taint): boolean =>
   (tolerations ?? []).some((toleration) => {

@@ -1,6 +1,8 @@
+import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { parseQuantity } from '../../apiserver/scheme/quantity.ts';
+import { podCondition } from '../controllers/core/pod-state.ts';
 
 /** Amounts of resources in thousandths of their unit, as plain numbers: the scheduler adds and compares many of them. */
 export type Amounts = ReadonlyMap<string, number>;
@@ -48,6 +50,29 @@ export function requestsOf(spec: PodSpec, { modest = false }: { readonly modest?
     for (const [name, amount] of moment) total.set(name, Math.max(amount, total.get(name) ?? 0));
   for (const [name, amount] of amountsOf(spec.resources?.requests)) total.set(name, amount);
   return sum([total, amountsOf(spec.overhead)]);
+}
+
+/** A resize changes the generation. */
+export const mayBeResized = ({ metadata }: Pod): boolean => Number(metadata.generation ?? 1) > 1;
+
+/**
+ * Returns a Pod's spec with the requests that its node must hold during a resize: the larger of the old and the new
+ * ones, or the old ones if the kubelet has found the new ones infeasible.
+ */
+export function heldSpecOf(pod: Pod): PodSpec {
+  if (!mayBeResized(pod)) return pod.spec;
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status;
+  const statuses = new Map([...initContainerStatuses, ...containerStatuses].map((one) => [one.name, one]));
+  const isInfeasible = podCondition(pod, 'PodResizePending')?.reason === 'Infeasible';
+  const held = (container: Container): Container => {
+    const { resources, allocatedResources } = statuses.get(container.name) ?? {};
+    if (resources === undefined) return container;
+    const all = [isInfeasible ? {} : container.resources.requests, resources.requests, allocatedResources];
+    const ascending = all.flatMap((one) => Object.entries(one ?? {})).sort(([, a], [, b]) => amountOf(a) - amountOf(b));
+    return { ...container, resources: { requests: Object.fromEntries(ascending) } };
+  };
+  const { initContainers = [], containers } = pod.spec;
+  return { ...pod.spec, initContainers: initContainers.map(held), containers: (containers ?? []).map(held) };
 }
 
 function sum(all: readonly Amounts[]): Amounts {

@@ -5,23 +5,29 @@ import { persistentVolume as volumeShape } from '../../apiserver/api/core/persis
 import { persistentVolumeClaim as claimShape } from '../../apiserver/api/core/persistent-volume-claim.ts';
 import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../apiserver/api/core/pod-conditions.ts';
+import { type Service, service as serviceShape } from '../../apiserver/api/core/service.ts';
 import { podDisruptionBudget as budgetShape } from '../../apiserver/api/policy/pod-disruption-budget.ts';
 import { deviceClass } from '../../apiserver/api/resource/device-class.ts';
 import { resourceClaim } from '../../apiserver/api/resource/resource-claim.ts';
 import { resourceSlice } from '../../apiserver/api/resource/resource-slice.ts';
+import { csiDriver } from '../../apiserver/api/storage/csi-driver.ts';
 import { csiNode } from '../../apiserver/api/storage/csi-node.ts';
+import { csiStorageCapacity } from '../../apiserver/api/storage/csi-storage-capacity.ts';
 import { storageClass as classShape } from '../../apiserver/api/storage/storage-class.ts';
 import { volumeAttachment } from '../../apiserver/api/storage/volume-attachment.ts';
 import { isConflict, isNotFound, timestamp } from '../../apiserver/client/calls.ts';
 import type { Stored } from '../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
-import { ifServed, type Key, keyOf, keyText, related, textKey, type Watch } from '../../apiserver/client/watches.ts';
+import { ifServed, type Key, keyText, related, type Watch } from '../../apiserver/client/watches.ts';
+import type { Shape } from '../../apiserver/scheme/shapes.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 import { ClusterView, type NodeInfo } from './cluster-view.ts';
 import { CLAIM_ELSEWHERE, claimedDevices } from './devices/claims.ts';
 import { releaseDevices, reserveDevices } from './devices/reservation.ts';
 import { type PodRequirements, type Refusal, refusalOf, requirementsOf } from './filters.ts';
+import { onlyNodeOf } from './node-match.ts';
+import { SchedulingQueue } from './queue.ts';
 import { bestOf } from './scores.ts';
 import type { NamespaceLabels } from './topology.ts';
 import { awaitsNode, postpone, refuse, SCHEDULER } from './unschedulable.ts';
@@ -33,8 +39,7 @@ import { bindOn, claimedVolumes } from './volumes.ts';
  */
 export function schedulerController(clock: Clock): ControllerRecord {
   let view = new ClusterView();
-  /** Pods for which there was no node. */
-  const waiting = new Set<string>();
+  let queue = new SchedulingQueue(clock, () => undefined);
   /** Nodes that were chosen for Pods whose claims had to be bound first. */
   const chosen = new Map<string, string>();
   /** The last attempt for a Pod with ResourceClaims. These run one at a time, so that no device is allocated twice. */
@@ -44,29 +49,31 @@ export function schedulerController(clock: Clock): ControllerRecord {
     component: SCHEDULER,
     concurrency: WORKLOAD_LIMITS.bindingsAtOnce,
     watches: [
-      followCluster(waiting, clock, (fresh) => {
-        view = fresh;
+      followCluster(clock, (fresh) => {
+        ({ view, queue } = fresh);
         chosen.clear();
       }),
-      // A bound Pod needs no further work, and a deleted one is forgotten.
-      related(podShape, (pod, _, { now = pod }) => (pod === now && awaitsNode(pod) ? [keyOf(pod)] : [])),
-      ifServed(related(claimShape, ({ metadata }) => waitingIn(waiting, metadata.namespace))),
-      ...[volumeShape, classShape, csiNode, volumeAttachment, resourceClaim, resourceSlice, deviceClass].map((shape) =>
-        ifServed(related<Stored>(shape, () => waitingIn(waiting))),
-      ),
+      wakes(claimShape, ({ metadata }) => queue.wake(metadata.namespace)),
+      ...AWAITED.map((shape) => wakes(shape, () => queue.wake())),
+      // Affinity terms select namespaces by their labels.
+      wakes(namespaceShape, () => queue.wakeSoon({ isFreed: false })),
+      wakes(serviceShape, () => undefined),
       related(budgetShape, () => []),
     ],
     reconcile(key, tools) {
-      if (tools.get(podShape, key.namespace, key.name)?.spec.resourceClaims === undefined) return schedule(key, tools);
-      const attempt = allocating.then(() => tools.fresh(resourceClaim)).then(() => schedule(key, tools));
-      allocating = Promise.allSettled([attempt]);
-      return attempt;
+      const own = queue;
+      const hasClaims = tools.get(podShape, key.namespace, key.name)?.spec.resourceClaims !== undefined;
+      const attempt = hasClaims
+        ? allocating.then(() => tools.fresh(resourceClaim)).then(() => schedule(key, tools))
+        : schedule(key, tools);
+      if (hasClaims) allocating = Promise.allSettled([attempt]);
+      return attempt.finally(() => own.finish(key));
     },
   });
 
   async function schedule(key: Key, tools: Tools): Promise<void> {
     const pod = tools.get(podShape, key.namespace, key.name);
-    waiting.delete(keyText(key));
+    queue.unpark(key);
     if (pod === undefined || !awaitsNode(pod)) {
       chosen.delete(keyText(key));
       return;
@@ -79,24 +86,26 @@ export function schedulerController(clock: Clock): ControllerRecord {
       volumes = claimedVolumes(pod, tools);
     }
     const wait = async (reason: string): Promise<void> => {
-      waiting.add(keyText(key));
+      queue.park(pod);
       if (reason !== '') await postpone(tools, view, { pod, reason });
     };
     if (typeof volumes === 'string') return wait(volumes);
     const devices = claimedDevices(pod, tools);
     if (typeof devices === 'string') return wait(devices);
     const requirements = requirementsOf(view, pod, { labelsOf, volumes, devices });
-    const { free, refusals } = sort(view, requirements, chosen.get(keyText(key)) ?? pod.status.nominatedNodeName);
+    const meant = chosen.get(keyText(key)) ?? pod.status.nominatedNodeName ?? onlyNodeOf(pod.spec);
+    const { free, refusals } = sort(view, requirements, meant);
     if (free.length === 0) {
-      waiting.add(keyText(key));
+      queue.park(pod);
       await refuse(tools, view, { requirements, refusals });
       if ([...refusals.values()].some(({ reasons }) => reasons.includes(CLAIM_ELSEWHERE)))
         await releaseDevices(tools, devices, pod);
       return;
     }
-    const nodeInfo = tools.random.pick(bestOf(free, requirements, { view, labelsOf }));
+    const services = (): readonly Service[] => tools.list(serviceShape, key.namespace);
+    const nodeInfo = tools.random.pick(bestOf(free, requirements, { view, labelsOf, services }));
     if (volumes.delayed.length > 0 && nodeInfo.node !== undefined) {
-      waiting.add(keyText(key));
+      queue.park(pod);
       chosen.set(keyText(key), nodeInfo.name);
       return bindOn(tools, volumes.delayed, nodeInfo.node);
     }
@@ -105,12 +114,26 @@ export function schedulerController(clock: Clock): ControllerRecord {
   }
 }
 
-/** Returns the Pods that wait for something, in one namespace or in all. */
-const waitingIn = (waiting: ReadonlySet<string>, namespace?: string): readonly Key[] =>
-  [...waiting].map(textKey).filter((key) => namespace === undefined || key.namespace === namespace);
+/** Cluster-wide kinds whose changes can let a parked Pod fit. */
+const AWAITED: readonly Shape<Stored>[] = [
+  ...[volumeShape, classShape, csiNode, csiDriver, csiStorageCapacity, volumeAttachment],
+  ...[resourceClaim, resourceSlice, deviceClass],
+];
 
-/** Keeps the view up to date, and wakes the waiting Pods shortly after capacity may have been freed. */
-function followCluster(waiting: Set<string>, clock: Clock, use: (view: ClusterView) => void): Watch {
+/** Calls `wake` for each change of a kind. The keys reach the runner through the queue. */
+const wakes = (shape: Shape<Stored>, wake: (object: Stored) => void): Watch =>
+  ifServed(
+    related(shape, (object) => {
+      wake(object);
+      return [];
+    }),
+  );
+
+/** Keeps the view up to date, queues new Pods, and wakes the parked ones shortly after capacity may have been freed. */
+function followCluster(
+  clock: Clock,
+  use: (fresh: { readonly view: ClusterView; readonly queue: SchedulingQueue }) => void,
+): Watch {
   return (caches) => {
     const [pods, nodes] = [caches.of(podShape), caches.of(nodeShape)];
     if (pods === undefined || nodes === undefined) return undefined;
@@ -120,29 +143,30 @@ function followCluster(waiting: Set<string>, clock: Clock, use: (view: ClusterVi
         await Promise.all([pods.cache.ready(), nodes.cache.ready()]);
       },
       start: (add: (key: Key) => void) => {
-        const view = new ClusterView();
-        use(view);
-        waiting.clear();
-        let cancel: (() => void) | undefined;
-        const wake = (): void => {
-          cancel = undefined;
-          for (const text of waiting) add(textKey(text));
-        };
-        const stop = view.follow(caches, () => {
-          if (waiting.size > 0) cancel ??= clock.after(WORKLOAD_LIMITS.waitingPodsMs, wake);
+        const [view, queue] = [new ClusterView(), new SchedulingQueue(clock, add)];
+        use({ view, queue });
+        const stopView = view.follow(caches, (change) => queue.wakeSoon(change));
+        const stopQueue = pods.listen(({ now }) => {
+          if (now !== undefined && awaitsNode(now)) queue.push([now]);
         });
+        queue.push(pods.list().filter(awaitsNode).sort(byCreation));
         return () => {
-          cancel?.();
-          stop();
+          stopQueue();
+          stopView();
+          queue.close();
         };
       },
     };
   };
 }
 
+const byCreation = (a: Pod, b: Pod): number =>
+  Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? '');
+
 /**
- * Nodes that the Pod can go to, and why it cannot go to the others. The node that was `meant` for it is the only one as long as the Pod can go there. In a large cluster the search ends when there are enough to choose from, and the next one
- * begins where it ended. Source: pkg/scheduler/schedule_one.go findNodesThatFitPod, numFeasibleNodesToFind.
+ * Returns the nodes that fit a Pod, and why the others do not. If the node that was `meant` for it fits, it is the only
+ * one. In a large cluster the search ends when there are enough to choose from, and the next one starts where it ended.
+ * Source: pkg/scheduler/schedule_one.go findNodesThatFitPod, numFeasibleNodesToFind.
  */
 function sort(
   view: ClusterView,

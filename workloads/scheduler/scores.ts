@@ -1,33 +1,45 @@
-import { type ClusterView, type NodeInfo, ownerOf } from './cluster-view.ts';
+import type { Node } from '../../apiserver/api/core/node.ts';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import type { Service } from '../../apiserver/api/core/service.ts';
+import type { ClusterView, NodeInfo } from './cluster-view.ts';
 import type { PodRequirements } from './filters.ts';
+import { attractionOf } from './neighbours.ts';
 import { fitsTerm, tolerates } from './node-match.ts';
-import { concerns, countByDomain, domainOf, type NamespaceLabels, skewOn, spreadOf } from './topology.ts';
+import { spreadPoints } from './spreading.ts';
+import type { NamespaceLabels } from './topology.ts';
 
-/** Each node's score for one preference; higher is better. Undefined if the preference does not apply to this Pod. */
-type Score = { readonly weight: number; readonly of: (nodeInfo: NodeInfo) => number };
+interface Cluster {
+  readonly view: ClusterView;
+  readonly labelsOf: NamespaceLabels;
+  /** Returns the Services of the Pod's namespace. */
+  readonly services: () => readonly Service[];
+}
+
+/** From 0 to 100 for each node; empty if the preference does not apply to the Pod. */
+type Points = readonly number[];
 
 /**
- * Returns the highest-scoring nodes among those that fit a Pod. Each preference gives 0 to 100 points, times its
- * weight.
+ * Returns the highest-scoring nodes among those that fit a Pod.
  * Source: the default weights of pkg/scheduler/apis/config/v1/default_plugins.go.
  */
 export function bestOf(
   nodeInfos: readonly NodeInfo[],
   requirements: PodRequirements,
-  { view, labelsOf }: { readonly view: ClusterView; readonly labelsOf: NamespaceLabels },
+  cluster: Cluster,
 ): readonly NodeInfo[] {
   if (nodeInfos.length < 2) return nodeInfos;
-  const spread = spreadShare(requirements, nodeInfos);
-  const points = nodeInfos.map((nodeInfo, i) => freeShare(requirements, nodeInfo) + 2 * (spread[i] ?? 0));
-  for (const { weight, of } of scoresOf(requirements, { nodeInfos, view, labelsOf })) {
-    const raw = nodeInfos.map(of);
-    const least = Math.min(...raw);
-    const range = Math.max(...raw) - least;
-    if (range === 0) continue;
-    for (const [i, value] of raw.entries()) points[i] = (points[i] ?? 0) + (weight * 100 * (value - least)) / range;
-  }
-  const top = Math.max(...points);
-  return nodeInfos.filter((_, i) => (points[i] ?? 0) > top - 1e-9);
+  const { pod } = requirements;
+  const totals = nodeInfos.map((nodeInfo) => freeShare(requirements, nodeInfo) + balance(requirements, nodeInfo));
+  for (const [weight, points] of [
+    [3, taintPoints(pod, nodeInfos)],
+    [2, nodeAffinityPoints(pod, nodeInfos)],
+    [2, spreadPoints(pod, nodeInfos, cluster)],
+    [2, podAffinityPoints(pod, nodeInfos, cluster)],
+    [1, imagePoints(pod, nodeInfos)],
+  ] as const)
+    for (const [i, value] of points.entries()) totals[i] = (totals[i] ?? 0) + weight * value;
+  const top = Math.max(...totals);
+  return nodeInfos.filter((_, i) => (totals[i] ?? 0) > top - 1e-9);
 }
 
 /** Returns the percentage of CPU and memory that stays free. */
@@ -41,74 +53,63 @@ function freeShare({ modestRequests }: PodRequirements, { allocatable, modestlyU
   return sum / 2;
 }
 
-const ZONE = 'topology.kubernetes.io/zone';
-
-/**
- * Scores the default spreading of a workload's Pods over hosts and zones, from 0 to 100. Domains with the fewest Pods
- * score highest. Source: the default constraints of pkg/scheduler/framework/plugins/podtopologyspread.
- */
-function spreadShare({ pod }: PodRequirements, nodeInfos: readonly NodeInfo[]): readonly number[] {
-  const owner = ownerOf(pod.metadata);
-  if (owner === undefined || (pod.spec.topologySpreadConstraints ?? []).length > 0) return [];
-  const zones = new Map<string, number>();
-  const hosts = nodeInfos.map(({ node, siblings }) => {
-    const count = siblings.get(owner) ?? 0;
-    const zone = domainOf(node, ZONE);
-    if (zone !== undefined) zones.set(zone, (zones.get(zone) ?? 0) + count);
-    return count;
-  });
-  const costs = nodeInfos.map(
-    ({ node }, i) =>
-      (hosts[i] ?? 0) * Math.log(nodeInfos.length + 2) +
-      (zones.get(domainOf(node, ZONE) ?? '') ?? 0) * Math.log(zones.size + 2),
-  );
-  const [least, most] = [Math.min(...costs), Math.max(...costs)];
-  return most === 0 ? [] : costs.map((cost) => (100 * (most + least - cost)) / most);
+/** Returns up to 25 points, or takes as many, as the Pod evens out or skews the shares of CPU and memory in use. */
+function balance({ requests }: PodRequirements, { allocatable, used }: NodeInfo): number {
+  const [cpu = 0, memory = 0] = [allocatable.get('cpu'), allocatable.get('memory')];
+  if (requests.size === 0 || cpu === 0 || memory === 0) return 0;
+  const gap = (pods: number): number => {
+    const amount = (name: string): number => (used.get(name) ?? 0) + pods * (requests.get(name) ?? 0);
+    return Math.abs(Math.min(1, amount('cpu') / cpu) - Math.min(1, amount('memory') / memory));
+  };
+  return 25 * (gap(0) - gap(1));
 }
 
-function scoresOf(
-  { pod }: PodRequirements,
-  {
-    nodeInfos,
-    view,
-    labelsOf,
-  }: { readonly nodeInfos: readonly NodeInfo[]; readonly view: ClusterView; readonly labelsOf: NamespaceLabels },
-): readonly Score[] {
-  const { affinity, tolerations, topologySpreadConstraints = [] } = pod.spec;
-  const scores: Score[] = [];
-  const unwelcome = ({ node }: NodeInfo): number =>
-    (node?.spec.taints ?? []).filter((taint) => taint.effect === 'PreferNoSchedule' && !tolerates(tolerations, taint))
-      .length;
-  if (nodeInfos.some(({ node }) => node?.spec.taints !== undefined))
-    scores.push({ weight: 3, of: (nodeInfo) => -unwelcome(nodeInfo) });
-  const preferred = affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
-  if (preferred.length > 0)
-    scores.push({
-      weight: 2,
-      of: ({ node }) =>
-        preferred.reduce(
-          (sum, { weight, preference }) => sum + (node !== undefined && fitsTerm(preference, node) ? weight : 0),
-          0,
-        ),
-    });
-  const soft = topologySpreadConstraints.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'ScheduleAnyway');
-  for (const spread of soft.map((constraint) => spreadOf(view, pod, constraint)))
-    scores.push({ weight: 2, of: (nodeInfo) => -(skewOn(spread, nodeInfo) ?? 1_000_000) });
-  const near = affinity?.podAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
-  const apart = affinity?.podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
-  for (const [terms, sign] of [
-    [near, 1],
-    [apart, -1],
-  ] as const) {
-    for (const { weight, podAffinityTerm: term } of terms) {
-      const counts = countByDomain(view, term.topologyKey, ({ pod: other }) =>
-        concerns(term, pod, { other, labelsOf }),
-      );
-      scores.push({
-        weight: 2,
-        of: ({ node }) => sign * weight * (counts.get(domainOf(node, term.topologyKey) ?? '') ?? 0),
-      });
-    }
+/** Scales values so that the highest is 100. */
+function relative(values: readonly number[]): Points {
+  const most = Math.max(...values);
+  return most === 0 ? [] : values.map((value) => (100 * value) / most);
+}
+
+function taintPoints({ spec }: Pod, nodeInfos: readonly NodeInfo[]): Points {
+  const countOn = ({ node }: NodeInfo): number =>
+    node?.spec.taints?.filter((one) => one.effect === 'PreferNoSchedule' && !tolerates(spec.tolerations, one)).length ??
+    0;
+  return relative(nodeInfos.map(countOn)).map((points) => 100 - points);
+}
+
+function nodeAffinityPoints({ spec }: Pod, nodeInfos: readonly NodeInfo[]): Points {
+  const terms = spec.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution;
+  if (terms === undefined) return [];
+  const weightOn = ({ node }: NodeInfo): number =>
+    terms.reduce((sum, { weight, preference }) => sum + (node && fitsTerm(preference, node) ? weight : 0), 0);
+  return relative(nodeInfos.map(weightOn));
+}
+
+function podAffinityPoints(pod: Pod, nodeInfos: readonly NodeInfo[], { view, labelsOf }: Cluster): Points {
+  const attraction = attractionOf(view, pod, labelsOf);
+  if (attraction === undefined) return [];
+  const values = nodeInfos.map(({ node }) => attraction(node));
+  const least = Math.min(...values);
+  return relative(values.map((value) => value - least));
+}
+
+/** Sizes of images that are already on a node count from the first to the second value, which is for each container. */
+const [SMALL_BYTES, LARGE_BYTES] = [23 * 2 ** 20, 1000 * 2 ** 20];
+
+/** Prefers nodes that have the images. One that few nodes have counts less, so that those do not get all Pods. */
+function imagePoints({ spec }: Pod, nodeInfos: readonly NodeInfo[]): Points {
+  if (nodeInfos.every(({ node }) => node?.status.images === undefined)) return [];
+  const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? [])];
+  const sums = nodeInfos.map(() => 0);
+  for (const { image = '' } of containers) {
+    const name = image.lastIndexOf(':') > image.lastIndexOf('/') ? image : `${image}:latest`;
+    const sizes = nodeInfos.map(({ node }) => imageBytes(node, name));
+    const share = sizes.filter((size) => size > 0).length / sizes.length;
+    for (const [i, size] of sizes.entries()) sums[i] = (sums[i] ?? 0) + size * share;
   }
-  return scores;
+  const range = LARGE_BYTES * containers.length - SMALL_BYTES;
+  return sums.map((sum) => 100 * Math.max(0, Math.min(1, (sum - SMALL_BYTES) / range)));
 }
+
+const imageBytes = (node: Node | undefined, name: string): number =>
+  Number(node?.status.images?.find(({ names }) => names?.includes(name))?.sizeBytes ?? 0);

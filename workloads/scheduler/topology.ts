@@ -81,7 +81,13 @@ export interface Spread {
   readonly self: 0 | 1;
 }
 
-export function spreadOf(view: ClusterView, pod: Pod, constraint: TopologySpreadConstraint): Spread {
+/** Only nodes that have the labels of all `peers` count: the constraints of the Pod that are equally strict. */
+export function spreadOf(
+  view: ClusterView,
+  pod: Pod,
+  constraint: TopologySpreadConstraint,
+  peers: readonly TopologySpreadConstraint[],
+): Spread {
   const selector = withKeys(constraint, pod);
   const matches = ({ metadata }: Pod): boolean =>
     metadata.namespace === pod.metadata.namespace && !metadata.deletionTimestamp && selects(selector, metadata.labels);
@@ -89,6 +95,7 @@ export function spreadOf(view: ClusterView, pod: Pod, constraint: TopologySpread
   for (const { node, pods } of view.nodeInfos.values()) {
     const domain = domainOf(node, constraint.topologyKey);
     if (node === undefined || domain === undefined || !isDomain(constraint, pod, node)) continue;
+    if (peers.some(({ topologyKey }) => domainOf(node, topologyKey) === undefined)) continue;
     let count = counts.get(domain) ?? 0;
     for (const placed of pods.values()) if (matches(placed.pod)) count++;
     counts.set(domain, count);

@@ -30,7 +30,7 @@ export async function refuse(
   const { pod } = requirements;
   if (awaitsVictims(view, pod)) return;
   const eviction = leastEviction(view, requirements, { refusals, budgets: tools.list(budgetShape) });
-  const message = textOf(refusals, eviction !== undefined);
+  const message = textOf(pod, refusals, eviction !== undefined);
   // It may still be nominated for a node that another Pod has taken.
   const isNews = !isReported(pod, message) || Boolean(pod.status.nominatedNodeName);
   if (isNews || eviction !== undefined) {
@@ -95,12 +95,13 @@ function textOfAll(view: ClusterView, reason: string): string {
 }
 
 /** Source: pkg/scheduler/framework FitError. */
-function textOf(refusals: ReadonlyMap<NodeInfo, Refusal>, helps: boolean): string {
+function textOf({ spec }: Pod, refusals: ReadonlyMap<NodeInfo, Refusal>, helps: boolean): string {
   const all = [...refusals.values()];
   if (all.length === 0) return 'no nodes available to schedule pods';
   const none = `0/${all.length} nodes are available:`;
   const found = `${none} ${histogram(all.flatMap(({ reasons }) => reasons))}.`;
   if (helps) return found;
+  if (spec.preemptionPolicy === 'Never') return `${found} preemption: not eligible due to preemptionPolicy=Never.`;
   const whyNot = all.map(({ final }) =>
     final ? 'Preemption is not helpful for scheduling' : 'No preemption victims found for incoming pod',
   );

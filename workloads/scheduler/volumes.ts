@@ -5,12 +5,16 @@ import {
   type PersistentVolumeClaim,
 } from '../../apiserver/api/core/persistent-volume-claim.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { selects } from '../../apiserver/api/meta/label-selector.ts';
+import { csiDriver } from '../../apiserver/api/storage/csi-driver.ts';
+import { csiStorageCapacity } from '../../apiserver/api/storage/csi-storage-capacity.ts';
 import { storageClass as classShape } from '../../apiserver/api/storage/storage-class.ts';
 import type { Tools } from '../../apiserver/client/record.ts';
 import { isDelayed, reserve, reservedFor, SELECTED_NODE, volumesFor } from '../controllers/storage/binding.ts';
 import { claimsOf } from '../controllers/storage/pod-claims.ts';
 import type { NodeInfo } from './cluster-view.ts';
 import { fitsSelector } from './node-match.ts';
+import { amountOf } from './requests.ts';
 import { volumeLimitCheck } from './volume-limits.ts';
 
 /** A Pod's claims, grouped by the action that the scheduler must take. */
@@ -29,7 +33,8 @@ export interface ClaimedVolumes {
 interface DelayedClaim {
   readonly claim: PersistentVolumeClaim;
   readonly volumes: readonly PersistentVolume[];
-  readonly isProvisioned: boolean;
+  /** Returns why its class cannot provision a volume for a node, or undefined if it can. */
+  readonly provisionRefusal: (node: Node) => string | undefined;
 }
 
 const NONE: ClaimedVolumes = { bound: [], delayed: [], exclusive: [] };
@@ -68,29 +73,58 @@ export function claimedVolumes(pod: Pod, tools: Tools): ClaimedVolumes | string 
 function delayedClaim(tools: Tools, claim: PersistentVolumeClaim): DelayedClaim {
   // It was chosen a moment ago, and is being bound.
   const reserved = reservedFor(tools, claim);
-  if (reserved !== undefined) return { claim, volumes: [reserved], isProvisioned: false };
-  const { provisioner } = tools.get(classShape, '', claim.spec.storageClassName ?? '') ?? {};
-  return {
-    claim,
-    volumes: volumesFor(tools, claim),
-    isProvisioned: provisioner !== undefined && provisioner !== 'kubernetes.io/no-provisioner',
+  if (reserved !== undefined) return { claim, volumes: [reserved], provisionRefusal: () => NO_VOLUME };
+  return { claim, volumes: volumesFor(tools, claim), provisionRefusal: provisioningOf(tools, claim) };
+}
+
+const NO_VOLUME = "node(s) didn't find available persistent volumes to bind";
+
+/** Checks the topologies that a claim's class allows, and the capacity that its driver reports. */
+function provisioningOf(tools: Tools, { spec }: PersistentVolumeClaim): DelayedClaim['provisionRefusal'] {
+  const { provisioner, allowedTopologies = [] } = tools.get(classShape, '', spec.storageClassName ?? '') ?? {};
+  if (provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner') return () => NO_VOLUME;
+  const size = amountOf(spec.resources.requests?.['storage'] ?? '0');
+  const sufficient = tools.get(csiDriver, '', provisioner)?.spec.storageCapacity
+    ? tools
+        .list(csiStorageCapacity)
+        .filter((one) => one.storageClassName === spec.storageClassName)
+        .filter(({ maximumVolumeSize, capacity }) => amountOf(maximumVolumeSize ?? capacity ?? '0') >= size)
+    : undefined;
+  return ({ metadata: { labels = {} } }) => {
+    const isAllowed = allowedTopologies.some(({ matchLabelExpressions = [] }) =>
+      matchLabelExpressions.every(({ key, values }) => values?.some((value) => value === labels[key])),
+    );
+    if (allowedTopologies.length > 0 && !isAllowed) return NO_VOLUME;
+    const hasSpace = sufficient?.some(({ nodeTopology }) => selects(nodeTopology, labels)) ?? true;
+    return hasSpace ? undefined : 'node(s) did not have enough free storage';
   };
 }
 
 /** Returns the reasons why a node cannot use the volumes. Source: pkg/scheduler volumebinding, FindPodVolumes. */
 export function volumeRefusals({ bound, delayed }: ClaimedVolumes, node: Node): readonly string[] {
-  return [
-    ...(bound.every((volume) => reaches(node, volume))
-      ? []
-      : ["node(s) didn't match PersistentVolume's node affinity"]),
-    ...(delayed.every((one) => suits(one, node)) ? [] : ["node(s) didn't find available persistent volumes to bind"]),
-  ];
+  const reasons = new Set<string | undefined>();
+  if (!bound.every((volume) => reaches(node, volume)))
+    reasons.add("node(s) didn't match PersistentVolume's node affinity");
+  for (const [{ claim, provisionRefusal }, volume] of assign(delayed, node)) {
+    const selected = claim.metadata.annotations?.[SELECTED_NODE];
+    if (selected !== undefined) reasons.add(selected === node.metadata.name ? undefined : NO_VOLUME);
+    else if (volume === undefined) reasons.add(provisionRefusal(node));
+  }
+  return [...reasons].filter((reason) => reason !== undefined);
 }
 
-function suits({ claim, volumes, isProvisioned }: DelayedClaim, node: Node): boolean {
-  const selected = claim.metadata.annotations?.[SELECTED_NODE];
-  if (selected !== undefined) return selected === node.metadata.name;
-  return isProvisioned || volumes.some((volume) => reaches(node, volume));
+/** Gives each claim a volume of its own that the node reaches, if there is one. Claims with fewer choices go first. */
+function assign(delayed: readonly DelayedClaim[], node: Node): ReadonlyMap<DelayedClaim, PersistentVolume | undefined> {
+  const taken = new Set<PersistentVolume | undefined>();
+  return new Map(
+    [...delayed]
+      .sort((a, b) => a.volumes.length - b.volumes.length)
+      .map((one) => {
+        const volume = one.volumes.find((candidate) => !taken.has(candidate) && reaches(node, candidate));
+        taken.add(volume);
+        return [one, volume];
+      }),
+  );
 }
 
 const reaches = (node: Node, { spec }: PersistentVolume): boolean => fitsSelector(spec.nodeAffinity?.required, node);
@@ -115,9 +149,8 @@ export function isInZoneOf({ metadata: { labels = {} } }: Node, volume: Persiste
 
 /** Starts binding the claims for `node`, to existing or newly provisioned volumes. The Pod is bound once they are. */
 export async function bindOn(tools: Tools, delayed: ClaimedVolumes['delayed'], node: Node): Promise<void> {
-  for (const { claim, volumes } of delayed) {
+  for (const [{ claim }, volume] of assign(delayed, node)) {
     if (claim.metadata.annotations?.[SELECTED_NODE] !== undefined) continue;
-    const volume = volumes.find((one) => reaches(node, one));
     if (volume?.spec.claimRef?.uid === claim.metadata.uid) continue;
     if (volume !== undefined) await reserve(tools, volume, claim);
     else
