@@ -24,6 +24,7 @@ export const WORKLOAD_CONTROLLERS = [
   'resourceclaim',
   'resourcequota',
   'scheduler',
+  'service-cidr',
   'serviceaccount-token',
   'statefulset',
   'taint-eviction',

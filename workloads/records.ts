@@ -23,7 +23,9 @@ import { taintEvictionController } from './controllers/core/taint-eviction.ts';
 import { endpointSliceMirroringController } from './controllers/network/endpoint-slice-mirroring.ts';
 import { endpointSliceController } from './controllers/network/endpoint-slices.ts';
 import { endpointsController } from './controllers/network/endpoints.ts';
+import { serviceCidrController } from './controllers/network/service-cidrs.ts';
 import { disruptionController } from './controllers/policy/disruption.ts';
+import { staleDisruptionController } from './controllers/policy/stale-disruptions.ts';
 import { claimReleaseController, claimTemplateController } from './controllers/resource/resource-claims.ts';
 import { claimBindingController, volumeStateController } from './controllers/storage/binding.ts';
 import { ephemeralVolumeController } from './controllers/storage/ephemeral.ts';
@@ -46,9 +48,9 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'certificatesigningrequest-signing': ({ credentials: { signingCa } }) =>
     signingCa === undefined ? undefined : signingController(signingCa),
   cronjob: () => cronJobController,
-  daemonset: () => daemonSetController,
+  daemonset: () => daemonSetController(),
   deployment: () => deploymentController,
-  disruption: disruptionController,
+  disruption: (client) => [disruptionController(client), staleDisruptionController],
   endpoints: () => endpointsController(),
   endpointslice: () => endpointSliceController(),
   endpointslicemirroring: () => endpointSliceMirroringController,
@@ -65,9 +67,10 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   resourceclaim: () => [claimTemplateController, claimReleaseController],
   resourcequota: resourceQuotaController,
   scheduler: ({ clock }) => schedulerController(clock),
+  'service-cidr': () => serviceCidrController,
   'serviceaccount-token': ({ credentials }) => accountTokensController(credentials),
   statefulset: () => statefulSetController,
-  'taint-eviction': () => taintEvictionController,
+  'taint-eviction': () => taintEvictionController(),
   tokencleaner: () => tokenCleanerController,
   'ttl-after-finished': () => ttlAfterFinishedController,
   'validatingadmissionpolicy-status': ({ discovery }) => policyStatusController(discovery),

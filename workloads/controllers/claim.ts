@@ -35,13 +35,16 @@ export async function claim<O extends Stored, D extends Stored>(
     readonly selector: LabelSelector | undefined | null;
     /** Orphans that may be adopted; default: all. */
     readonly mayAdopt?: (object: D) => boolean;
+    /** A further condition besides the selector, for adopting and for keeping an object. */
+    readonly isMember?: (object: D) => boolean;
   },
 ): Promise<D[]> {
-  const { shape, selector, mayAdopt = () => true } = wanted;
+  const { shape, selector, mayAdopt = () => true, isMember = () => true } = wanted;
+  const matches = (object: D): boolean => selects(selector, object.metadata.labels) && isMember(object);
   const { namespace = '', name = '', uid, deletionTimestamp } = owner.metadata;
   const claimed: D[] = [];
   for (const object of tools.controlledBy(shape, owner)) {
-    if (selects(selector, object.metadata.labels)) claimed.push(object);
+    if (matches(object)) claimed.push(object);
     else if (!deletionTimestamp)
       await unless(
         tools.update<D>(shape, object, (draft) => release(draft, owner)),
@@ -51,9 +54,7 @@ export async function claim<O extends Stored, D extends Stored>(
   if (deletionTimestamp) return claimed;
   const orphans = tools
     .orphans(shape, namespace)
-    .filter(
-      (object) => selects(selector, object.metadata.labels) && !object.metadata.deletionTimestamp && mayAdopt(object),
-    );
+    .filter((object) => matches(object) && !object.metadata.deletionTimestamp && mayAdopt(object));
   if (orphans.length === 0) return claimed;
   // The cache may not show yet that the owner is being deleted, in which case adopted objects would be deleted with it.
   const live = await tools.live(ownerShape, namespace, name);

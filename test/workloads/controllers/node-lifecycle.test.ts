@@ -41,7 +41,7 @@ describe('a node that is silent', () => {
       nodeHeartbeat(simulatedNodes(2)),
       nodeLifecycleController(clock),
       nodeEvictionController(),
-      taintEvictionController,
+      taintEvictionController(),
     ])
       stops.push(await controllerOf(record, services).start());
     const [nodes, pods] = [cluster.definition('', 'nodes'), cluster.definition('', 'pods')];

@@ -29,27 +29,26 @@ const TOLERATIONS: readonly Toleration[] = [
   stands('unschedulable', 'NoSchedule'),
 ];
 
+/** Adds the tolerations of every daemon. They replace the template's own, so that those have no time limit. */
 function tolerationsOf({ tolerations = [], hostNetwork }: PodSpec): Toleration[] {
   const own = hostNetwork === true ? [...TOLERATIONS, stands('network-unavailable', 'NoSchedule')] : TOLERATIONS;
-  const isNew = ({ key, effect }: Toleration): boolean =>
-    !tolerations.some((one) => one.key === key && one.effect === effect);
-  return [...tolerations, ...own.filter(isNew)];
+  const isSame = (a: Toleration, b: Toleration): boolean =>
+    a.key === b.key && a.effect === b.effect && a.operator === b.operator;
+  const replaced = tolerations.map((one) => own.find((other) => isSame(one, other)) ?? one);
+  return [...replaced, ...own.filter((one) => !replaced.includes(one))];
 }
 
 /** Reports whether a node is to have a Pod. */
-export function mayRunOn(set: DaemonSet, node: Node): boolean {
-  const { spec } = set.spec.template;
-  const tolerant = { ...spec, tolerations: tolerationsOf(spec) };
-  return wantsNode(spec, node) && untolerated(tolerant, node, ['NoSchedule', 'NoExecute']) === undefined;
-}
+export const mayRunOn = (set: DaemonSet, node: Node): boolean => fits(set, node, ['NoSchedule', 'NoExecute']);
 
 /** Reports whether an existing Pod may stay on a node. A NoSchedule taint does not evict it. */
-export function mayStayOn(set: DaemonSet, node: Node): boolean {
+export const mayStayOn = (set: DaemonSet, node: Node): boolean => fits(set, node, ['NoExecute']);
+
+function fits(set: DaemonSet, node: Node, effects: readonly string[]): boolean {
   const { spec } = set.spec.template;
-  return (
-    wantsNode(spec, node) &&
-    untolerated({ ...spec, tolerations: tolerationsOf(spec) }, node, ['NoExecute']) === undefined
-  );
+  if ((spec.nodeName && spec.nodeName !== node.metadata.name) || !wantsNode(spec, node)) return false;
+  if (node.spec.taints === undefined) return true;
+  return untolerated({ ...spec, tolerations: tolerationsOf(spec) }, node, effects) === undefined;
 }
 
 /**

@@ -4,6 +4,7 @@ import {
   type PersistentVolumeClaim,
 } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
 import { isAlreadyThere, isNotFound, unless } from '../../../apiserver/client/calls.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { ifServed, keyOf, related, type Watch } from '../../../apiserver/client/watches.ts';
@@ -101,8 +102,8 @@ export async function ownClaims(
     const others = ownerReferences.filter(({ uid }) => !ours.includes(uid));
     // Another controller's ownership takes precedence.
     const wanted = owner === undefined || others.some(({ controller }) => controller === true) ? [] : [owner];
-    const found = ownerReferences.filter(({ uid }) => ours.includes(uid)).map(({ uid }) => uid);
-    if (String(found) === String(wanted.map(({ uid }) => uid))) continue;
+    const found = ownerReferences.filter(({ uid }) => ours.includes(uid));
+    if (same(found, wanted)) continue;
     const change = (draft: PersistentVolumeClaim): void => {
       const left = (draft.metadata.ownerReferences ?? []).filter(({ uid }) => !ours.includes(uid));
       const owners = [...left, ...wanted];

@@ -9,6 +9,9 @@ import { claimName, createClaims, recordEvent } from './stateful-claims.ts';
 
 /** The Pods of a StatefulSet, each with a number, a name and claims of its own. Source: pkg/controller/statefulset/stateful_pod_control.go. */
 
+const POD_NAME = 'statefulset.kubernetes.io/pod-name';
+const POD_INDEX = 'apps.kubernetes.io/pod-index';
+
 /** Returns the ordinal in a Pod's name, or -1 if the Pod does not belong to the set. */
 export function ordinalOf({ metadata }: StatefulSet, { metadata: { name = '' } }: Pod): number {
   const prefix = `${metadata.name}-`;
@@ -38,9 +41,9 @@ export async function createMember(
     const template = templateIn(revision);
     template.metadata.labels = {
       ...template.metadata.labels,
-      'apps.kubernetes.io/pod-index': String(ordinal),
+      [POD_INDEX]: String(ordinal),
       [REVISION_HASH]: revision.metadata.name ?? '',
-      'statefulset.kubernetes.io/pod-name': name,
+      [POD_NAME]: name,
     };
     const claims = (set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => ({
       name: metadata.name ?? '',
@@ -64,6 +67,16 @@ export async function createMember(
     );
     throw error;
   }
+}
+
+/** Gives an adopted or edited Pod the labels by which a Service can select one member. */
+export async function restoreIdentity(tools: Tools, set: StatefulSet, pod: Pod): Promise<void> {
+  const { name = '', labels } = pod.metadata;
+  if (labels?.[POD_NAME] === name) return;
+  await tools.update<Pod>(podShape, pod, ({ metadata }) => {
+    metadata.labels = { ...metadata.labels, [POD_NAME]: name, [POD_INDEX]: String(ordinalOf(set, pod)) };
+  });
+  recordEvent(tools, set, 'SuccessfulUpdate', `Update Pod ${name} in StatefulSet ${set.metadata.name} successful`);
 }
 
 /** Deletes a Pod; its claims stay, or go with it when they belong to it. */

@@ -10,7 +10,7 @@ import { claim } from '../claim.ts';
 import { hasEnded, isAvailable, isReady, untilAvailableMs } from '../core/pod-state.ts';
 import { forgetRevisions, REVISION_HASH, revisionsOf } from './revision-history.ts';
 import { createClaims, lostClaims, ownClaims } from './stateful-claims.ts';
-import { createMember, deleteMember, ordinalOf } from './stateful-pods.ts';
+import { createMember, deleteMember, ordinalOf, restoreIdentity } from './stateful-pods.ts';
 
 /** A set with all the state that a step needs. */
 interface Scene {
@@ -45,7 +45,7 @@ export const statefulSetController = defineController({
     const pods = await claim(tools, statefulSet, set, {
       shape: podShape,
       selector,
-      mayAdopt: (pod) => ordinalOf(set, pod) >= 0,
+      isMember: (pod) => ordinalOf(set, pod) >= 0,
     });
     const revisions = await revisionsOf(tools, statefulSet, set);
     const scene = sceneOf(tools, set, { pods, revisions });
@@ -111,7 +111,7 @@ async function settle(tools: Tools, scene: Scene): Promise<boolean> {
     await forEachBounded(places, WORKLOAD_LIMITS.podConcurrency, (place) => tend(tools, scene, place));
     const alive = surplus.filter(({ metadata }) => !metadata.deletionTimestamp);
     await forEachBounded(alive, WORKLOAD_LIMITS.podConcurrency, (pod) => deleteMember(tools, set, pod));
-    return true;
+    return alive.length === 0 && !members.some((pod) => pod !== undefined && hasEnded(pod));
   }
   for (const [place, pod] of members.entries()) {
     await tend(tools, scene, place);
@@ -133,9 +133,9 @@ async function tend(tools: Tools, scene: Scene, place: number): Promise<void> {
   const ordinal = start + place;
   if (pod !== undefined) {
     if (pod.metadata.deletionTimestamp) return;
-    if (hasEnded(pod)) await deleteMember(tools, set, pod);
-    else if (pod.status.phase === 'Pending') await createClaims(tools, set, { ordinal, pod });
-    return;
+    if (hasEnded(pod)) return deleteMember(tools, set, pod);
+    if (pod.status.phase === 'Pending') await createClaims(tools, set, { ordinal, pod });
+    return restoreIdentity(tools, set, pod);
   }
   const { type, rollingUpdate } = set.spec.updateStrategy;
   // Positions that an update excludes keep the old revision.

@@ -7,9 +7,9 @@ import { each, ownedBy } from '../../../apiserver/client/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { controllerReference } from '../claim.ts';
-import { messageOf } from '../core/pod-control.ts';
+import { isLeavingNamespace, messageOf } from '../core/pod-control.ts';
 import { isFinished } from './job-end.ts';
-import { type Schedule, scheduleOf } from './schedule.ts';
+import { type Schedule, scheduleOf, timestampIn } from './schedule.ts';
 
 const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 /** More missed start times than this cause a warning. Source: pkg/controller/cronjob mostRecentScheduleTime. */
@@ -22,18 +22,25 @@ export const cronJobController = defineController({
   watches: [each(cronJobShape), ownedBy(cronJobShape, jobShape)],
   async reconcile({ namespace, name }, tools) {
     const cron = tools.get(cronJobShape, namespace, name);
-    if (cron === undefined || cron.metadata.deletionTimestamp) return;
+    if (cron === undefined) return;
     const jobs = tools.controlledBy(jobShape, cron);
     const status = seenJobs(tools, cron, jobs);
-    if (cron.spec.suspend !== true) await schedule(tools, cron, { jobs, status });
+    if (cron.spec.suspend !== true && !cron.metadata.deletionTimestamp) await schedule(tools, cron, { jobs, status });
     if (!same(status, cron.status))
       await unless(
         tools.update<CronJob>(cronJobShape, cron, (draft) => void (draft.status = status), { subresource: 'status' }),
         isNotFound,
       );
+    for (const job of jobs.filter((one) => !isFinished(one) && !isListed(one, cron.status) && !isListed(one, status))) {
+      const message = `Saw a job that the controller did not create or forgot: ${job.metadata.name}`;
+      tools.event(cron, { type: 'Warning', reason: 'UnexpectedJob', message });
+    }
     await cleanUp(tools, cron, jobs);
   },
 });
+
+const isListed = ({ metadata }: Job, { active = [] }: CronJobStatus): boolean =>
+  active.some(({ uid }) => uid === metadata.uid);
 
 const referenceTo = ({ metadata: { name = '', namespace = '', uid = '', resourceVersion = '' } }: Job) => ({
   kind: 'Job',
@@ -90,10 +97,13 @@ async function schedule(
   if (due === undefined) return;
   const deadline = cron.spec.startingDeadlineSeconds;
   if (deadline !== undefined && due + Number(deadline) * 1000 < nowMs) {
-    const message = `Missed scheduled time to start a job: ${new Date(due).toUTCString()}`;
+    const message = `Missed scheduled time to start a job: ${new Date(due).toUTCString().replace('GMT', '+0000')}`;
     tools.event(cron, { type: 'Warning', reason: 'MissSchedule', message });
     return;
   }
+  // The Job exists already if the status was not written after its creation.
+  const started = jobs.find(({ metadata }) => metadata.name === jobNameOf(cron, due));
+  if (started !== undefined) return noteStart(status, { due, job: started });
   if ((status.active ?? []).length > 0) {
     if (cron.spec.concurrencyPolicy === 'Forbid') {
       const message = 'Not starting job because prior execution is running and concurrency policy is Forbid';
@@ -101,7 +111,7 @@ async function schedule(
       return;
     }
     if (cron.spec.concurrencyPolicy === 'Replace') {
-      for (const job of jobs.filter((one) => !isFinished(one))) await remove(tools, cron, job);
+      for (const job of jobs.filter((one) => isListed(one, status))) await remove(tools, cron, job);
       delete status.active;
     }
   }
@@ -128,7 +138,7 @@ function latestDue(
     if (leap > 0 && time > nowMs) time = times.next(latest);
   }
   if (missed > MANY) {
-    const message = `too many missed start times: ${missed}. Set or decrease .spec.startingDeadlineSeconds or check clock skew`;
+    const message = 'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew';
     tools.event(
       { metadata, kind: 'CronJob', apiVersion: 'batch/v1' },
       { type: 'Warning', reason: 'TooManyMissedTimes', message },
@@ -142,11 +152,10 @@ async function start(
   cron: CronJob,
   { due, status }: { readonly due: number; readonly status: CronJobStatus },
 ): Promise<void> {
-  const { namespace = '', name = '' } = cron.metadata;
+  const { namespace = '' } = cron.metadata;
   const { metadata, spec } = copyJson(cron.spec.jobTemplate as Json) as CronJob['spec']['jobTemplate'];
-  // The name is derived from the scheduled time, so that no time runs twice.
-  const jobName = `${name}-${Math.floor(due / 60_000)}`;
-  const annotations = { ...metadata.annotations, [SCHEDULED]: timestamp(due) };
+  const jobName = jobNameOf(cron, due);
+  const annotations = { ...metadata.annotations, [SCHEDULED]: timestampIn(cron.spec.timeZone, due) };
   try {
     const job = await tools.create<Job>(jobShape, {
       metadata: {
@@ -159,17 +168,25 @@ async function start(
       spec,
     });
     tools.event(cron, { type: 'Normal', reason: 'SuccessfulCreate', message: `Created job ${jobName}` });
-    status.active = [...(status.active ?? []), referenceTo(job)];
+    noteStart(status, { due, job });
   } catch (error) {
-    if (!isAlreadyThere(error)) {
+    // Another owner's Job has the name.
+    if (isAlreadyThere(error)) return;
+    if (!isLeavingNamespace(error))
       tools.event(cron, {
         type: 'Warning',
         reason: 'FailedCreate',
         message: `Error creating job: ${messageOf(error)}`,
       });
-      throw error;
-    }
+    throw error;
   }
+}
+
+/** The name is derived from the scheduled time, so that no time runs twice. */
+const jobNameOf = ({ metadata }: CronJob, due: number): string => `${metadata.name}-${Math.floor(due / 60_000)}`;
+
+function noteStart(status: CronJobStatus, { due, job }: { readonly due: number; readonly job: Job }): void {
+  if (!isListed(job, status)) status.active = [...(status.active ?? []), referenceTo(job)];
   status.lastScheduleTime = timestamp(due);
 }
 

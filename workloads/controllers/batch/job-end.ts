@@ -36,7 +36,9 @@ export const isFinished = ({ status }: Job): boolean => isTrue(status, 'Complete
 
 /** Returns the outcome that was decided earlier, if any. */
 export function decidedEnd({ conditions = [] }: JobStatus): End | undefined {
-  const decided = conditions.find(({ type }) => type === 'FailureTarget' || type === 'SuccessCriteriaMet');
+  const decided = conditions.find(
+    ({ type, status }) => status === 'True' && (type === 'FailureTarget' || type === 'SuccessCriteriaMet'),
+  );
   if (decided === undefined) return undefined;
   const { type, reason = '', message = '' } = decided;
   const last = type === 'FailureTarget' ? 'Failed' : 'Complete';

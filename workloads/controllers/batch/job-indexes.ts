@@ -1,4 +1,4 @@
-import type { JobStatus } from '../../../apiserver/api/batch/job.ts';
+import type { Job, JobStatus } from '../../../apiserver/api/batch/job.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 
 /** The annotation and label with a Pod's number in an indexed Job. */
@@ -9,6 +9,10 @@ export function indexOf({ metadata }: Pod): number {
   const text = metadata.annotations?.[INDEX] ?? '';
   return /^\d{1,9}$/.test(text) ? Number(text) : -1;
 }
+
+/** Reports whether a Pod of an indexed Job has none of its indexes, for example after the Job was scaled down. */
+export const hasNoIndex = ({ spec }: Job, pod: Pod): boolean =>
+  spec.completionMode === 'Indexed' && (indexOf(pod) < 0 || indexOf(pod) >= (spec.completions ?? 0));
 
 /** Returns the indexes that a status names: `1,3-5`. */
 export function readIndexes(text: string): Set<number> {
@@ -34,9 +38,9 @@ export const countIndexes = (text: string): number =>
       return sum + last - first + 1;
     }, 0);
 
-/** Returns the index list with further indexes added. */
-export function addIndexes(text: string, more: ReadonlySet<number>): string {
-  const all = [...readIndexes(text), ...more].filter((index) => index >= 0);
+/** Returns the index list with further indexes added, and without those that the Job no longer has. */
+export function addIndexes({ spec: { completions = 0 } }: Job, text: string, more: ReadonlySet<number>): string {
+  const all = [...readIndexes(text), ...more].filter((index) => index >= 0 && index < completions);
   const sorted = [...new Set(all)].sort((a, b) => a - b);
   const parts: [first: number, last: number][] = [];
   for (const index of sorted) {

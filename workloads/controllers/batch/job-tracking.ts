@@ -59,7 +59,7 @@ export function countEnded(job: Job, pods: readonly Pod[], isLeftOut: (pod: Pod)
     } else if (hasFailed(job, pod) && (hasEnded(pod) || job.spec.podReplacementPolicy !== 'Failed') && !isLeftOut(pod))
       badLeft.push(uid);
   }
-  if (isIndexed) status.completedIndexes = addIndexes(status.completedIndexes ?? '', done);
+  if (isIndexed) status.completedIndexes = addIndexes(job, status.completedIndexes ?? '', done);
   setCount(
     status,
     'succeeded',

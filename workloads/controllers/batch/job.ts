@@ -8,7 +8,7 @@ import { claim } from '../claim.ts';
 import { hasEnded, isActive, isReady, isTerminating } from '../core/pod-state.ts';
 import { addCondition, decidedEnd, type End, endOf, isFinished, isTrue } from './job-end.ts';
 import { awaitingSuccessor, hasIndexLimits, newlyFailedIndexes } from './job-index-limits.ts';
-import { addIndexes, indexOf } from './job-indexes.ts';
+import { addIndexes, hasNoIndex, indexOf } from './job-indexes.ts';
 import { createMissing, removePods, surplusOf } from './job-pods.ts';
 import { verdictOn } from './job-policies.ts';
 import { countEnded, hasFailed, isTracked, stopTracking } from './job-tracking.ts';
@@ -27,17 +27,17 @@ export const jobController = defineController({
     // Once the outcome is decided, no Pod is replaced.
     const replaced = decidedEnd(job.status) === undefined ? awaitingSuccessor(job, pods) : new Map<number, Pod>();
     const isReplaced = (pod: Pod): boolean => replaced.get(indexOf(pod)) === pod;
-    const isIgnored = (pod: Pod): boolean => verdictOn(job, pod).action === 'Ignore';
+    const isIgnored = (pod: Pod): boolean => verdictOn(job, pod).action === 'Ignore' || hasNoIndex(job, pod);
     const status = countEnded(job, pods, (pod) => isIgnored(pod) || isReplaced(pod));
     if (hasIndexLimits(job))
-      status.failedIndexes = addIndexes(status.failedIndexes ?? '', newlyFailedIndexes(job, pods));
+      status.failedIndexes = addIndexes(job, status.failedIndexes ?? '', newlyFailedIndexes(job, pods));
     pauseOrResume(tools, job, status);
     const end = endOf(job, { status, pods, uncounted: replaced.size, nowMs });
     if (end !== undefined) addCondition(status, end.target, nowMs);
     const active = pods.filter((pod) => isActive(pod) && !hasFailed(job, pod));
     const isStopped = end !== undefined || job.spec.suspend === true;
     const surplus = isStopped ? active : surplusOf(job, status, active, nowMs);
-    await removePods(tools, job, { pods: surplus, isCounted: end !== undefined });
+    await removePods(tools, job, { pods: surplus, isCounted: end?.last === 'Failed' });
     const left = active.filter((pod) => !surplus.includes(pod));
     let created = 0;
     const create = async (): Promise<void> => {

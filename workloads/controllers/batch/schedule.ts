@@ -37,6 +37,15 @@ export function scheduleOf(text: string, zone = 'UTC'): Schedule {
   };
 }
 
+/** Formats a time in RFC 3339 with the offset that a time zone has at that time. */
+export function timestampIn(zone: string | undefined, atMs: number): string {
+  const timeZone = !zone || zone === 'Local' ? 'UTC' : zone;
+  const format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
+  const [offset = '', sign, hours = 0, minutes = 0] = /([+-])(\d\d):(\d\d)$/.exec(format.format(atMs)) ?? [];
+  const shiftMs = (sign === '-' ? -1 : 1) * (Number(hours) * HOUR_MS + Number(minutes) * MINUTE_MS);
+  return `${new Date(atMs + shiftMs).toISOString().slice(0, 19)}${shiftMs === 0 ? 'Z' : offset}`;
+}
+
 interface LocalTime {
   readonly month: number;
   readonly day: number;

@@ -1,5 +1,5 @@
-import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import { isReady, podCondition } from './pod-state.ts';
+import type { ContainerStatus, Pod } from '../../../apiserver/api/core/pod.ts';
+import { isActive, isReady, podCondition } from './pod-state.ts';
 
 const COST = 'controller.kubernetes.io/pod-deletion-cost';
 const PHASES = ['Pending', 'Unknown', 'Running'];
@@ -18,7 +18,7 @@ export function podsToDelete(
   const onNode = new Map<string, number>();
   for (const pod of related) {
     const node = pod.spec.nodeName ?? '';
-    if (isReady(pod)) onNode.set(node, (onNode.get(node) ?? 0) + 1);
+    if (isActive(pod)) onNode.set(node, (onNode.get(node) ?? 0) + 1);
   }
   const ranks = pods.map((pod) => ({ pod, rank: rankOf(pod, onNode.get(pod.spec.nodeName ?? '') ?? 0, nowMs) }));
   ranks.sort((a, b) => compare(a.rank, b.rank) || ((a.pod.metadata.uid ?? '') < (b.pod.metadata.uid ?? '') ? -1 : 1));
@@ -28,7 +28,10 @@ export function podsToDelete(
 /** Returns a Pod's sort keys in order of priority. The Pod with the smaller key is deleted first. */
 function rankOf(pod: Pod, neighbours: number, nowMs: number): readonly number[] {
   const ready = isReady(pod);
-  const restarts = Math.max(0, ...(pod.status.containerStatuses ?? []).map(({ restartCount }) => restartCount ?? 0));
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.status;
+  const sidecars = initContainerStatuses.filter((_, i) => pod.spec.initContainers?.[i]?.restartPolicy === 'Always');
+  const restartsOf = (statuses: readonly ContainerStatus[]): number =>
+    Math.max(0, ...statuses.map(({ restartCount }) => restartCount));
   return [
     pod.spec.nodeName ? 1 : 0,
     PHASES.indexOf(pod.status.phase ?? ''),
@@ -36,7 +39,8 @@ function rankOf(pod: Pod, neighbours: number, nowMs: number): readonly number[] 
     Number(pod.metadata.annotations?.[COST] ?? 0) || 0,
     -neighbours,
     ready ? magnitude(podCondition(pod, 'Ready')?.lastTransitionTime, nowMs) : 0,
-    -restarts,
+    -restartsOf(containerStatuses),
+    -restartsOf(sidecars),
     magnitude(pod.metadata.creationTimestamp, nowMs),
   ];
 }

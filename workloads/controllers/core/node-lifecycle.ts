@@ -5,11 +5,19 @@ import { SIMULATED } from '../../../apiserver/api/core/simulated-node.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each } from '../../../apiserver/client/watches.ts';
+import { keyOf, related } from '../../../apiserver/client/watches.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { NodeSilence } from './node-silence.ts';
-import { evictionKey, isEvictionTaint, NOT_READY, readyCondition, setTaints, UNREACHABLE } from './node-state.ts';
+import {
+  evictionKey,
+  isEvictionTaint,
+  isNodeReady,
+  NOT_READY,
+  readyCondition,
+  setTaints,
+  UNREACHABLE,
+} from './node-state.ts';
 import { isReady } from './pod-state.ts';
 
 /**
@@ -18,10 +26,19 @@ import { isReady } from './pod-state.ts';
  */
 export function nodeLifecycleController(clock: Clock): ControllerRecord {
   const silence = new NodeSilence(clock);
+  /** Nodes that were ready and no longer are, until their Pods have been marked. */
+  const failed = new Set<string | undefined>();
   return defineController({
     name: 'node-lifecycle',
     component: 'node-controller',
-    watches: [each(nodeShape), silence.watch],
+    watches: [
+      related(nodeShape, (node, _, { now, before }) => {
+        if (now === undefined || isNodeReady(now)) failed.delete(node.metadata.name);
+        else if (before !== undefined && isNodeReady(before)) failed.add(node.metadata.name);
+        return [keyOf(node)];
+      }),
+      silence.watch,
+    ],
     // Nothing is known about earlier heartbeats, so every node gets a new grace period.
     begin: () => silence.forgetAll(),
     async reconcile({ name }, tools) {
@@ -38,7 +55,12 @@ export function nodeLifecycleController(clock: Clock): ControllerRecord {
         });
       const ready = readyCondition(node);
       const isSilent = silence.isSilent(name, ready?.lastHeartbeatTime ?? '');
-      await taint(tools, isSilent && ready?.status !== 'Unknown' ? await giveUp(tools, node) : node);
+      const current = isSilent && ready?.status !== 'Unknown' ? await giveUp(tools, node) : node;
+      if (failed.has(name) || current !== node) {
+        await markPodsNotReady(tools, current);
+        failed.delete(name);
+      }
+      await taint(tools, current);
     },
   });
 }
@@ -47,11 +69,10 @@ const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.[SIMULATED
 
 const KNOWN = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
-/** Marks the node's state as unknown, and its Pods as not ready. */
+/** Marks the node's state as unknown. */
 async function giveUp(tools: Tools, node: Node): Promise<Node> {
-  const { name } = node.metadata;
   const now = timestamp(tools.clock.wallMs());
-  const changed = await tools.update<Node>(
+  return tools.update<Node>(
     nodeShape,
     node,
     (draft) => {
@@ -72,7 +93,14 @@ async function giveUp(tools: Tools, node: Node): Promise<Node> {
     },
     { subresource: 'status' },
   );
+}
+
+/** Takes the Pods of a node that is no longer ready out of their Services. */
+async function markPodsNotReady(tools: Tools, node: Node): Promise<void> {
+  const { name } = node.metadata;
+  const now = timestamp(tools.clock.wallMs());
   tools.event(node, { type: 'Normal', reason: 'NodeNotReady', message: `Node ${name} status is now: NodeNotReady` });
+  await tools.fresh(podShape);
   const pods = tools.list(podShape).filter((pod) => pod.spec.nodeName === name && isReady(pod));
   await forEachBounded(pods, WORKLOAD_LIMITS.podConcurrency, (pod) =>
     unless(
@@ -87,7 +115,6 @@ async function giveUp(tools: Tools, node: Node): Promise<Node> {
       isNotFound,
     ),
   );
-  return changed;
 }
 
 /** The taint that belongs to a condition in a state. */
@@ -120,7 +147,8 @@ function taintsOf(node: Node, now: string): Taint[] {
   if (spec.unschedulable === true) wanted.push({ key: UNSCHEDULABLE, effect: 'NoSchedule' });
   const before = spec.taints ?? [];
   const isSame = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect;
-  const kept = before.filter((one) => !OWN.includes(one.key) || wanted.some((other) => isSame(one, other)));
+  const isOwn = (one: Taint): boolean => isEvictionTaint(one) || (one.effect === 'NoSchedule' && OWN.includes(one.key));
+  const kept = before.filter((one) => !isOwn(one) || wanted.some((other) => isSame(one, other)));
   const added = wanted.filter((one) => !before.some((other) => isSame(one, other)));
   return [...kept, ...added.map((one) => ({ ...one, timeAdded: now }))];
 }

@@ -49,12 +49,16 @@ export const disruptionController = (client: Pick<ApiClient, 'discovery' | 'scal
           found !== undefined && !found.metadata.deletionTimestamp && Date.parse(since ?? '') + EVICTION_MS > nowMs
         );
       });
-      if (evicted.length > 0) tools.again(EVICTION_MS);
+      for (const [, since] of evicted) tools.again(Date.parse(since ?? '') + EVICTION_MS - nowMs);
       const isLeaving = ({ metadata }: Pod): boolean =>
         Boolean(metadata.deletionTimestamp) || evicted.some(([pod]) => pod === metadata.name);
       const healthy = pods.filter((pod) => isReady(pod) && !isLeaving(pod)).length;
       const { minAvailable, maxUnavailable } = budget.spec;
       const isCount = maxUnavailable === undefined && typeof minAvailable === 'number';
+      if (!isCount && pods.some(({ metadata }) => !metadata.ownerReferences?.some(({ controller }) => controller))) {
+        const message = 'Some selected Pods have no controller and are not counted. Set minAvailable to an integer.';
+        tools.event(budget, { type: 'Warning', reason: 'UnmanagedPods', message });
+      }
       let status: PodDisruptionBudgetStatus;
       try {
         const expected = isCount ? pods.length : await expectedPods(client, tools, pods);

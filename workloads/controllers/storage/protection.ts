@@ -11,7 +11,12 @@ import { each, type Key, related } from '../../../apiserver/client/watches.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { claimsOf } from './pod-claims.ts';
 
-const hasEnded = ({ status }: Pod): boolean => status.phase === 'Succeeded' || status.phase === 'Failed';
+/** A Pod uses its claims until it is deleted, even when it has ended. An ephemeral one is free once the Pod is stopped. */
+const uses = (one: Pod, name: string): boolean =>
+  Boolean(one.spec.nodeName) &&
+  claimsOf(one).some(
+    (claim) => claim.name === name && !(claim.isEphemeral && one.metadata.deletionGracePeriodSeconds === 0),
+  );
 
 /** Removes a deleted claim's finalizer once no scheduled Pod uses it. Source: pkg/controller/volume/pvcprotection. */
 export const claimProtectionController = defineController({
@@ -24,12 +29,10 @@ export const claimProtectionController = defineController({
     ),
   ],
   async reconcile({ namespace, name }, tools) {
+    // A Pod may have been scheduled just before the deletion.
+    if (tools.get(persistentVolumeClaim, namespace, name)?.metadata.deletionTimestamp) await tools.fresh(pod);
     await release(tools, persistentVolumeClaim, { namespace, name }, 'kubernetes.io/pvc-protection', () =>
-      tools
-        .list(pod, namespace)
-        .some(
-          (one) => Boolean(one.spec.nodeName) && !hasEnded(one) && claimsOf(one).some((claim) => claim.name === name),
-        ),
+      tools.list(pod, namespace).some((one) => uses(one, name)),
     );
   },
 });

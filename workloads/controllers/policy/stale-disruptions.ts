@@ -1,0 +1,35 @@
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
+import { isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import { defineController } from '../../../apiserver/client/record.ts';
+import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { isActive, podCondition } from '../core/pod-state.ts';
+
+const STALE_MS = 120_000;
+
+/**
+ * Resets the DisruptionTarget condition of a Pod that was not deleted after all, so that a Job's failure policy does not
+ * take a later failure for a disruption. Source: pkg/controller/disruption syncStalePodDisruption.
+ */
+export const staleDisruptionController = defineController({
+  name: 'stale-pod-disruption',
+  component: 'controllermanager',
+  watches: [related(podShape, (pod) => (staleAtMs(pod) === undefined ? [] : [keyOf(pod)]))],
+  async reconcile({ namespace, name }, tools) {
+    const pod = tools.get(podShape, namespace, name);
+    const [dueMs, nowMs] = [pod && staleAtMs(pod), tools.clock.wallMs()];
+    if (pod === undefined || dueMs === undefined) return;
+    if (dueMs > nowMs) return tools.again(dueMs - nowMs);
+    const reset = (draft: Pod): void => {
+      const condition = { type: 'DisruptionTarget', observedGeneration: draft.metadata.generation, status: 'False' };
+      if (staleAtMs(draft) === dueMs) setPodCondition(draft.status, condition, timestamp(nowMs));
+    };
+    await unless(tools.update(podShape, pod, reset, { subresource: 'status' }), isNotFound);
+  },
+});
+
+function staleAtMs(pod: Pod): number | undefined {
+  const condition = podCondition(pod, 'DisruptionTarget');
+  if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet' || !isActive(pod)) return undefined;
+  return (Date.parse(condition.lastTransitionTime ?? '') || 0) + STALE_MS;
+}
