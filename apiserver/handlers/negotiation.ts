@@ -28,8 +28,10 @@ interface Clause {
 }
 
 /**
- * Returns the first acceptable form, by quality, then by order. Protobuf is chosen only if JSON has a lower preference,
- * because objects are stored as the JSON that is served. Errors: ApiError 406. Source: apiserver handlers/negotiation.
+ * Returns the first acceptable form, by quality, then by order. Whole objects are sent as protobuf only if JSON has a
+ * lower preference, because they are stored as the JSON that is served. That does not hold for metadata alone, where a
+ * client sees the difference: the items of a list have a kind only in JSON. Errors: ApiError 406.
+ * Source: apiserver handlers/negotiation.
  */
 export function negotiateOutput(accept: string | undefined, choice: OutputChoice): OutputForm {
   if (accept === undefined || accept.trim() === '') return PLAIN_JSON;
@@ -38,6 +40,7 @@ export function negotiateOutput(accept: string | undefined, choice: OutputChoice
     if (binary !== undefined && clause.quality < binary.quality) break;
     const form = formOf(clause, choice);
     if (form === undefined) continue;
+    if (form.mediaType === PROTOBUF && form.as !== undefined && binary === undefined) return form;
     if (form.mediaType === PROTOBUF) binary ??= { form, quality: clause.quality };
     else if (binary === undefined || form.as === binary.form.as) return form;
   }

@@ -111,6 +111,11 @@ describe('content negotiation', () => {
     [PROTOBUF, PROTOBUF, undefined],
     [`${PROTOBUF},application/json;q=0.5`, PROTOBUF, undefined],
     [`${PROTOBUF};as=PartialObjectMetadata;v=v1;g=meta.k8s.io`, PROTOBUF, 'PartialObjectMetadata'],
+    [
+      `${PROTOBUF};as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io`,
+      PROTOBUF,
+      'PartialObjectMetadata',
+    ],
     [`${PROTOBUF};as=Table;v=v1;g=meta.k8s.io,${PROTOBUF}`, PROTOBUF, undefined],
     ['application/yaml', 'application/yaml', undefined],
     ['application/json;q=0.1,application/yaml;q=0.9', 'application/yaml', undefined],
