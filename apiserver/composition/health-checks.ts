@@ -12,12 +12,24 @@ const STORE_TIMEOUT_MS = 2_000;
  * checks pass at the same moment.
  */
 const START_UP = [
+  'autoregister-completion',
+  'poststarthook/apiservice-openapi-controller',
+  'poststarthook/apiservice-registration-controller',
+  'poststarthook/apiservice-status-local-available-controller',
+  'poststarthook/apiservice-status-remote-available-controller',
   'poststarthook/bootstrap',
   'poststarthook/bootstrap-controller',
   'poststarthook/crd-informer-synced',
   'poststarthook/generic-apiserver-start-informers',
+  'poststarthook/kube-apiserver-autoregistration',
   'poststarthook/rbac/bootstrap-roles',
   'poststarthook/scheduling/bootstrap-system-priority-classes',
+  'poststarthook/start-apiextensions-controllers',
+  'poststarthook/start-apiextensions-informers',
+  'poststarthook/start-apiserver-admission-initializer',
+  'poststarthook/start-cluster-authentication-info-controller',
+  'poststarthook/start-kube-aggregator-informers',
+  'poststarthook/start-service-ip-repair-controllers',
   'poststarthook/start-system-namespaces-controller',
 ];
 
