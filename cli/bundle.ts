@@ -10,6 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
+import { setTimeout } from 'node:timers';
 import { fileURLToPath } from 'node:url';
 import { cachedDataVersionTag } from 'node:v8';
 import { Script } from 'node:vm';
@@ -21,6 +22,12 @@ export interface Program {
 }
 
 export type ProgramName = 'program' | 'member-program' | 'apiserver-program';
+
+/** The globals and built-in modules that a bundle uses in place of those of the process. */
+export interface Surroundings {
+  readonly globals: object;
+  readonly modules: ReadonlyMap<string, object>;
+}
 
 const DIRECTORY = fileURLToPath(new URL('../bundle/', import.meta.url));
 const CACHES = `${DIRECTORY}caches/`;
@@ -46,10 +53,10 @@ const BUILT_IN = ['node:crypto', 'node:https', 'node:zlib', 'node:dns/promises',
 export async function openBundle<T = Program>(
   name: ProgramName | 'workloads-program',
   command: string | undefined,
-  started?: Promise<void>,
+  { started, surroundings }: { readonly started?: Promise<void>; readonly surroundings?: Surroundings } = {},
 ): Promise<T | undefined> {
   const path = `${DIRECTORY}${name}.cjs`;
-  const head = wantsModules() ? undefined : headOf(path);
+  const head = wantsModules(command) ? undefined : headOf(path);
   if (head === undefined) return undefined;
   const cachePath = `${CACHES}${name}-${cacheName(head, command)}`;
   const files = Promise.all([readWhole(path), readCache(cachePath)]);
@@ -64,12 +71,15 @@ export async function openBundle<T = Program>(
   });
   if (cached === undefined || script.cachedDataRejected === true) keepCode(script, cachePath, started);
   const module: { exports: T | undefined } = { exports: undefined };
-  script.runInThisContext()(module, require, DIRECTORY);
+  const load = Object.assign((id: string): unknown => surroundings?.modules.get(id) ?? require(id), require);
+  script.runInThisContext()(module, load, DIRECTORY, surroundings?.globals ?? globalThis);
   return module.exports;
 }
 
-function wantsModules(): boolean {
+function wantsModules(command: string | undefined): boolean {
   if (process.env['KEELSON_NO_BUNDLE'] !== undefined) return true;
+  // In a program that embeds a cluster, the debugger is meant for that program.
+  if (command === 'embed') return false;
   return process.execArgv.some((flag) => /^--(?:cpu-prof|heap-prof|prof|inspect)/.test(flag));
 }
 

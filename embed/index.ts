@@ -1,5 +1,6 @@
 import { openBundle } from '../cli/bundle.ts';
 import type { Cluster, ClusterOptions } from './keelson.d.ts';
+import { realTime } from './real-time.ts';
 
 type Program = typeof import('./program.ts');
 
@@ -18,5 +19,6 @@ export async function startCluster(options?: ClusterOptions): Promise<Cluster> {
 }
 
 async function load(): Promise<Program> {
-  return (await openBundle<Program>('program', 'embed', firstStart)) ?? (await import('./program.ts'));
+  const options = { started: firstStart, surroundings: realTime() };
+  return (await openBundle<Program>('program', 'embed', options)) ?? (await import('./program.ts'));
 }

@@ -29,6 +29,16 @@ export interface Cluster extends AsyncDisposable, Disposable {
    */
   apply(manifests: string | object | readonly object[]): Promise<void>;
   /**
+   * Registers an admission or conversion webhook on 127.0.0.1, and issues its certificate. With `handle` the cluster
+   * serves it; otherwise the caller listens on its `port`. When it resolves, every running API server calls it.
+   */
+  addWebhook(options: WebhookOptions): Promise<Webhook>;
+  /**
+   * Routes the API servers' calls to a Service, for its webhooks and APIServices, to a port of 127.0.0.1, and issues a
+   * certificate for the Service's name. The cluster must have simulated nodes and no others.
+   */
+  routeService(route: ServiceRoute): Promise<LocalServer>;
+  /**
    * Advances the clock of the API servers and controllers, and resolves when everything due in that period has run, in
    * order. An hour of a CronJob's schedule takes about a second. Requests and watches whose timeouts fall in the period
    * end as they would in real time.
@@ -59,6 +69,117 @@ export interface ApplyError extends Error {
       readonly causes?: readonly { readonly reason?: string; readonly message?: string; readonly field?: string }[];
     };
   };
+}
+
+/** The port and certificate of a server on 127.0.0.1 that the API servers call. */
+export interface LocalServer {
+  readonly port: number;
+  /** The serving certificate, its key and its CA, as PEM. */
+  readonly cert: string;
+  readonly key: string;
+  readonly ca: string;
+  /** A folder with the same as `tls.crt`, `tls.key` and `ca.crt`, as controller-runtime expects them. */
+  readonly certDir: string;
+  /** Removes the registration, and resolves when no running API server calls the port any more. */
+  remove(): Promise<void>;
+}
+
+export interface Webhook extends LocalServer {
+  readonly url: string;
+}
+
+export interface ServiceRoute {
+  /** Default: `default`. */
+  readonly namespace?: string;
+  readonly name: string;
+  /** The local port. Default: a free one. */
+  readonly port?: number;
+}
+
+export type WebhookOptions = AdmissionWebhookOptions | ConversionWebhookOptions;
+
+interface WebhookAddress {
+  /** Default: a free port. */
+  readonly port?: number;
+  readonly path?: string;
+}
+
+/** The fields after `handle` are those of a webhook in admissionregistration.k8s.io/v1, and have their defaults. */
+export interface AdmissionWebhookOptions extends WebhookAddress {
+  readonly type: 'validating' | 'mutating';
+  /**
+   * Allows the request unless it returns `allowed: false`. A mutating webhook changes `request.object` in place. An
+   * error is a failed call, to which `failurePolicy` applies.
+   */
+  // biome-ignore lint/suspicious/noConfusingVoidType: a function without a return statement has this type.
+  readonly handle?: (request: AdmissionRequest) => AdmissionResult | void | Promise<AdmissionResult | void>;
+  /** The name of the webhook and its configuration, with at least two dots. Default: `webhook-N.keelson.test`. */
+  readonly name?: string;
+  readonly rules: readonly {
+    readonly apiGroups: readonly string[];
+    readonly apiVersions: readonly string[];
+    readonly operations: readonly string[];
+    readonly resources: readonly string[];
+    readonly scope?: string;
+  }[];
+  readonly failurePolicy?: 'Fail' | 'Ignore';
+  readonly matchPolicy?: 'Equivalent' | 'Exact';
+  readonly namespaceSelector?: object;
+  readonly objectSelector?: object;
+  readonly matchConditions?: readonly { readonly name: string; readonly expression: string }[];
+  /** Default: None. */
+  readonly sideEffects?: 'None' | 'NoneOnDryRun';
+  readonly timeoutSeconds?: number;
+  /** Only for a mutating webhook. */
+  readonly reinvocationPolicy?: 'Never' | 'IfNeeded';
+}
+
+/** The `request` of an AdmissionReview in admission.k8s.io/v1. */
+export interface AdmissionRequest {
+  readonly uid: string;
+  readonly operation: 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
+  readonly kind: { readonly group: string; readonly version: string; readonly kind: string };
+  readonly resource: { readonly group: string; readonly version: string; readonly resource: string };
+  readonly subResource?: string;
+  readonly namespace?: string;
+  readonly name?: string;
+  readonly userInfo: { readonly username?: string; readonly groups?: readonly string[] };
+  /** Null for a deletion. */
+  readonly object: ApiObject | null;
+  readonly oldObject: ApiObject | null;
+  readonly dryRun?: boolean;
+}
+
+export interface AdmissionResult {
+  /** Default: true. */
+  readonly allowed?: boolean;
+  /** The message and HTTP status of a denial. */
+  readonly message?: string;
+  readonly code?: number;
+  readonly warnings?: readonly string[];
+}
+
+export interface ConversionWebhookOptions extends WebhookAddress {
+  readonly type: 'conversion';
+  /** The name of the CustomResourceDefinition, which must exist. */
+  readonly crd: string;
+  /** Returns the object for another `apiVersion`, or changes it in place. Its `apiVersion` is set afterwards. */
+  // biome-ignore lint/suspicious/noConfusingVoidType: a function without a return statement has this type.
+  readonly handle?: (object: ApiObject, apiVersion: string) => ApiObject | void | Promise<ApiObject | void>;
+}
+
+/** An object of any kind. */
+export interface ApiObject {
+  apiVersion: string;
+  kind: string;
+  metadata: {
+    name?: string;
+    namespace?: string;
+    labels?: Record<string, string>;
+    annotations?: Record<string, string>;
+    [field: string]: unknown;
+  };
+  [field: string]: unknown;
 }
 
 export interface ClusterUser {

@@ -12,14 +12,24 @@ import type { Logger } from '../cli/log.ts';
 import { type ClusterKeys, keysIn } from '../cli/run/apiserver.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
-import { apiClient } from './api-client.ts';
-import type { Cluster, ClusterOptions, ClusterUser, Faults } from './keelson.d.ts';
+import { type ApiClient, apiClient } from './api-client.ts';
+import type {
+  Cluster,
+  ClusterOptions,
+  ClusterUser,
+  Faults,
+  LocalServer,
+  ServiceRoute,
+  Webhook,
+  WebhookOptions,
+} from './keelson.d.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { EmbeddedMachine, type MachineOptions } from './machine.ts';
 import { readManifests } from './manifest-files.ts';
 import { applyManifests, parseManifests } from './manifests.ts';
 import { memoryOfMember } from './member.ts';
 import { checkOptions } from './options.ts';
+import { Webhooks } from './webhooks.ts';
 import { type World, worldOf } from './world.ts';
 
 const HOST = '127.0.0.1';
@@ -86,6 +96,7 @@ class EmbeddedCluster implements Cluster {
   #balancer: Balancer | undefined;
   #pki: Pki | undefined;
   #injector: Injector | undefined;
+  #webhooks: Webhooks | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(options: ClusterOptions, directory: WorkDirectory) {
@@ -180,14 +191,35 @@ class EmbeddedCluster implements Cluster {
   }
 
   async apply(manifests: string | object | readonly object[]): Promise<void> {
-    const { ca, admin } = this.#running();
+    this.#running();
     const given = typeof manifests === 'string' ? parseManifests(manifests) : [manifests].flat();
+    // With a seed, let each object's effects settle before the next is applied, because request latency varies.
+    const next = this.#options.seed === undefined ? undefined : () => this.#world.clock.advance(0);
+    await this.#withServers((servers) => applyManifests(servers, given, next));
+  }
+
+  async addWebhook(options: WebhookOptions): Promise<Webhook> {
+    return this.#webhooksNow().add(options);
+  }
+
+  async routeService(route: ServiceRoute): Promise<LocalServer> {
+    return this.#webhooksNow().route(route);
+  }
+
+  #webhooksNow(): Webhooks {
+    const { ca } = this.#running();
+    const { path: directory, isKept } = this.#directory;
+    this.#webhooks ??= new Webhooks({ ca, directory, isKept, withServers: (work) => this.#withServers(work) });
+    return this.#webhooks;
+  }
+
+  /** Calls `work` with an administrator's client of each running API server. */
+  async #withServers<T>(work: (servers: readonly ApiClient[]) => Promise<T>): Promise<T> {
+    const { ca, admin } = this.#pki ?? this.#running();
     const credentials = { ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem };
     const servers = this.#machines.filter(({ isRunning }) => isRunning).map(({ url }) => apiClient(url, credentials));
     try {
-      // With a seed, let each object's effects settle before the next is applied, because request latency varies.
-      const next = this.#options.seed === undefined ? undefined : () => this.#world.clock.advance(0);
-      await applyManifests(servers, given, next);
+      return await work(servers);
     } finally {
       for (const server of servers) server.close();
     }
@@ -235,6 +267,7 @@ class EmbeddedCluster implements Cluster {
 
   async #stop(): Promise<void> {
     await this.#injector?.close();
+    await this.#webhooks?.close();
     await Promise.all(this.#machines.map((machine) => machine.stop()));
     await this.#balancer?.close();
     if (!this.#directory.isKept) await rm(this.#directory.path, { recursive: true, force: true });

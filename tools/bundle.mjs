@@ -23,6 +23,9 @@ const urlOfOwn=(path)=>require('node:url').pathToFileURL(require('node:path').jo
 const urlOfPackage=(name)=>require('node:url').pathToFileURL(require.resolve(name)).href;
 `;
 
+/** The globals that a bundle takes from its caller, so that a test's fake timers do not reach it (embed/real-time.ts). */
+const TIME_GLOBALS = 'setTimeout,setInterval,setImmediate,clearTimeout,clearInterval,clearImmediate,performance,Date';
+
 /** Edits of files of packages. The build fails when an edit matches no file, or a replacement finds nothing. */
 const PACKAGE_EDITS = [
   // These files are loaded eagerly, for features that Keelson does not use.
@@ -50,8 +53,8 @@ export function replaced(code, text, replacement) {
 
 /**
  * Writes `dist/bundle/<name>.cjs` for each program, and the license notices of the packages in them. A bundle is an
- * expression whose value is a function of (module, require, directory). Its first line is a comment with the digest of
- * the rest. It is ASCII, so that it can be read without decoding, and keeps all names, for stack traces.
+ * expression whose value is a function of (module, require, directory, globals). Its first line is a comment with the
+ * digest of the rest. It is ASCII, so that it can be read without decoding, and keeps all names, for stack traces.
  */
 export async function bundle(root) {
   const directory = join(root, 'dist', 'bundle');
@@ -87,7 +90,7 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
   // One such warning is a use of `import.meta` that was not replaced, and would be undefined at run time.
   if (warnings.length > 0) throw new Error(`tools/bundle.mjs: esbuild reported warnings for ${name}`);
   const [{ text }] = outputFiles;
-  const code = `(function(module,require,directory){var exports=module.exports={};${URL_HELPERS}${text}\n})`;
+  const code = `(function(module,require,directory,{${TIME_GLOBALS}}){var exports=module.exports={};${URL_HELPERS}${text}\n})`;
   const digest = createHash('sha256').update(code).digest('hex');
   writeFileSync(join(directory, `${name}.cjs`), `//${digest}\n${code}`);
   return {

@@ -63,7 +63,9 @@ type NewService = New<APIService> & { readonly spec: APIServiceSpec };
 
 function wantedServices(catalog: Catalog): ReadonlyMap<string, NewService> {
   const wanted = new Map<string, NewService>();
-  for (const { group, version, builtIn: own } of catalog.all()) {
+  for (const { group, version, builtIn: own, compute } of catalog.all()) {
+    // The simulated metrics stand in for metrics-server, whose chart Helm installs only if its APIService does not exist.
+    if (!own && compute !== undefined) continue;
     const priority = own ? builtInPriority(group, version) : CUSTOM_PRIORITY;
     const name = `${version}.${group}`;
     if (priority === undefined || wanted.has(name)) continue;

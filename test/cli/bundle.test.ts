@@ -114,7 +114,7 @@ test(
 
 test('a program that ends soon after it had a cluster keeps the compiled code, too', TIMEOUT, async () => {
   await mkdir(join(folder, 'dist', 'embed'), { recursive: true });
-  await cp(join(ROOT, 'dist/embed/index.js'), join(folder, 'dist/embed/index.js'));
+  for (const file of ['dist/embed/index.js', 'dist/embed/real-time.js']) await cp(join(ROOT, file), join(folder, file));
   const script = join(folder, 'short.mjs');
   await writeFile(
     script,
