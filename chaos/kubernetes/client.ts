@@ -48,6 +48,10 @@ export interface CallOptions {
   readonly timeoutMs?: number;
 }
 
+export interface DeleteOptions extends CallOptions {
+  readonly propagationPolicy?: 'Background' | 'Foreground';
+}
+
 type Query = Readonly<Record<string, string>>;
 
 /**
@@ -92,10 +96,14 @@ export class KubeClient {
   }
 
   /** With `resourceVersion`, deletes the object only if it still has that version. */
-  async delete(place: Place, resourceVersion?: number, options?: CallOptions): Promise<Outcome<undefined>> {
+  async delete(
+    place: Place,
+    resourceVersion?: number,
+    { propagationPolicy, ...options }: DeleteOptions = {},
+  ): Promise<Outcome<undefined>> {
     const preconditions =
       resourceVersion === undefined ? {} : { preconditions: { resourceVersion: String(resourceVersion) } };
-    const body = JSON.stringify({ kind: 'DeleteOptions', apiVersion: 'v1', ...preconditions });
+    const body = JSON.stringify({ kind: 'DeleteOptions', apiVersion: 'v1', ...preconditions, propagationPolicy });
     const result = await this.#send('DELETE', pathOf(place), { body }, options);
     return this.#outcomeOf(result, 'DELETE', () => ({ value: undefined }));
   }

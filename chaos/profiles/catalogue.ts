@@ -18,6 +18,7 @@ import { slowDisks } from './slow-disks.ts';
 import { slowWatchers } from './slow-watchers.ts';
 import { snapshots } from './snapshots.ts';
 import { unattended } from './unattended.ts';
+import { workloads } from './workloads.ts';
 
 /** All profiles by name; `mixed` is entirely random. */
 export const PROFILES = {
@@ -41,4 +42,5 @@ export const PROFILES = {
   'slow-watchers': slowWatchers,
   snapshots,
   unattended,
+  workloads,
 } as const satisfies Record<ProfileName, Profile>;

@@ -20,6 +20,7 @@ export const PROFILE_NAMES = [
   'failover',
   'archive',
   'archive-leaders',
+  'workloads',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

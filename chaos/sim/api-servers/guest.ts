@@ -10,6 +10,7 @@ import type { SimClock } from '../clock.ts';
 import type { Guest } from '../guest.ts';
 import type { SimMember } from '../sim-member.ts';
 import type { World } from '../world.ts';
+import { AppsWorkload } from './apps.ts';
 import { type SimApiServer, startApiServer } from './server.ts';
 import { SimTransport, type Station } from './transport.ts';
 
@@ -30,9 +31,12 @@ export class ApiServers implements Guest {
   readonly #workloads: readonly ClusterWorkload[];
   readonly #over = new AbortController();
   readonly #running: Promise<unknown>;
+  readonly #runsWorkloads: boolean;
   #isClosed = false;
 
-  constructor(world: World, prng: Prng) {
+  /** With `runsWorkloads`, the servers run the workload controllers, and the only client is theirs. */
+  constructor(world: World, prng: Prng, { runsWorkloads = false } = {}) {
+    this.#runsWorkloads = runsWorkloads;
     this.#world = world;
     this.#prng = prng;
     this.#homes = world.members.slice(0, 3);
@@ -46,12 +50,14 @@ export class ApiServers implements Guest {
       connect: () => new SimTransport(clock, new Prng(random.uint32()), (address) => this.#stationAt(address)),
     };
     const seed = prng.uint32() % 1_000_000;
-    this.#workloads = [
-      new ObjectsWorkload({ seed, clients: 2, thinkMs: 200 }),
-      new InformersWorkload({ seed, writers: 2, thinkMs: 200 }),
-      new NamespacesWorkload({ seed, clients: 1, thinkMs: 100 }),
-      new LeaderElectionWorkload({ candidates: 3, thinkMs: 300 }),
-    ];
+    this.#workloads = runsWorkloads
+      ? [new AppsWorkload(seed, world.log)]
+      : [
+          new ObjectsWorkload({ seed, clients: 2, thinkMs: 200 }),
+          new InformersWorkload({ seed, writers: 2, thinkMs: 200 }),
+          new NamespacesWorkload({ seed, clients: 1, thinkMs: 100 }),
+          new LeaderElectionWorkload({ candidates: 3, thinkMs: 300 }),
+        ];
     this.#keepServers();
     this.#running = Promise.all(this.#workloads.map((workload) => workload.run(this.#cluster, this.#over.signal)));
     this.#running.catch((error: unknown) => {
@@ -81,9 +87,11 @@ export class ApiServers implements Guest {
       const run = member.running;
       if (run === undefined || this.#servers.get(member.name)?.run === run) continue;
       const prng = new Prng(this.#prng.uint32());
-      const server = startApiServer(member, run, prng, (name, message, fields) =>
-        this.#world.note(() => `${name}: API server: ${message} ${errorIn(fields)}`),
-      );
+      const server = startApiServer(member, run, prng, {
+        runsWorkloads: this.#runsWorkloads,
+        isFaulty: () => !this.#world.isOver,
+        onLog: (name, message, fields) => this.#world.note(() => `${name}: API server: ${message} ${errorIn(fields)}`),
+      });
       this.#servers.set(member.name, server);
     }
     this.#world.clock.after(LOOK_MS, () => this.#keepServers());

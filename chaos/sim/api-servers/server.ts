@@ -5,7 +5,11 @@ import { buildServerCore, type ServerCore } from '../../../apiserver/composition
 import { API_CONTROLLERS } from '../../../apiserver/controllers/names.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
+import { WORKLOAD_CONTROLLERS } from '../../../workloads/names.ts';
+import { workloads } from '../../../workloads/workloads.ts';
 import type { ActiveRun, SimMember } from '../sim-member.ts';
+import { NODES } from './apps.ts';
+import { unsureStore } from './unsure-store.ts';
 
 /** An API server in the process of a member: it starts, pauses and crashes with that process. */
 export interface SimApiServer {
@@ -22,15 +26,28 @@ type LogListener = (member: string, message: string, fields: object) => void;
  */
 const COMPACTION_MS = 15_000;
 
+export interface SimApiServerOptions {
+  readonly onLog: LogListener;
+  /** Whether it runs the workload controllers, on a store whose writes time out while `isFaulty`. */
+  readonly runsWorkloads: boolean;
+  readonly isFaulty: () => boolean;
+}
+
 /** Starts one on the current run of a member. */
-export function startApiServer(member: SimMember, run: ActiveRun, prng: Prng, onLog: LogListener): SimApiServer {
+export function startApiServer(
+  member: SimMember,
+  run: ActiveRun,
+  prng: Prng,
+  { onLog, runsWorkloads, isFaulty }: SimApiServerOptions,
+): SimApiServer {
   const log = (fields: object, message: string): void => onLog(member.name, message, fields);
   const core = buildServerCore({
     ...SETTINGS,
+    ...(runsWorkloads && { controllers: ALL, extension: workloads({ controllers: ALL, simulatedNodes: NODES }) }),
     clock: run.clock,
     random: prng,
     identity: member.name,
-    kv: run.client,
+    kv: runsWorkloads ? unsureStore(run.client, { prng, clock: run.clock, isFaulty }) : run.client,
     serviceAccounts: serviceAccounts(),
     logger: { info: () => undefined, warn: log, error: log },
   });
@@ -51,6 +68,8 @@ const SETTINGS = {
   maxWrites: 200,
   controllers: API_CONTROLLERS,
 } as const satisfies Partial<ServerSettings>;
+
+const ALL = [...API_CONTROLLERS, ...WORKLOAD_CONTROLLERS];
 
 let known: ServerSettings['serviceAccounts'] | undefined;
 
