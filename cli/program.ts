@@ -5,6 +5,7 @@ import { backupCommand } from './commands/backup.ts';
 import { balanceCommand } from './commands/balance.ts';
 import { certsCommand } from './commands/certs.ts';
 import { chaosCommand } from './commands/chaos.ts';
+import { injectCommand } from './commands/chaos-inject.ts';
 import { checkStoreCommand } from './commands/check-store.ts';
 import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
@@ -60,7 +61,7 @@ Examples:
     kubeconfigCommand(),
     certsCommand(),
     checkStoreCommand(exit),
-    chaosCommand(exit),
+    chaosCommand(exit).addCommand(injectCommand()),
     envtestCommand(),
     completionCommand(() => program),
     versionCommand(),

@@ -1,5 +1,4 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Filter } from '../apiserver/filters/exchange.ts';
 import type { ApiServer } from '../apiserver/server.ts';
 import { APISERVER_FLAGS } from '../cli/flags/apiserver-flags.ts';
 import { apiServerSettings } from '../cli/flags/apiserver-options.ts';
@@ -29,7 +28,6 @@ export interface MachineOptions {
   };
   /** If set, the servers listen on free ports, and the front serves their URLs. */
   readonly front?: {
-    readonly interceptor: Filter;
     readonly open: (running: Running) => Promise<void>;
     readonly close: (how: 'clean' | 'crash') => void;
   };
@@ -98,10 +96,7 @@ export class EmbeddedMachine {
     if (this.#running !== undefined) return;
     const { place, names, network, logger, world, apiServer, front } = this.#options;
     const isBehindFront = front !== undefined;
-    const given = this.#settings();
-    const settings = isBehindFront
-      ? { ...given, port: 0, tuning: { ...given.tuning, interceptor: front.interceptor } }
-      : given;
+    const settings = { ...this.#settings(), ...(isBehindFront && { port: 0 }) };
     const starting = startEmbeddedMember(place, names, { network, logger, io: world.storeIo, isBehindFront });
     const kv = starting.then((member) => world.activity.counted(member.kv));
     kv.catch(() => undefined); // reported by `starting`

@@ -11,6 +11,7 @@ import type { RequestHeaders } from '../authn/front-proxy.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Extension } from '../client/api-client.ts';
 import type { Thread } from '../controllers/thread/session.ts';
+import type { Filter } from '../filters/exchange.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
 import type { PastArchive } from '../past/span.ts';
@@ -118,6 +119,8 @@ export interface ServerSettings {
   readonly extension?: Extension;
   /** Starts a thread that runs the extension's controllers. Default: they run on this thread. */
   readonly spawnThread?: (() => Thread) | undefined;
+  /** Sees every authenticated request before limits and authorization, for fault injection. */
+  readonly interceptor?: Filter | undefined;
   readonly tuning?: Tuning;
   readonly logger: Logger;
 }

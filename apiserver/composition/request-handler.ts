@@ -81,6 +81,7 @@ export function buildRequestHandler(
     frontProxyUser: trustsFrontProxies && requestHeaders ? frontProxyUser(requestHeaders) : undefined,
     authorizer,
     past,
+    interceptor: settings.interceptor,
     limit,
     metrics,
     health: healthChecks({ ...settings, stopping: retiring, problem }),

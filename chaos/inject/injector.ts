@@ -23,6 +23,7 @@ interface Entry {
   readonly state: ActiveFault;
   readonly undo: () => Promise<void> | void;
   timer?: NodeJS.Timeout;
+  onOver?: () => void;
 }
 
 /** The faults of one cluster; `Faults` documents the methods. */
@@ -101,6 +102,15 @@ export class Injector implements Faults {
     await entry.undo();
   }
 
+  /** Resolves when the fault with this ID is healed or can have no further effect. It takes one caller per fault. */
+  untilOver(id: number): Promise<void> {
+    const entry = this.#active.get(id);
+    return new Promise((resolve) => {
+      if (entry === undefined) resolve();
+      else entry.onOver = resolve;
+    });
+  }
+
   active(): readonly ActiveFault[] {
     return [...this.#active.values()].map(({ state }) => copyOf(state));
   }
@@ -165,6 +175,7 @@ export class Injector implements Faults {
     const entry = this.#active.get(id);
     this.#active.delete(id);
     clearTimeout(entry?.timer);
+    entry?.onOver?.();
     return entry;
   }
 }

@@ -30,6 +30,8 @@ export const INJECT_LIMITS = {
   retransmitMs: 200,
   /** Data is delivered once its retransmission delay would exceed this. */
   maxRetransmitMs: 3_000,
-  /** The size limit of a message on the control socket. */
-  maxCommandBytes: 64 * 1024,
+  /** The control socket's limits: the bytes from one client, the open connections, and the wait for a result. */
+  maxCommandBytes: 1024 * 1024,
+  maxControlConnections: 64,
+  commandMs: 600_000,
 } as const;

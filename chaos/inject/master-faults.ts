@@ -134,7 +134,7 @@ export class MasterFaults {
     if (typeof target !== 'string') {
       const indexes = [...new Set([target].flat())];
       const unknown = indexes.find((i) => i >= this.#all.length);
-      if (unknown !== undefined) throw new RangeError(`there is no master ${unknown}: there are ${this.#all.length}`);
+      if (unknown !== undefined) throw new RangeError(`there is no such master: the cluster has ${this.#all.length}`);
       return indexes;
     }
     const leader = await this.leader();

@@ -21,7 +21,7 @@ export interface Impairment {
 interface Line {
   readonly socket: Socket;
   /** Undefined until the hello has been received. */
-  dialer: string | undefined;
+  dialer: bigint | undefined;
   readonly pipes: Pipe[];
 }
 
@@ -41,13 +41,13 @@ export class PeerNetwork {
     this.#prng = prng;
   }
 
-  /** Proxies `port` to the member, which listens on `targetPort`. */
-  async stand(name: string, port: number, targetPort: number): Promise<void> {
+  /** Proxies `port` of `host` to the member, which listens on `targetPort` of 127.0.0.1. */
+  async stand(name: string, port: number, targetPort: number, host = '127.0.0.1'): Promise<void> {
     const server = createServer((socket) => this.#accept(socket, name, targetPort));
     this.#servers.push(server);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      server.listen(port, '127.0.0.1', () => resolve());
+      server.listen(port, host, () => resolve());
     });
   }
 
@@ -56,7 +56,7 @@ export class PeerNetwork {
     this.#names.set(id, name);
   }
 
-  /** Makes it so until the returned function is called. */
+  /** Applies an impairment until the returned function is called. */
   impair(impairment: Impairment): () => void {
     this.#impairments.add(impairment);
     this.#pumpAll();
@@ -93,14 +93,14 @@ export class PeerNetwork {
       new Pipe(
         socket,
         target,
-        this.#way(() => [line.dialer, name]),
+        this.#way(() => [this.#nameOf(line), name]),
       ),
     );
     line.pipes.push(
       new Pipe(
         target,
         socket,
-        this.#way(() => [name, line.dialer]),
+        this.#way(() => [name, this.#nameOf(line)]),
       ),
     );
     socket.once('close', () => {
@@ -118,13 +118,17 @@ export class PeerNetwork {
         const [first] = reader.read(chunk);
         if (first === undefined) return;
         const { frame } = decodePeerFrame(first);
-        line.dialer = frame?.case === 'hello' ? this.#names.get(frame.hello.from) : undefined;
+        line.dialer = frame?.case === 'hello' ? frame.hello.from : undefined;
       } catch {
         // Not a member's connection. Let it through, to be rejected.
       }
       line.socket.off('data', onData);
     };
     line.socket.on('data', onData);
+  }
+
+  #nameOf({ dialer }: Line): string | undefined {
+    return dialer === undefined ? undefined : this.#names.get(dialer);
   }
 
   #way(ends: () => readonly [string | undefined, string | undefined]): Way {

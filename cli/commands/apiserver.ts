@@ -6,6 +6,7 @@ import { grouped } from '../flags/apiserver-groups.ts';
 import { ARCHIVE_FLAGS } from '../flags/backup-flags.ts';
 import { FlagReader } from '../flags/flag.ts';
 import { checkApiServer } from '../run/preflight.ts';
+import { supervisedInterceptor } from '../up/fault-child.ts';
 
 /** `keelson apiserver`: one stateless API server. */
 export function apiServerCommand(exit: (code: number) => void): Command {
@@ -58,7 +59,11 @@ Examples:
       (changed) => Object.assign(tls, changed),
       { logger, what },
     );
-    const server = await runApiServer(settings, kv, logger, { storeServers, archive });
+    const server = await runApiServer(settings, kv, logger, {
+      interceptor: await supervisedInterceptor(),
+      storeServers,
+      archive,
+    });
     const stop = async (): Promise<void> => {
       stopRereading();
       await server.close();

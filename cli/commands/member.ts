@@ -6,6 +6,7 @@ import { type MemberOptions, memberOptions } from '../flags/member-options.ts';
 import { memberSettings, type Notice, withPlaces } from '../flags/member-sources.ts';
 import { checkMember } from '../run/preflight.ts';
 import { IN_NEW_CLUSTER, SUPERVISED } from '../run/shutdown.ts';
+import { supervisedMember } from '../up/fault-child.ts';
 import { EXIT, UsageError } from '../usage-error.ts';
 import { VERSION } from '../version.ts';
 import { memberHelp } from './member-help.ts';
@@ -40,7 +41,8 @@ export async function runMemberCommand(
   const isKnown = ({ fields }: Notice): boolean => process.env[SUPERVISED] !== undefined && 'client-url' in fields;
   logNotices(logger, [...sources.notices, ...options.notices.filter((notice) => !isKnown(notice))]);
   const isInNewCluster = process.env[SUPERVISED] === IN_NEW_CLUSTER;
-  const member = await runMember(isInNewCluster ? inNewCluster(options) : options, logger, io);
+  const chosen = isInNewCluster ? inNewCluster(options) : options;
+  const member = await supervisedMember((faulty) => runMember(chosen, logger, { ...faulty, ...io }), logger);
   return runUntilStopped(() => member.close(), { logger, ended: member.ended, ready: member.ready });
 }
 

@@ -64,6 +64,11 @@ const UP_FLAGS: readonly Flag[] = [
     value: 'PORT',
     help: `console port; 0 picks a free one (default: ${CONSOLE_PORT}, a free one with --port 0)`,
   },
+  {
+    name: 'allow-faults',
+    help: 'accept `keelson chaos inject` from the owner of the data directory; for tests only',
+    default: 'false',
+  },
   GRPC_TRANSPORT_FLAG,
   ...ARCHIVE_FLAGS,
   { name: 'log-level', value: 'LEVEL', help: 'minimum level of the logs in DIR/logs', default: 'info' },
@@ -126,7 +131,9 @@ async function up(given: Given): Promise<NodeJS.Signals> {
   const archiveArgs = ARCHIVE_FLAGS.flatMap(({ name }) => (flags.has(name) ? [`--${name}=${flags.text(name)}`] : []));
   memberArgs.push(...archiveArgs);
   const dataDir = flags.directory('data-dir');
-  const { planCluster, checkMembers, savePlan, assertPortsFree, keptSettings } = await import('../up/plan.ts');
+  const { planCluster, checkMembers, savePlan, assertPortsFree, keptSettings, portsBeside } = await import(
+    '../up/plan.ts'
+  );
   const members = flags.has('members') ? flags.integer('members', 1) : undefined;
   checkMembers(members);
   const nodes = flags.integer('nodes', 0, MAX_NODES);
@@ -181,6 +188,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
       environment,
       logLevel: flags.text('log-level'),
       isNew,
+      innerPeerPorts: flags.bool('allow-faults') ? await portsBeside(plan) : undefined,
       say,
     });
     return await run(cluster, dataDir, consolePort);

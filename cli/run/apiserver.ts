@@ -42,6 +42,7 @@ export interface RunOptions {
   /** Defaults to the keys in --cert-dir. */
   readonly keys?: ClusterKeys;
   readonly ownRoutes?: ApiServerOptions['ownRoutes'];
+  readonly interceptor?: ApiServerOptions['interceptor'];
   /** The archive that history, diff and undelete read. */
   readonly archive?: ArchiveSettings | undefined;
   /** The server shares its process with the caller, so it starts no thread and does not manage the memory. */
@@ -70,6 +71,7 @@ export async function runApiServer(
     random = nodeRandom,
     keys: given,
     ownRoutes,
+    interceptor,
     archive: archived,
     isEmbedded = false,
   }: RunOptions = {},
@@ -101,6 +103,7 @@ export async function runApiServer(
     revisionSampleMs: isEmbedded ? undefined : 1_000,
     ...audit,
     ...(ownRoutes === undefined ? {} : { ownRoutes }),
+    interceptor,
     clock,
     storeClock,
     random,

@@ -48,6 +48,8 @@ export async function runUntilStopped(
 export const SUPERVISED = 'KEELSON_SUPERVISED';
 /** The variable's value on the first start of a member of a newly planned cluster. */
 export const IN_NEW_CLUSTER = 'in-new-cluster';
+/** Set for the processes of `keelson up --allow-faults`. It has no effect without their IPC channel. */
+export const TAKES_FAULTS = 'KEELSON_TAKES_FAULTS';
 
 function asked(): Promise<Ending> {
   return new Promise((resolve) => {

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, renameSync, statSync } from 'node:fs';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
-import { IN_NEW_CLUSTER, SUPERVISED } from '../run/shutdown.ts';
+import { IN_NEW_CLUSTER, SUPERVISED, TAKES_FAULTS } from '../run/shutdown.ts';
 import { EXIT } from '../usage-error.ts';
 import { UP_LIMITS } from './limits.ts';
 
@@ -36,6 +36,7 @@ export class SupervisedChild {
   #isFirst = true;
   #timer: NodeJS.Timeout | undefined;
   #stopping = false;
+  #onChannel: ((child: ChildProcess) => void) | undefined;
 
   constructor(options: ChildOptions) {
     this.#options = options;
@@ -54,15 +55,30 @@ export class SupervisedChild {
     return this.#child?.pid ?? 0;
   }
 
+  /** Gives every later run of the process an IPC channel for faults. `onChannel` is called at each start. */
+  openChannel(onChannel: (child: ChildProcess) => void): void {
+    this.#onChannel = onChannel;
+  }
+
+  /** Starts the process unless it is running. */
   start(): void {
+    if (this.#child !== undefined) return;
+    this.#stopping = false;
+    clearTimeout(this.#timer);
+    const hasChannel = this.#onChannel !== undefined;
     const { script, args, environment, logPath, isNew } = this.#options;
     const log = openLog(logPath);
     const supervised = isNew && this.#isFirst ? IN_NEW_CLUSTER : '1';
     this.#isFirst = false;
     const child = spawn(process.execPath, [script, ...args], {
-      stdio: ['pipe', 'ignore', log],
+      stdio: ['pipe', 'ignore', log, ...(hasChannel ? ['ipc' as const] : [])],
       detached: true,
-      env: { ...PROCESS_SETTINGS, ...environment, [SUPERVISED]: supervised },
+      env: {
+        ...PROCESS_SETTINGS,
+        ...environment,
+        [SUPERVISED]: supervised,
+        ...(hasChannel && { [TAKES_FAULTS]: '1' }),
+      },
     });
     closeSync(log);
     child.stdin?.on('error', () => {});
@@ -72,22 +88,23 @@ export class SupervisedChild {
     child.once('exit', (code, signal) =>
       this.#ended(child, signal ?? `exit code ${code}: ${lastWords(logPath)}`, code),
     );
+    this.#onChannel?.(child);
     this.#options.onStarted();
   }
 
-  /** Kills the process as a crash would; it is then restarted. Reports whether it was running. */
-  kill(): boolean {
-    return this.#child?.kill('SIGKILL') ?? false;
+  /** Sends a signal. If the process dies of it, it is restarted. Reports whether it was running. */
+  kill(signal: NodeJS.Signals = 'SIGKILL'): boolean {
+    return this.#child?.kill(signal) ?? false;
   }
 
-  /** Sends SIGTERM, then SIGKILL if necessary. Resolves when the process has exited. */
-  async stop(): Promise<void> {
+  /** Sends `signal`, then SIGKILL if necessary. Resolves when the process has exited. It stays down until `start`. */
+  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     this.#stopping = true;
     clearTimeout(this.#timer);
     const child = this.#child;
     if (child === undefined) return;
     const gone = new Promise<void>((resolve) => void child.once('exit', () => resolve()));
-    child.kill('SIGTERM');
+    child.kill(signal);
     const timer = setTimeout(() => child.kill('SIGKILL'), UP_LIMITS.stopMs);
     await gone;
     clearTimeout(timer);

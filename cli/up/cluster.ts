@@ -15,6 +15,7 @@ import { balanceLocally } from './address.ts';
 import { SupervisedChild } from './child.ts';
 import { clientCaArgs, writeClientCas } from './client-ca.ts';
 import { type Endpoints, writeEndpoints } from './endpoints.ts';
+import type { LocalFaults } from './faults.ts';
 import { SERVICE_RANGE, UP_LIMITS } from './limits.ts';
 import type { ClusterPlan, PlannedMember } from './plan.ts';
 import { untilReady } from './ready.ts';
@@ -34,6 +35,8 @@ export interface LocalClusterOptions {
   readonly logLevel: string;
   /** Whether the cluster is newly planned: its token is new, and none of its members has ever run. */
   readonly isNew: boolean;
+  /** With --allow-faults: the port on which each member listens for peers, behind the proxy that takes its own. */
+  readonly innerPeerPorts?: readonly number[] | undefined;
   /** Prints a line to the terminal. */
   readonly say: (line: string) => void;
 }
@@ -53,6 +56,7 @@ export class LocalCluster {
   readonly #refused: Promise<never>;
   #refuse: (error: Error) => void = () => {};
   #writing: Promise<void> = Promise.resolve();
+  #faults: LocalFaults | undefined;
   #stopRenewing: (() => Promise<void>) | undefined;
 
   constructor(options: LocalClusterOptions) {
@@ -82,6 +86,8 @@ export class LocalCluster {
   async #start(): Promise<void> {
     const { dataDir, plan, say } = this.#options;
     await mkdir(join(dataDir, 'logs'), { recursive: true, mode: 0o700 });
+    await this.#prepareFaults();
+    if (this.#isStopping) return;
     const pki = ensurePki(join(dataDir, 'pki'));
     say(`starting ${plan.members.length} member${plan.members.length === 1 ? '' : 's'} ...`);
     for (const member of this.#members) member.start();
@@ -105,6 +111,7 @@ export class LocalCluster {
       this.#balancer = balanceLocally(plan.members.map(this.#apiUrl), listen);
       await this.#balancer;
     }
+    if (!this.#isStopping) await this.#faults?.serve(ids);
     this.#stopRenewing = this.#keepRenewed(await pki);
     this.#isReady = true;
     await this.#write();
@@ -114,11 +121,13 @@ export class LocalCluster {
   async stop(): Promise<void> {
     this.#isReady = false;
     this.#isStopping = true;
+    await this.#faults?.release();
     await (await this.#balancer?.catch(() => undefined))?.close();
     await this.#stopRenewing?.();
     await this.#writing;
     await Promise.all(this.#apiServers.map((child) => child.stop()));
     await Promise.all(this.#members.map((child) => child.stop()));
+    this.#faults?.disconnect();
   }
 
   /**
@@ -160,6 +169,16 @@ export class LocalCluster {
     };
   }
 
+  async #prepareFaults(): Promise<void> {
+    const { innerPeerPorts, dataDir, plan } = this.#options;
+    if (innerPeerPorts === undefined) return;
+    const [{ LocalFaults }, storeAccess] = await Promise.all([import('./faults.ts'), this.storeAccess()]);
+    const [members, apiServers] = [this.#members, this.#apiServers];
+    const cluster = { dataDir, plan, innerPeerPorts, members, apiServers, storeAccess, endpoints: this.endpoints() };
+    this.#faults = new LocalFaults({ ...cluster, apiAccess: () => this.#access });
+    await this.#faults.connect();
+  }
+
   #child(name: string, args: readonly string[]): SupervisedChild {
     const { dataDir, script, environment, isNew, say } = this.#options;
     const logPath = join(dataDir, 'logs', `${name}.log`);
@@ -198,13 +217,19 @@ export class LocalCluster {
     const client = this.#clientUrl(member);
     const guards = Object.entries(browserGuardFlags({ listen: [client] }));
     const peer = this.#peerUrl(member);
+    const innerPort = this.#options.innerPeerPorts?.[plan.members.indexOf(member)];
     const cluster = plan.members.map((each) => `${each.name}=${this.#peerUrl(each)}`).join(',');
     return [
       ...['member', '--name', member.name, '--data-dir', join(dataDir, member.name)],
       ...['--listen-client-urls', `${client},${this.#secureUrl(member)}`, '--advertise-client-urls', client],
       ...['--cert-file', storePki.server.cert, '--key-file', storePki.server.key],
       ...['--client-cert-auth', '--trusted-ca-file', storePki.ca],
-      ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+      ...[
+        '--listen-peer-urls',
+        innerPort === undefined ? peer : `http://127.0.0.1:${innerPort}`,
+        '--initial-advertise-peer-urls',
+        peer,
+      ],
       ...['--initial-cluster', cluster, '--initial-cluster-token', plan.token, '--log-level', logLevel],
       ...this.#options.memberArgs,
       ...guards.filter(([name]) => !environment[variableOf(name)]).map(([name, value]) => `--${name}=${value}`),

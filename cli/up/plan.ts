@@ -192,3 +192,10 @@ export function checkMembers(count: number | undefined): void {
     throw new UsageError(`invalid value "${count}" for --members: must be from 1 to ${UP_LIMITS.maxMembers}`);
   }
 }
+
+/** Returns one more free port of 127.0.0.1 for each member. */
+export async function portsBeside({ members, balancerPort }: ClusterPlan): Promise<readonly number[]> {
+  const planned = [...members.flatMap(portsOf).map(([, port]) => port), balancerPort];
+  const free = await freePorts(planned.length + members.length);
+  return free.filter((port) => !planned.includes(port)).slice(0, members.length);
+}

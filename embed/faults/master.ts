@@ -62,10 +62,10 @@ export class EmbeddedMaster implements Master {
           ...world.serverIo,
           clock: this.#freezable(clock ?? world.clock),
           storeClock: this.#freezable(storeClock),
+          interceptor: apiInterceptor(parts.link),
         },
       },
       front: {
-        interceptor: apiInterceptor(parts.link),
         open: (running) => this.#open(running),
         close: (how) => this.#close(how),
       },

@@ -147,7 +147,7 @@ class OwnSocket {
 }
 
 /** A path to a directory that is short enough for socket addresses. */
-class Nearby {
+export class Nearby {
   readonly #path: string;
   readonly #handle: FileHandle | undefined;
 

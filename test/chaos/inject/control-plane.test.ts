@@ -113,7 +113,7 @@ test('a restore returns to the backup, with revisions that were never used', asy
 test('a fault heals itself after forMs, and a cluster stops with faults in effect', async () => {
   await cluster.faults.inject({ kind: 'partition', target: 'all', forMs: 1 });
   await until('it is healed', () => cluster.faults.active().length === 0 || undefined);
-  await assert.rejects(cluster.faults.kill(3), /there is no master 3/);
+  await assert.rejects(cluster.faults.kill(3), /there is no such master: the cluster has 3/);
   await cluster.faults.inject({ kind: 'freeze', target: [0, 1] });
   await cluster.faults.kill(1);
   await cluster.stop();
