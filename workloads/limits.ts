@@ -33,6 +33,10 @@ export const WORKLOAD_LIMITS = {
   welcomedNodes: 100,
   /** Pods whose node does not exist stay this long. Source: pkg/controller/podgc quarantineTime. */
   lostNodeMs: 40_000,
+  /** Maximum number of ended Pods. Source: --terminated-pod-gc-threshold. */
+  endedPods: 12_500,
+  /** The minimum interval between deletions of the ended Pods beyond that. */
+  endedPodsCheckMs: 20_000,
   /** Pods that one controller writes concurrently. */
   podConcurrency: 32,
 } as const;

@@ -15,6 +15,7 @@ import { cleaningController } from './controllers/certificates/cleaning.ts';
 import { signingController } from './controllers/certificates/signing.ts';
 import { accountTokensController } from './controllers/core/account-tokens.ts';
 import { bootstrapSignerController, tokenCleanerController } from './controllers/core/bootstrap-tokens.ts';
+import { endedPodsController } from './controllers/core/ended-pods.ts';
 import { nodeEvictionController } from './controllers/core/node-eviction.ts';
 import { nodeLifecycleController } from './controllers/core/node-lifecycle.ts';
 import { replicationControllerController } from './controllers/core/replication-controller.ts';
@@ -70,7 +71,7 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'service-cidr': () => serviceCidrController,
   'serviceaccount-token': ({ credentials }) => accountTokensController(credentials),
   statefulset: () => statefulSetController,
-  'taint-eviction': () => taintEvictionController(),
+  'taint-eviction': () => [taintEvictionController(), endedPodsController()],
   tokencleaner: () => tokenCleanerController,
   'ttl-after-finished': () => ttlAfterFinishedController,
   'validatingadmissionpolicy-status': ({ discovery }) => policyStatusController(discovery),

@@ -31,6 +31,7 @@ const START_UP = [
   'poststarthook/start-kube-aggregator-informers',
   'poststarthook/start-service-ip-repair-controllers',
   'poststarthook/start-system-namespaces-controller',
+  'poststarthook/storage-readiness',
 ];
 
 interface HealthParts {

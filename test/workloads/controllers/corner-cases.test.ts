@@ -148,6 +148,29 @@ describe('controllers', { concurrency: true }, () => {
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '2Gi' } }, ...more },
   });
 
+  it('write the hints of a traffic distribution', async () => {
+    const spec = { selector: { app: 'near' }, ports: [{ port: 80 }], trafficDistribution: 'PreferSameNode' };
+    await cluster.create(`${CORE}/services`, { metadata: { name: 'near' }, spec });
+    const metadata = { name: 'near', labels: { app: 'near' } };
+    await cluster.create(`${CORE}/pods`, { metadata, spec: { nodeName: 'node-1', containers } });
+    const path =
+      '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=kubernetes.io/service-name=near';
+    const hintsIn = ({ items }: Body): Body => items.find((one: Body) => one.endpoints?.length)?.endpoints[0].hints;
+    const hints = hintsIn(await cluster.until(path, hintsIn, 'the endpoint has hints'));
+    assert.deepEqual(hints, { forZones: [{ name: 'zone-1' }], forNodes: [{ name: 'node-1' }] });
+  });
+
+  it('report why a claim cannot have the volume that it names', async () => {
+    const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/small' } };
+    await cluster.create('/api/v1/persistentvolumes', { metadata: { name: 'small' }, spec });
+    await cluster.create(
+      `${CORE}/persistentvolumeclaims`,
+      claimOf('big', { storageClassName: '', volumeName: 'small' }),
+    );
+    const { items } = await reported('big', 'VolumeMismatch');
+    assert.equal(items[0].message, 'Cannot bind to requested volume "small": requested PV is too small');
+  });
+
   it('provision a volume only in the topologies and within the capacity of its class', async () => {
     const [storage, provisioner] = ['/apis/storage.k8s.io/v1', 'disks.example.com'];
     await cluster.create(`${storage}/csidrivers`, { metadata: { name: provisioner }, spec: { storageCapacity: true } });

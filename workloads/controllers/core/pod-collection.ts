@@ -13,9 +13,8 @@ import { hasEnded } from './pod-state.ts';
 export const isOutOfService = (node: Node): boolean =>
   !isNodeReady(node) && node.spec.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service') === true;
 
-/** Removes a Pod whose node is not in the cache. The node may be new, so this waits and then reads the store. */
-export async function collectOrphan(tools: Tools, pod: Pod): Promise<void> {
-  const sinceMs = Date.parse(pod.status.startTime ?? pod.metadata.creationTimestamp ?? '') || 0;
+/** Removes a Pod whose node has been missing since `sinceMs`. It may be new or register again, so this waits first. */
+export async function collectOrphan(tools: Tools, pod: Pod, sinceMs: number): Promise<void> {
   const leftMs = sinceMs + WORKLOAD_LIMITS.lostNodeMs - tools.clock.wallMs();
   if (leftMs > 0) return tools.again(leftMs);
   if ((await tools.live(nodeShape, '', pod.spec.nodeName ?? '')) !== undefined) return;

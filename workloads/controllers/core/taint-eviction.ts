@@ -15,12 +15,14 @@ import { hasEnded, podCondition } from './pod-state.ts';
 export function taintEvictionController(): ControllerRecord {
   /** When each Pod was first seen with a limited toleration in use, by the Pod's key. */
   const seenMs = new Map<string, number>();
+  /** When each Pod was first seen without its node. */
+  const lostMs = new Map<string, number>();
   return defineController({
     name: 'taint-eviction',
     component: 'taint-eviction-controller',
     watches: [
       related(podShape, (pod, _, { now, before }) => {
-        if (now === undefined) seenMs.delete(keyText(keyOf(pod)));
+        if (now === undefined) for (const times of [seenMs, lostMs]) times.delete(keyText(keyOf(pod)));
         return now !== undefined && isNews(now, before) ? [keyOf(pod)] : [];
       }),
       related(nodeShape, ({ metadata: { name } }, caches, { now, before }) =>
@@ -36,10 +38,15 @@ export function taintEvictionController(): ControllerRecord {
       if (pod === undefined) return;
       if (!pod.spec.nodeName) return pod.metadata.deletionTimestamp ? failAndRemove(tools, pod) : undefined;
       const node = tools.get(nodeShape, '', pod.spec.nodeName);
-      if (node === undefined) return collectOrphan(tools, pod);
+      const [key, nowMs] = [keyText({ namespace, name }), tools.clock.wallMs()];
+      if (node === undefined) {
+        const sinceMs = lostMs.get(key) ?? nowMs;
+        lostMs.set(key, sinceMs);
+        return collectOrphan(tools, pod, sinceMs);
+      }
+      lostMs.delete(key);
       if (pod.metadata.deletionTimestamp && isOutOfService(node)) return failAndRemove(tools, pod);
       if (pod.metadata.deletionTimestamp || hasEnded(pod)) return;
-      const [key, nowMs] = [keyText({ namespace, name }), tools.clock.wallMs()];
       const firstSeenMs = seenMs.get(key) ?? nowMs;
       const leftMs = evictionTimeMs(pod, node.spec.taints ?? [], firstSeenMs) - nowMs;
       if (leftMs === Number.POSITIVE_INFINITY) return void seenMs.delete(key);

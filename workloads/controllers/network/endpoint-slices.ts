@@ -194,5 +194,19 @@ function endpointOf(
     targetRef: referenceTo(pod),
     ...(pod.spec.nodeName ? { nodeName: pod.spec.nodeName } : {}),
     ...(zone ? { zone } : {}),
+    ...(ready ? hintsOf(service, { zone, nodeName: pod.spec.nodeName }) : {}),
   };
+}
+
+/** Returns the hints by which kube-proxy follows `trafficDistribution`. Source: endpointslice/trafficdist. */
+function hintsOf(
+  { spec: { trafficDistribution } }: Service,
+  { zone, nodeName }: { readonly zone: string | undefined; readonly nodeName: string | undefined },
+): Pick<Endpoint, 'hints'> {
+  if (!['PreferClose', 'PreferSameZone', 'PreferSameNode'].includes(trafficDistribution ?? '')) return {};
+  const hints = {
+    ...(zone ? { forZones: [{ name: zone }] } : {}),
+    ...(nodeName && trafficDistribution === 'PreferSameNode' ? { forNodes: [{ name: nodeName }] } : {}),
+  };
+  return Object.keys(hints).length === 0 ? {} : { hints };
 }

@@ -90,6 +90,7 @@ export function subsetsOf(service: Service, pods: readonly Pod[]): EndpointSubse
   >();
   for (const pod of pods) {
     const ports = portsOf(service, pod);
+    if (ipOf(service, pod) === undefined) continue;
     if (ports.length === 0 && !(isHeadless(service) && (service.spec.ports ?? []).length === 0)) continue;
     const key = JSON.stringify(ports);
     const group = groups.get(key) ?? { ports, ready: [], notReady: [] };
@@ -118,11 +119,17 @@ function portsOf({ spec }: Service, pod: Pod): EndpointPort[] {
   });
 }
 
+/** Returns the Pod's address in the Service's primary family. */
+const ipOf = ({ spec }: Service, { status }: Pod): string | undefined =>
+  [status.podIP, ...(status.podIPs ?? []).map(({ ip }) => ip)].find(
+    (ip) => ip && (spec.ipFamilies === undefined || ip.includes(':') === (spec.ipFamilies[0] === 'IPv6')),
+  );
+
 function addressOf(service: Service, pod: Pod): EndpointAddress {
   const hostname = hostnameOf(pod, service);
   const { nodeName } = pod.spec;
   return {
-    ip: pod.status.podIP ?? '',
+    ip: ipOf(service, pod) ?? '',
     ...(hostname === undefined ? {} : { hostname }),
     ...(nodeName ? { nodeName } : {}),
     targetRef: referenceTo(pod),

@@ -129,21 +129,35 @@ const isUsable = ({ metadata }: PersistentVolume): boolean => !metadata.deletion
 
 /** Returns the free volumes that fit, the smallest first. */
 export function volumesFor(tools: Tools, claim: PersistentVolumeClaim): readonly PersistentVolume[] {
-  const { spec } = claim;
-  const volumes = tools.list(volumeShape).filter(isUsable);
-  const asked = amountOf(spec.resources.requests?.['storage'] ?? '0');
-  const fitting = volumes.filter(
-    ({ metadata, spec: own, status }) =>
-      own.claimRef === undefined &&
-      (status.phase ?? 'Available') === 'Available' &&
-      (!spec.volumeName || spec.volumeName === metadata.name) &&
-      (own.storageClassName ?? '') === (spec.storageClassName ?? '') &&
-      (own.volumeMode ?? 'Filesystem') === (spec.volumeMode ?? 'Filesystem') &&
-      (spec.accessModes ?? []).every((mode) => own.accessModes?.includes(mode)) &&
-      (spec.selector === undefined || selects(spec.selector, metadata.labels)) &&
-      sizeOf({ spec: own }) >= asked,
-  );
-  return fitting.sort((a, b) => sizeOf(a) - sizeOf(b));
+  const { volumeName, selector } = claim.spec;
+  const fitting = tools
+    .list(volumeShape)
+    .filter(
+      (volume) =>
+        volume.spec.claimRef === undefined &&
+        (volume.status.phase ?? 'Available') === 'Available' &&
+        (volumeName ? volumeName === volume.metadata.name : selects(selector ?? {}, volume.metadata.labels)) &&
+        mismatchOf(volume, claim) === undefined,
+    );
+  // Volumes with more access modes than needed are kept for claims that need them.
+  const modes = ({ spec }: PersistentVolume): number => spec.accessModes?.length ?? 0;
+  return fitting.sort((a, b) => modes(a) - modes(b) || sizeOf(a) - sizeOf(b));
+}
+
+/** Returns why a volume cannot serve a claim. Source: pv_controller.go checkVolumeSatisfyClaim. */
+function mismatchOf(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
+  const [own, wanted] = [volume.spec, claim.spec];
+  const classOf = ({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string =>
+    metadata.annotations?.[OLD_CLASS] ?? spec.storageClassName ?? '';
+  if (!isUsable(volume)) return `the volume is marked for deletion "${volume.metadata.name}"`;
+  if (sizeOf(volume) < amountOf(wanted.resources.requests?.['storage'] ?? '0')) return 'requested PV is too small';
+  if (classOf(volume) !== classOf(claim)) return 'storageClassName does not match';
+  if ((own.volumeAttributesClassName ?? '') !== (wanted.volumeAttributesClassName ?? ''))
+    return 'volumeAttributesClassName does not match';
+  if ((own.volumeMode ?? 'Filesystem') !== (wanted.volumeMode ?? 'Filesystem')) return 'incompatible volumeMode';
+  return (wanted.accessModes ?? []).every((mode) => own.accessModes?.includes(mode))
+    ? undefined
+    : 'incompatible accessMode';
 }
 
 const sizeOf = ({ spec }: Pick<PersistentVolume, 'spec'>): number => amountOf(spec.capacity?.['storage'] ?? '0');
@@ -165,6 +179,8 @@ async function bind(tools: Tools, claim: PersistentVolumeClaim, volume: Persiste
     bound,
     ({ status }) => {
       status.phase = 'Bound';
+      const { volumeAttributesClassName: attributes } = volume.spec;
+      if (attributes !== undefined) status.currentVolumeAttributesClassName ??= attributes;
       if (volume.spec.accessModes !== undefined) status.accessModes = [...volume.spec.accessModes];
       if (volume.spec.capacity !== undefined) status.capacity = { ...volume.spec.capacity };
     },
@@ -179,8 +195,8 @@ export async function reserve(tools: Tools, volume: PersistentVolume, claim: Per
     const { metadata, spec } = draft;
     if (spec.claimRef !== undefined && !isMeantFor(draft, claim))
       throw conflict({ group: '', resource: 'persistentvolumes' }, metadata.name ?? '', 'another claim has it');
+    if (spec.claimRef === undefined) metadata.annotations = { ...metadata.annotations, [BY_CONTROLLER]: 'yes' };
     spec.claimRef = { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name, uid, resourceVersion };
-    metadata.annotations = { ...metadata.annotations, [BY_CONTROLLER]: 'yes' };
   });
 }
 
@@ -202,7 +218,16 @@ async function ask(tools: Tools, claim: PersistentVolumeClaim): Promise<void> {
   const kind = tools.get(classShape, '', claim.spec.storageClassName ?? '');
   const say = (reason: string, message: string): void => tools.event(claim, { type: 'Normal', reason, message });
   const { storageClassName, volumeName } = claim.spec;
-  if (volumeName) return;
+  if (volumeName) {
+    const volume = tools.get(volumeShape, '', volumeName);
+    const why = volume && mismatchOf(volume, claim);
+    const [reason, message] =
+      volume?.spec.claimRef === undefined
+        ? ['VolumeMismatch', why && `Cannot bind to requested volume "${volumeName}": ${why}`]
+        : ['FailedBinding', `volume "${volumeName}" already bound to a different claim.`];
+    if (message !== undefined) tools.event(claim, { type: 'Warning', reason, message });
+    return;
+  }
   if (!storageClassName) {
     say('FailedBinding', 'no persistent volumes available for this claim and no storage class is set');
     return;
