@@ -1,4 +1,5 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { commandOutcome } from '../../apiserver/api/core/simulated-command.ts';
 import { parseQuantity } from '../../apiserver/scheme/quantity.ts';
 
 /** The prefix of the annotations by which a Pod controls its simulation. */
@@ -114,8 +115,20 @@ export interface Behaviour {
 export const behaviourOf = (pod: Pod): Behaviour => ({
   startMs: read(SECONDS, textOf(pod, 'start-seconds')) ?? 300,
   restartMs: read(SECONDS, textOf(pod, 'restart-seconds')) ?? 10_000,
-  stopMs: read(SECONDS, textOf(pod, 'stop-seconds')) ?? 300,
+  stopMs: read(SECONDS, textOf(pod, 'stop-seconds')) ?? 300 + preStopMs(pod),
 });
+
+/** Returns the time that the longest `preStop` hook of a running container takes. */
+function preStopMs(pod: Pod): number {
+  const runs = (name: string): boolean =>
+    pod.status.containerStatuses?.some((one) => one.name === name && one.state.running !== undefined) === true;
+  return (pod.spec.containers ?? []).reduce((longestMs, { name, env, lifecycle }) => {
+    const { sleep, exec } = lifecycle?.preStop ?? {};
+    if ((sleep ?? exec) === undefined || !runs(name)) return longestMs;
+    const ms = sleep ? Number(sleep.seconds) * 1000 : commandOutcome(pod, { command: exec?.command, env }).runMs;
+    return Math.max(longestMs, ms);
+  }, 0);
+}
 
 /** The settings of one run of a container. Where one is undefined, the container's command and probes decide. */
 export interface Overrides {

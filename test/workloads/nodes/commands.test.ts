@@ -4,6 +4,7 @@ import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { Container } from '../../../apiserver/api/core/pod-spec/containers.ts';
 import { commandOutcome } from '../../../apiserver/api/core/simulated-command.ts';
 import { Commands } from '../../../workloads/nodes/commands.ts';
+import { behaviourOf } from '../../../workloads/nodes/simulation.ts';
 
 const FAIL_ONCE = 'if [ -f /data/done ]; then exit 0; fi; touch /data/done; exit 1';
 const HOST_PATH = { hostPath: { path: '/srv', type: 'DirectoryOrCreate' } };
@@ -48,4 +49,15 @@ test("a command sees the variables that follow from the Pod's own fields", () =>
   assert.equal(outputOf('echo', '$(BOTH)', '$$(N)'), '7-7 $(N)\n');
   assert.equal(outputOf('sh', '-c', 'echo $BOTH $(N)'), '7-7 7\n');
   assert.equal(outputOf('sh', '-c', 'echo $SECRET'), undefined);
+});
+
+test('a running container stops after its preStop hook', () => {
+  const stopMs = (preStop: object, state: object = { running: {} }): number => {
+    const spec = { containers: [{ name: 'main', lifecycle: { preStop } }] };
+    const status = { containerStatuses: [{ name: 'main', state }] };
+    return behaviourOf({ metadata: {}, spec, status } as unknown as Pod).stopMs;
+  };
+  assert.equal(stopMs({ sleep: { seconds: 5 } }), 5300);
+  assert.equal(stopMs({ exec: { command: ['sh', '-c', 'drain; sleep 2'] } }), 2300);
+  assert.equal(stopMs({ sleep: { seconds: 5 } }, { waiting: {} }), 300);
 });
