@@ -95,7 +95,11 @@ function run(operation: PastOperation, call: Call & { readonly query: PastQuery 
   const namespace = parameters.get('namespace') ?? '';
   switch (operation) {
     case 'history':
-      return objectHistory(query, info, { since, limit: limitOf(parameters) });
+      return objectHistory(query, info, {
+        since,
+        limit: limitOf(parameters),
+        withStatus: isSet(parameters, 'status', 'true'),
+      });
     case 'diff':
       if (since === undefined) throw badRequest('the parameter since is required');
       return diffSince(query, namespace, since);

@@ -6,6 +6,7 @@ import type { PastQuery } from './query.ts';
 import type { DeletedReport } from './reports.ts';
 import { keysUnder, type Point } from './span.ts';
 import { Survey } from './survey.ts';
+import { isUnfinished } from './undelete/item.ts';
 
 /**
  * Lists the deleted objects of one namespace or of the whole cluster, and the deleted namespaces: since a moment, or in
@@ -53,7 +54,8 @@ export async function deletedSince(
       if (!(await survey.reaches(place.definition, before))) continue;
       const { uid, ownerReferences = [] } = (await objects.at(before, place))?.metadata ?? {};
       if (uid === undefined || ownerReferences.some(({ controller }) => controller === true)) continue;
-      if ((await objects.at(past.now, place))?.metadata?.uid === uid) continue;
+      const current = await objects.at(past.now, place);
+      if (current?.metadata?.uid === uid && !isUnfinished(current)) continue;
       // The content of a deleted namespace is listed only for that namespace.
       if (namespace === '' && place.namespace !== '' && !(await objects.isSameNamespace(place.namespace, before)))
         continue;

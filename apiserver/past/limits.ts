@@ -3,8 +3,8 @@ const MIB = 1024 * 1024;
 /** Limits of history, diff and undelete. */
 export const PAST_LIMITS = {
   /** Requests at once on one server, for one user and in total. More get 429; system:masters has no total. */
-  requestsOfUser: 2,
-  requests: 8,
+  requestsOfUser: 4,
+  requests: 16,
   /** A request fails with 504 after this long. */
   requestMs: 600_000,
   /** One request at a time reads the archive. The others wait this long for their turn, and then get 429. */
@@ -13,8 +13,9 @@ export const PAST_LIMITS = {
   archiveLagMs: 5_000,
   /** The pause between two checks of either, and between two progress requests of a watch. */
   pollMs: 100,
-  /** A search opens no further part of the archive after this long. */
+  /** A search opens no further part of the archive after this long; for a history without a start, sooner. */
   searchMs: 120_000,
+  quickSearchMs: 10_000,
   /** How far in the future a client's time may be, because clocks differ. */
   clockSkewMs: 60_000,
 

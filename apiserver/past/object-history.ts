@@ -1,3 +1,4 @@
+import { same } from '../api/meta/rules.ts';
 import { ApiError } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { verbsToRead } from './access.ts';
@@ -14,6 +15,13 @@ interface Step {
   readonly isAbsent: boolean;
 }
 
+export interface HistoryOptions {
+  readonly since: Moment | undefined;
+  readonly limit: number;
+  /** Includes the versions that only change the status. */
+  readonly withStatus: boolean;
+}
+
 /**
  * Returns the versions under one name, newest first. Without `since`, it opens no older span once it has found a
  * creation. Errors: ApiError, 404 if there is no version that the caller may see.
@@ -21,26 +29,31 @@ interface Step {
 export async function objectHistory(
   query: PastQuery,
   named: Named,
-  { since, limit }: { readonly since: Moment | undefined; readonly limit: number },
+  { since, limit, withStatus }: HistoryOptions,
 ): Promise<HistoryReport> {
   const { past, access } = query;
   const asNamed = { ...named, definition: { group: named.group, version: '', plural: named.resource } };
   past.usesArchive = await access.allows('history', asNamed);
   const place = await authorizedPlace(query, named, 'list');
   past.usesArchive &&= await access.allows('history', place);
+  if (since === undefined) past.searchMs = PAST_LIMITS.quickSearchMs;
   const floor = since === undefined ? undefined : (await past.locate(since)).revision;
   const steps: Step[] = [];
   const notes = new Set<string>();
-  let sizeBytes = 0;
+  let [sizeBytes, count] = [0, 0];
   let end: string | undefined;
   for await (const state of past.states(place.key)) {
     const step = await stepOf(query, place, state, notes);
     const last = steps.at(-1);
     // An older span repeats the state at the start of a newer one, and knows more about it.
-    if (last !== undefined && (step.isAbsent ? last.isAbsent : last.point.revision === state.since)) steps.pop();
+    const isRepeated = step.isAbsent ? last?.isAbsent : last?.point.revision === state.since;
+    const isMerged = isRepeated || (last !== undefined && !withStatus && differsInStatus(last, step));
+    if (isMerged) steps.pop();
     steps.push(step);
-    sizeBytes += step.object === undefined ? 0 : (state.value?.value.length ?? 0);
-    const count = versionsOf(steps).length;
+    if (step.object !== undefined && !isMerged) {
+      sizeBytes += state.value?.value.length ?? 0;
+      count += last?.isAbsent ? 2 : 1;
+    }
     if (floor !== undefined && (state.since ?? state.at.span.from) <= floor) end = '';
     else if (count > limit || sizeBytes > PAST_LIMITS.responseBytes) end = 'older versions are not shown';
     else if (floor === undefined && state.isEdge && step.isAbsent && count > 0) end = '';
@@ -66,6 +79,15 @@ async function stepOf(query: PastQuery, place: Located, state: KeyState, notes: 
   const object = objects.shown(place.definition, value);
   if (typeof object === 'string') notes.add(`some versions are left out: ${object}`);
   return { point, object: typeof object === 'string' ? undefined : object, isAbsent: false };
+}
+
+/** Reports whether two versions are equal but for their status. */
+function differsInStatus(...steps: readonly [Step, Step]): boolean {
+  const [a, b] = steps.map(({ object }) => {
+    const { status: _, metadata, ...rest } = object ?? {};
+    return object && { ...rest, metadata: { ...metadata, resourceVersion: '', managedFields: [] } };
+  });
+  return a !== undefined && same(a, b);
 }
 
 function versionsOf(steps: readonly Step[]): readonly VersionReport[] {

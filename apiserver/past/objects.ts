@@ -6,8 +6,8 @@ import { type GroupResource, internalError, notFound } from '../errors.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { groupResource, metaOf } from '../registry/object-meta.ts';
-import { objectFromStore, storedApiVersion } from '../registry/stored-form.ts';
-import { readStoredObject, type StoredObject } from '../registry/stored-object.ts';
+import { decodeUnconverted, objectFromStore, storedApiVersion } from '../registry/stored-form.ts';
+import type { StoredObject } from '../registry/stored-object.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
@@ -133,7 +133,7 @@ export class PastObjects {
   /** Decodes a value in the version in which it was stored. Returns the reason if that fails. */
   decode(definition: ResourceDefinition, { key, value }: PastValue): StoredObject | string {
     try {
-      return readStoredObject(definition, this.#store.reveal(groupResource(definition), key, value));
+      return decodeUnconverted(definition, this.#store.reveal(groupResource(definition), key, value));
     } catch (error) {
       if (error instanceof TransformError) return 'it cannot be decrypted with the present keys';
       if (error instanceof UnreadableValue) return `it cannot be decoded: ${error.message}`;

@@ -50,8 +50,11 @@ export class Past {
   readonly now: Point;
   /** Whether the caller may read the archive. */
   usesArchive = false;
+  /** How long searches keep opening spans. */
+  searchMs: number = PAST_LIMITS.searchMs;
   readonly #parts: PastParts;
-  readonly #beganMs: number;
+  /** When the first search reached the archive. */
+  #beganMs: number | undefined;
   #listed: Promise<readonly ArchivedSpan[]> | undefined;
   #opened: { readonly entry: ArchivedSpan; readonly span: Span } | undefined;
   /** The start of the oldest span that a search has reached, and whether a limit ended it there. */
@@ -61,7 +64,6 @@ export class Past {
     this.#parts = parts;
     this.live = parts.live;
     this.now = { span: parts.live, revision: parts.live.to };
-    this.#beganMs = parts.clock.nowMs();
     this.#searched = { revision: parts.live.from, isCut: false };
   }
 
@@ -93,7 +95,8 @@ export class Past {
     if (reached <= 1) return;
     for (const entry of (await this.#archived()).toReversed()) {
       if (entry.from >= reached) continue;
-      const isCut = this.#parts.clock.nowMs() - this.#beganMs > PAST_LIMITS.searchMs;
+      this.#beganMs ??= this.#parts.clock.nowMs();
+      const isCut = this.#parts.clock.nowMs() - this.#beganMs > this.searchMs;
       this.#searched = { revision: isCut ? reached : entry.from, isCut };
       if (isCut) return;
       const span = await this.#open(entry);

@@ -82,6 +82,16 @@ export function decodeStored(
   return stored;
 }
 
+/**
+ * Decodes a stored value without a conversion webhook and without pruning: a built-in object as it is served, and a
+ * custom resource as it is stored. Errors: UnreadableValue.
+ */
+export function decodeUnconverted(storage: ResourceDefinition, value: Buffer): StoredObject {
+  const stored = readStoredObject(storage, value);
+  if (storage.builtIn && !isCurrentForm(storage, value)) applyAllDefaults(storage, stored.object);
+  return stored;
+}
+
 /** Decodes a stored object for a caller that does not write it back. */
 export const objectFromStore = (
   definition: ResourceDefinition,

@@ -3,7 +3,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from '../flags/apiserver-flags.ts';
 import { grouped } from '../flags/apiserver-groups.ts';
-import { ARCHIVE_FLAGS } from '../flags/backup-flags.ts';
+import { ARCHIVE_READER_FLAGS } from '../flags/backup-flags.ts';
 import { FlagReader } from '../flags/flag.ts';
 import { checkApiServer } from '../run/preflight.ts';
 import { supervisedInterceptor } from '../up/fault-child.ts';
@@ -17,7 +17,7 @@ export function apiServerCommand(exit: (code: number) => void): Command {
     );
   const given = addFlags(command, [
     ...grouped([...STORE_FLAGS, PREFIX_FLAG, ...APISERVER_FLAGS]),
-    ...ARCHIVE_FLAGS.map((flag) => ({ ...flag, group: 'The archive that history, diff and undelete read' })),
+    ...ARCHIVE_READER_FLAGS,
   ]);
   command.addHelpText(
     'after',
@@ -33,7 +33,7 @@ Examples:
     const settings = apiServerSettings(given);
     const store = storeSettings(given);
     const { archiveSettings } = await import('../flags/backup-options.ts');
-    const archive = archiveSettings(new FlagReader(ARCHIVE_FLAGS, given), process.env);
+    const archive = archiveSettings(new FlagReader(ARCHIVE_READER_FLAGS, given), process.env);
     const [{ createLogger }, { connectKvClient }, { runApiServer }, { runUntilStopped }, { reread }] =
       await Promise.all([
         import('../log.ts'),

@@ -23,6 +23,7 @@ export function historyCommand(): Command {
     .option('-n, --namespace <NAME>', OF_OBJECT)
     .option('--since <TIME>', `go back to this time: ${TIME}`)
     .option('--limit <N>', 'most versions to show', '20')
+    .option('--status', 'also show changes of the status')
     .option(...SECRETS)
     .addHelpText(
       'after',

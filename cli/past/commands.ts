@@ -8,6 +8,7 @@ import { deletedOutput, diffOutput, historyOutput, type Output, undeleteOutput }
 export interface ReadOptions extends ClusterOptions {
   readonly since?: string;
   readonly showSecrets?: boolean;
+  readonly status?: boolean;
 }
 
 export interface UndeleteOptions extends ClusterOptions {
@@ -32,6 +33,7 @@ export function history(words: readonly string[], options: ReadOptions & { reado
     const report = (await ask('history', {
       ...(await resolve(words)),
       since,
+      status: options.status ? 'true' : undefined,
       limit: String(limit + 1),
     })) as HistoryReport;
     return historyOutput(report, { ...options, limit });

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { resourceText } from '../../apiserver/past/reports.ts';
 import type { ResourceDefinition } from '../../apiserver/registry/definition.ts';
 import { groupResource, metaOf } from '../../apiserver/registry/object-meta.ts';
-import { readStoredObject } from '../../apiserver/registry/stored-object.ts';
+import { decodeUnconverted } from '../../apiserver/registry/stored-form.ts';
 import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import { yaml } from '../../apiserver/scheme/yaml-library.ts';
@@ -128,7 +128,7 @@ function* decoded(
   for (const { definition, stored } of found) {
     const resource = resourceText(groupResource(definition));
     try {
-      const { object, unknown } = readStoredObject(definition, decrypted(definition, stored, selection));
+      const { object, unknown } = decodeUnconverted(definition, decrypted(definition, stored, selection));
       if (unknown.length > 0) report(`${resource}: fields that this version does not know are left out`);
       metaOf(object).resourceVersion = String(stored.modRevision);
       yield object;

@@ -9,9 +9,10 @@ import {
   type UndeleteReport,
 } from '../../apiserver/past/reports.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
-import { changesBetween, versionOf } from '../../console/cluster/changes.ts';
+import { changesBetween } from '../../console/cluster/changes.ts';
 import { masked } from '../../console/cluster/secrets.ts';
 import type { StoredObject } from '../../console/cluster/stored-object.ts';
+import { writersOf } from '../../console/cluster/writers.ts';
 import type { Change } from '../../console/page/contract.ts';
 import { printable } from '../run/check-store.ts';
 import { columns } from '../run/columns.ts';
@@ -24,6 +25,7 @@ export interface Output {
 
 interface Showing {
   readonly showSecrets?: boolean;
+  readonly status?: boolean;
 }
 
 /** The changed fields that a history prints for one version. */
@@ -42,8 +44,15 @@ export function historyOutput(report: HistoryReport, showing: Showing & { readon
     const isChange = version.event === 'changed' || version.event === 'terminating';
     const [before, object] = pairOf(showing, isChange ? report.versions[i + 1]?.object : undefined, version.object);
     const isKnown = object !== undefined && (before !== undefined || version.event === 'created');
-    const managers = isKnown ? [...new Set(versionOf(object, before).writers.map(({ manager }) => manager))] : [];
-    return { ...version, object, managers, changes: before && object ? changesBetween(before, object) : [] };
+    const writers = isKnown ? writersOf(object, before) : [];
+    const managers = writers.filter(({ subresource }) => showing.status || subresource !== 'status');
+    const changes = before && object ? changesBetween(before, object) : [];
+    return {
+      ...version,
+      object,
+      managers: [...new Set(managers.map(({ manager }) => manager))],
+      changes: changes.filter(({ path }) => showing.status || !/^status\b/.test(path)),
+    };
   });
   const rows = versions.flatMap(({ revision, time = '-', event, managers, changes }) => {
     const more = changes.length - CHANGES_OF_VERSION;
@@ -105,7 +114,7 @@ export function undeleteOutput(report: UndeleteReport): Output {
     .map((outcome) => `${outcome}: ${count(outcome)}`);
   const done = `${countText(count('restored'))} as of ${pointText(point)}${others.length === 0 ? '' : ` (${others.join(', ')})`}`;
   const summary = blocked
-    ? 'Nothing was written, because names are taken. Delete those objects, or restore the others with --skip-existing.'
+    ? 'Nothing was written, because names are taken. Try again when those objects are gone, or restore the others with --skip-existing.'
     : `${dryRun ? 'Dry run: would restore' : 'Restored'} ${done}.`;
   return { data: report, text: `${table(['RESULT', 'NAMESPACE', 'OBJECT', 'NOTES'], rows, [])}\n${summary}` };
 }

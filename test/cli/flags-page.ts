@@ -1,10 +1,11 @@
 import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from '../../cli/flags/apiserver-flags.ts';
 import { grouped } from '../../cli/flags/apiserver-groups.ts';
+import { ARCHIVE_READER_FLAGS } from '../../cli/flags/backup-flags.ts';
 import { type Flag, isForCompatibility } from '../../cli/flags/flag.ts';
 
 /** docs/operating/apiserver-flags.md, from the tables that `keelson apiserver` reads. */
 export function apiServerFlagsPage(): string {
-  const flags = grouped([...STORE_FLAGS, PREFIX_FLAG, ...APISERVER_FLAGS]);
+  const flags = [...grouped([...STORE_FLAGS, PREFIX_FLAG, ...APISERVER_FLAGS]), ...ARCHIVE_READER_FLAGS];
   const served = flags.filter((flag) => !isForCompatibility(flag));
   const others = flags.filter(isForCompatibility);
   const groups = [...new Set(served.map(({ group = '' }) => group))];

@@ -3,7 +3,7 @@ import { sleep } from '../../../io/timers.ts';
 import { forEachBounded } from '../../client/calls.ts';
 import { ApiError } from '../../errors.ts';
 import { copyObject, groupResource, metaOf } from '../../registry/object-meta.ts';
-import { readStoredObject } from '../../registry/stored-object.ts';
+import { decodeUnconverted } from '../../registry/stored-form.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import type { ConditionalPut, ObjectStore } from '../../store/object-store.ts';
 import { encodeStored } from '../../store/served-bytes.ts';
@@ -87,7 +87,7 @@ interface Current {
 
 async function currentOf({ store }: BatchParts, { definition, key }: Located): Promise<Current | undefined> {
   const { value } = await store.get(key, { resource: groupResource(definition) });
-  return value && { ...readStoredObject(definition, value.value), revision: value.revision };
+  return value && { ...decodeUnconverted(definition, value.value), revision: value.revision };
 }
 
 /** Returns the object to create, or undefined if its name is taken. */

@@ -53,6 +53,12 @@ describe('undelete of an application', () => {
     assert.match(annotations?.['undelete.keelson/restored'] ?? '', /deployments\.apps\/shop\/web/);
   });
 
+  it('shows changes of the status only on request', async () => {
+    const count = async (more = {}) => (await cluster.ask('history', { ...web, ...more })).body.versions.length;
+    assert.equal(await count(), 4, 'created, given a revision, deleted and undeleted');
+    assert.ok((await count({ status: 'true' })) > 4);
+  });
+
   it('continues after an interruption at every transaction, and after lost responses', async () => {
     await removeShop();
     let attempts = 0;
