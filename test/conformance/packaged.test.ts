@@ -65,10 +65,13 @@ console.log(cluster.urls.length, cluster.kubeconfig.length > 0);
 await cluster.stop();
 `;
   await writeFile(join(folder, 'program.mts'), text);
+  const common = "import { startCluster } from 'keelson';\nconsole.log(typeof startCluster);\n";
+  await writeFile(join(folder, 'common.cts'), common);
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
-  const flags = ['--module', 'nodenext', '--target', 'es2022', '--strict', '--types', '', 'program.mts'];
+  const flags = ['--module', 'nodenext', '--target', 'es2022', '--strict', '--types', '', 'program.mts', 'common.cts'];
   execFileSync(process.execPath, [compiler, '--ignoreConfig', ...flags], { cwd: folder, stdio: 'inherit' });
   assert.equal(execFileSync(process.execPath, ['program.mjs'], { cwd: folder, encoding: 'utf8' }), '3 true\n');
+  assert.equal(execFileSync(process.execPath, ['common.cjs'], { cwd: folder, encoding: 'utf8' }), 'function\n');
 });
 
 test('a git URL installs a program that runs', { timeout: 300_000 }, async () => {
