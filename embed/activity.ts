@@ -2,8 +2,8 @@ import type { KvClient } from '../client/kv-client.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
 /**
- * Tracks the work in progress in a cluster's API servers at their I/O interfaces: store calls, and yields of
- * long-running work. All other work follows immediately from a response, an event or a timer.
+ * Tracks the work in progress in a cluster's API servers at their I/O interfaces: store calls, calls of admission
+ * webhooks, and yields of long-running work. All other work follows immediately from a response, an event or a timer.
  */
 export class Activity {
   readonly #onCall: () => void;
@@ -15,7 +15,7 @@ export class Activity {
     this.#onCall = onCall;
   }
 
-  /** Whether a store call is waiting for its response. */
+  /** Whether a call is waiting for its response. */
   get isPending(): boolean {
     return this.#pending > 0;
   }
@@ -23,6 +23,11 @@ export class Activity {
   /** Records an event that may trigger further work. */
   note(): void {
     this.#begun++;
+  }
+
+  /** Counts a call to another program as work in progress. */
+  track(call: Promise<unknown>): void {
+    this.#during(call);
   }
 
   /** Wraps `kv` so that its calls in progress are counted. Watches are not counted. */

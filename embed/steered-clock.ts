@@ -12,6 +12,8 @@ export interface SteeredClockOptions {
    * the order of events.
    */
   readonly settled: () => Promise<void>;
+  /** Called with each call to another program, which `settled` must wait for. */
+  readonly onCall: (call: Promise<unknown>) => void;
   /** Called when long-running work yields. */
   readonly onTurn: () => void;
   /**
@@ -46,6 +48,10 @@ export class SteeredClock implements Clock {
   turn(): Promise<void> {
     this.#options.onTurn();
     return turn();
+  }
+
+  holdFor(call: Promise<unknown>): void {
+    this.#options.onCall(call);
   }
 
   after(delayMs: number, fire: () => void): () => void {

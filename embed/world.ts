@@ -37,7 +37,12 @@ export function worldOf(seed: number | undefined, outside: Outside): World {
     await activity.idle();
     if ((await outside.connections()) > 0) await untilQuiet(outside.revision);
   };
-  const clock = new SteeredClock({ settled, onTurn: () => activity.note(), standsAtMs });
+  const clock = new SteeredClock({
+    settled,
+    onCall: (call) => activity.track(call),
+    onTurn: () => activity.note(),
+    standsAtMs,
+  });
   if (seed === undefined) return { clock, activity, storeIo: {}, serverIo: { clock } };
   return {
     clock,

@@ -15,6 +15,8 @@ export interface Clock {
   after(delayMs: number, fire: () => void): () => void;
   /** Resolves after other work that is ready has had a turn. */
   turn(): Promise<void>;
+  /** Keeps a clock that can skip time from doing so until a call to another program has ended. */
+  holdFor?(call: Promise<unknown>): void;
 }
 
 /** A structured log, with pino's order of arguments. */

@@ -85,8 +85,14 @@ test('a resize waits until it fits, also after another server has taken over', a
   assert.match(await eventsOf('growing'), /ResizeDeferred: .*used: 10000.*ResizeCompleted/s);
 });
 
-test('a deleted Pod stays for its stop time, whatever the fraction of the second', async () => {
-  await run('brief', {}, {}, { 'simulation.keelson/stop-seconds': '0.8' });
+test('delays have their full length, whatever the fraction of the second', async () => {
+  const readinessProbe = { tcpSocket: { port: 80 }, initialDelaySeconds: 1 };
+  const isReady = async (): Promise<boolean | undefined> => (await statusOf('brief')).containerStatuses?.[0]?.ready;
+  await cluster.advance(1_500 - (cluster.now().getTime() % 1_000));
+  await run('brief', { readinessProbe }, {}, { 'simulation.keelson/stop-seconds': '0.8' });
+  assert.equal(await isReady(), false);
+  await cluster.advance(1_000);
+  assert.equal(await isReady(), true);
   await cluster.advance(1_850 - (cluster.now().getTime() % 1_000));
   await ask(cluster.kubeconfig, 'DELETE', `${PODS}/brief`);
   await cluster.advance(400);

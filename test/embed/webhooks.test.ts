@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { createCa } from '../../apiserver/pki/certificate.ts';
 import type { Cluster, WebhookOptions } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
@@ -49,6 +50,29 @@ test('the changes of a mutating webhook are stored', async () => {
   await webhook.remove();
   const { body } = await ask(cluster.kubeconfig, 'GET', '/api/v1/namespaces/default/secrets/labelled');
   assert.deepEqual((body['metadata'] as typeof metadata).labels, { 'example.com/seen': 'yes', kept: 'changed' });
+});
+
+test('the clock does not advance while a controller waits for a webhook', async (t) => {
+  let calls = 0;
+  const { remove } = await cluster.addWebhook({
+    type: 'mutating',
+    rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],
+    handle: async () => {
+      for (let i = 0; i < 5_000; i++) await turn();
+      calls++;
+    },
+  });
+  t.after(remove);
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'x', command: ['true'] }] } };
+  await cluster.apply({
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { name: 'two' },
+    spec: { completions: 2, template },
+  });
+  await cluster.advance(10_000);
+  const { body } = await ask(cluster.kubeconfig, 'GET', '/apis/batch/v1/namespaces/default/jobs/two');
+  assert.deepEqual([calls, (body['status'] as { succeeded?: number }).succeeded], [2, 2]);
 });
 
 test('a conversion webhook converts between the versions of a CRD', async () => {

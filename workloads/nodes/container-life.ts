@@ -20,6 +20,8 @@ export interface Setting {
   readonly nowMs: number;
   /** Returns the reason why a container cannot be created, such as a missing Secret. */
   readonly configError?: ((container: Container) => string | undefined) | undefined;
+  /** The exact start times of the Pod's containers, by their IDs, because `startedAt` has whole seconds. */
+  readonly startedMs?: Map<string | undefined, number> | undefined;
   /** Evaluates commands with the files of the node. Default: without any. */
   readonly outcomeOf?: OutcomeOf | undefined;
 }
@@ -67,7 +69,7 @@ export function stepOf(container: Container, before: ContainerStatus, setting: S
       restarts,
       lastState: terminated(before, 0, nowMs).state,
     });
-  const ranMs = nowMs - msOf(before.state.running.startedAt);
+  const ranMs = nowMs - (setting.startedMs?.get(before.containerID) ?? msOf(before.state.running.startedAt));
   const plan = planOf(container, setting, before.restartCount);
   if (ranMs < plan.runMs) return run(container, before, { plan, ranMs });
   return exit(container, before, { ...setting, exitCode: plan.exitCode });
@@ -150,6 +152,8 @@ function planOf(container: Container, setting: Setting, restarts: number): Plan 
 
 function start(container: Container, setting: Setting, { restarts, lastState }: Attempt): Step {
   const status = statusOf(container, { running: { startedAt: timestamp(setting.nowMs) } }, restarts);
+  setting.startedMs?.delete(lastState.terminated?.containerID);
+  setting.startedMs?.set(status.containerID, setting.nowMs);
   const plan = planOf(container, setting, restarts);
   const started = run(container, { ...status, lastState }, { plan, ranMs: 0 });
   const isInstant = setting.role === 'init' && plan.runMs === 0 && plan.exitCode === 0;

@@ -38,6 +38,8 @@ export class Kubelet {
   readonly #commands = new Commands();
   /** The exact times at which pending Pods were accepted, by UID. Timestamps have whole seconds. */
   readonly #acceptedMs = new Map<string | undefined, number>();
+  /** The same for the start of containers, while their Pod is going to change by itself. */
+  readonly #startedMs = new Map<string | undefined, Map<string | undefined, number>>();
   /** The same for the deletion of terminating Pods. */
   readonly #deletedMs = new Map<string | undefined, number>();
   /** When the new generation of a Pod is acknowledged, if nothing else changes its status before. */
@@ -52,6 +54,7 @@ export class Kubelet {
     const { metadata, status } = pod;
     if (isGone || status.phase !== 'Pending') this.#acceptedMs.delete(metadata.uid);
     if (isGone || hasEnded(pod)) {
+      this.#startedMs.delete(metadata.uid);
       this.#deletedMs.delete(metadata.uid);
       this.#acknowledgeMs.delete(metadata.uid);
       this.#commands.release(metadata.uid ?? '');
@@ -77,13 +80,18 @@ export class Kubelet {
     }
     const isChanged = Boolean(pod.status.startTime) && mayBeResized(pod);
     const shortage = isChanged ? this.#resize(pod, node, pass) : undefined;
-    const when = { ...this.#circumstances(pod, pass), nowMs: tools.clock.wallMs() };
+    const startedMs = this.#startedMs.get(pod.metadata.uid) ?? new Map<string | undefined, number>();
+    const when = { ...this.#circumstances(pod, pass), startedMs, nowMs: tools.clock.wallMs() };
     const momentOf = (one: Pod): ReturnType<typeof lifeAt> => {
       const { status, nextMs } = lifeAt(shortage === undefined ? one : asAllocated(one), behaviourOf(one), when);
       return { status: withResizeCondition(one, status, { shortage, nowMs: when.nowMs }), nextMs };
     };
     const { status, nextMs } = momentOf(pod);
-    if (nextMs !== undefined) tools.again(nextMs);
+    if (nextMs === undefined) this.#startedMs.delete(pod.metadata.uid);
+    else {
+      this.#startedMs.set(pod.metadata.uid, startedMs);
+      tools.again(nextMs);
+    }
     if (same(status, pod.status) || this.#postpones(pod, status, tools)) return;
     // A newer spec gets a pass of its own, which checks that it fits.
     const isCurrent = ({ metadata }: Pod): boolean => metadata.generation === pod.metadata.generation;

@@ -13,7 +13,7 @@ export interface Moment {
 }
 
 /** The facts about a Pod that only its node knows. */
-export interface Circumstances extends When, Pick<Setting, 'configError' | 'outcomeOf'> {
+export interface Circumstances extends When, Pick<Setting, 'configError' | 'outcomeOf' | 'startedMs'> {
   /** The time at which the node accepted the Pod, if known more exactly than from `startTime`, which has whole seconds. */
   readonly acceptedMs?: number | undefined;
   /** Called before the first container starts. Returns false while a volume cannot be mounted. */
@@ -60,7 +60,7 @@ const hasStarted = ({ initContainerStatuses = [], containerStatuses = [] }: PodS
 /** Advances the init containers in their order, and the main containers once all of those have passed. */
 function containersAt(pod: Pod, behaviour: Behaviour, when: Circumstances): Moment {
   const { status, spec } = pod;
-  const { nowMs, configError, outcomeOf } = when;
+  const { nowMs } = when;
   if (!status.startTime) return { status: podStatusOf(pod, containersOf(pod), when), nextMs: behaviour.startMs };
   if (!hasStarted(status)) {
     // Another writer has set the phase.
@@ -77,14 +77,7 @@ function containersAt(pod: Pod, behaviour: Behaviour, when: Circumstances): Mome
     role: Setting['role'],
   ): ContainerStatus => {
     if (isBlocked) return waitingStatus(pod, container);
-    const step = stepOf(container, statusIn(pod, known, container), {
-      pod,
-      behaviour,
-      role,
-      nowMs,
-      configError,
-      outcomeOf,
-    });
+    const step = stepOf(container, statusIn(pod, known, container), { ...when, pod, behaviour, role });
     nextMs = Math.min(nextMs, step.nextMs);
     return step.status;
   };

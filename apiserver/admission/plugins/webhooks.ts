@@ -91,11 +91,11 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
   const startedMs = timers.nowMs();
   let isRejected = false;
   try {
-    const answer = await callWebhook(clientConfig, review, { timeoutMs, objects, credentials }).catch(
-      (error: unknown) => {
-        throw error instanceof WebhookFailure ? new WebhookFailure(`failed to call webhook: ${error.message}`) : error;
-      },
-    );
+    const call = callWebhook(clientConfig, review, { timeoutMs, objects, credentials });
+    services.clock.holdFor?.(call);
+    const answer = await call.catch((error: unknown) => {
+      throw error instanceof WebhookFailure ? new WebhookFailure(`failed to call webhook: ${error.message}`) : error;
+    });
     const response = readResponse(answer, { uid: textAt(fields, 'uid'), version, mutating });
     for (const warning of response.warnings ?? []) if (warning !== '') request.context.warn(warning);
     noteAnswer(request, webhook, response.auditAnnotations ?? {});
