@@ -20,6 +20,7 @@ export interface AuthenticationOptions {
     readonly issuers: readonly string[];
     readonly apiAudiences: readonly string[];
     readonly lookup: ObjectLookup;
+    readonly skipsLegacyLookup?: boolean | undefined;
     /** Called when the token that a Secret holds is used. */
     readonly onLegacyUse?: (secret: Secret) => void;
   };
@@ -40,7 +41,7 @@ export function buildAuthentication(options: AuthenticationOptions): {
       tokenFileAuthenticator(options.tokenFile.csv, options.tokenFile.path, options.serviceAccount?.apiAudiences),
     );
   if (options.serviceAccount !== undefined) {
-    const { keys, issuers, apiAudiences, lookup, onLegacyUse } = options.serviceAccount;
+    const { keys, issuers, apiAudiences, lookup, onLegacyUse, skipsLegacyLookup } = options.serviceAccount;
     tokens.push(
       serviceAccountAuthenticator({
         verifier: new TokenVerifier(keys, issuers),
@@ -48,6 +49,7 @@ export function buildAuthentication(options: AuthenticationOptions): {
         apiAudiences,
         clock: options.clock,
         onLegacyUse,
+        skipsLegacyLookup,
       }),
     );
   }

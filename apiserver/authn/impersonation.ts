@@ -29,9 +29,10 @@ export async function impersonate(
   authorizer: Authorizer,
   request: AccessAttributes,
   wanted: UserInfo,
+  { allowsConstrained = true } = {},
 ): Promise<Impersonated> {
   let firstDenial: ApiError | undefined;
-  for (const mode of modesFor(request.user, wanted)) {
+  for (const mode of allowsConstrained ? modesFor(request.user, wanted) : []) {
     const user = mode === 'associated-node' ? onAnyNode(request.user) : request.user;
     const action = await authorizer.authorize({ ...request, user, verb: `impersonate-on:${mode}:${request.verb}` });
     if (action.decision !== 'allow') continue;

@@ -23,6 +23,8 @@ export interface ServiceAccountOptions {
   readonly lookup: ObjectLookup;
   readonly apiAudiences: readonly string[];
   readonly clock: Clock;
+  /** Accepts a legacy token by its signature alone, even if its Secret or ServiceAccount is gone. */
+  readonly skipsLegacyLookup?: boolean | undefined;
   /** Called when the token that a Secret holds is used. */
   readonly onLegacyUse?: ((secret: Secret) => void) | undefined;
 }
@@ -44,7 +46,7 @@ export function serviceAccountAuthenticator(options: ServiceAccountOptions): Aut
         const has = claims.legacy ? options.apiAudiences : claims.audiences;
         const audiences = has.filter((audience) => accepted.includes(audience));
         if (audiences.length === 0) throw new TokenError('token audiences are not those of this server', true);
-        await checkBindings(claims, token, options);
+        if (!claims.legacy || options.skipsLegacyLookup !== true) await checkBindings(claims, token, options);
         return { type: 'user', user: userOf(claims), audiences };
       } catch (error) {
         if (!(error instanceof TokenError)) throw error;

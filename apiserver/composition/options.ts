@@ -5,6 +5,7 @@ import type { PluginFlags } from '../admission/build.ts';
 import type { AdmissionSettings } from '../admission/services.ts';
 import type { ProxyIdentity } from '../aggregation/remote-client.ts';
 import type { ServiceNetwork } from '../allocation/service-network.ts';
+import type { Gate } from '../api/gates/names.ts';
 import type { RuntimeConfig } from '../api/runtime-config.ts';
 import type { AuditSettings } from '../audit/audit-log.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
@@ -20,15 +21,20 @@ import type { TransformerOf } from '../store/encryption/encryption.ts';
 import type { AuthorizationMode, AuthorizationWebhook } from './authorization.ts';
 import type { RemoteIdentitySettings } from './remote-identity.ts';
 
-/** Limits and timeouts that flags change. Each absent one has kube-apiserver's default. */
+/** Limits, timeouts and features that flags change. Each absent one has kube-apiserver's default. */
 export interface Tuning {
   readonly requestTimeoutMs?: number;
   readonly minWatchSeconds?: number;
   /** The lifetime of Events. With 0, they do not expire. */
   readonly eventTtlSeconds?: number;
+  /** Accepts legacy service-account tokens without looking up their Secret. */
+  readonly skipsLegacyLookup?: boolean;
   readonly shutdownDelayMs?: number;
   readonly maxStreams?: number;
   readonly disablesHttp2?: boolean;
+  readonly disablesCompression?: boolean;
+  /** The feature gates that are switched off. */
+  readonly disabledGates?: readonly Gate[];
   /** The value of the Strict-Transport-Security header. */
   readonly hsts?: string;
   readonly storeHealthMs?: number;

@@ -10,6 +10,8 @@ import { NodePorts } from '../allocation/node-ports.ts';
 import { serviceClaims } from '../allocation/service-claims.ts';
 import { DEFAULT_SERVICE_NETWORK } from '../allocation/service-network.ts';
 import { builtInResources } from '../api/built-ins.ts';
+import { GATED_PLUGINS } from '../api/gates/names.ts';
+import { withoutFeatures } from '../api/gates/switch-off.ts';
 import { servedVersions } from '../api/runtime-config.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { buildAuthentication } from '../authn/build.ts';
@@ -94,6 +96,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
       ...serviceAccounts,
       keys: serviceAccounts.verifying,
       lookup,
+      skipsLegacyLookup: settings.tuning?.skipsLegacyLookup,
       onLegacyUse: legacyTokenUse(secretLabels(catalog, registry), clock, onError),
     },
   });
@@ -133,7 +136,10 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   catalog.replace(
     [],
     [
-      ...servedVersions(withEventTtl(kinds, settings.tuning?.eventTtlSeconds), settings.runtimeConfig ?? new Map()),
+      ...servedVersions(
+        withEventTtl(withoutFeatures(kinds, settings.tuning?.disabledGates), settings.tuning?.eventTtlSeconds),
+        settings.runtimeConfig ?? new Map(),
+      ),
       ...addedKinds,
     ],
   );
@@ -205,12 +211,14 @@ function withEventTtl(
 }
 
 function admissionPlugins(
-  { admission: flags, clock, random, extension }: ServerSettings,
+  { admission: flags, clock, random, extension, tuning }: ServerSettings,
   { catalog, registry }: Storage,
   { authorizer, timers }: { readonly authorizer: Authorizer; readonly timers: AdmissionTimers },
 ): readonly AdmissionPlugin[] {
   const namespaces = clusterNamespaces(catalog, registry);
-  return buildPlugins(flags, {
+  const gated = (tuning?.disabledGates ?? []).flatMap((gate) => GATED_PLUGINS[gate] ?? []);
+  const chosen = { ...flags, disable: [...flags.disable, ...gated] };
+  return buildPlugins(chosen, {
     namespaces,
     createNamespace: namespaces.create,
     objects: clusterObjects(catalog, registry),

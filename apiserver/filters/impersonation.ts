@@ -1,3 +1,4 @@
+import type { Gate } from '../api/gates/names.ts';
 import { extraIn, headerValues } from '../authn/header-text.ts';
 import { impersonate } from '../authn/impersonation.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
@@ -9,14 +10,22 @@ import { FILTER_LIMITS } from './limits.ts';
 
 /** Makes the request act as the user that its Impersonate-* headers name. Errors: ApiError 400, 403. */
 export const impersonation =
-  ({ authorizer }: { readonly authorizer: Authorizer }): Filter =>
+  ({
+    authorizer,
+    disabledGates,
+  }: {
+    readonly authorizer: Authorizer;
+    readonly disabledGates?: readonly Gate[];
+  }): Filter =>
   async (exchange, next) => {
     const { headers, rawHeaders } = exchange.request;
     const wanted = Object.keys(headers).some((name) => name.startsWith('impersonate-'))
       ? wantedUser(headerValues(rawHeaders))
       : undefined;
     if (wanted === undefined) return next(exchange);
-    const { user, constraint } = await impersonate(authorizer, attributesOf(exchange.info, exchange.user), wanted);
+    const allowsConstrained = disabledGates?.includes('ConstrainedImpersonation') !== true;
+    const request = attributesOf(exchange.info, exchange.user);
+    const { user, constraint } = await impersonate(authorizer, request, wanted, { allowsConstrained });
     exchange.audit?.impersonates(user, constraint);
     exchange.user = user;
     return next(exchange);

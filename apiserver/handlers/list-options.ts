@@ -17,7 +17,10 @@ export interface ListOptions {
 }
 
 /** Errors: ApiError 400 for malformed values, 422 for values that do not go together. */
-export function parseListOptions(query: URLSearchParams, known: { readonly watch?: true } = {}): ListOptions {
+export function parseListOptions(
+  query: URLSearchParams,
+  known: { readonly watch?: true; readonly withoutWatchList?: boolean } = {},
+): ListOptions {
   const options: ListOptions = {
     watch: known.watch ?? flag(query, 'watch') ?? false,
     labelSelector: text(query, 'labelSelector'),
@@ -30,7 +33,7 @@ export function parseListOptions(query: URLSearchParams, known: { readonly watch
     allowWatchBookmarks: flag(query, 'allowWatchBookmarks') ?? false,
     sendInitialEvents: flag(query, 'sendInitialEvents'),
   };
-  return withDefaults(options);
+  return known.withoutWatchList === true ? options : withDefaults(options);
 }
 
 /**
@@ -46,8 +49,8 @@ function withDefaults(options: ListOptions): ListOptions {
 }
 
 /** Errors: ApiError 422. Source: apimachinery internalversion/validation ValidateListOptions. */
-export function validateListOptions(options: ListOptions): void {
-  const errors = options.watch ? watchErrors(options) : listErrors(options);
+export function validateListOptions(options: ListOptions, { withoutWatchList = false } = {}): void {
+  const errors = options.watch ? watchErrors(options, { withoutWatchList }) : listErrors(options);
   if (errors.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', errors);
 }
 
@@ -78,14 +81,17 @@ function listErrors({
   return errors;
 }
 
-function watchErrors({
-  resourceVersionMatch: match,
-  continue: token,
-  sendInitialEvents,
-}: ListOptions): readonly FieldError[] {
+function watchErrors(
+  { resourceVersionMatch: match, continue: token, sendInitialEvents }: ListOptions,
+  { withoutWatchList }: { readonly withoutWatchList: boolean },
+): readonly FieldError[] {
   const errors: FieldError[] = [];
   if (sendInitialEvents !== undefined && match !== 'NotOlderThan') {
     errors.push(fieldForbidden(MATCH, 'sendInitialEvents requires setting resourceVersionMatch to NotOlderThan'));
+  }
+  if (sendInitialEvents !== undefined && withoutWatchList) {
+    const why = 'sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled';
+    errors.push(fieldForbidden('sendInitialEvents', why));
   }
   if (match !== '') {
     if (sendInitialEvents === undefined) {

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import type { Gate } from '../api/gates/names.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Component, ResourceDefinition } from '../registry/definition.ts';
 import type { StoreRegistry } from '../registry/store-registry.ts';
@@ -34,6 +35,7 @@ export interface HandlerDeps {
   readonly stopping: AbortSignal;
   /** The value of --min-request-timeout. */
   readonly minWatchSeconds?: number;
+  readonly disabledGates?: readonly Gate[];
   /** Returns the health of the control plane components that this server knows. */
   readonly components?: () => Promise<readonly Component[]>;
   /** The settings for connections to kubelets. */

@@ -19,9 +19,10 @@ export async function watch(call: ResourceCall): Promise<Reply> {
   const { definition, context, deps } = call;
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'], stream: true });
   const includeObject = includeObjectOf(context.query);
-  const parsed = parseListOptions(context.query, { watch: true });
+  const withoutWatchList = deps.disabledGates?.includes('WatchList') === true;
+  const parsed = parseListOptions(context.query, { watch: true, withoutWatchList });
   const options = { ...parsed, fieldSelector: withName(parsed.fieldSelector, context.info.name) };
-  validateListOptions(options);
+  validateListOptions(options, { withoutWatchList });
   const start = watchStart(options);
   const selection = select(definition, placeOf(call).namespace, options);
   const isTable = output.as === 'Table';

@@ -20,6 +20,7 @@ export interface H2ServerOptions {
   readonly logger: Logger;
   /** Streams of one connection. Default: HTTP_LIMITS.maxConcurrentStreams. */
   readonly maxStreams?: number | undefined;
+  readonly disablesCompression?: boolean | undefined;
 }
 
 /**
@@ -105,7 +106,9 @@ export class H2Server {
         const response = new H2Response(session, stream, request);
         const writing = writeReply(response, reply, {
           method: request.method,
-          acceptEncoding: request.headers['accept-encoding'] as string | undefined,
+          acceptEncoding: this.#options.disablesCompression
+            ? undefined
+            : (request.headers['accept-encoding'] as string | undefined),
         });
         if (writing !== undefined) await writing;
       }

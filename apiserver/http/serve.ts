@@ -38,6 +38,8 @@ export interface ServeOptions {
   readonly maxStreams?: number | undefined;
   /** Offers only HTTP/1.1. */
   readonly disablesHttp2?: boolean | undefined;
+  /** Sends no gzip, even to clients that accept it. */
+  readonly disablesCompression?: boolean | undefined;
   /** How long an HTTP/1.1 request may take to arrive, if that is above HTTP_LIMITS.requestTimeoutMs. */
   readonly requestTimeoutMs?: number | undefined;
   /** Ends the watches; called by close() before anything is drained. */
@@ -166,7 +168,7 @@ function tlsServer(
 }
 
 async function exchange(
-  { handler, logger }: ServeOptions,
+  { handler, logger, disablesCompression }: ServeOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -178,7 +180,7 @@ async function exchange(
   try {
     const reply = await handler(apiRequest(request, gone));
     if (gone.aborted) return;
-    const acceptEncoding = request.headers['accept-encoding'] as string | undefined;
+    const acceptEncoding = disablesCompression ? undefined : (request.headers['accept-encoding'] as string | undefined);
     await writeReply(new Http1Response(response, gone), reply, { method: request.method ?? 'GET', acceptEncoding });
   } catch (error) {
     logger.error({ err: error, url: request.url }, 'cannot write a response');

@@ -3,6 +3,7 @@ import { addFlags } from '../flags/add-flags.ts';
 import { APISERVER_FLAGS, PREFIX_FLAG } from '../flags/apiserver-flags.ts';
 import { grouped } from '../flags/apiserver-groups.ts';
 import { withCertificates } from '../flags/backup-options.ts';
+import { FEATURE_GATES } from '../flags/feature-gates.ts';
 import { type Flag, type Given, isForCompatibility } from '../flags/flag.ts';
 import { MASTER_FLAGS } from '../flags/master-flags.ts';
 import { MEMBER_FLAGS, MEMBER_SECTIONS } from '../flags/member-flags.ts';
@@ -35,7 +36,11 @@ Examples:
   keelson server --data-dir ./keelson --secure-port 6443 --listen-client-urls http://127.0.0.1:2379`,
   );
   return command.allowExcessArguments(false).action(async () => {
-    const sources = memberSettings(MEMBER_FLAGS, given, process.env);
+    const sources = memberSettings(
+      MEMBER_FLAGS,
+      withGates(given, (name) => FEATURE_GATES.includes(name)),
+      process.env,
+    );
     if (isMaster(given, sources))
       return exit(await serveAsMaster(given, { sources, apiServer: apiServerGiven(given) }));
     const options = withPlaces(sources, () => guardedMemberOptions(sources.settings));
@@ -86,5 +91,14 @@ function apiServerGiven(given: Given): Given {
   const own = new Map([...given].filter(([name]) => OF_API_SERVER.some((flag) => flag.name === name)));
   const version = own.get('tls-min-version');
   if (version !== undefined) own.set('tls-min-version', String(version).replace(/^TLS1\.(\d)$/, 'VersionTLS1$1'));
-  return own;
+  return withGates(own, (name) => !FEATURE_GATES.includes(name) || name.startsWith('All'));
+}
+
+/** Returns the flags with only some of the feature gates, because each half rejects those of the other. */
+function withGates(given: Given, isKept: (name: string) => boolean): Given {
+  const pairs = given.get('feature-gates')?.split(',') ?? [];
+  const kept = pairs.filter((pair) => isKept(pair.replace(/=.*/, '').trim()));
+  const flags = new Map(given);
+  flags.delete('feature-gates');
+  return kept.length === 0 ? flags : flags.set('feature-gates', kept.join());
 }

@@ -43,7 +43,6 @@ export const APISERVER_FLAGS_WITHOUT_EFFECT: readonly Flag[] = [
   ...idle('see --controllers', 'enable-garbage-collector'),
   ...idle('endpoints are kept by leases', 'apiserver-count='),
   ...idle('there is no insecure port', 'insecure-bind-address='),
-  ...idle('tokens are always checked against their ServiceAccount and Secret', 'service-account-lookup'),
   ...idle(
     'a stopping server always finishes its requests and ends its watches with a bookmark',
     ...['shutdown-send-retry-after', 'shutdown-watch-termination-grace-period='],
@@ -56,10 +55,10 @@ export const APISERVER_FLAGS_WITHOUT_EFFECT: readonly Flag[] = [
   ),
   ...idle('requests are not forwarded to peers', 'peer-advertise-ip=', 'peer-advertise-port=', 'peer-ca-file='),
   ...idle(
-    'Keelson has the features of Kubernetes 1.36; a gate that would restrict access is rejected',
-    ...['feature-gates=', 'min-compatibility-version=', 'emulation-forward-compatible'],
+    'Keelson has the features of Kubernetes 1.36; see --feature-gates',
+    ...['min-compatibility-version=', 'emulation-forward-compatible'],
     'runtime-config-emulation-forward-compatible',
-  ).map((flag) => (flag.name === 'feature-gates' ? { ...flag, repeatable: true } : flag)),
+  ),
   only('emulated-version', 'no other version is emulated', '1.36', 'kube=1.36'),
   only('storage-backend', 'the store speaks etcd v3', 'etcd3'),
   only('insecure-port', 'the API is served only with TLS', '0'),

@@ -8,7 +8,7 @@ import { goDurationMs } from '../../base/go-duration.ts';
 import { UsageError } from '../usage-error.ts';
 import { reviewVersion } from './authentication-options.ts';
 import { readConfig, readWebhook } from './config-file.ts';
-import { boolOf, type FlagReader } from './flag.ts';
+import type { FlagReader } from './flag.ts';
 import { suggestion } from './suggest.ts';
 
 const CONFIG = 'authorization-config';
@@ -20,7 +20,6 @@ const MODES: readonly AuthorizationMode[] = ['RBAC', 'AlwaysAllow', 'AlwaysDeny'
  * pkg/kubeapiserver/options/authorization.go.
  */
 export function authorizationModes(flags: FlagReader): readonly (AuthorizationMode | AuthorizationWebhook)[] {
-  rejectAccessGates(flags);
   if (flags.has(CONFIG)) return fromFile(flags);
   const modes = flags.list('authorization-mode');
   const chosen = modes.map((mode) => {
@@ -39,26 +38,6 @@ export function authorizationModes(flags: FlagReader): readonly (AuthorizationMo
   if (flags.has(WEBHOOK) && !modes.includes('Webhook'))
     throw new UsageError(`cannot specify --${WEBHOOK} without mode Webhook`);
   return chosen;
-}
-
-/** kube-apiserver's feature gates that restrict access when they have this value. Keelson has no such switch. */
-const RESTRICTING_GATES: ReadonlyMap<string, boolean> = new Map([
-  ['ConstrainedImpersonation', false],
-  ['HostnameOverride', false],
-  ['ImageVolume', false],
-  ['ManifestBasedAdmissionControlConfig', true],
-  ['ProcMountType', false],
-  ['ServiceAccountTokenNodeBinding', false],
-  ['UserNamespacesSupport', false],
-]);
-
-function rejectAccessGates(flags: FlagReader): void {
-  for (const pair of flags.list('feature-gates')) {
-    const [name = '', value = ''] = pair.split('=').map((part) => part.trim());
-    const restricting = RESTRICTING_GATES.get(name.replace(/^kube:/, ''));
-    if (restricting !== undefined && restricting === boolOf(value))
-      throw new UsageError(`--feature-gates: ${pair} would restrict access, and Keelson cannot switch this feature`);
-  }
 }
 
 function fromFlags(flags: FlagReader): AuthorizationWebhook {

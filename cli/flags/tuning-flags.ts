@@ -1,7 +1,18 @@
 import type { Flag } from './flag.ts';
 
-/** kube-apiserver's flags for timeouts, limits and shutdown. */
+/** kube-apiserver's flags for features, timeouts, limits and shutdown. */
 export const TUNING_FLAGS: readonly Flag[] = [
+  {
+    name: 'feature-gates',
+    value: 'NAME=BOOL,...',
+    help: 'features of Kubernetes to switch off, such as WatchList=false; see docs/operating/feature-gates.md',
+    repeatable: true,
+  },
+  {
+    name: 'service-account-lookup',
+    help: 'check that the Secret and the ServiceAccount of a legacy token still exist; without it, such a token cannot be revoked',
+    default: 'true',
+  },
   {
     name: 'request-timeout',
     value: 'DURATION',

@@ -5,6 +5,7 @@ import { certificatesOf, checkKeyPair, privateKeyOf } from '../../apiserver/pki/
 import { UsageError } from '../usage-error.ts';
 import { readPem } from './files.ts';
 import type { FlagReader } from './flag.ts';
+import { disabledGates } from './kube-gates.ts';
 
 /** The largest timeout. Twice this value still fits in a timer. */
 const MAX_TIMEOUT_SECONDS = 1_000_000;
@@ -22,6 +23,7 @@ export function tuningOf(flags: FlagReader): Tuning {
   const minWatchSeconds = flags.integer('min-request-timeout', 0, MAX_TIMEOUT_SECONDS);
   const maxStreams = flags.integer('http2-max-streams-per-connection', 0, 2 ** 31 - 1);
   const hsts = hstsOf(flags);
+  const gates = disabledGates(flags);
   // Zero selects the default.
   return {
     ...(requestTimeoutMs > 0 && { requestTimeoutMs }),
@@ -31,6 +33,9 @@ export function tuningOf(flags: FlagReader): Tuning {
     ...(maxStreams > 0 && { maxStreams }),
     ...(hsts !== '' && { hsts }),
     ...(flags.has('event-ttl') && { eventTtlSeconds: Math.ceil(duration('event-ttl', 8e9) / 1000) }),
+    ...(gates.length > 0 && { disabledGates: gates }),
+    ...(gates.includes('APIResponseCompression') && { disablesCompression: true }),
+    ...(!flags.bool('service-account-lookup') && { skipsLegacyLookup: true }),
     shutdownDelayMs: duration('shutdown-delay-duration'),
     livezGraceMs: duration('livez-grace-period'),
     disablesHttp2: flags.bool('disable-http2-serving'),

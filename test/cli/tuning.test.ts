@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
+import { type RequestOptions, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { it } from 'node:test';
@@ -33,12 +33,8 @@ it("kube-apiserver's flags for timeouts, Events and serving take effect", { time
   });
   const kv = connectKvClient({ endpoints: cluster.etcdEndpoints });
   t.after(() => Promise.all([kv.close(), cluster.stop(), folder.remove()]));
-  const config = await readFile(cluster.kubeconfig, 'utf8');
-  const [cert, key] = ['certificate', 'key'].map((name) =>
-    Buffer.from(new RegExp(`client-${name}-data: (\\S+)`).exec(config)?.[1] ?? '', 'base64'),
-  );
-  const open = (path: string, options: object = {}) =>
-    request(cluster.url + path, { ca: cluster.ca, cert, key, agent: false, ...options });
+  const tls = await adminTls(cluster);
+  const open = (path: string, options: object = {}) => request(cluster.url + path, { ...tls, ...options });
   const answer = async (sent: ReturnType<typeof open>) => ((await once(sent, 'response')) as [IncomingMessage])[0];
 
   const bySni = await answer(
@@ -69,3 +65,35 @@ it('flags of kube-apiserver that cannot work are rejected with the reason', () =
   for (const [name, value, message] of rows) assert.throws(() => apiServerSettings(new Map([[name, value]])), message);
   assert.deepEqual(apiServerSettings(new Map([['watch-cache', 'true']])).idle, ['watch-cache']);
 });
+
+it('--request-timeout ends a request whose body never arrives, and --feature-gates reaches the server', async (t) => {
+  const gates =
+    'KubeletInUserNamespace=true,ImageVolume=true,ClusterTrustBundle=false,WatchList=true,kube:WatchList=false';
+  const flags = { controllers: '', 'request-timeout': '1s', 'feature-gates': gates };
+  const cluster = await startCluster({ nodes: 0, flags });
+  t.after(() => cluster.stop());
+  const tls = await adminTls(cluster);
+  const path = `${cluster.url}/api/v1/namespaces/default/configmaps`;
+  const stalled = request(path, { ...tls, method: 'POST', headers: { 'content-type': 'application/json' } });
+  stalled.on('error', () => undefined).write('{');
+  // The default of one minute would exceed this wait.
+  const [response] = (await once(stalled, 'response', { signal: AbortSignal.timeout(50_000) })) as [IncomingMessage];
+  assert.equal(response.statusCode, 504);
+  stalled.destroy();
+  const watch = request(`${path}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`, tls).end();
+  assert.equal(((await once(watch, 'response')) as [IncomingMessage])[0].resume().statusCode, 422);
+});
+
+async function adminTls({
+  kubeconfig,
+  ca,
+}: {
+  readonly kubeconfig: string;
+  readonly ca: string;
+}): Promise<RequestOptions> {
+  const config = await readFile(kubeconfig, 'utf8');
+  const [cert, key] = ['certificate', 'key'].map((name) =>
+    Buffer.from(new RegExp(`client-${name}-data: (\\S+)`).exec(config)?.[1] ?? '', 'base64'),
+  );
+  return { ca, cert, key, agent: false };
+}

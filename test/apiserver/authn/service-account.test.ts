@@ -50,11 +50,12 @@ beforeEach(() => {
   used = [];
 });
 
-function authenticator() {
+function authenticator({ skipsLegacyLookup = false } = {}) {
   const verifier = new TokenVerifier([EC.verify, RSA.verify], [ISSUER, OTHER]);
   return serviceAccountAuthenticator({
     verifier,
     lookup: cluster,
+    skipsLegacyLookup,
     apiAudiences: [AUDIENCE],
     clock: { ...machineClock, wallMs: () => atMs },
     onLegacyUse: ({ metadata }) => void used.push(metadata.name ?? ''),
@@ -225,6 +226,13 @@ describe('a legacy token', () => {
     cluster.objects.delete('secrets default/robot-token');
     assert.equal((await authenticate(token)).type, 'rejected');
     assert.deepEqual(used, ['robot-token']);
+  });
+
+  it('needs no Secret with --service-account-lookup=false, which does not affect other tokens', async () => {
+    const lenient = authenticator({ skipsLegacyLookup: true });
+    cluster.objects.clear();
+    assert.equal((await authenticate(await legacy(), [], lenient)).type, 'user');
+    assert.equal((await authenticate(await issue(), [], lenient)).type, 'rejected');
   });
 
   it('is rejected as soon as the deletion of its Secret or ServiceAccount begins', async () => {

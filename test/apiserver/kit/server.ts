@@ -59,6 +59,7 @@ export async function startWholeServer(
       | 'allowPrivileged'
       | 'remoteIdentity'
       | 'authorizationModes'
+      | 'tuning'
     > & { readonly simulatedNodes: number }
   > & { readonly ranges?: string } = {},
 ): Promise<WholeServer> {
@@ -107,6 +108,7 @@ export async function startWholeServer(
     ...(wanted.proxyClient === undefined ? {} : { proxyClient: wanted.proxyClient }),
     ...(wanted.requestHeaders === undefined ? {} : { requestHeaders: wanted.requestHeaders }),
     ...(wanted.trustsFrontProxies === undefined ? {} : { trustsFrontProxies: wanted.trustsFrontProxies }),
+    ...(wanted.tuning === undefined ? {} : { tuning: wanted.tuning }),
     controllers: wanted.controllers ?? [],
     extension: workloads({ controllers: wanted.controllers ?? [], simulatedNodes: wanted.simulatedNodes ?? 0 }),
     spawnThread: wanted.spawnThread,
