@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { benchBackup } from './backup/main.ts';
 import { benchCluster } from './cluster/main.ts';
+import { benchEnvelope } from './envelope/main.ts';
 import { TOOL_VARIABLE } from './etcd-tool.ts';
 import { benchFailover } from './failover/main.ts';
 import { GROWTH_PARTS, measureGrowth } from './growth/growth.ts';
@@ -100,6 +101,7 @@ try {
   if (arguments_[0]?.startsWith('kube')) process.exitCode = await benchKube(arguments_);
   else if (arguments_[0] === 'backup') process.exitCode = await benchBackup(arguments_);
   else if (arguments_[0] === 'cluster') process.exitCode = await benchCluster(arguments_);
+  else if (arguments_[0] === 'envelope') process.exitCode = await benchEnvelope(arguments_);
   else if (arguments_[0] === 'failover') process.exitCode = await benchFailover(arguments_);
   else if (arguments_[0] === 'request-cost') process.exitCode = await benchRequestCost(arguments_);
   else await main(arguments_);

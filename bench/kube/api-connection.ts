@@ -4,6 +4,8 @@ import { FrameConnection } from '../frame-connection.ts';
 
 /** Events of one request. Views are only valid during the call. */
 export interface AnswerEvents {
+  /** Called when the headers arrive. */
+  onStatus?(status: number): void;
   onData?(bytes: Buffer): void;
   /** Called when the response is complete. `status` is the HTTP status, or 0 if the connection or stream failed. */
   onEnd(status: number): void;
@@ -28,7 +30,7 @@ export interface ApiTarget {
   readonly contentType?: string;
 }
 
-export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH';
+export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
 const JSON_TYPE = 'application/json';
 const NOTHING = Buffer.alloc(0);
@@ -121,8 +123,10 @@ export class ApiConnection extends FrameConnection {
     this.hpack.decode(bytes, start, end);
     const request = this.#requests.get(stream);
     const first = this.hpack.fields[0];
-    if (request !== undefined && this.hpack.count > 0 && first?.name === ':status')
+    if (request !== undefined && this.hpack.count > 0 && first?.name === ':status') {
       request.status = Number(first.value);
+      request.events.onStatus?.(request.status);
+    }
     if ((flags & Flag.END_STREAM) !== 0) this.#finish(stream, request?.status ?? 0);
   }
 
@@ -177,6 +181,7 @@ const METHODS: Readonly<Record<Method, Buffer>> = {
   POST: Buffer.from([0x83]),
   PUT: literal(2, 'PUT'),
   PATCH: literal(2, 'PATCH'),
+  DELETE: literal(2, 'DELETE'),
 };
 /** The HPACK indexes of the five fields of `#fixed`. The first inserted has the highest index. */
 const FIXED_INDEXES = Buffer.from([4, 3, 2, 1, 0].map((deep) => 0x80 | (FIRST_DYNAMIC + deep)));

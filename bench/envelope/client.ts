@@ -1,0 +1,73 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { ApiConnection, type Method } from '../kube/api-connection.ts';
+
+export const ADMIN_TOKEN = 'a-token-of-the-benchmark';
+export const nodeName = (index: number): string => `node-${index}`;
+export const tokenOf = (node: string): string => `the-token-of-${node}`;
+
+/** One connection to whichever master accepts it, as a client behind a load balancer has. */
+export class Client {
+  readonly #ports: readonly number[];
+  readonly #token: string;
+  #opening: Promise<ApiConnection | undefined> | undefined;
+
+  constructor(ports: readonly number[], token = ADMIN_TOKEN) {
+    this.#ports = ports;
+    this.#token = token;
+  }
+
+  /** Returns the open connection, a new one, or undefined if no master listens. */
+  async connection(): Promise<ApiConnection | undefined> {
+    const opening = (this.#opening ??= this.#open());
+    const connection = await opening;
+    if (connection !== undefined && !connection.isClosed) return connection;
+    if (this.#opening === opening) this.#opening = undefined;
+    return connection === undefined ? undefined : this.connection();
+  }
+
+  /** The status is 0 if there was no response. */
+  async send(method: Method, path: string, body?: object): Promise<{ status: number; body: string }> {
+    return (await this.connection())?.fetch(method, path, body) ?? { status: 0, body: '' };
+  }
+
+  /** Returns undefined unless the request succeeds. */
+  async read<T>(path: string): Promise<T | undefined> {
+    const { status, body } = await this.send('GET', path);
+    return status === 200 ? (JSON.parse(body) as T) : undefined;
+  }
+
+  /** Repeats the request while the server is unavailable. Errors: Error if the object is rejected, or after a time. */
+  async create(path: string, object: object): Promise<void> {
+    for (const endMs = performance.now() + CREATE_MS; ; await pause(RETRY_MS)) {
+      const { status, body } = await this.send('POST', path, object);
+      if (status === 201 || status === 409) return;
+      // A server that has just started may reject requests until it has loaded the roles and namespaces.
+      if (status === 400 || status === 422 || performance.now() > endMs)
+        throw new Error(`POST ${path}: ${status} ${body}`);
+    }
+  }
+
+  async close(): Promise<void> {
+    (await this.#opening)?.close();
+  }
+
+  async #open(): Promise<ApiConnection | undefined> {
+    for (const port of this.#ports) {
+      const connection = await ApiConnection.open({ host: '127.0.0.1', port, token: this.#token }).catch(
+        () => undefined,
+      );
+      if (connection !== undefined) return connection;
+    }
+    return undefined;
+  }
+}
+
+const CREATE_MS = 600_000;
+const RETRY_MS = 100;
+
+/** Polls until `holds`. Returns the time at which it did, or undefined after `limitMs`. */
+export async function until(holds: () => Promise<boolean> | boolean, limitMs: number): Promise<number | undefined> {
+  for (const endMs = performance.now() + limitMs; performance.now() < endMs; await pause(RETRY_MS))
+    if (await holds()) return performance.now();
+  return undefined;
+}

@@ -1,0 +1,149 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { Client, tokenOf } from './client.ts';
+
+const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
+const RENEW_MS = 10_000;
+/** A failed call is repeated after one to two times this delay, as the first retry of client-go's reflector is. */
+const RETRY_MS = 800;
+const RESOURCES = { cpu: '32', memory: '256Gi', pods: '110' };
+
+interface ApiObject {
+  readonly metadata: { name?: string; namespace?: string; resourceVersion?: string; deletionTimestamp?: string };
+  readonly spec?: { readonly containers?: readonly { readonly name: string; readonly image: string }[] };
+  readonly status?: { readonly phase?: string; readonly conditions?: readonly object[] };
+}
+
+/**
+ * Makes a kubelet's requests with a node's identity on its own connection: it registers the node, renews its lease,
+ * watches the node, its Pods and the Services, reports each Pod as ready, and removes deleted ones.
+ */
+export class Kubelet {
+  readonly #name: string;
+  readonly #client: Client;
+  readonly #watching = new Set<string>();
+  /** Whether the lease has been renewed on the current connection. */
+  #isRenewed = false;
+  #lease: ApiObject | undefined;
+  #onDisconnect = (): void => undefined;
+
+  constructor(name: string, ports: readonly number[]) {
+    this.#name = name;
+    this.#client = new Client(ports, tokenOf(name));
+  }
+
+  /** Whether all three watches are open and the lease is renewed. */
+  get isConnected(): boolean {
+    return this.#watching.size === 3 && this.#isRenewed;
+  }
+
+  /** Registers the node, and then works until the thread ends. */
+  async start(): Promise<void> {
+    const name = this.#name;
+    const now = new Date().toISOString();
+    const ready = { type: 'Ready', status: 'True', lastHeartbeatTime: now, lastTransitionTime: now };
+    await this.#client.create('/api/v1/nodes', {
+      metadata: { name, labels: { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux' } },
+      status: { capacity: RESOURCES, allocatable: RESOURCES, conditions: [ready] },
+    });
+    await this.#client.create(LEASES, { metadata: { name }, spec: { holderIdentity: name, leaseDurationSeconds: 40 } });
+    void this.#keepLease();
+    void this.#follow(`/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`, (pod) => void this.#sync(pod));
+    void this.#follow(`/api/v1/nodes?fieldSelector=metadata.name%3D${name}`);
+    void this.#follow('/api/v1/services?fieldSelector=spec.clusterIP%21%3DNone');
+  }
+
+  async #keepLease(): Promise<void> {
+    for (let delayMs = Math.random() * RENEW_MS; ; delayMs = RENEW_MS) {
+      while (!(await this.#renew())) await backOff();
+      this.#isRenewed = true;
+      await new Promise<void>((resolve) => {
+        const timer = setTimeout(resolve, delayMs);
+        this.#onDisconnect = () => {
+          clearTimeout(timer);
+          resolve();
+        };
+      });
+    }
+  }
+
+  async #renew(): Promise<boolean> {
+    const path = `${LEASES}/${this.#name}`;
+    const lease = this.#lease ?? (await this.#client.read<ApiObject>(path));
+    if (lease === undefined) return false;
+    const renewTime = new Date().toISOString().replace('Z', '000Z');
+    const { status, body } = await this.#client.send('PUT', path, { ...lease, spec: { ...lease.spec, renewTime } });
+    this.#lease = status === 200 ? (JSON.parse(body) as ApiObject) : undefined;
+    return status === 200;
+  }
+
+  /** Lists, then watches. A broken watch resumes at its last version, and lists again only if that has expired. */
+  async #follow(path: string, onObject: (object: ApiObject) => void = () => undefined): Promise<void> {
+    for (let version: string | undefined; ; await backOff()) {
+      if (version === undefined) {
+        const list = await this.#client.read<ApiObject & { items: ApiObject[] }>(`${path}&resourceVersion=0`);
+        for (const item of list?.items ?? []) onObject(item);
+        version = list?.metadata.resourceVersion;
+      }
+      if (version !== undefined) version = await this.#watch(path, version, onObject);
+    }
+  }
+
+  /** Returns the version from which to continue, or undefined if the objects must be listed again. */
+  async #watch(path: string, from: string, onObject: (object: ApiObject) => void): Promise<string | undefined> {
+    const connection = await this.#client.connection();
+    if (connection === undefined) return from;
+    let version: string | undefined = from;
+    let rest = '';
+    const onData = (bytes: Buffer): void => {
+      const lines = (rest + bytes.toString('latin1')).split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines) {
+        const { type, object } = JSON.parse(line) as { type?: string; object?: ApiObject };
+        // Anything else is the Status of a rejected request.
+        if (object === undefined) continue;
+        version = type === 'ERROR' ? undefined : object.metadata.resourceVersion;
+        if (type === 'ADDED' || type === 'MODIFIED') onObject(object);
+      }
+    };
+    const onStatus = (code: number): void => void (code === 200 && this.#watching.add(path));
+    const url = `${path}&watch=true&allowWatchBookmarks=true&resourceVersion=${from}`;
+    const status = await new Promise((onEnd) => connection.request('GET', url, undefined, { onStatus, onData, onEnd }));
+    this.#watching.delete(path);
+    if (connection.isClosed && this.#isRenewed) {
+      this.#isRenewed = false;
+      this.#onDisconnect();
+    }
+    return status === 410 ? undefined : version;
+  }
+
+  /** A conflict needs no retry, because the watch delivers the newer Pod. */
+  async #sync(pod: ApiObject): Promise<void> {
+    const { namespace, name, deletionTimestamp } = pod.metadata;
+    if (deletionTimestamp === undefined && pod.status?.phase === 'Running') return;
+    const path = `/api/v1/namespaces/${namespace}/pods/${name}`;
+    for (; ; await backOff()) {
+      const { status } = await (deletionTimestamp === undefined
+        ? this.#client.send('PUT', `${path}/status`, running(pod))
+        : this.#client.send('DELETE', `${path}?gracePeriodSeconds=0`));
+      if (status === 200 || status === 404 || status === 409) return;
+    }
+  }
+}
+
+const backOff = (): Promise<void> => pause(RETRY_MS * (1 + Math.random()));
+
+function running(pod: ApiObject): object {
+  const now = new Date().toISOString();
+  const types = ['PodReadyToStartContainers', 'Initialized', 'ContainersReady', 'Ready'];
+  const conditions = types.map((type) => ({ type, status: 'True', lastTransitionTime: now }));
+  const containerStatuses = pod.spec?.containers?.map(({ name, image }) => ({
+    ...{ name, image, imageID: image, containerID: `bench://${pod.metadata.name}`, restartCount: 0 },
+    ...{ ready: true, started: true, state: { running: { startedAt: now } } },
+  }));
+  const status = {
+    ...pod.status,
+    ...{ phase: 'Running', hostIP: '192.0.2.1', podIP: '198.51.100.1', startTime: now, containerStatuses },
+    conditions: [...(pod.status?.conditions ?? []), ...conditions],
+  };
+  return { ...pod, status };
+}

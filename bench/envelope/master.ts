@@ -1,0 +1,130 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
+import { clientAt, KEELSON } from '../../test/kit/cluster.ts';
+import { type Running, start } from '../../test/kit/process.ts';
+import { ADMIN_TOKEN, Client, nodeName, tokenOf, until } from './client.ts';
+import type { Options, Side } from './options.ts';
+
+export interface MasterOptions extends Pick<Options, 'nodes' | 'profileFolder' | 'limitMs'> {
+  readonly side: Side;
+  /** Shared by all masters, and prepared by `writeCredentials`. */
+  readonly folder: string;
+  readonly storeUrls: readonly string[];
+  readonly port: number;
+}
+
+/** The delay before a program that has exited is restarted. */
+const RESTART_MS = 200;
+
+/** The programs of one master, without the store. Each is restarted when it exits, as by a service manager. */
+export class Master {
+  readonly #options: MasterOptions;
+  /** The API server is the first. */
+  #programs: Running[] = [];
+  #exits = 0;
+
+  constructor(options: MasterOptions) {
+    this.#options = options;
+  }
+
+  get pids(): readonly number[] {
+    return this.#programs.map(({ pid }) => pid);
+  }
+
+  /** Number of times that a program has exited without being killed by the benchmark. */
+  get exits(): number {
+    return this.#exits;
+  }
+
+  /** Resolves when the API server is ready. */
+  async start(): Promise<void> {
+    const { side, port, limitMs } = this.#options;
+    this.#programs = [];
+    this.#supervise(side === 'kubernetes' ? kubeApiserver(this.#options) : keelson(this.#options));
+    const client = new Client([port]);
+    const isReady = async (): Promise<boolean> => (await client.send('GET', '/readyz')).status === 200;
+    const readyMs = await until(async () => this.#programs[0]?.child.exitCode !== null || isReady(), limitMs);
+    await client.close();
+    if (readyMs === undefined || this.#programs[0]?.child.exitCode !== null)
+      throw new Error(`an API server did not become ready\n${this.#programs[0]?.errors().slice(-3000)}`);
+    if (side === 'kubernetes') for (const program of await kubeComponents(this.#options)) this.#supervise(program);
+  }
+
+  /** Kills the API server, which is then restarted. */
+  killApiServer(): void {
+    this.#programs[0]?.child.kill('SIGKILL');
+  }
+
+  /** Ends all programs until the next `start`. */
+  async stop(signal: NodeJS.Signals): Promise<void> {
+    await Promise.all(this.#programs.splice(0).map((program) => program.stop(signal)));
+  }
+
+  #supervise(spawn: () => Running, index = this.#programs.length): void {
+    const program = spawn();
+    this.#programs[index] = program;
+    program.child.once('exit', () => {
+      if (!program.child.killed) this.#exits++;
+      setTimeout(() => this.#programs[index] === program && this.#supervise(spawn, index), RESTART_MS);
+    });
+  }
+}
+
+/** Writes the tokens of the administrator and of each node, and the key of the service accounts. */
+export async function writeCredentials(folder: string, nodes: number): Promise<void> {
+  const names = Array.from({ length: nodes }, (_, i) => nodeName(i));
+  const lines = names.map((name) => `${tokenOf(name)},system:node:${name},${name},system:nodes\n`);
+  await writeFile(join(folder, 'tokens'), `${ADMIN_TOKEN},admin,admin,system:masters\n${lines.join('')}`);
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  await writeFile(join(folder, 'sa.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
+}
+
+const apiServerFlags = ({ storeUrls, folder, port }: MasterOptions): readonly string[] => [
+  ...[`--etcd-servers=${storeUrls.join(',')}`, `--token-auth-file=${join(folder, 'tokens')}`],
+  ...['--bind-address=127.0.0.1', `--secure-port=${port}`, `--cert-dir=${join(folder, 'certs')}`],
+  '--authorization-mode=Node,RBAC',
+];
+
+function keelson(options: MasterOptions): () => Running {
+  const { side, nodes, profileFolder } = options;
+  const args = [
+    ...(profileFolder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileFolder}`]),
+    ...[KEELSON, 'apiserver', ...apiServerFlags(options), '--controllers=*,workloads'],
+    `--simulated-nodes=${side === 'simulated' ? nodes : 0}`,
+  ];
+  return () => start(process.execPath, args, { env: PROCESS_SETTINGS });
+}
+
+function kubeApiserver(options: MasterOptions): () => Running {
+  const key = join(options.folder, 'sa.key');
+  const args = [
+    ...apiServerFlags(options),
+    ...['--advertise-address=192.0.2.10', '--service-cluster-ip-range=10.0.0.0/24'],
+    ...['--service-account-issuer=https://kubernetes.default.svc', `--service-account-signing-key-file=${key}`],
+    `--service-account-key-file=${key}`,
+  ];
+  return () => start(programPath('kube-apiserver'), args);
+}
+
+async function kubeComponents({ folder, port }: MasterOptions): Promise<readonly (() => Running)[]> {
+  const path = join(folder, `kubeconfig-${port}`);
+  const kubeconfig = {
+    clusters: [{ name: 'own', cluster: { server: `https://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true } }],
+    users: [{ name: 'own', user: { token: ADMIN_TOKEN } }],
+    contexts: [{ name: 'own', context: { cluster: 'own', user: 'own' } }],
+    'current-context': 'own',
+  };
+  await writeFile(path, JSON.stringify({ apiVersion: 'v1', kind: 'Config', ...kubeconfig }));
+  const common = [`--kubeconfig=${path}`, '--secure-port=0', '--kube-api-qps=5000', '--kube-api-burst=5000'];
+  const workers = ['--concurrent-deployment-syncs=20', '--concurrent-replicaset-syncs=20'];
+  return [
+    () => start(programPath('kube-controller-manager'), [...common, ...workers]),
+    () => start(programPath('kube-scheduler'), common),
+  ];
+}
+
+/** Returns the path of a program that the acceptance tests use. */
+const programPath = (name: string): string =>
+  process.env[`KEELSON_TEST_${name.toUpperCase().replaceAll('-', '_')}`] ?? clientAt(`conda/bin/${name}`);

@@ -1,0 +1,71 @@
+import { parseArgs } from 'node:util';
+import { UsageError } from '../options.ts';
+
+/** The control planes that can be measured, with their headings. */
+export const SIDES = {
+  simulated: 'Keelson, simulated nodes',
+  keelson: 'Keelson, kubelet clients',
+  kubernetes: 'Kubernetes, kubelet clients',
+} as const;
+export type Side = keyof typeof SIDES;
+
+export interface Options {
+  readonly sides: readonly Side[];
+  readonly nodes: number;
+  readonly pods: number;
+  /** The limit for each phase. */
+  readonly limitMs: number;
+  /** 0: measure the table instead. */
+  readonly soakMs: number;
+  readonly killEveryMs: number;
+  readonly profileFolder: string | undefined;
+}
+
+export const HELP = `keelson bench envelope: one master at Kubernetes' full size, beside etcd and Kubernetes' own programs
+
+  npm run bench -- envelope [FLAGS]
+
+  --nodes N             number of nodes (5000)
+  --pods N              number of Pods, in Deployments of 100 (150000)
+  --sides NAMES         any of ${Object.keys(SIDES).join(', ')} (all; with --soak: simulated)
+  --limit SECONDS       time after which a phase ends; filling continues with the size that it has reached (900)
+  --soak MINUTES        instead of the table: run rollouts on two masters, and kill one of them periodically
+  --kill-every MINUTES  the interval between the kills of a soak (3)
+  --profile DIR         only fill, and write CPU profiles of Keelson's API server and its threads to DIR
+`;
+
+const TEXT = { type: 'string' } as const;
+const FLAGS = { nodes: TEXT, pods: TEXT, sides: TEXT, limit: TEXT, soak: TEXT, 'kill-every': TEXT, profile: TEXT };
+
+/** Returns undefined for --help. Errors: UsageError. */
+export function optionsOf(args: readonly string[]): Options | undefined {
+  if (args.includes('--help')) return undefined;
+  const values = parse(args);
+  const positive = (name: keyof typeof FLAGS, fallback: number): number => {
+    const value = values[name] === undefined ? undefined : Number(values[name]);
+    if (value !== undefined && !(value > 0 && Number.isFinite(value)))
+      throw new UsageError(`--${name} must be a positive number`);
+    return value ?? fallback;
+  };
+  const soakMs = positive('soak', 0) * 60_000;
+  const names = values.sides?.split(',') ?? (soakMs > 0 ? ['simulated'] : Object.keys(SIDES));
+  const sides = names.filter((name): name is Side => Object.hasOwn(SIDES, name));
+  if (sides.length < names.length) throw new UsageError(`--sides takes ${Object.keys(SIDES).join(', ')}`);
+  return {
+    sides,
+    nodes: Math.ceil(positive('nodes', 5_000)),
+    pods: Math.ceil(positive('pods', 150_000)),
+    limitMs: positive('limit', 900) * 1000,
+    soakMs,
+    killEveryMs: positive('kill-every', 3) * 60_000,
+    profileFolder: values.profile,
+  };
+}
+
+function parse(args: readonly string[]): { readonly [Name in keyof typeof FLAGS]?: string } {
+  try {
+    return parseArgs({ args: [...args], options: FLAGS }).values;
+  } catch (error) {
+    throw new UsageError(error instanceof Error ? error.message : String(error));
+  }
+}

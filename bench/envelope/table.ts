@@ -1,0 +1,100 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { until } from './client.ts';
+import { deploy, fill } from './deployments.ts';
+import type { Options } from './options.ts';
+import type { ControlPlane } from './plane.ts';
+
+/** Records one row of a side's column. */
+export type Report = (row: string, figure: string) => void;
+
+const PROGRESS_MS = 15_000;
+/** A standby gets as long as a restarted master needed, and this much more, to load the cluster. */
+const STANDBY_MS = 5_000;
+
+export const seconds = (ms: number): string => `${(ms / 1000).toFixed(ms < 10_000 ? 2 : 0)} s`;
+export const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6).toLocaleString('en')} MB`;
+const since = (startMs: number, endMs: number | undefined): string =>
+  endMs === undefined ? 'not in time' : seconds(endMs - startMs);
+
+/** Measures one side's column. */
+export async function measureColumn(plane: ControlPlane, options: Options, report: Report): Promise<void> {
+  await measureFilling(plane, options, report);
+  if (options.profileFolder !== undefined) return;
+  await measureList(plane, report);
+  const [first, second] = plane.masters;
+  const restartMs = await measureKill(
+    plane,
+    { ...options, name: 'after-restart', kill: () => first.killApiServer() },
+    (row, figure) => report(`API server killed and restarted: ${row}`, figure),
+  );
+  await second.start();
+  await pause(restartMs + STANDBY_MS);
+  await measureKill(
+    plane,
+    { ...options, name: 'after-failover', kill: () => void first.stop('SIGKILL') },
+    (row, figure) => report(`master killed, with a standby: ${row}`, figure),
+  );
+  report('programs that exited by themselves', String(first.exits + second.exits));
+}
+
+/** Fills the cluster. Returns the number of ready Pods. */
+export async function measureFilling(plane: ControlPlane, options: Options, report: Report): Promise<number> {
+  const { client, probe } = plane;
+  const [before, startMs] = [plane.usage(), performance.now()];
+  let loggedMs = startMs;
+  probe.take();
+  const ready = await fill(client, options, (count) => {
+    if (performance.now() < loggedMs + PROGRESS_MS) return;
+    loggedMs = performance.now();
+    const { masters, store } = plane.usage();
+    const memory = `${megabytes(masters.residentBytes)} + ${megabytes(store.residentBytes)}`;
+    process.stderr.write(`  ${since(startMs, loggedMs)}: ${count} Pods are ready, ${memory}\n`);
+  });
+  const elapsedMs = performance.now() - startMs;
+  const [{ masters, store }, { p99Ms, maxMs, rejected }] = [plane.usage(), probe.take()];
+  const perPod = (cpuSeconds: number): string => `${((1000 * cpuSeconds) / ready).toFixed(2)} ms`;
+  report('ready Pods', ready.toLocaleString('en'));
+  report('Pods made ready per second', ((1000 * ready) / elapsedMs).toFixed(0));
+  report('CPU per Pod: master', perPod(masters.cpuSeconds - before.masters.cpuSeconds));
+  report('CPU per Pod: store', perPod(store.cpuSeconds - before.store.cpuSeconds));
+  report('small read while filling: p99', seconds(p99Ms));
+  report('small read while filling: longest', seconds(maxMs));
+  report('small read while filling: rejected', String(rejected));
+  report('memory without Pods: master and store', megabytes(before.masters.residentBytes + before.store.residentBytes));
+  report('memory when full: master and store', megabytes(masters.residentBytes + store.residentBytes));
+  report('memory when full: store', megabytes(store.residentBytes));
+  report('disk when full', megabytes(await plane.diskBytes()));
+  return ready;
+}
+
+async function measureList({ client, probe }: ControlPlane, report: Report): Promise<void> {
+  probe.take();
+  const startMs = performance.now();
+  const { status } = await client.send('GET', '/api/v1/pods?fieldSelector=status.phase%3DFailed');
+  report('list of Pods by `status.phase`', status === 200 ? since(startMs, performance.now()) : `status ${status}`);
+  report('longest small read during that list', seconds(probe.take().maxMs));
+}
+
+/** Returns the time until the control plane had recovered. */
+async function measureKill(
+  { client, probe, areKubeletsConnected }: ControlPlane,
+  { name, kill, limitMs }: { readonly name: string; readonly kill: () => void; readonly limitMs: number },
+  report: Report,
+): Promise<number> {
+  probe.take();
+  const startMs = performance.now();
+  kill();
+  const reconnected = async (areConnected: () => Promise<boolean>): Promise<number | undefined> => {
+    await until(async () => !(await areConnected()), limitMs);
+    return until(areConnected, limitMs);
+  };
+  const [{ acceptedMs, readyMs }, connectedMs] = await Promise.all([
+    deploy(client, name, limitMs),
+    areKubeletsConnected && reconnected(areKubeletsConnected),
+  ]);
+  report('a write is accepted', since(startMs, acceptedMs));
+  report('a new Deployment is ready', since(startMs, readyMs));
+  report('all kubelets have reconnected', areKubeletsConnected === undefined ? '–' : since(startMs, connectedMs));
+  report('longest stall of the small read', seconds(probe.take().maxMs));
+  return performance.now() - startMs;
+}
