@@ -41,15 +41,15 @@ function simulation({ simulatedNodes: count, simulationFile }: WorkloadSettings)
 function measured({ informers, clock }: ApiClient): Measured {
   return {
     pods: async () => {
-      const pods = informers.of(pod);
-      await pods?.cache.ready();
-      return pods?.list() ?? [];
+      const pods = informers.of(pod)?.cache;
+      await pods?.ready();
+      return pods?.listReadable() ?? [];
     },
     nodes: async () => {
       const nodes = informers.of(node)?.cache;
       await nodes?.ready();
       return nodes?.list() ?? [];
     },
-    now: () => clock.wallMs(),
+    clock,
   };
 }

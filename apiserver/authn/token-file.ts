@@ -1,4 +1,4 @@
-import { hash, timingSafeEqual } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { UserInfo } from '../request.ts';
 import { type AuthenticationResult, type Authenticator, apiAudiencesAmong, type Credentials } from './authenticator.ts';
 
@@ -7,27 +7,20 @@ export class TokenFileError extends Error {
   override readonly name = 'TokenFileError';
 }
 
-interface Entry {
-  readonly digest: Buffer;
-  readonly user: UserInfo;
-}
-
-const digestOf = (token: string): Buffer => hash('sha256', token, 'buffer');
+const digestOf = (token: string): string => hash('sha256', token, 'hex');
 
 /**
  * Static tokens: lines of `token,user,uid,"group1,group2"` (CSV as kube-apiserver's --token-auth-file). Only digests
- * are kept, and every one is compared, in constant time: neither timing nor the process's memory reveals a token. A
- * static token is valid only for `apiAudiences`, or for any audience if that is absent. Errors: TokenFileError.
+ * are kept and compared, so neither timing nor the process's memory reveals a token. A static token is valid only for
+ * `apiAudiences`, or for any audience if that is absent. Errors: TokenFileError.
  */
 export function tokenFileAuthenticator(csv: string, path: string, apiAudiences?: readonly string[]): Authenticator {
-  const entries = parseTokenFile(csv, path);
+  const users = parseTokenFile(csv, path);
   return {
     name: 'token-file',
     async authenticate(credentials: Credentials, audiences: readonly string[]): Promise<AuthenticationResult> {
       if (credentials.bearerToken === undefined) return { type: 'none' };
-      const digest = digestOf(credentials.bearerToken);
-      let found: UserInfo | undefined;
-      for (const entry of entries) if (timingSafeEqual(entry.digest, digest)) found = entry.user;
+      const found = users.get(digestOf(credentials.bearerToken));
       if (found === undefined) return { type: 'none' };
       const good = apiAudiencesAmong(audiences, apiAudiences);
       return good === undefined ? { type: 'none' } : { type: 'user', user: found, audiences: good };
@@ -35,9 +28,9 @@ export function tokenFileAuthenticator(csv: string, path: string, apiAudiences?:
   };
 }
 
-function parseTokenFile(csv: string, path: string): readonly Entry[] {
-  const entries: Entry[] = [];
-  const seen = new Set<string>();
+/** Returns the users by the digests of their tokens. */
+function parseTokenFile(csv: string, path: string): ReadonlyMap<string, UserInfo> {
+  const users = new Map<string, UserInfo>();
   for (const { line, fields } of parseCsv(csv, path)) {
     const fault = (why: string): TokenFileError => new TokenFileError(`token file '${path}' ${why} in line ${line}`);
     if (fields.length < 3)
@@ -48,12 +41,11 @@ function parseTokenFile(csv: string, path: string): readonly Entry[] {
     if (TITLES.every((title, column) => title.test(fields[column] ?? '')))
       throw fault('must have no column titles, found some');
     const digest = digestOf(token);
-    if (seen.has(digest.toString('hex'))) throw fault('repeats a token');
-    seen.add(digest.toString('hex'));
+    if (users.has(digest)) throw fault('repeats a token');
     const names = groups.split(',').map((group) => group.trim());
-    entries.push({ digest, user: { name, uid, groups: names.filter((group) => group !== ''), extra: {} } });
+    users.set(digest, { name, uid, groups: names.filter((group) => group !== ''), extra: {} });
   }
-  return entries;
+  return users;
 }
 
 const TITLES = [/^(?:bearer[ _-]?)?tokens?$/i, /^(?:user[ _-]?)?(?:name)?$/i, /^(?:user[ _-]?)?u?id$/i];

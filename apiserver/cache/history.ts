@@ -8,7 +8,7 @@ import type { CacheEvent } from './types.ts';
 export class History {
   #events: CacheEvent[] = [];
   #times: number[] = [];
-  /** Events before this index are already dropped. The arrays are compacted when half of their entries are. */
+  /** Events before this index are already dropped. The arrays are compacted when an eighth of their entries are. */
   #head = 0;
   #bytes = 0;
   #start: number;
@@ -61,7 +61,7 @@ export class History {
       this.#bytes -= dropped.object.bytes.length;
       this.#head++;
     }
-    if (this.#head > 1024 && this.#head > this.#events.length / 2) {
+    if (this.#head > 1024 && this.#head > this.#events.length / 8) {
       this.#events = this.#events.slice(this.#head);
       this.#times = this.#times.slice(this.#head);
       this.#head = 0;

@@ -15,6 +15,12 @@ export interface Change<T> {
   readonly before: T | undefined;
 }
 
+/**
+ * Returns the value by which an object is found, if any. The function identifies the index, so it must be a constant.
+ * An index is built on first use, and then kept up to date.
+ */
+export type Index<T> = (object: T) => string | undefined;
+
 /** The informers that all controllers of a server share. */
 export interface Informers {
   /** Returns undefined when the server does not serve the kind. */
@@ -28,6 +34,8 @@ export interface Informer<T extends Stored> {
   list(namespace?: string): readonly T[];
   /** Returns the objects whose controlling owner has this uid. */
   controlledBy(uid: string): readonly T[];
+  /** Returns the objects for which `index` returns `value`. */
+  indexed(index: Index<T>, value: string): readonly T[];
   /** Calls `listener` after each change has been applied. Returns a function that unsubscribes. */
   listen(listener: (change: Change<T>) => void): () => void;
   /** The same objects before decoding, for controllers that need only names and labels. */

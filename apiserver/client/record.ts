@@ -3,7 +3,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { Namespace } from '../api/core/namespace.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { Shape } from '../scheme/shapes.ts';
-import type { Stored } from './informer.ts';
+import type { Index, Stored } from './informer.ts';
 import type { Key, Watch } from './watches.ts';
 
 /** One controller: the changes that trigger it, and its work for one object. */
@@ -40,6 +40,8 @@ export interface Tools {
   list<T extends Stored>(shape: Shape<T>, namespace?: string): readonly T[];
   /** Returns the objects whose controlling owner is `owner`. */
   controlledBy<T extends Stored>(shape: Shape<T>, owner: Stored): readonly T[];
+  /** Returns the objects of all namespaces for which `index` returns `value`. */
+  indexed<T extends Stored>(shape: Shape<T>, index: Index<T>, value: string): readonly T[];
   /** Returns the objects of a namespace that have no controlling owner. */
   orphans<T extends Stored>(shape: Shape<T>, namespace: string): readonly T[];
   /** Waits until the caches of these kinds contain everything that was committed before the call. */

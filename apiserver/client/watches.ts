@@ -37,9 +37,19 @@ export const each = <T extends Stored>(shape: Shape<T>): Watch => related(shape,
  * Watches objects of another kind. `keysOf` returns the keys that an object affects, and is called with its state
  * before and after each change.
  */
-export function related<T extends Stored>(
+export const related = <T extends Stored>(shape: Shape<T>, keysOf: KeysOf<T>): Watch =>
+  watchOf(shape, keysOf, { addsExisting: true });
+
+/** Like `related`, but skips the objects that exist at the start, for a controller whose `each` adds all its keys. */
+export const changesOf = <T extends Stored>(shape: Shape<T>, keysOf: KeysOf<T>): Watch =>
+  watchOf(shape, keysOf, { addsExisting: false });
+
+type KeysOf<T> = (object: T, caches: Informers, change: Change<T>) => Iterable<Key>;
+
+function watchOf<T extends Stored>(
   shape: Shape<T>,
-  keysOf: (object: T, caches: Informers, change: Change<T>) => Iterable<Key>,
+  keysOf: KeysOf<T>,
+  { addsExisting }: { readonly addsExisting: boolean },
 ): Watch {
   return (caches) => {
     const cache = caches.of(shape);
@@ -56,7 +66,7 @@ export function related<T extends Stored>(
           for (const key of keys.values()) add(key);
         };
         const stop = cache.listen(onChange);
-        for (const object of cache.list())
+        for (const object of addsExisting ? cache.list() : [])
           for (const key of keysOf(object, caches, { now: object, before: undefined })) add(key);
         return stop;
       },
@@ -120,7 +130,7 @@ export const together = <T extends Stored>(shape: Shape<T>): Watch => relatedByN
 
 /**
  * Watches the objects that objects of `owner` own, and the orphans that they may adopt. `selectorOf` returns an owner's
- * label selector.
+ * label selector. Use it together with `each(owner)`.
  */
 export function ownedBy<O extends Stored, D extends Stored>(
   owner: Shape<O>,
@@ -128,7 +138,7 @@ export function ownedBy<O extends Stored, D extends Stored>(
   selectorOf: (owner: O) => LabelSelector | undefined | null = () => undefined,
 ): Watch {
   const gvk = owner.groupVersionKinds?.[0];
-  return related(dependent, ({ metadata }, caches) => {
+  return changesOf(dependent, ({ metadata }, caches) => {
     const namespace = metadata.namespace ?? '';
     const reference = metadata.ownerReferences?.find(({ controller }) => controller === true);
     if (reference !== undefined) {

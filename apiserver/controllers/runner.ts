@@ -1,7 +1,7 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { isConflict, isNotFound } from '../client/calls.ts';
-import type { Stored } from '../client/informer.ts';
+import type { Index, Stored } from '../client/informer.ts';
 import type { ControllerRecord, CreateOptions, EventFacts, EventSubject, New, Tools } from '../client/record.ts';
 import { type Key, keyText, textKey } from '../client/watches.ts';
 import { notFound } from '../errors.ts';
@@ -43,9 +43,16 @@ export function controllerOf(record: ControllerRecord, services: RunnerServices)
       });
       record.begin?.();
       const { gatherMs } = record;
-      const add = (key: Key): void =>
-        gatherMs === undefined ? queue.add(keyText(key)) : queue.addAfter(keyText(key), gatherMs);
+      let existing: Set<string> | undefined = new Set();
+      const add = (key: Key): void => {
+        if (gatherMs !== undefined) queue.addAfter(keyText(key), gatherMs);
+        else if (existing !== undefined) existing.add(keyText(key));
+        else queue.add(keyText(key));
+      };
       const stops = sources.map((source) => source.start(add));
+      const keys = existing;
+      existing = undefined;
+      queue.addExisting(keys);
       return async () => {
         for (const stop of stops) stop();
         await queue.close();
@@ -100,6 +107,10 @@ class Workbench implements Tools {
 
   controlledBy<T extends Stored>(shape: Shape<T>, owner: Stored): readonly T[] {
     return this.#complete(shape, owner.metadata.namespace).controlledBy(owner.metadata.uid ?? '');
+  }
+
+  indexed<T extends Stored>(shape: Shape<T>, index: Index<T>, value: string): readonly T[] {
+    return this.#complete(shape).indexed(index, value);
   }
 
   orphans<T extends Stored>(shape: Shape<T>, namespace: string): readonly T[] {

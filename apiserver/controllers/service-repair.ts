@@ -1,4 +1,5 @@
 import type { Clock } from '../../io/interfaces.ts';
+import { Pacer } from '../../io/pacer.ts';
 import { addressOf, belongsTo, type ClusterIps, MANAGED_BY, type Owner } from '../allocation/cluster-ips.ts';
 import type { NodePorts } from '../allocation/node-ports.ts';
 import { allPortsOf } from '../allocation/port-requests.ts';
@@ -8,6 +9,7 @@ import { services as serviceKind } from '../api/core/service-kind.ts';
 import { formatIp, parseIp } from '../api/meta/ip.ts';
 import type { IPAddress } from '../api/networking/ip-address.ts';
 import { ipAddresses } from '../api/networking/ip-address-kind.ts';
+import type { CachedObject } from '../cache/types.ts';
 import { isAlreadyThere, unless } from '../client/calls.ts';
 import { type ControllerRecord, defineController } from '../client/record.ts';
 import { atStart } from '../client/watches.ts';
@@ -45,11 +47,17 @@ export class ServiceRepair {
     const usedPorts = await this.#ports.used();
     // Read the addresses first, so that a Service that allocates one later is still found among the Services.
     await taken.waitFresh();
-    const addresses = taken.list().map((cached) => cached.object() as IPAddress);
+    const addresses = await this.#decode<IPAddress>(taken.list());
     await held.waitFresh();
-    const services = held.list().map((cached) => cached.object() as Service);
+    const services = await this.#decode<Service>(held.list());
     await this.#repairAddresses(services, addresses);
     await this.#repairPorts(services, usedPorts);
+  }
+
+  async #decode<T>(objects: readonly CachedObject[]): Promise<readonly T[]> {
+    const decoded: T[] = [];
+    await new Pacer(this.#clock).each(objects, (cached) => decoded.push(cached.object() as T));
+    return decoded;
   }
 
   async #repairAddresses(services: readonly Service[], addresses: readonly IPAddress[]): Promise<void> {

@@ -1,5 +1,5 @@
 import type { ResourceCache } from '../cache/types.ts';
-import type { Change, EncodedObject, EncodedObjects, Informer, Informers, Stored } from '../client/informer.ts';
+import type { Change, EncodedObject, EncodedObjects, Index, Informer, Informers, Stored } from '../client/informer.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Shape } from '../scheme/shapes.ts';
@@ -12,25 +12,22 @@ export interface ObjectSource
   get(namespace: string, name: string): EncodedObject | undefined;
 }
 
-/** One kind as all controllers of a server see it: the watch cache, with an index by controlling owner. Objects are frozen. */
+/** One kind as all controllers of a thread see it: its objects, with indexes. Objects are frozen. */
 export class SharedCache<T extends Stored> implements Informer<T> {
   readonly resource: ResourceName;
   readonly cache: ObjectSource;
-  /** Objects by the uid of their controlling owner, '' for those without one; then by path. */
-  readonly #byOwner = new Map<string, Map<string, EncodedObject>>();
-  /** A cache's initial state produces no events, so the index is built from it on first use or on the first event. */
-  #isIndexed = false;
+  readonly #indexes = new Map<Index<T>, Map<string, Set<EncodedObject>>>();
   readonly #listeners = new Set<(change: Change<T>) => void>();
 
   constructor({ group, version, plural }: ResourceName, cache: ObjectSource) {
     this.resource = { group, version, plural };
     this.cache = cache;
-    // Update the index before notifying listeners, so that controllers always see it consistent with the cache.
+    // Update the indexes before notifying listeners, so that controllers always see them consistent with the cache.
     cache.subscribe((events) => {
-      if (!this.#index())
+      for (const [index, groups] of this.#indexes)
         for (const { type, object, previous } of events) {
-          if (previous !== undefined) this.#remove(previous);
-          if (type !== 'DELETED') this.#add(object);
+          if (previous !== undefined) leave(groups, index(as<T>(previous)), previous);
+          if (type !== 'DELETED') join(groups, index(as<T>(object)), object);
         }
       if (this.#listeners.size === 0) return;
       for (const { type, object, previous } of events) {
@@ -52,15 +49,24 @@ export class SharedCache<T extends Stored> implements Informer<T> {
 
   /** Returns the objects whose controlling owner has this uid. */
   controlledBy(uid: string): readonly T[] {
-    this.#index();
-    return [...(this.#byOwner.get(uid)?.values() ?? [])].map((object) => as<T>(object));
+    return this.indexed(byController, uid);
   }
 
   /** Returns the objects of a namespace that no controller owns. */
   orphans(namespace: string): readonly T[] {
-    this.#index();
-    const all = [...(this.#byOwner.get('')?.values() ?? [])];
-    return all.filter((object) => object.namespace === namespace).map((object) => as<T>(object));
+    return this.indexed(byController, orphansIn(namespace));
+  }
+
+  indexed(index: Index<T>, value: string): readonly T[] {
+    let groups = this.#indexes.get(index);
+    if (groups === undefined) {
+      // A cache's initial state produces no events, so an index that was built before it would stay incomplete.
+      if (this.cache.revision === 0) return [];
+      groups = new Map();
+      for (const object of this.cache.listReadable()) join(groups, index(as<T>(object)), object);
+      this.#indexes.set(index, groups);
+    }
+    return [...(groups.get(value) ?? [])].map((object) => as<T>(object));
   }
 
   /** Calls the listener after each change is in the cache. Returns a function that unsubscribes. */
@@ -68,43 +74,27 @@ export class SharedCache<T extends Stored> implements Informer<T> {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
+}
 
-  /** Builds the index once, from a filled cache. Reports whether it did. */
-  #index(): boolean {
-    if (this.#isIndexed || this.cache.revision === 0) return false;
-    this.#isIndexed = true;
-    for (const object of this.cache.listReadable()) this.#add(object);
-    return true;
-  }
+function join(groups: Map<string, Set<EncodedObject>>, value: string | undefined, object: EncodedObject): void {
+  if (value !== undefined) groups.set(value, (groups.get(value) ?? new Set<EncodedObject>()).add(object));
+}
 
-  #add(object: EncodedObject): void {
-    const owner = controllerUid(object);
-    let owned = this.#byOwner.get(owner);
-    if (owned === undefined) {
-      owned = new Map();
-      this.#byOwner.set(owner, owned);
-    }
-    owned.set(`${object.namespace}/${object.name}`, object);
-  }
-
-  #remove(object: EncodedObject): void {
-    const owner = controllerUid(object);
-    const owned = this.#byOwner.get(owner);
-    owned?.delete(`${object.namespace}/${object.name}`);
-    if (owned?.size === 0) this.#byOwner.delete(owner);
-  }
+function leave(groups: Map<string, Set<EncodedObject>>, value: string | undefined, object: EncodedObject): void {
+  if (value === undefined) return;
+  const group = groups.get(value);
+  group?.delete(object);
+  if (group?.size === 0) groups.delete(value);
 }
 
 /** Built-in kinds are decoded by their shape before they are stored, so the cast is safe. */
 const as = <T>(object: EncodedObject): T => object.object() as unknown as T;
 
-const CONTROLLER_MARK = Buffer.from('"controller":true');
+/** No uid contains a slash. */
+const orphansIn = (namespace: string): string => `${namespace}/`;
 
-/** Returns '' if there is no controlling owner. Most such objects need not be decoded. */
-function controllerUid(object: EncodedObject): string {
-  if ('bytes' in object && Buffer.isBuffer(object.bytes) && !object.bytes.includes(CONTROLLER_MARK)) return '';
-  return as<Stored>(object).metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? '';
-}
+const byController: Index<Stored> = ({ metadata: { ownerReferences, namespace = '' } }) =>
+  ownerReferences?.find(({ controller }) => controller === true)?.uid ?? orphansIn(namespace);
 
 /** Returns the objects of a kind, or undefined if it is not served. */
 type OpenKind = (

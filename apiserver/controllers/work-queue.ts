@@ -1,19 +1,27 @@
 import type { Clock } from '../../io/interfaces.ts';
+import { Pacer } from '../../io/pacer.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import type { QueueCounts } from './queue-metrics.ts';
 
 /**
  * A queue of keys to reconcile. A key is queued once however often it is added, is never processed concurrently, is
  * processed again if it was added during processing, and is retried with backoff on failure. Its size is bounded by the
- * number of distinct keys.
+ * number of distinct keys. A long queue is processed in slices, also if the work never waits.
  */
 export class WorkQueue {
   readonly #work: (key: string) => Promise<void>;
   readonly #onFailure: (key: string, error: unknown) => void;
   readonly #concurrency: number;
   readonly #counts: QueueCounts | undefined;
-  readonly #waiting = new Set<string>();
+  readonly #waiting = new Line();
+  /** The keys that existed at the start. They take turns with the others, so that a change need not wait for all. */
+  readonly #existing = new Line();
   readonly #active = new Set<string>();
+  /** Active keys that were added again. */
+  readonly #repeated = new Set<string>();
+  readonly #pacer: Pacer;
+  #isPaused = false;
+  #prefersExisting = false;
   readonly #failures = new Map<string, number>();
   readonly #clock: Clock;
   readonly #timers = new Map<string, { readonly dueMs: number; readonly cancel: () => void }>();
@@ -34,12 +42,23 @@ export class WorkQueue {
     this.#concurrency = options.concurrency ?? CONTROLLER_LIMITS.concurrency;
     this.#counts = options.counts;
     this.#clock = options.clock;
+    this.#pacer = new Pacer(options.clock);
   }
 
   add(key: string): void {
     if (this.#closed) return;
-    if (!this.#waiting.has(key)) this.#counts?.added(key);
-    this.#waiting.add(key);
+    if (!this.#existing.keys.delete(key) && !this.#waiting.keys.has(key) && !this.#repeated.has(key))
+      this.#counts?.added(key);
+    (this.#active.has(key) ? this.#repeated : this.#waiting.keys).add(key);
+    if (!this.#isPaused) this.#pump();
+  }
+
+  /** Adds the keys of existing objects to a new queue. */
+  addExisting(keys: Iterable<string>): void {
+    for (const key of keys) {
+      this.#counts?.added(key);
+      this.#existing.keys.add(key);
+    }
     this.#pump();
   }
 
@@ -62,7 +81,7 @@ export class WorkQueue {
   /** Stops accepting keys, and resolves when the work in progress has finished. */
   async close(): Promise<void> {
     this.#closed = true;
-    this.#waiting.clear();
+    for (const keys of [this.#waiting.keys, this.#existing.keys, this.#repeated]) keys.clear();
     this.#counts?.cleared();
     for (const { cancel } of this.#timers.values()) cancel();
     this.#timers.clear();
@@ -70,14 +89,28 @@ export class WorkQueue {
   }
 
   #pump(): void {
-    for (const key of this.#waiting) {
-      if (this.#active.size >= this.#concurrency) return;
-      if (this.#active.has(key)) continue;
-      this.#waiting.delete(key);
+    while (this.#active.size < this.#concurrency) {
+      this.#prefersExisting = !this.#prefersExisting;
+      const key =
+        (this.#prefersExisting ? this.#existing.take() : undefined) ?? this.#waiting.take() ?? this.#existing.take();
+      if (key === undefined) return;
       this.#active.add(key);
       this.#counts?.started(key);
       void this.#run(key);
     }
+  }
+
+  #continue(): void {
+    if (this.#isPaused || this.#waiting.keys.size + this.#existing.keys.size === 0) return;
+    if (!this.#pacer.isDue()) {
+      this.#pump();
+      return;
+    }
+    this.#isPaused = true;
+    void this.#pacer.pause().then(() => {
+      this.#isPaused = false;
+      this.#pump();
+    });
   }
 
   async #run(key: string): Promise<void> {
@@ -95,7 +128,21 @@ export class WorkQueue {
     }
     this.#active.delete(key);
     this.#counts?.ended(key, hasFailed);
-    if (!this.#closed) this.#pump();
+    if (this.#repeated.delete(key)) this.#waiting.keys.add(key);
+    if (!this.#closed) this.#continue();
     else if (this.#active.size === 0) for (const resolve of this.#idle.splice(0)) resolve();
+  }
+}
+
+/** Distinct keys in the order in which they were added. */
+class Line {
+  readonly keys = new Set<string>();
+  /** A new iterator would pass the places of all removed keys again. This one never reaches the end. */
+  readonly #front = this.keys.values();
+
+  take(): string | undefined {
+    const key = this.keys.size === 0 ? undefined : this.#front.next().value;
+    if (key !== undefined) this.keys.delete(key);
+    return key;
   }
 }

@@ -98,3 +98,17 @@ function metadataAt(bytes: Buffer): number {
   const versionEnd = skipValue(bytes, kindEnd + API_VERSION.length - 1) - 1;
   return startsWithAt(bytes, METADATA, versionEnd + 2) ? versionEnd + 2 : -1;
 }
+
+const MANAGERS = ',"managedFields":';
+
+/**
+ * Returns the JSON of a served object, or of a `part` that contains its metadata, without managedFields. That field is
+ * never the first of the metadata, which is the resourceVersion.
+ */
+export function textWithoutManagers(served: Buffer, part: Span = { start: 0, end: served.length }): string {
+  const span = findProperty(served, metadataStart(served), 'managedFields');
+  if (span === undefined) return served.toString('utf8', part.start, part.end);
+  return (
+    served.toString('utf8', part.start, span.start - MANAGERS.length) + served.toString('utf8', span.end, part.end)
+  );
+}

@@ -4,10 +4,13 @@ import { SIMULATED } from '../../apiserver/api/core/simulated-node.ts';
 import { defineKind } from '../../apiserver/api/define-kind.ts';
 import type { ComputedKind } from '../../apiserver/client/api-client.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
+import type { EncodedObject } from '../../apiserver/client/informer.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import { type ObjectMeta, objectMeta } from '../../apiserver/scheme/meta-v1.ts';
 import { formatQuantity } from '../../apiserver/scheme/quantity.ts';
 import { kind, list, map, message, shape, text, time } from '../../apiserver/scheme/shapes.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { Pacer } from '../../io/pacer.ts';
 import { simulatedUsage } from './usage.ts';
 
 /**
@@ -37,11 +40,12 @@ const nodeMetrics = kind(`${PACKAGE}.NodeMetrics`, { ...GROUP, kind: 'NodeMetric
   usage: map(4, 'quantity', 'Usage of each resource, such as cpu and memory.'),
 });
 
-/** A measurement and its time. */
+/** The objects whose usage is reported. */
 export interface Measured {
-  readonly pods: () => Promise<readonly Pod[]>;
+  /** Ordered by namespace. */
+  readonly pods: () => Promise<readonly EncodedObject[]>;
   readonly nodes: () => Promise<readonly Pick<ObjectMeta, 'name' | 'labels'>[]>;
-  readonly now: () => number;
+  readonly clock: Clock;
 }
 
 /** Returns the kinds of metrics.k8s.io, whose objects are computed on request. */
@@ -81,39 +85,50 @@ interface Amounts {
 }
 const NOTHING: Amounts = { cpu: 0, memory: 0 };
 
-async function metricsOfPods({ pods, now }: Measured): Promise<readonly KubeObject[]> {
-  return usages(await pods()).map(({ pod, containers }) => ({
-    ...headOf('PodMetrics', pod.metadata, now()),
-    containers: containers.map(([name, amounts]) => ({ name, usage: usageText(amounts) })),
-  }));
+async function metricsOfPods(measured: Measured): Promise<readonly KubeObject[]> {
+  const nowMs = measured.clock.wallMs();
+  const metrics: KubeObject[] = [];
+  await forEachUsage(measured, (pod, usage) => {
+    const containers = [...usage].map(([name, amounts]) => ({ name, usage: usageText(amounts) }));
+    metrics.push({ ...headOf('PodMetrics', pod.metadata, nowMs), containers });
+  });
+  return metrics;
 }
 
-async function metricsOfNodes({ pods, nodes, now }: Measured): Promise<readonly KubeObject[]> {
+async function metricsOfNodes(measured: Measured): Promise<readonly KubeObject[]> {
   const sums = new Map<string | undefined, Amounts>();
-  for (const { pod, containers } of usages(await pods()))
-    for (const [, { cpu, memory }] of containers) {
+  await forEachUsage(measured, (pod, usage) => {
+    for (const [, { cpu, memory }] of usage) {
       const sum = sums.get(pod.spec.nodeName) ?? NOTHING;
       sums.set(pod.spec.nodeName, { cpu: sum.cpu + cpu, memory: sum.memory + memory });
     }
-  return (await nodes())
+  });
+  return (await measured.nodes())
     .filter(({ labels }) => labels?.[SIMULATED] !== undefined)
     .map((metadata) => ({
-      ...headOf('NodeMetrics', metadata, now()),
+      ...headOf('NodeMetrics', metadata, measured.clock.wallMs()),
       usage: usageText(sums.get(metadata.name) ?? NOTHING),
     }));
 }
 
-function usages(pods: readonly Pod[]): readonly { pod: Pod; containers: readonly (readonly [string, Amounts])[] }[] {
-  const byNamespace = new Map<string | undefined, Pod[]>();
-  for (const pod of pods) {
-    const own = byNamespace.get(pod.metadata.namespace);
-    if (own === undefined) byNamespace.set(pod.metadata.namespace, [pod]);
-    else own.push(pod);
+/** Runs on the serving thread, so it works in slices, and decodes the Pods of only one namespace at a time. */
+async function forEachUsage(
+  { pods, clock }: Measured,
+  visit: (pod: Pod, usage: Iterable<readonly [string, Amounts]>) => void,
+): Promise<void> {
+  const pacer = new Pacer(clock);
+  const all = await pods();
+  let neighbours: Pod[] = [];
+  for (const [i, encoded] of all.entries()) {
+    if (pacer.isDue()) await pacer.pause();
+    neighbours.push(encoded.object() as Pod);
+    if (all[i + 1]?.namespace === encoded.namespace) continue;
+    await pacer.each(neighbours, (pod) => {
+      const usage = simulatedUsage(pod, neighbours);
+      if (usage !== undefined) visit(pod, usage);
+    });
+    neighbours = [];
   }
-  return pods.flatMap((pod) => {
-    const usage = simulatedUsage(pod, byNamespace.get(pod.metadata.namespace) ?? []);
-    return usage === undefined ? [] : [{ pod, containers: [...usage] }];
-  });
 }
 
 const headOf = (

@@ -35,10 +35,9 @@ export const amountsOf = (texts: { readonly [name: string]: string } | undefined
  * resource PodRequests.
  */
 export function requestsOf(spec: PodSpec, { modest = false }: { readonly modest?: boolean } = {}): Amounts {
-  const of = ({ resources }: Container): Amounts => {
-    const asked = amountsOf(resources.requests);
-    return modest ? new Map([...MODEST, ...asked]) : asked;
-  };
+  const of = ({ resources }: Container): Amounts => containerRequests(resources)[modest ? 'modest' : 'asked'];
+  if (spec.initContainers === undefined && spec.resources === undefined && spec.overhead === undefined)
+    return sum((spec.containers ?? []).map(of));
   const sidecars: Amounts[] = [];
   const moments: Amounts[] = [];
   for (const container of spec.initContainers ?? []) {
@@ -50,6 +49,19 @@ export function requestsOf(spec: PodSpec, { modest = false }: { readonly modest?
     for (const [name, amount] of moment) total.set(name, Math.max(amount, total.get(name) ?? 0));
   for (const [name, amount] of amountsOf(spec.resources?.requests)) total.set(name, amount);
   return sum([total, amountsOf(spec.overhead)]);
+}
+
+/** The Pods of a workload usually share one frozen `resources`, and then also share the amounts. */
+const known = new WeakMap<Container['resources'], { readonly asked: Amounts; readonly modest: Amounts }>();
+
+function containerRequests(resources: Container['resources']): { readonly asked: Amounts; readonly modest: Amounts } {
+  let requests = known.get(resources);
+  if (requests === undefined) {
+    const asked = amountsOf(resources.requests);
+    requests = { asked, modest: new Map([...MODEST, ...asked]) };
+    if (Object.isFrozen(resources)) known.set(resources, requests);
+  }
+  return requests;
 }
 
 /** A resize changes the generation. */

@@ -1,6 +1,6 @@
 import { isObject, type Json, type JsonObject } from '../../scheme/json.ts';
 import { findProperty } from '../../store/json-bytes.ts';
-import { metadataSpan, metadataStart } from '../../store/served-bytes.ts';
+import { metadataSpan, metadataStart, textWithoutManagers } from '../../store/served-bytes.ts';
 
 /** One entry of metadata.ownerReferences. */
 export interface OwnerReference {
@@ -34,13 +34,12 @@ const INTERESTING = ['"ownerReferences":[', '"deletionTimestamp":"', '"finalizer
 export function ownershipOf(served: Buffer): Ownership {
   if (!INTERESTING.some((field) => served.includes(field)))
     return { uid: servedUid(served), owners: NONE, deletion: undefined, finalizers: NONE };
-  const { start, end } = metadataSpan(served);
-  const decoded = JSON.parse(served.toString('utf8', start, end)) as JsonObject;
-  const finalizers = textsOf(decoded['finalizers']);
+  const metadata = JSON.parse(textWithoutManagers(served, metadataSpan(served))) as JsonObject;
+  const finalizers = textsOf(metadata['finalizers']);
   return {
-    uid: textOf(decoded['uid']),
-    owners: ownersOf(decoded),
-    deletion: decoded['deletionTimestamp'] === undefined ? undefined : deletionBy(finalizers),
+    uid: textOf(metadata['uid']),
+    owners: ownersOf(metadata),
+    deletion: metadata['deletionTimestamp'] === undefined ? undefined : deletionBy(finalizers),
     finalizers,
   };
 }

@@ -3,9 +3,8 @@ import { ObjectsByPath } from '../../cache/sorted-objects.ts';
 import type { EncodedEvent, EncodedObject } from '../../client/informer.ts';
 import { readJson } from '../../scheme/exact-json.ts';
 import type { KubeObject } from '../../scheme/json.ts';
-import { findProperty } from '../../store/json-bytes.ts';
 import { objectPath } from '../../store/keys.ts';
-import { metadataStart } from '../../store/served-bytes.ts';
+import { textWithoutManagers } from '../../store/served-bytes.ts';
 import { reinitializing } from '../../store/store-failure.ts';
 import { unreadableObject } from '../../store/unreadable.ts';
 import type { ResourceName } from '../object-calls.ts';
@@ -132,7 +131,7 @@ export class Mirror implements ObjectSource {
   }
 
   #apply(type: 'put' | 'delete', body: Buffer): EncodedEvent {
-    const decoded = decodeWithoutManagers(body);
+    const decoded = readJson(textWithoutManagers(body)) as KubeObject;
     const { namespace = '', name = '', ownerReferences } = decoded.metadata ?? {};
     const path = objectPath(namespace, name);
     const previous = this.#objects.get(path);
@@ -182,16 +181,4 @@ class MirroredObject implements EncodedObject {
   object(): KubeObject {
     return this.#object;
   }
-}
-
-const MANAGERS = ',"managedFields":';
-
-/** The field is never the first of a served object's metadata, which is the resourceVersion. */
-function decodeWithoutManagers(served: Buffer): KubeObject {
-  const span = findProperty(served, metadataStart(served), 'managedFields');
-  const text =
-    span === undefined
-      ? served.toString('utf8')
-      : served.toString('utf8', 0, span.start - MANAGERS.length) + served.toString('utf8', span.end);
-  return readJson(text) as KubeObject;
 }

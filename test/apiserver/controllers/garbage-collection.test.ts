@@ -98,6 +98,8 @@ describe('the garbage collector', () => {
         for (const subject of doomed) await remove(subject, policy === undefined ? {} : { propagationPolicy: policy });
         if (!isRunning) await cluster.run(garbageCollection(cluster));
         const subjects = objects.map((line) => line.split(' ')[0] as string);
+        // A cache that is not filled yet would show every object as deleted.
+        await Promise.all(subjects.map((subject) => cluster.registry.cache(place(subject).definition).waitFresh()));
         const state = (): string =>
           subjects
             .filter((subject) => get(subject) !== undefined)

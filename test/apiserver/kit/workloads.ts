@@ -20,7 +20,9 @@ export class Workloads {
   }
 
   close(): Promise<void> {
-    return this.#server.close();
+    // Work in progress may wait for the server's timers, and a store in memory has no socket that keeps Node running.
+    const keepAlive = setInterval(() => undefined, 1_000);
+    return this.#server.close().finally(() => clearInterval(keepAlive));
   }
 
   async get(path: string): Promise<Body> {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.ts';
 import { simulatedMetrics } from '../../../workloads/nodes/metrics.ts';
+import { ManualClock } from '../../apiserver/kit/manual-clock.ts';
 
 const SIMULATED = { 'simulation.keelson/node': 'simulated' };
 
@@ -17,7 +18,8 @@ function pod(name: string, nodeName: string, annotations: Record<string, string>
 
 async function usageOf(plural: string, pods: readonly Pod[]): Promise<Record<string, unknown>> {
   const nodes = [{ name: 'node-1', labels: SIMULATED }, { name: 'node-2', labels: SIMULATED }, { name: 'real' }];
-  const measured = { pods: async () => pods, nodes: async () => nodes, now: () => 0 };
+  const encoded = pods.map((one) => ({ namespace: 'default', name: '', labels: {}, object: () => one as KubeObject }));
+  const measured = { pods: async () => encoded, nodes: async () => nodes, clock: new ManualClock(0) };
   const found = simulatedMetrics(measured).find((definition) => definition.plural === plural);
   const objects: readonly KubeObject[] = (await found?.compute?.([])) ?? [];
   const usage = (one: KubeObject): unknown => {

@@ -3,7 +3,7 @@ import { type ReplicaSet, replicaSet } from '../../../apiserver/api/apps/replica
 import { pod } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, ownedBy, related } from '../../../apiserver/client/watches.ts';
+import { changesOf, each, ownedBy } from '../../../apiserver/client/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { claim } from '../claim.ts';
@@ -34,7 +34,7 @@ export const deploymentController = defineController({
     each(deployment),
     ownedBy(deployment, replicaSet, ({ spec }) => spec.selector),
     // The strategy Recreate waits for the last old Pod to be gone.
-    related(pod, ({ metadata }, caches, { now }) => {
+    changesOf(pod, ({ metadata }, caches, { now }) => {
       const set = metadata.ownerReferences?.find(
         ({ controller, kind }) => controller === true && kind === 'ReplicaSet',
       );

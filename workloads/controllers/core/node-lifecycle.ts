@@ -18,7 +18,7 @@ import {
   setTaints,
   UNREACHABLE,
 } from './node-state.ts';
-import { isReady } from './pod-state.ts';
+import { byNode, isReady } from './pod-state.ts';
 
 /**
  * Marks silent nodes as Unknown, and keeps the NoSchedule taints that match a node's conditions.
@@ -101,7 +101,7 @@ async function markPodsNotReady(tools: Tools, node: Node): Promise<void> {
   const now = timestamp(tools.clock.wallMs());
   tools.event(node, { type: 'Normal', reason: 'NodeNotReady', message: `Node ${name} status is now: NodeNotReady` });
   await tools.fresh(podShape);
-  const pods = tools.list(podShape).filter((pod) => pod.spec.nodeName === name && isReady(pod));
+  const pods = tools.indexed(podShape, byNode, name ?? '').filter(isReady);
   await forEachBounded(pods, WORKLOAD_LIMITS.podConcurrency, (pod) =>
     unless(
       tools.update<Pod>(

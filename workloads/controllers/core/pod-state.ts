@@ -27,3 +27,6 @@ export function untilAvailableMs(pod: Pod, minReadySeconds: number, nowMs: numbe
 
 export const isAvailable = (pod: Pod, minReadySeconds: number, nowMs: number): boolean =>
   untilAvailableMs(pod, minReadySeconds, nowMs) === 0;
+
+/** The index of Pods by the name of their node. */
+export const byNode = ({ spec }: Pod): string | undefined => spec.nodeName;

@@ -9,7 +9,7 @@ import { resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts
 import type { ApiClient } from '../../../apiserver/client/api-client.ts';
 import type { EncodedObjects, Stored } from '../../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { changesOf, each, keyOf } from '../../../apiserver/client/watches.ts';
 import { formatQuantity } from '../../../apiserver/scheme/quantity.ts';
 import { countedDeletions } from './counted-deletions.ts';
 
@@ -32,7 +32,7 @@ export function resourceQuotaController(client: ApiClient): ControllerRecord {
     watches: [
       each(resourceQuota),
       ...[pod, persistentVolumeClaim, service, resourceClaim].map((shape) =>
-        related<Stored>(shape, (object, caches) =>
+        changesOf<Stored>(shape, (object, caches) =>
           quotasOf(object, (namespace) => caches.of(resourceQuota)?.list(namespace) ?? []),
         ),
       ),

@@ -6,7 +6,7 @@ import { keyOf, keyText, related } from '../../../apiserver/client/watches.ts';
 import { tolerates } from '../../scheduler/node-match.ts';
 import { collectOrphan, failAndRemove, isOutOfService } from './pod-collection.ts';
 import { evictPod } from './pod-control.ts';
-import { hasEnded, podCondition } from './pod-state.ts';
+import { byNode, hasEnded, podCondition } from './pod-state.ts';
 
 /**
  * Deletes Pods that do not tolerate the NoExecute taints of their node, and removes those that no kubelet will finish.
@@ -25,12 +25,12 @@ export function taintEvictionController(): ControllerRecord {
         if (now === undefined) for (const times of [seenMs, lostMs]) times.delete(keyText(keyOf(pod)));
         return now !== undefined && isNews(now, before) ? [keyOf(pod)] : [];
       }),
-      related(nodeShape, ({ metadata: { name } }, caches, { now, before }) =>
+      related(nodeShape, ({ metadata: { name = '' } }, caches, { now, before }) =>
         now !== undefined &&
         same(before?.spec.taints ?? [], now.spec.taints ?? []) &&
         isOutOfService(now) === (before !== undefined && isOutOfService(before))
           ? []
-          : (caches.of(podShape)?.list() ?? []).filter(({ spec }) => spec.nodeName === name).map(keyOf),
+          : (caches.of(podShape)?.indexed(byNode, name) ?? []).map(keyOf),
       ),
     ],
     async reconcile({ namespace, name }, tools) {

@@ -1,7 +1,7 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type Service, type ServicePort, service as serviceShape } from '../../../apiserver/api/core/service.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
-import { keyOf, related, type Watch } from '../../../apiserver/client/watches.ts';
+import { changesOf, keyOf, type Watch } from '../../../apiserver/client/watches.ts';
 import { hasEnded, isReady } from '../core/pod-state.ts';
 
 /** Code shared by Endpoints and EndpointSlices. Source: staging/src/k8s.io/endpointslice. */
@@ -17,7 +17,7 @@ export const selectsPod = ({ spec }: Service, { metadata }: Pod): boolean =>
   Object.entries(spec.selector).every(([key, value]) => metadata.labels?.[key] === value);
 
 /** Pods wake the Services that select them. Only changes that affect endpoints count. */
-export const podsOfServices: Watch = related(podShape, (pod, caches, { now, before }) => {
+export const podsOfServices: Watch = changesOf(podShape, (pod, caches, { now, before }) => {
   if (now !== undefined && before !== undefined && factsOf(now) === factsOf(before)) return [];
   const services = caches.of(serviceShape)?.list(pod.metadata.namespace ?? '') ?? [];
   return services.filter((service) => selectsPod(service, pod)).map(keyOf);

@@ -9,7 +9,7 @@ import {
 import type { ApiClient } from '../../../apiserver/client/api-client.ts';
 import { timestamp } from '../../../apiserver/client/calls.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { changesOf, each, keyOf } from '../../../apiserver/client/watches.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import { scaled } from '../apps/deployment-sizes.ts';
 import { isReady } from '../core/pod-state.ts';
@@ -28,7 +28,7 @@ export const disruptionController = (client: Pick<ApiClient, 'discovery' | 'scal
     component: 'controllermanager',
     watches: [
       each(budgetShape),
-      related(podShape, ({ metadata }, caches) =>
+      changesOf(podShape, ({ metadata }, caches) =>
         (caches.of(budgetShape)?.list(metadata.namespace ?? '') ?? [])
           .filter(({ spec }) => selects(spec.selector, metadata.labels))
           .map(keyOf),
