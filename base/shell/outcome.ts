@@ -97,8 +97,7 @@ class Shell {
         return;
       case '&&':
       case '||':
-        this.#run(command.left, true);
-        if ((this.#status === 0) === (command.kind === '&&')) this.#run(command.right, isTested);
+        this.#andOr(command, isTested);
         return;
       case 'not':
         this.#run(command.command, true);
@@ -126,6 +125,15 @@ class Shell {
         this.#simple(command.words, command.outputs);
     }
     if (this.#stopsOnError && !isTested && this.#status !== 0) this.#jump ??= 'exit';
+  }
+
+  #andOr({ kind, left, right }: Extract<Command, { kind: '&&' | '||' }>, isTested: boolean): void {
+    this.#run(left, true);
+    if (this.#isOver || (this.#status === 0) !== (kind === '&&')) return;
+    const isGuessed = this.#isGuessed;
+    this.#run(right, isTested);
+    // A guard such as `[ -z "$PASSWORD" ] && exit 1` must not fail a script on a guess.
+    if (isGuessed && this.#status !== 0 && this.#jump === 'exit') this.#jump = 'unknown';
   }
 
   #test(condition: Command): boolean {

@@ -75,7 +75,7 @@ function computed(name: string, args: readonly string[], files: Files): Result |
     case 'touch':
     case 'rm':
       if (args.some((arg) => arg.startsWith('-') && arg !== '-f')) return undefined;
-      for (const path of args) files.set(path, name === 'touch');
+      for (const path of args) if (path !== '-f') files.set(path, name === 'touch');
       return DONE;
     default:
       return undefined;

@@ -42,6 +42,8 @@ test('run time and exit code follow from a script', () => {
     ['exit $((1 / 0))', 0, 0, false],
     // A guess never decides a branch.
     ['if grep -q x y; then exit 1; fi', 0, 0, false],
+    ['[ -z "$UNKNOWN" ] && exit 1; sleep 5', 0, 0, false],
+    ['! check || { echo no; exit 1; }', 0, 0, false],
     ['check; if [ $? -eq 0 ]; then exit 1; fi', 0, 0, false],
     ['while true; do check && break; done', 0, 0, false],
     ['case $INDEX in 3) exit 1;; esac', 0, 0, false],
