@@ -10,7 +10,6 @@ import { Addresses, hostIpOf, podIpOf } from './addresses.ts';
 import { Allocations, type Rejection } from './allocations.ts';
 import { Commands } from './commands.ts';
 import { subPathFailure } from './environment.ts';
-import { NODE_LIMITS } from './limits.ts';
 import type { SimulatedNode } from './node-objects.ts';
 import { containerEvents, mountEvents, warning } from './pod-events.ts';
 import { type Circumstances, lifeAt, stopped } from './pod-life.ts';
@@ -42,8 +41,6 @@ export class Kubelet {
   readonly #startedMs = new Map<string | undefined, Map<string | undefined, number>>();
   /** The same for the deletion of terminating Pods. */
   readonly #deletedMs = new Map<string | undefined, number>();
-  /** When the new generation of a Pod is acknowledged, if nothing else changes its status before. */
-  readonly #acknowledgeMs = new Map<string | undefined, number>();
 
   constructor(node: SimulatedNode) {
     this.#node = node;
@@ -56,7 +53,6 @@ export class Kubelet {
     if (isGone || hasEnded(pod)) {
       this.#startedMs.delete(metadata.uid);
       this.#deletedMs.delete(metadata.uid);
-      this.#acknowledgeMs.delete(metadata.uid);
       this.#commands.release(metadata.uid ?? '');
       this.#addresses.release(metadata.uid ?? '');
       return this.#allocations.release(pod);
@@ -92,7 +88,7 @@ export class Kubelet {
       this.#startedMs.set(pod.metadata.uid, startedMs);
       tools.again(nextMs);
     }
-    if (same(status, pod.status) || this.#postpones(pod, status, tools)) return;
+    if (same(status, pod.status)) return;
     // A newer spec gets a pass of its own, which checks that it fits.
     const isCurrent = ({ metadata }: Pod): boolean => metadata.generation === pod.metadata.generation;
     if (!isCurrent(await changeStatus(tools, pod, (one) => (isCurrent(one) ? momentOf(one).status : one.status))))
@@ -115,18 +111,6 @@ export class Kubelet {
       if (finalizers.length > 0) await changeStatus(tools, pod, (one) => stopped(one, when));
     }
     if (graceMs > 0 || finalizers.length === 0) await tools.remove(podShape, pod, { gracePeriodSeconds: 0 });
-  }
-
-  /** Reports whether a status can wait, because it differs only in the observed generation. */
-  #postpones({ metadata: { uid }, status: before }: Pod, status: PodStatus, tools: Tools): boolean {
-    const nowMs = tools.clock.wallMs();
-    const dueMs = this.#acknowledgeMs.get(uid) ?? nowMs + NODE_LIMITS.acknowledgeMs;
-    this.#acknowledgeMs.delete(uid);
-    if (dueMs <= nowMs || status.observedGeneration === before.observedGeneration) return false;
-    if (!same(withoutGeneration(status), withoutGeneration(before))) return false;
-    this.#acknowledgeMs.set(uid, dueMs);
-    tools.again(dueMs - nowMs);
-    return true;
   }
 
   #accept(pod: Pod, node: Node | undefined, { clock }: Tools): Rejection | undefined {
@@ -177,12 +161,6 @@ export class Kubelet {
     return { hostIP: hostIpOf(index), podIP: podIpOf(index, this.#addresses.of(pod)) };
   }
 }
-
-const withoutGeneration = (status: PodStatus): PodStatus => ({
-  ...status,
-  observedGeneration: 0,
-  conditions: (status.conditions ?? []).map((condition) => ({ ...condition, observedGeneration: 0 })),
-});
 
 /** Source: pkg/kubelet/kubelet.go rejectPod. */
 async function reject(tools: Tools, pod: Pod, { reason, message }: Rejection): Promise<void> {

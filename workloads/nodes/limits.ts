@@ -22,8 +22,6 @@ export const NODE_LIMITS = {
   rereadMs: 1_000,
   /** Distinct sets of requests that Pods share in memory. */
   sharedRequests: 1_000,
-  /** A status that only acknowledges a new generation waits this long, so that it conflicts with few further updates. */
-  acknowledgeMs: 200,
   /** A Pod is checked again after at most this time, because timers cannot wait for months. */
   longestWaitMs: 24 * 3_600_000,
 } as const;
