@@ -94,16 +94,22 @@ function checkSerial(what: string, updates: readonly AcknowledgedUpdate[]): Viol
 }
 
 function checkTerms(terms: readonly Term[]): Violations {
-  const violations: string[] = [];
+  return overlappingTerms(terms).map(
+    ([term, earlier]) =>
+      `two leaders: ${term.holder} (${term.transitions}) from ${term.from.toFixed(0)}, and ${earlier.holder} (${earlier.transitions}) until ${earlier.until.toFixed(0)}`,
+  );
+}
+
+/** Returns each term that begins before the term of another holder has ended, together with that term. */
+export function overlappingTerms(terms: readonly Term[]): readonly (readonly [term: Term, earlier: Term])[] {
+  const overlaps: [Term, Term][] = [];
   let latest: Term | undefined;
   for (const term of [...terms].sort((a, b) => a.from - b.from)) {
     if (latest !== undefined && latest.holder !== term.holder && term.from < latest.until)
-      violations.push(
-        `two leaders: ${term.holder} (${term.transitions}) from ${term.from.toFixed(0)}, and ${latest.holder} (${latest.transitions}) until ${latest.until.toFixed(0)}`,
-      );
+      overlaps.push([term, latest]);
     if (latest === undefined || term.until > latest.until) latest = term;
   }
-  return violations;
+  return overlaps;
 }
 
 function checkFencing(writes: readonly FencedWrite[]): Violations {

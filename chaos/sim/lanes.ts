@@ -1,36 +1,5 @@
+import type { Lane, Moment, Picture, Span } from '../timeline/picture.ts';
 import type { TraceLine } from './trace.ts';
-
-/** A state that lasted for a time. Milliseconds of virtual time. */
-export interface Span {
-  readonly fromMs: number;
-  readonly toMs: number;
-  readonly kind: 'up' | 'paused' | 'leader' | 'answered' | 'unknown';
-  readonly text: string;
-  /** Index of the line that describes it. */
-  readonly line: number;
-}
-
-/** A row of the picture: one member, or one client. */
-export interface Lane {
-  readonly name: string;
-  readonly kind: 'member' | 'client';
-  readonly spans: readonly Span[];
-}
-
-/** A moment that concerns all members. */
-export interface Moment {
-  readonly atMs: number;
-  readonly kind: 'fault' | 'violation';
-  readonly text: string;
-  readonly line: number;
-}
-
-/** A run as rows and moments. */
-export interface Picture {
-  readonly lanes: readonly Lane[];
-  readonly moments: readonly Moment[];
-  readonly endMs: number;
-}
 
 /** The state of a member, until a later line changes it. */
 interface Doing {

@@ -1,5 +1,6 @@
-import { drawing, escaped } from './drawing.ts';
-import { type Picture, pictureOf } from './lanes.ts';
+import { drawing, escaped } from '../timeline/drawing.ts';
+import type { Picture } from '../timeline/picture.ts';
+import { pictureOf } from './lanes.ts';
 import type { RunReport } from './run-seed.ts';
 import type { TraceLine } from './trace.ts';
 

@@ -1,6 +1,10 @@
 import { Command } from 'commander';
+import { chaosReplayCommand, chaosRunCommand } from './chaos-run.ts';
 
 /** `keelson chaos`: tests of a user's own program under faults. */
-export function chaosCommand(_exit: (code: number) => void): Command {
-  return new Command('chaos').summary('test your own program under faults');
+export function chaosCommand(exit: (code: number) => void): Command {
+  return new Command('chaos')
+    .summary('test your own program under faults')
+    .addCommand(chaosRunCommand(exit))
+    .addCommand(chaosReplayCommand(exit));
 }

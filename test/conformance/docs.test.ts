@@ -1,55 +1,18 @@
 import assert from 'node:assert/strict';
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { Endpoints } from '../../cli/up/endpoints.ts';
 import { type Running, run, start } from '../kit/process.ts';
+import { comparable, linkPrograms, MAIN, type Step, skip, stepsOf } from './doc-steps.ts';
 
 const ROOT = process.cwd();
-const MAIN = join(ROOT, 'dist', 'cli', 'main.js');
-const PROGRAMS = { etcdctl: process.env['KEELSON_TEST_ETCDCTL'], kubectl: process.env['KEELSON_TEST_KUBECTL'] };
-const skip = Object.values(PROGRAMS).includes(undefined)
-  ? 'etcdctl and kubectl are not there: npm run acceptance'
-  : false;
-
-/** A command of a page, with the output lines that the page shows. */
-interface Step {
-  readonly command: string;
-  readonly shown: readonly string[];
-}
-
-/** The steps of the blocks that begin with "```console test", in order. */
-function stepsOf(page: string): readonly Step[] {
-  const blocks = [...page.matchAll(/^```console test\n(.*?)^```$/gms)].map(([, block = '']) => block);
-  return blocks.flatMap((block) =>
-    block
-      .split(/^\$ /m)
-      .filter((step) => step.trim() !== '')
-      .map((step) => {
-        const lines = step.trimEnd().split('\n');
-        const end = lines.findIndex((line) => !line.endsWith('\\')) + 1;
-        return { command: lines.slice(0, end).join('\n'), shown: lines.slice(end) };
-      }),
-  );
-}
-
-/** Lines are compared without the parts that vary between runs: numbers, ids and column padding. */
-const comparable = (line: string): string =>
-  line
-    .replace(/\b(?=[0-9a-f]*\d)[0-9a-f]{6,16}\b/g, '#')
-    .replace(/\d+/g, '#')
-    .replace(/\s+/g, ' ')
-    .trim();
 
 /** A folder as a reader of the pages has it: `keelson-data` in it, and the programs on the path. */
 async function startedFolder(): Promise<{ readonly folder: string; readonly cluster: Running }> {
   const folder = await mkdtemp(join(tmpdir(), 'keelson docs '));
-  const programs = join(folder, 'bin');
-  await mkdir(programs);
-  await writeFile(join(programs, 'keelson'), `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`);
-  await chmod(join(programs, 'keelson'), 0o755);
-  for (const [name, path] of Object.entries(PROGRAMS)) await symlink(path ?? '', join(programs, name));
+  await linkPrograms(folder);
   await symlink(join(ROOT, 'docs'), join(folder, 'docs'));
   const cluster = start(process.execPath, [MAIN, 'up', '--port', '0'], { cwd: folder });
   await cluster.waitFor(/Ctrl-C stops it\./, 90_000).catch(async (error: unknown) => {
@@ -112,7 +75,7 @@ const sessions = [['README.md', TOUR], ...pages.filter((path) => path !== TOUR).
 describe('the commands of the manual work as printed', { skip }, async () => {
   for (const paths of sessions) {
     const texts = await Promise.all(paths.map((path) => readFile(join(ROOT, path), 'utf8')));
-    const steps = texts.flatMap(stepsOf);
+    const steps = texts.flatMap((text) => stepsOf(text, 'test'));
     if (steps.length > 0) it(paths.join(', then '), { timeout: 300_000 }, () => check(steps));
   }
 });

@@ -1,7 +1,7 @@
-import type { Lane, Moment, Picture, Span } from './lanes.ts';
+import type { Lane, Moment, Picture, Span } from './picture.ts';
 
 const WIDTH = 1500;
-const LEFT = 80;
+const MIN_LEFT = 80;
 const RIGHT = 12;
 const LABEL_ROW = 13;
 const MAX_LABEL_ROWS = 9;
@@ -9,7 +9,7 @@ const MAX_LABEL_ROWS = 9;
 const CHARACTER = 5.6;
 const HEIGHTS = { member: 30, client: 15 } as const;
 
-/** The part of a run that is drawn, in milliseconds of virtual time. */
+/** The part of a run that is drawn, in milliseconds since its start. */
 export interface Window {
   readonly fromMs: number;
   readonly toMs: number;
@@ -20,8 +20,9 @@ export interface Window {
  * bottom.
  */
 export function drawing(picture: Picture, window: Window): string {
+  const left = Math.max(MIN_LEFT, ...picture.lanes.map(({ name }) => 16 + 1.3 * CHARACTER * name.length));
   const xOf = (atMs: number): number =>
-    LEFT + ((atMs - window.fromMs) / (window.toMs - window.fromMs)) * (WIDTH - LEFT - RIGHT);
+    left + ((atMs - window.fromMs) / (window.toMs - window.fromMs)) * (WIDTH - left - RIGHT);
   const moments = picture.moments.filter(({ atMs }) => atMs >= window.fromMs && atMs <= window.toMs);
   const labels = placed(moments, xOf);
   const top = 10 + (1 + Math.max(0, ...labels.map(({ row }) => row))) * LABEL_ROW;
@@ -58,17 +59,20 @@ function placed(moments: readonly Moment[], xOf: (atMs: number) => number): read
   const ends: number[] = [];
   return moments.map((moment) => {
     const x = xOf(moment.atMs);
-    let row = ends.findIndex((end) => end < x);
+    const width = 10 + CHARACTER * worded(moment).length;
+    let row = ends.findIndex((end) => end < (x + width > WIDTH ? x - width : x));
     if (row < 0) row = ends.length;
     const isWritten = row < MAX_LABEL_ROWS;
-    if (isWritten) ends[row] = x + 10 + CHARACTER * worded(moment).length;
+    if (isWritten) ends[row] = x + width;
     return { moment, x, row: isWritten ? row : MAX_LABEL_ROWS, isWritten };
   });
 }
 
 function labelOf({ moment, x, row, isWritten }: Label): string {
   const y = 10 + row * LABEL_ROW;
-  const words = isWritten ? `<text x="${px(x + 5)}" y="${y + 3}">${escaped(worded(moment))}</text>` : '';
+  const isAtEdge = x + 10 + CHARACTER * worded(moment).length > WIDTH;
+  const anchor = isAtEdge ? `x="${px(x - 6)}" text-anchor="end"` : `x="${px(x + 5)}"`;
+  const words = isWritten ? `<text ${anchor} y="${y + 3}">${escaped(worded(moment))}</text>` : '';
   return `<a href="#l${moment.line}" class="${moment.kind}"><title>${titleOf(moment.atMs, moment.text)}</title><circle cx="${px(x)}" cy="${y}" r="3.5"/>${words}</a>`;
 }
 
@@ -91,16 +95,16 @@ function laneOf(
     const width = Math.max(1.5, xOf(Math.min(span.toMs, window.toMs)) - x);
     return spanOf(span, { x, width, y: y + 3, height: height - 6 });
   });
-  return `<line class="base" x1="${LEFT}" x2="${WIDTH - RIGHT}" y1="${middle}" y2="${middle}"/><text class="name" x="4" y="${middle + 4}">${escaped(lane.name)}</text>${spans.join('')}`;
+  return `<line class="base" x1="${px(xOf(window.fromMs))}" x2="${WIDTH - RIGHT}" y1="${middle}" y2="${middle}"/><text class="name" x="4" y="${middle + 4}">${escaped(lane.name)}</text>${spans.join('')}`;
 }
 
-const LAYERS: Record<Span['kind'], number> = { up: 0, leader: 1, paused: 2, answered: 3, unknown: 4 };
+const LAYERS: Record<Span['kind'], number> = { step: 0, up: 0, leader: 1, paused: 2, answered: 3, unknown: 4 };
 
 function spanOf(
   { kind, text, fromMs, toMs, line }: Span,
   box: { readonly x: number; readonly width: number; readonly y: number; readonly height: number },
 ): string {
-  const labelFits = kind === 'leader' && box.width > text.length * CHARACTER;
+  const labelFits = (kind === 'leader' || kind === 'step') && box.width > text.length * CHARACTER;
   const words = labelFits ? `<text x="${px(box.x + 4)}" y="${box.y + box.height / 2 + 4}">${escaped(text)}</text>` : '';
   return `<a href="#l${line}" class="${kind}"><title>${titleOf(fromMs, text)} (${((toMs - fromMs) / 1000).toFixed(3)} s)</title><rect x="${px(box.x)}" width="${px(box.width)}" y="${box.y}" height="${box.height}"/>${words}</a>`;
 }

@@ -1,0 +1,162 @@
+import { isObject, type Json, type JsonObject } from './state/entry.ts';
+
+/** A write in a run: the nth request with this verb and resource that one side sends during a workload step. */
+export interface Trigger {
+  /** The number of the `--workload` command, or 0 for the start of the program. */
+  readonly step: number;
+  readonly by: 'program' | 'workload';
+  readonly verb: string;
+  /** With its subresource, if any: `databases/status`. */
+  readonly resource: string;
+  readonly nth: number;
+}
+
+export const OUTAGES = [
+  'kill-leader',
+  'lose-quorum',
+  'compact',
+  'freeze-leader',
+  'restart-all',
+  'partition-leader',
+  'fill-disk',
+  'restore',
+] as const;
+export type Outage = (typeof OUTAGES)[number];
+export const REJECTIONS = [500, 409, 429] as const;
+const WATCH_ENDINGS = ['expire', 'deliver', 'cut'] as const;
+
+/** A fault, and the write at which it begins. */
+export type Disturbance = { readonly at: Trigger } & (
+  | { readonly kind: 'kill' | 'lose-response' | 'lose-lease' | 'freeze' }
+  | { readonly kind: 'reject'; readonly status: (typeof REJECTIONS)[number] }
+  | {
+      readonly kind: 'hold-watch';
+      readonly resource: string;
+      readonly ending: (typeof WATCH_ENDINGS)[number];
+      /** A later write that the watch misses too. */
+      readonly through?: Trigger;
+    }
+  | { readonly kind: 'stale-list'; readonly resource: string }
+  | { readonly kind: 'control-plane'; readonly outage: Outage }
+);
+
+/** Returns a phrase such as `the program's 2nd create of secrets in step 1`. */
+export function describeTrigger({ step, by, verb, resource, nth }: Trigger): string {
+  const suffix = nth % 100 >= 11 && nth % 100 <= 13 ? 'th' : (['th', 'st', 'nd', 'rd'][nth % 10] ?? 'th');
+  return `the ${by}'s ${nth === 1 ? '' : `${nth}${suffix} `}${verb} of ${resource} ${step === 0 ? 'at its start' : `in step ${step}`}`;
+}
+
+const OUTAGE_TEXTS: Readonly<Record<Outage, string>> = {
+  'kill-leader': 'the leading master is killed',
+  'freeze-leader': 'the leading master freezes',
+  'partition-leader': 'the leading master is cut off from the others',
+  'restart-all': 'all masters restart',
+  'lose-quorum': 'the control plane loses its quorum',
+  'fill-disk': "the masters' disks are full",
+  compact: 'the store is compacted',
+  restore: 'a backup is taken, and restored a moment later,',
+};
+
+export const ENDING_TEXTS = { expire: 'ends with 410 Gone', deliver: 'catches up', cut: 'is cut' } as const;
+
+/** Returns one sentence, without a full stop. */
+export function describeDisturbance(disturbance: Disturbance): string {
+  const write = describeTrigger(disturbance.at);
+  switch (disturbance.kind) {
+    case 'kill':
+      return `SIGKILL right after ${write}`;
+    case 'lose-response':
+      return `${write} succeeds, but the response is lost`;
+    case 'reject':
+      return `${write} fails with ${disturbance.status}`;
+    case 'lose-lease':
+      return `the leader cannot renew its lease, from step ${disturbance.at.step} on`;
+    case 'freeze':
+      return `the leader freezes after ${write}, until the workload ends`;
+    case 'hold-watch': {
+      const through = disturbance.through === undefined ? '' : ` through ${describeTrigger(disturbance.through)}`;
+      return `the watch of ${disturbance.resource} stalls from ${write}${through}, then ${ENDING_TEXTS[disturbance.ending]}`;
+    }
+    case 'stale-list':
+      return `after the workload, the program restarts and lists ${disturbance.resource} as they were right after ${write}`;
+    case 'control-plane':
+      return `${OUTAGE_TEXTS[disturbance.outage]} at ${write}`;
+  }
+}
+
+/** Returns what a program has to do to survive a disturbance. */
+export function adviceFor(disturbance: Disturbance): string {
+  return ADVICE[disturbance.kind];
+}
+
+const ADVICE: Readonly<Record<Disturbance['kind'], string>> = {
+  kill: 'A program can stop between any two writes. Give children deterministic names, and remove a finalizer last.',
+  'lose-response': 'A write that returns an error may have been applied. A retry must not apply it a second time.',
+  reject: 'Any write can fail. Return the error, so that the object is reconciled again.',
+  'lose-lease': 'A leader that cannot renew its lease must stop writing, or exit, before the lease expires.',
+  freeze: 'A paused leader resumes with an old view. Make its writes conditional on a resourceVersion or UID.',
+  'hold-watch':
+    'A watch can lag, skip states and expire. List again after 410, handle DeletedFinalStateUnknown, and act on the current state instead of on events.',
+  'stale-list':
+    'After a restart, a cache can show the past. Before deleting, read from the API server or set a UID precondition.',
+  'control-plane': 'During a failover, requests fail and watches end. Retry with a backoff, and list again after 410.',
+};
+
+/** Checks a disturbance of a replay file. Errors: TypeError that names the field. */
+export function parseDisturbance(value: Json, steps: number): Disturbance {
+  const fields = objectOf(value, 'a fault');
+  const kind = oneOf(fields, 'kind', Object.keys(ADVICE) as Disturbance['kind'][]);
+  const at = parseTrigger(objectOf(fields['at'], '"at"'), steps);
+  switch (kind) {
+    case 'kill':
+    case 'lose-response':
+    case 'lose-lease':
+    case 'freeze':
+      return { kind, at };
+    case 'reject':
+      return { kind, at, status: oneOf(fields, 'status', REJECTIONS) };
+    case 'hold-watch': {
+      const { through } = fields;
+      const until = through === undefined ? {} : { through: parseTrigger(objectOf(through, '"through"'), steps) };
+      return { kind, at, resource: word(fields, 'resource'), ending: oneOf(fields, 'ending', WATCH_ENDINGS), ...until };
+    }
+    case 'stale-list':
+      return { kind, at, resource: word(fields, 'resource') };
+    case 'control-plane':
+      return { kind, at, outage: oneOf(fields, 'outage', OUTAGES) };
+  }
+}
+
+function parseTrigger(fields: JsonObject, steps: number): Trigger {
+  return {
+    step: count(fields, 'step', [0, steps]),
+    by: oneOf(fields, 'by', ['program', 'workload'] as const),
+    verb: word(fields, 'verb'),
+    resource: word(fields, 'resource'),
+    nth: count(fields, 'nth', [1, 1_000_000]),
+  };
+}
+
+function objectOf(value: Json | undefined, what: string): JsonObject {
+  if (!isObject(value)) throw new TypeError(`${what} must be an object`);
+  return value;
+}
+
+function oneOf<T extends string | number>(fields: JsonObject, name: string, allowed: readonly T[]): T {
+  const found = allowed.find((one) => String(one) === String(fields[name]).toLowerCase());
+  if (found === undefined) throw new TypeError(`"${name}" must be one of ${allowed.join(', ')}`);
+  return found;
+}
+
+function word(fields: JsonObject, name: string): string {
+  const value = fields[name];
+  if (typeof value !== 'string' || value === '') throw new TypeError(`"${name}" must be a string that is not empty`);
+  return value.toLowerCase();
+}
+
+function count(fields: JsonObject, name: string, [min, max]: readonly [number, number]): number {
+  const value = fields[name];
+  if (typeof value !== 'number' || !Number.isInteger(value) || value < min || value > max)
+    throw new TypeError(`"${name}" must be a whole number from ${min} to ${max}`);
+  return value;
+}

@@ -1,0 +1,46 @@
+import { isPluralOf } from './activity.ts';
+import type { Finding } from './finding.ts';
+import { isSuccess } from './requests.ts';
+import type { Stage } from './stage.ts';
+import { titleOf } from './state/entry.ts';
+import { comparedPart } from './state/ignore.ts';
+
+/**
+ * Reports each object of the current, settled state that the program deletes. Creating it again would hide the loss
+ * from a comparison. Pods are replaceable, and so are objects that the program creates whenever it starts.
+ * Returns the function that ends the reports.
+ */
+export function onLostObject(
+  { activity, faults, observer, replicas, settings }: Stage,
+  report: (finding: Finding) => void,
+): () => void {
+  const lasting = new Set(
+    observer
+      .snapshot()
+      .filter(
+        (entry) =>
+          entry.kind !== 'Pod' &&
+          entry.createRevision > activity.startRevision &&
+          comparedPart(entry, settings.ignore) !== undefined,
+      ),
+  );
+  return faults.onRequest((request) => {
+    if (
+      request.verb !== 'delete' ||
+      !request.isWrite ||
+      !isSuccess(request) ||
+      !replicas.some(({ name }) => name === request.user)
+    )
+      return;
+    for (const entry of lasting) {
+      if (entry.name !== request.name || !isPluralOf(entry.kind, request.resource)) continue;
+      if (entry.namespace !== '' && entry.namespace !== request.namespace) continue;
+      lasting.delete(entry);
+      report({
+        kind: 'deleted',
+        subject: titleOf(entry),
+        text: `${titleOf(entry)} was deleted because of a stale list`,
+      });
+    }
+  });
+}

@@ -1,0 +1,104 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import type { Readable } from 'node:stream';
+import { stripVTControlCharacters } from 'node:util';
+import { RUNNER_LIMITS } from './limits.ts';
+
+export interface GroupOptions {
+  readonly env: NodeJS.ProcessEnv;
+  readonly cwd: string;
+  /** Called with each line of standard output and standard error. */
+  readonly onLine: (line: string) => void;
+}
+
+/** How a process ended. */
+export interface Exit {
+  readonly isSuccess: boolean;
+  /** For example `exited with code 1`. */
+  readonly text: string;
+}
+
+/** Time for the last output of a process to arrive, in case a descendant keeps its pipes open. */
+const DRAIN_MS = 500;
+
+/**
+ * Runs a command as the leader of a new process group. Signals go to the whole group, so they also reach the program
+ * behind a wrapper such as `go run` or `make`. No process of the group outlives the leader or this process.
+ */
+export class ProcessGroup {
+  /** Resolves when the leader has exited and its output has been read. */
+  readonly exited: Promise<Exit>;
+  readonly #child: ChildProcess;
+  readonly #output: string[] = [];
+  #isGone = false;
+
+  constructor([command = '', ...args]: readonly string[], { env, cwd, onLine }: GroupOptions) {
+    const child = spawn(command, args, { env, cwd, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#child = child;
+    const guard = child.pid === undefined ? undefined : guardOf(child.pid);
+    for (const stream of [child.stdout, child.stderr]) {
+      readLines(stream, (line) => {
+        if (this.#output.push(line) > RUNNER_LIMITS.maxOutputLines) this.#output.shift();
+        onLine(line);
+      });
+    }
+    this.exited = new Promise((resolve) => {
+      child.once('error', (error) => resolve({ isSuccess: false, text: `could not be started (${error.message})` }));
+      child.once('exit', (code, signal) => {
+        this.signal('SIGKILL');
+        this.#isGone = true;
+        guard?.kill('SIGKILL');
+        const timer = setTimeout(() => {
+          child.stdout.destroy();
+          child.stderr.destroy();
+        }, DRAIN_MS);
+        child.once('close', () => {
+          clearTimeout(timer);
+          resolve({
+            isSuccess: code === 0,
+            text: signal === null ? `exited with code ${code}` : `was ended by ${signal}`,
+          });
+        });
+      });
+    });
+  }
+
+  /** The last lines that the group printed. */
+  get output(): readonly string[] {
+    return [...this.#output];
+  }
+
+  signal(name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
+    if (this.#isGone || this.#child.pid === undefined) return;
+    try {
+      process.kill(-this.#child.pid, name);
+    } catch {
+      // The group has no processes left.
+    }
+  }
+
+  async kill(): Promise<void> {
+    this.signal('SIGKILL');
+    await this.exited;
+  }
+}
+
+/** Starts a shell that kills the group when its input closes, which happens even if this process gets SIGKILL. */
+function guardOf(group: number): ChildProcess {
+  const script = `read line; kill -s KILL -- -${group}`;
+  return spawn('/bin/sh', ['-c', script], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] }).on(
+    'error',
+    () => {},
+  );
+}
+
+function readLines(stream: Readable, onLine: (line: string) => void): void {
+  let rest = '';
+  const emit = (line: string): void =>
+    onLine(stripVTControlCharacters(line.slice(0, RUNNER_LIMITS.maxLineLength)).trimEnd());
+  stream.setEncoding('utf8').on('data', (text: string) => {
+    const lines = (rest + text).split('\n');
+    rest = (lines.pop() ?? '').slice(0, RUNNER_LIMITS.maxLineLength);
+    for (const line of lines) emit(line);
+  });
+  stream.on('end', () => rest !== '' && emit(rest));
+}

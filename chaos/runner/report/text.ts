@@ -1,0 +1,44 @@
+import { adviceFor, describeDisturbance } from '../disturbance.ts';
+import { RUNNER_LIMITS } from '../limits.ts';
+import type { Failure, Verdict } from '../verdict.ts';
+
+export const HEADINGS: Readonly<Record<Verdict['outcome'], string>> = {
+  passed: 'PASSED',
+  failed: 'FAILED',
+  error: 'NO VERDICT',
+  interrupted: 'INTERRUPTED',
+};
+
+/** Returns the summary for a terminal. */
+export function reportText(
+  verdict: Verdict,
+  files: { readonly replays: readonly string[]; readonly html: string },
+): string {
+  const { outcome, summary, failures, output } = verdict;
+  if (outcome === 'error') return [`keelson: ${summary}`, ...quoted(output)].join('\n');
+  const sections = failures.map((failure, i) => `${failureText(failure, files.replays[i])}\n`);
+  return ['', ...sections, `${HEADINGS[outcome]}: ${summary}`, `Report: ${files.html}`].join('\n');
+}
+
+export function failureText({ faults, findings, isReproduced }: Failure, replay: string | undefined): string {
+  const shown = findings.slice(0, RUNNER_LIMITS.shownFindings);
+  const last = faults.at(-1);
+  return [
+    ...(last === undefined ? ['Fault:   none'] : faults.map((fault) => `Fault:   ${describeDisturbance(fault)}`)),
+    ...shown.flatMap(({ kind, text, output = [] }) => [`Finding: ${kind}: ${text}`, ...quoted(output)]),
+    ...(findings.length > shown.length ? [`         and ${findings.length - shown.length} more`] : []),
+    ...(isReproduced || last === undefined ? [] : [`Note:    ${NOT_REPRODUCED}`]),
+    ...(last === undefined ? [] : [`Hint:    ${adviceFor(last)}`]),
+    ...(replay === undefined ? [] : [`Replay:  ${commandLine(['keelson', 'chaos', 'replay', replay])}`]),
+  ].join('\n');
+}
+
+export const NOT_REPRODUCED = 'This failure was seen only once, so it may depend on timing.';
+
+const quoted = (output: readonly string[]): readonly string[] =>
+  output.slice(-RUNNER_LIMITS.shownOutputLines).map((line) => `  | ${line}`);
+
+/** Quotes words for a shell. */
+export function commandLine(words: readonly string[]): string {
+  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');
+}

@@ -1,0 +1,48 @@
+import type { Disturbance } from './disturbance.ts';
+import type { Finding } from './finding.ts';
+import type { TestDefinition } from './settings.ts';
+import type { Timeline } from './timeline.ts';
+
+/** One run with faults. */
+export interface RunRecord {
+  readonly number: number;
+  /** The faults that occurred. */
+  readonly faults: readonly Disturbance[];
+  /** A run is inconclusive if its workload failed during a fault, or if none of its faults occurred. */
+  readonly result: 'passed' | 'failed' | 'inconclusive';
+  /** The first finding, or why the run is inconclusive. */
+  readonly text: string;
+  readonly durationMs: number;
+}
+
+/** A problem, with the fewest faults that show it. */
+export interface Failure {
+  /** The run that found it; 0 for an undisturbed run. */
+  readonly run: number;
+  readonly faults: readonly Disturbance[];
+  readonly findings: readonly Finding[];
+  /** The step after which the findings were made. */
+  readonly step: number;
+  /** Whether a second run showed it too. */
+  readonly isReproduced: boolean;
+  readonly timeline: Timeline;
+}
+
+/** The result of `keelson chaos run` or `replay`. */
+export interface Verdict {
+  readonly command: 'run' | 'replay';
+  readonly test: TestDefinition;
+  readonly outcome: 'passed' | 'failed' | 'error' | 'interrupted';
+  /** One sentence. */
+  readonly summary: string;
+  /** With the outcome `error`: the last lines that the failed command or program printed. */
+  readonly output: readonly string[];
+  readonly runs: readonly RunRecord[];
+  readonly failures: readonly Failure[];
+  /** What differs between undisturbed runs, and is therefore not compared. */
+  readonly notCompared: readonly string[];
+  readonly durationMs: number;
+}
+
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;

@@ -1,0 +1,76 @@
+import { Command } from 'commander';
+import type { Report } from '../../chaos/runner/report/files.ts';
+import { addFlags } from '../flags/add-flags.ts';
+import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS } from '../flags/chaos-run-flags.ts';
+import { EXIT, UsageError } from '../usage-error.ts';
+import { addOutput } from './output.ts';
+
+type Exit = (code: number) => void;
+
+/** 130 is what a shell reports for a command that SIGINT ended. */
+const EXIT_CODES: Readonly<Record<Report['outcome'], number>> = {
+  passed: EXIT.ok,
+  failed: EXIT.failure,
+  error: EXIT.usage,
+  interrupted: 130,
+};
+
+/** `keelson chaos run`: tests a program under faults. */
+export function chaosRunCommand(exit: Exit): Command {
+  const command = new Command('run')
+    .summary('test an operator or an etcd client under faults')
+    .usage('[options] -- PROGRAM [ARGUMENT...]')
+    .argument('[PROGRAM...]')
+    .description(
+      'Runs the program and the workload on a new cluster, first undisturbed and then many times under faults, and compares the states that they reach. The program gets KUBECONFIG and ETCD_ENDPOINTS; {kubeconfig}, {etcd}, {replica} and {port} in its arguments are replaced. The exit code is 0 if nothing was found, 1 for a failure, and 2 if the test could not run.',
+    );
+  const test = addFlags(command, CHAOS_TEST_FLAGS);
+  command.optionsGroup('The test:').option('--no-program', "test the cluster's own controllers instead of a program");
+  const flags = addFlags(command, [...CHAOS_SEARCH_FLAGS, ...CHAOS_SESSION_FLAGS]);
+  const finish = addReport(command, exit);
+  command.addHelpText(
+    'after',
+    `
+Example:
+  keelson chaos run --manifests config/crd \\
+    --workload 'kubectl apply -k config/samples' \\
+    --workload 'kubectl delete -k config/samples' \\
+    -- bin/manager --health-probe-bind-address=:{port}`,
+  );
+  return command.action(async (program: readonly string[], { program: hasProgram }: { readonly program: boolean }) => {
+    if (hasProgram && program.length === 0)
+      throw new UsageError('name the program after --, as in: keelson chaos run --workload CMD -- ./my-operator');
+    if (!hasProgram && program.length > 0) throw new UsageError('--no-program and a program exclude each other');
+    const { chaosRun } = await import('../../chaos/runner/main.ts');
+    await finish(await chaosRun({ directory: process.cwd(), program, flags: test }, flags));
+  });
+}
+
+/** `keelson chaos replay`: runs the faults of a failure again. */
+export function chaosReplayCommand(exit: Exit): Command {
+  const command = new Command('replay')
+    .summary('run the faults of a failure again')
+    .usage('[options] FILE [-- PROGRAM [ARGUMENT...]]')
+    .argument('<FILE>')
+    .argument('[PROGRAM...]')
+    .description(
+      'Runs the commands and faults of a replay file that keelson chaos run wrote, with another program if one is given. The exit code is 1 if the faults cause a failure, 0 if they cause none in three runs, and 2 if the test could not run.',
+    );
+  const flags = addFlags(command, CHAOS_SESSION_FLAGS);
+  const finish = addReport(command, exit);
+  return command.action(async (file: string, program: readonly string[]) => {
+    const { chaosReplay } = await import('../../chaos/runner/main.ts');
+    await finish(await chaosReplay(file, program, flags));
+  });
+}
+
+function addReport(command: Command, exit: Exit): (report: Report) => Promise<void> {
+  const print = addOutput(command.optionsGroup('Results:'));
+  return async ({ outcome, text, data }) => {
+    if (outcome === 'error') process.stderr.write(`${text}\n`);
+    if (outcome !== 'error' || command.opts()['output'] === 'json') print(data, text);
+    // The process exits next, which would cut off a long report on its way into a pipe.
+    await new Promise((resolve) => process.stdout.write('', resolve));
+    exit(EXIT_CODES[outcome]);
+  };
+}

@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import type { Finding } from '../../chaos/runner/finding.ts';
+import { eventually, run, start } from '../kit/process.ts';
+import { comparable, linkPrograms, MAIN, skip, stepsOf } from './doc-steps.ts';
+
+const WORKER = join(import.meta.dirname, 'chaos-run-worker.js');
+const timeoutMs = 540_000;
+
+interface Report {
+  readonly outcome: string;
+  readonly failures: readonly { readonly faults: readonly unknown[]; readonly findings: readonly Finding[] }[];
+}
+
+/** The runs mostly wait, so several can share the machine. */
+describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'keelson-chaos-'));
+  after(() => rm(folder, { recursive: true, force: true }));
+  await cp('examples', join(folder, 'examples'), { recursive: true });
+  const env = { PATH: `${await linkPrograms(folder)}:${process.env['PATH']}` };
+  const chaos = async (...args: readonly string[]) =>
+    run(process.execPath, [MAIN, 'chaos', 'run', ...args], {
+      cwd: await mkdtemp(join(folder, 'test-')),
+      env,
+      timeoutMs,
+    });
+
+  it('works as the tutorial shows', async () => {
+    const steps = stepsOf(await readFile('docs/operating/chaos-tutorial.md', 'utf8'), 'chaos');
+    const script = steps.map(({ command }) => `${command}\necho "@@ $?"`).join('\n');
+    const { stdout } = await run('bash', ['-c', `exec 2>&1\n${script}`], { cwd: folder, env, timeoutMs });
+    const answers = stdout.split(/@@ (\d+)\n/);
+    assert.deepEqual(
+      answers.filter((_, i) => i % 2 === 1),
+      ['0', '1', '1', '0'],
+      stdout,
+    );
+    for (const [i, { shown }] of steps.entries())
+      for (const line of shown)
+        assert.ok(answers[2 * i]?.split('\n').map(comparable).includes(comparable(line)), `${line}\n${stdout}`);
+  });
+
+  for (const [bug, expected] of [
+    ['stale-delete', 'deleted: ConfigMap default/orders-data'],
+    ['no-fencing', 'two-leaders: the program'],
+    ['missed-delete', 'missing: Secret default/orders-password'],
+    ['double-create', 'duplicated: Secret default/orders-password-*'],
+    ['crash-on-410', 'exited: the program'],
+  ] as const)
+    it(`finds the example's bug ${bug}, and reduces it to one fault`, async () => {
+      const flags = { ...env, CHAOS_FLAGS: `--report-dir ${bug} -o json` };
+      const { code, stdout, stderr } = await run('examples/operator/chaos.sh', ['--bug', bug], {
+        cwd: folder,
+        env: flags,
+        timeoutMs,
+      });
+      assert.equal(code, 1, stderr);
+      const [failure] = (JSON.parse(stdout) as Report).failures;
+      assert.ok(
+        failure?.findings.some(({ kind, subject }) => `${kind}: ${subject}` === expected),
+        stdout,
+      );
+      assert.ok((failure?.faults.length ?? 2) <= 1, stdout);
+    });
+
+  const ETCD_TEST = ['--workload', 'etcdctl put /jobs/a x', '--faults', 'kill'];
+
+  it('compares the keys of a program that uses only the etcd API', async () => {
+    const { code, stdout, stderr } = await chaos(...ETCD_TEST, '--', process.execPath, WORKER);
+    assert.equal(code, 1, stderr);
+    assert.match(stdout, /^Finding: different: Key \/total differs in value$/m);
+  });
+
+  it('passes a correct program with a check', async () => {
+    const check = ['--check', 'test "$(etcdctl get /total --print-value-only)" = 1'];
+    const { code, stdout, stderr } = await chaos(
+      ...ETCD_TEST,
+      ...check,
+      '--runs',
+      '1',
+      '--',
+      process.execPath,
+      WORKER,
+      'atomic',
+    );
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, /^PASSED: no failure in 1 run with 1 fault in /m);
+  });
+
+  for (const [args, message] of [
+    [['--workload', 'true'], /^keelson: name the program after --/],
+    [
+      ['--workload', 'true', '--', 'sh', '-c', 'echo oops; exit 3'],
+      /^keelson: without any fault, the program exited with code 3.*\n {2}\| oops$/m,
+    ],
+    [
+      ['--workload', 'echo oops; false', '--no-program'],
+      /^keelson: without any fault, --workload "echo oops; false" exited with code 1\n {2}\| oops$/m,
+    ],
+    [
+      ['--workload', 'true', '--recovery-time', '1s', '--step-timeout', '2s', '--', 'sleep', '600'],
+      /^keelson: the program sent no request within 2 s/m,
+    ],
+  ] as const)
+    it(`gives no verdict for ${args.join(' ')}`, async () => {
+      const { code, stderr } = await chaos(...args);
+      assert.match(stderr, message);
+      assert.equal(code, 2);
+    });
+
+  for (const [signal, code] of [
+    ['SIGINT', 130],
+    ['SIGKILL', null],
+  ] as const)
+    it(`leaves no process behind after ${signal}`, async () => {
+      const cwd = await mkdtemp(join(folder, 'signal-'));
+      const program = ['sh', '-c', 'sleep 600 & echo $! > pid; wait'];
+      const args = [MAIN, 'chaos', 'run', '--workload', 'true', '--step-timeout', '10m', '--', ...program];
+      const running = start(process.execPath, args, { cwd, env: { TMPDIR: cwd } });
+      const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
+      const pid = await eventually('the program runs', async () => Number(await read(join(cwd, 'pid'))) || undefined, {
+        timeoutMs,
+      }).finally(async () => assert.equal(await running.stop(signal), code));
+      // In a container without an init process, a killed orphan stays a zombie.
+      await eventually(
+        'its child is gone',
+        async () => (/\(sleep\) [^Z]/.test(await read(`/proc/${pid}/stat`)) ? undefined : true),
+        { timeoutMs: 60_000 },
+      );
+    });
+});
