@@ -20,6 +20,7 @@ import { deadline } from './filters/deadline.ts';
 import { errorsAsStatus } from './filters/errors.ts';
 import { chain, type Endpoint, Exchange, type Filter, type Handler } from './filters/exchange.ts';
 import { impersonation } from './filters/impersonation.ts';
+import { type MemoryPressure, shedLoad } from './filters/memory.ts';
 import { requestCounts } from './filters/request-counts.ts';
 import { responseHeaders, strictTransport } from './filters/response-headers.ts';
 import type { Routes } from './filters/route.ts';
@@ -50,6 +51,7 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
       auditedRequests(server),
       impersonation(server),
       ...(server.interceptor === undefined ? [] : [server.interceptor]),
+      ...(server.memoryPressure === undefined ? [] : [shedLoad(server.memoryPressure)]),
       server.limit,
       deadline(server),
       authorization(server),
@@ -113,6 +115,7 @@ export type ChainParts = AuthenticationParts &
   Parameters<typeof resources>[0] & {
     /** Limits the requests in flight. */
     readonly limit: Filter;
+    readonly memoryPressure?: (() => MemoryPressure) | undefined;
     readonly interceptor?: Filter | undefined;
     readonly requestTimeoutMs?: number;
     readonly hsts?: string;

@@ -13,6 +13,7 @@ import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Extension } from '../client/api-client.ts';
 import type { Thread } from '../controllers/thread/session.ts';
 import type { Filter } from '../filters/exchange.ts';
+import type { MemoryPressure } from '../filters/memory.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
 import type { PastArchive } from '../past/span.ts';
@@ -127,6 +128,8 @@ export interface ServerSettings {
   readonly spawnThread?: (() => Thread) | undefined;
   /** Sees every authenticated request before limits and authorization, for fault injection. */
   readonly interceptor?: Filter | undefined;
+  /** Reports how close the process is to its memory limit. Default: no load is shed. */
+  readonly memoryPressure?: (() => MemoryPressure) | undefined;
   readonly tuning?: Tuning;
   readonly logger: Logger;
 }

@@ -83,6 +83,7 @@ export function buildRequestHandler(
     past,
     interceptor: settings.interceptor,
     limit,
+    memoryPressure: settings.memoryPressure,
     metrics,
     health: healthChecks({ ...settings, stopping: retiring, problem }),
     version,

@@ -28,6 +28,7 @@ import { QueueMetrics } from '../controllers/queue-metrics.ts';
 import type { RecordServices } from '../controllers/runner.ts';
 import { localCaches } from '../controllers/shared-cache.ts';
 import { admissionTimers } from '../filters/admission-metrics.ts';
+import { noGrowth } from '../filters/memory.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { clusterLookup, clusterNamespaces, clusterObjects, secretLabels, systemSecrets } from '../lookup.ts';
@@ -148,6 +149,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const useAuthorizers: ServerCore['useAuthorizers'] = (modes) =>
     void authorizers.splice(0, authorizers.length, ...authorization.choose(modes));
   useAuthorizers(settings.authorizationModes);
+  if (settings.memoryPressure !== undefined) plugins.push(noGrowth(settings.memoryPressure));
   // kube-apiserver makes these two checks before validating admission, so no webhook or quota sees the requests that
   // they reject.
   if (authorization.policies !== undefined) plugins.push(escalationCheck(authorization.policies, authorizer));

@@ -29,6 +29,7 @@ import { machineClock } from './machine.ts';
 import { presenceOf } from './presence.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
 import { reread } from './reread.ts';
+import { servingMemory } from './serving-memory.ts';
 import { workloadsThread } from './workloads-thread.ts';
 
 export interface RunOptions {
@@ -97,6 +98,7 @@ export async function runApiServer(
   const verifying = verifyingKeys(settings, signing);
   const audit = settings.audit === undefined ? {} : { audit: await openAudit(settings.audit, logger) };
   const archive = archived && (await import('../past/archive.ts')).openPastArchive(archived);
+  const memory = isEmbedded ? undefined : servingMemory(logger);
   const server = await startApiServer({
     archive,
     // A cluster inside a test stays idle between the test's requests.
@@ -116,7 +118,10 @@ export async function runApiServer(
     port: settings.port,
     tls: first,
     presence: (port) => presenceOf(settings, port),
-    collectProcess: collectProcessMetrics,
+    collectProcess: (metrics) => {
+      collectProcessMetrics(metrics);
+      memory?.exportTo(metrics);
+    },
     compactionIntervalMs: settings.compactionIntervalMs,
     ...(trustsOwnCa(settings, pki) ? { signingCa: pki.ca } : {}),
     rootCaPem: rootCa.pem,
@@ -146,7 +151,7 @@ export async function runApiServer(
     priorityAndFairness: settings.priorityAndFairness,
     controllers: settings.controllers,
     extension: workloads(settings),
-    spawnThread: isEmbedded ? undefined : workloadsThread(settings),
+    ...(memory && { spawnThread: workloadsThread(settings, memory.usage), memoryPressure: memory.pressure }),
     kubelets: settings.kubelets,
     tuning: settings.tuning,
     ...(await frontProxyOf(settings, keys)),

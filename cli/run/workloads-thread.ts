@@ -1,22 +1,36 @@
 import { Worker } from 'node:worker_threads';
 import type { Thread } from '../../apiserver/controllers/thread/session.ts';
+import { heapLimitMib } from '../../io/node/memory.ts';
 import { WORKLOAD_CONTROLLERS } from '../../workloads/names.ts';
 import type { WorkloadSettings } from '../../workloads/workloads.ts';
 
 /** Every setting must be named, because the caller's object has further members that cannot be sent to a thread. */
 type AllSettings = { readonly [Name in keyof Required<WorkloadSettings>]: WorkloadSettings[Name] };
 
+export interface WorkloadsData {
+  readonly settings: AllSettings;
+  /** See `sharedUsage`. */
+  readonly usage: Float64Array;
+}
+
 /** Returns a function that starts a thread for the workloads, or undefined if the settings select none. */
-export function workloadsThread(settings: WorkloadSettings): (() => Thread) | undefined {
+export function workloadsThread(settings: WorkloadSettings, usage: Float64Array): (() => Thread) | undefined {
   const { controllers, simulatedNodes, simulationFile } = settings;
   if (simulatedNodes === 0 && !WORKLOAD_CONTROLLERS.some((name) => controllers.includes(name))) return undefined;
-  const workerData: AllSettings = { controllers, simulatedNodes, simulationFile };
+  const workerData: WorkloadsData = { settings: { controllers, simulatedNodes, simulationFile }, usage };
+  const resourceLimits = { maxOldGenerationSizeMb: heapLimitMib() };
   return () => {
-    const worker = new Worker(new URL('../workloads-worker.js', import.meta.url), { name: 'workloads', workerData });
+    const worker = new Worker(new URL('../workloads-worker.js', import.meta.url), {
+      name: 'workloads',
+      workerData,
+      resourceLimits,
+    });
     let cause: unknown;
     worker.on('error', (error) => {
       cause = error;
     });
+    // The serving thread publishes its own usage again with its next measurement.
+    worker.once('exit', () => usage.fill(0));
     return {
       port: worker,
       exited: new Promise((resolve) => worker.once('exit', (code) => resolve(cause ?? new Error(`exit code ${code}`)))),

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, renameSync, statSync } from 'node:fs';
+import { heapLimitMib } from '../../io/node/memory.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
 import { IN_NEW_CLUSTER, SUPERVISED, TAKES_FAULTS } from '../run/shutdown.ts';
 import { EXIT } from '../usage-error.ts';
@@ -70,7 +71,7 @@ export class SupervisedChild {
     const log = openLog(logPath);
     const supervised = isNew && this.#isFirst ? IN_NEW_CLUSTER : '1';
     this.#isFirst = false;
-    const child = spawn(process.execPath, [script, ...args], {
+    const child = spawn(process.execPath, [...heapFlags(environment), script, ...args], {
       stdio: ['pipe', 'ignore', log, ...(hasChannel ? ['ipc' as const] : [])],
       detached: true,
       env: {
@@ -125,6 +126,10 @@ export class SupervisedChild {
     this.#timer = setTimeout(() => this.start(), againMs);
   }
 }
+
+/** Sizes the heap from the machine or the cgroup, unless the user has set a size. */
+const heapFlags = ({ NODE_OPTIONS = '' }: NodeJS.ProcessEnv): readonly string[] =>
+  /max[-_]old[-_]space[-_]size/.test(NODE_OPTIONS) ? [] : [`--max-old-space-size=${heapLimitMib()}`];
 
 function openLog(path: string): number {
   try {

@@ -44,6 +44,7 @@ export async function startWholeServer(
       ApiServerOptions,
       | 'controllers'
       | 'spawnThread'
+      | 'memoryPressure'
       | 'logger'
       | 'runtimeConfig'
       | 'kv'
@@ -112,6 +113,7 @@ export async function startWholeServer(
     controllers: wanted.controllers ?? [],
     extension: workloads({ controllers: wanted.controllers ?? [], simulatedNodes: wanted.simulatedNodes ?? 0 }),
     spawnThread: wanted.spawnThread,
+    memoryPressure: wanted.memoryPressure,
     logger: wanted.logger ?? quiet,
   });
   await server.ready;

@@ -1,0 +1,55 @@
+import { totalmem } from 'node:os';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+const MIB = 2 ** 20;
+/** The share of the memory that one heap may use. Buffers, which hold the stored objects, need the rest. */
+const HEAP_SHARE = 0.5;
+/** V8's heap limit includes the young generation, in which no lasting object can stay. This is its usual size. */
+const YOUNG_BYTES = 48 * MIB;
+
+/** Returns the memory of the machine, or the limit of this process's cgroup if that is lower. */
+export const memoryLimitBytes = (): number =>
+  Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+
+/** Returns the limit for the old generation of a new process or thread. Node's own default never exceeds 4 GiB. */
+export const heapLimitMib = (): number => Math.floor((HEAP_SHARE * memoryLimitBytes()) / MIB);
+
+/** The memory of one thread, including garbage. */
+export interface ThreadMemory {
+  readonly heapBytes: number;
+  readonly bufferBytes: number;
+  /** The used part of the old generation's limit, from 0 to 1. */
+  readonly heapShare: number;
+}
+
+export function threadMemory(): ThreadMemory {
+  const { used_heap_size: heap, external_memory: buffers, heap_size_limit: limit } = getHeapStatistics();
+  const young = getHeapSpaceStatistics().filter(({ space_name: name }) => name.startsWith('new_'));
+  const old = young.reduce((rest, space) => rest - space.space_used_size, heap);
+  return { heapBytes: heap, bufferBytes: buffers, heapShare: old / Math.max(limit - YOUNG_BYTES, limit / 2) };
+}
+
+const LARGE_HEAP_BYTES = 128 * MIB;
+let isGrowthLimited = false;
+
+/**
+ * Lets the heaps of this process grow by half between full collections, once one of them is large. V8 would allow
+ * four times the live size.
+ */
+export function limitHeapGrowth(heapBytes: number): void {
+  if (isGrowthLimited || heapBytes < LARGE_HEAP_BYTES) return;
+  isGrowthLimited = true;
+  setFlagsFromString('--heap-growing-percent=50');
+}
+
+let collect: (() => void) | undefined;
+
+/** Runs a full garbage collection on this thread. */
+export function collectGarbage(): void {
+  if (collect === undefined) {
+    setFlagsFromString('--expose-gc');
+    collect = runInNewContext('gc') as () => void;
+  }
+  collect();
+}
