@@ -30,6 +30,8 @@ export async function decide(query: PastQuery, items: readonly Item[], options: 
   }
   for (const item of items) {
     if (item.todo === 'create') await checkContainers({ query, present, root, point: options.point }, item);
+    if (item.todo === 'create' && !fitsDefinition(options.catalog, item))
+      settle(item, 'failed', `its CRD no longer defines ${item.object.apiVersion} ${item.object.kind} in this scope`);
     if (isKind(item, 'PersistentVolume')) noteVolume(item, await present.of(item));
   }
   await checkOwners(items, (item, owner) => present.has(options.catalog, item, owner));
@@ -90,6 +92,14 @@ async function checkContainers(
     if (root.namespace === item.namespace) item.notes.push(note);
     else return settle(item, 'skipped', note);
   }
+}
+
+/** An object in a version that its present CRD lacks could not be converted, and would break every list. */
+function fitsDefinition(catalog: Catalog, { definition, object }: Item): boolean {
+  const [served] = definition.builtIn ? [] : catalog.versionsOf(definition.group, definition.plural);
+  if (served === undefined) return true;
+  const isKnown = served.knownVersions?.some((version) => object.apiVersion === `${served.group}/${version}`) ?? true;
+  return isKnown && served.scope === definition.scope && served.kind === object.kind;
 }
 
 function noteVolume(item: Item, current: KubeObject | undefined): void {

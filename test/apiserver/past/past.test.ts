@@ -204,6 +204,18 @@ describe('undelete of single objects', () => {
     assert.deepEqual(metadataOf(await cluster.ok('GET', ships)), original);
   });
 
+  it('does not write an object that its present CRD could not read', async () => {
+    const fleets = crd('fleets', 'Fleet', 'Cluster');
+    await cluster.remove(`${CRDS}/fleets.acme.io`);
+    await cluster.ok('POST', CRDS, JSON.stringify(fleets).replace('"name":"v1"', '"name":"v2"'));
+    await cluster.until('/apis/acme.io/v2/fleets');
+    await rejects(409, /no longer defines acme.io\/v1 Fleet/, 'undelete', {
+      group: 'acme.io',
+      resource: 'fleets',
+      name: 'one',
+    });
+  });
+
   it('brings back objects that own each other', async () => {
     const first = await cluster.ok('POST', maps, { metadata: { name: 'hen' } });
     const second = await cluster.ok('POST', maps, { metadata: { name: 'egg', ownerReferences: ownedBy(first) } });
