@@ -5,6 +5,8 @@ export const STORE_LIMITS = {
   /** How long a write is retried after a failover interrupted it, and the first pause, which doubles. */
   settleMs: 5_000,
   settlePauseMs: 25,
+  /** How long the fence of a repeated creation rejects its earlier copies. */
+  fenceSeconds: 3_600,
   /** A single-key read that takes longer is retried on another member, because this one may be hung. */
   attemptTimeoutMs: 1_000,
   /** Objects fetched in one Range at most. Memory per page is bounded by it. */

@@ -218,24 +218,40 @@ export class ObjectStore {
     verb: string,
     key: string,
     value: Buffer,
-    { expected, ttlSeconds, unchanged }: PutConditions,
+    conditions: PutConditions,
     call: StoreCall,
   ): Promise<WriteResult> {
+    const { expected, ttlSeconds, unchanged } = conditions;
+    const floor = this.#seenRevision;
+    const fenceKey = expected === 0 ? `${this.prefix}.retry/${floor}${key}` : undefined;
     const stored = this.#transformerOf(call.resource).toStorage(value, key);
-    const txnWith = (lease: bigint): TxnRequest => {
+    const txnWith = (lease: bigint, fencedAt: number): TxnRequest => {
       const requestPut = { key, value: stored, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
+      const compare = [isAt(key, expected)];
+      if (unchanged !== undefined) compare.push(isAt(unchanged.key, unchanged.revision));
+      if (fenceKey !== undefined) compare.push(isAt(fenceKey, fencedAt));
       return {
-        compare: [isAt(key, expected), ...(unchanged ? [isAt(unchanged.key, unchanged.revision)] : [])],
+        compare,
         success: [{ request: { case: 'requestPut', requestPut } }],
         failure: [{ request: { case: 'requestRange', requestRange: rangeOf({ key }) } }],
       };
     };
-    const send = (timeoutMs: number) =>
-      this.#leases.under(ttlSeconds, (lease) => this.kv.txn(txnWith(lease), { timeoutMs }));
+    const send = (timeoutMs: number, fencedAt: number) =>
+      this.#leases.under(ttlSeconds, (lease) => this.kv.txn(txnWith(lease, fencedAt), { timeoutMs }));
+    const fence = fenceKey === undefined ? undefined : (timeoutMs: number) => this.#fence(fenceKey, timeoutMs);
     // A new object has its own UID. But two clients that increment one counter send the same bytes, and only one of
     // them may succeed.
     const acceptsTwin = expected === 0 || call.isIdempotent === true;
-    return this.#write(verb, { key, expected, value: stored, acceptsTwin, floor: this.#seenRevision, send }, call);
+    const result = await this.#write(verb, { key, expected, value: stored, acceptsTwin, floor, send, fence }, call);
+    // Another writer of this key, or a late call of `fence`, moved the fence. The next attempt has a newer one.
+    const isFenced = fence !== undefined && unchanged === undefined && !result.done && result.current === undefined;
+    return isFenced && this.#seenRevision > floor ? this.#put(verb, key, value, conditions, call) : result;
+  }
+
+  /** Changes the revision of a fence key, and returns it. */
+  async #fence(key: string, timeoutMs: number): Promise<number> {
+    const put = (lease: bigint) => this.kv.put({ ...EMPTY_PUT_REQUEST, key, lease }, { timeoutMs });
+    return (await this.#leases.under(STORE_LIMITS.fenceSeconds, put)).header?.revision ?? 0;
   }
 
   async #write(verb: string, write: ConditionalWrite, call: StoreCall): Promise<WriteResult> {

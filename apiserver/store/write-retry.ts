@@ -17,7 +17,13 @@ export interface ConditionalWrite {
   readonly floor: number;
   /** Whether the same change by another writer may count as this write. */
   readonly acceptsTwin: boolean;
-  readonly send: (timeoutMs: number) => Promise<TxnResponse>;
+  /** `fencedAt` is the result of the last call of `fence`, or 0. */
+  readonly send: (timeoutMs: number, fencedAt: number) => Promise<TxnResponse>;
+  /**
+   * Makes all copies that were sent so far fail. A creation needs it: its condition holds again once the object is
+   * deleted, so a copy that a frozen member processes late would bring the object back.
+   */
+  readonly fence?: ((timeoutMs: number) => Promise<number>) | undefined;
 }
 
 const FAILOVER: ReadonlySet<StoreErrorCode> = new Set([
@@ -34,8 +40,8 @@ const isFailover = (error: unknown): boolean =>
   error instanceof StoreError && (FAILOVER.has(error.code) || error.message === STATUS_TABLE.STOPPED.text);
 
 /**
- * Sends a write, and settles its outcome if a member or the leader fails meanwhile. The condition lets at most one copy
- * of the transaction succeed, so it is safe to send again; the key's history shows whether an earlier copy did.
+ * Sends a write, and settles its outcome if a member or the leader fails meanwhile. The condition and the fence let at
+ * most one copy succeed, so it is safe to send again; the key's history shows whether an earlier copy did.
  * Returns the response, or the revision at which a copy without a response was applied. Errors: StoreError, after which
  * the outcome is unknown.
  */
@@ -44,7 +50,7 @@ export async function writeThroughFailover(
   write: ConditionalWrite,
 ): Promise<TxnResponse | number> {
   try {
-    return await write.send(STORE_LIMITS.callTimeoutMs);
+    return await write.send(STORE_LIMITS.callTimeoutMs, 0);
   } catch (error) {
     const outcome = isFailover(error) ? await settle(store, write) : undefined;
     if (outcome === undefined) throw error;
@@ -61,10 +67,11 @@ async function settle(
   const leftMs = (): number => Math.max(1, untilMs - store.clock.nowMs());
   for (let pauseMs: number = STORE_LIMITS.settlePauseMs; pauseMs < leftMs(); pauseMs *= 2) {
     try {
+      const fencedAt = (await write.fence?.(leftMs())) ?? 0;
       // History comes first: a created object may have been deleted since, and must not be created again.
       let applied = await appliedAt(store, write, leftMs());
       if (applied === undefined) {
-        const response = await write.send(leftMs());
+        const response = await write.send(leftMs(), fencedAt);
         // An earlier copy may have overtaken this one.
         applied = response.succeeded ? undefined : await appliedAt(store, write, leftMs());
         if (applied === undefined) return response;

@@ -19,7 +19,7 @@ function interrupted(kv: KvClient, meanwhile: (apply: () => Promise<unknown>) =>
     await meanwhile(() => kv.txn(request, options));
     throw new StoreError('TIMEOUT_CONNECTION_LOST');
   };
-  const flaky = { txn, range: kv.range.bind(kv), watch: kv.watch.bind(kv) } as KvClient;
+  const flaky = { txn, range: kv.range.bind(kv), watch: kv.watch.bind(kv), put: kv.put.bind(kv), leaseGrant: kv.leaseGrant.bind(kv) } as KvClient;
   return new ObjectStore(flaky, { clock: machineClock });
 }
 
@@ -76,4 +76,17 @@ it('a write whose response is lost is applied once and reported as it happened',
     );
     assert.deepEqual([found, (await current(key))?.value.toString()], [outcome, left], `${write} after [${steps}]`);
   }
+
+  // A frozen member processes the first copy of a creation after the second one has succeeded and been deleted.
+  const key = '/registry/things/late';
+  let late: (() => Promise<unknown>) | undefined;
+  const store = interrupted(kv, async (apply) => {
+    late = apply;
+  });
+  assert.equal((await writes.create(store, key)).done, true);
+  await actions.remove(key);
+  await (late ?? assert.fail)();
+  assert.equal(await current(key), undefined);
+  // Another server that has seen the same revision has the same fence key, and can still create the object.
+  assert.equal((await writes.create(new ObjectStore(kv, { clock: machineClock }), key)).done, true);
 });
