@@ -6,6 +6,6 @@ import type { Profile } from './profile.ts';
 export const workloads: Profile = {
   story:
     'Deployments, StatefulSets, DaemonSets and Jobs that change while their controllers and the scheduler fail over',
-  plan: { ...apiServers.plan, durationMs: 40_000 },
+  plan: { ...apiServers.plan, durationMs: 40_000, comparesEvery: 50 },
   guest: (world, prng) => new ApiServers(world, prng, { runsWorkloads: true }),
 };

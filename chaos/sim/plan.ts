@@ -23,6 +23,8 @@ export interface Plan {
   readonly thinkMs: number;
   /** The maximum pause between faults. */
   readonly faultPauseMs: number;
+  /** Members' keys are compared only at multiples of this revision, because each time reads all of them. Default: 1. */
+  readonly comparesEvery?: number;
   /** The time between two checks of the operator, and roughly between two changes of the membership. */
   readonly operatorLookMs: number;
   readonly operatorPauseMs: number;

@@ -2,12 +2,14 @@ import { EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import type { Change, RevisionLog } from '../checkers/revision-log.ts';
 import type { SimClock } from './clock.ts';
+import type { Plan } from './plan.ts';
 import { changeOf, type Records, revisionOf } from './records.ts';
 import type { ActiveRun, SimMember } from './sim-member.ts';
 import type { Violations } from './violations.ts';
 
 /** The parts of the world that the recorder uses. */
 interface Recording {
+  readonly plan: Plan;
   readonly clock: SimClock;
   readonly log: RevisionLog;
   readonly records: Records;
@@ -23,6 +25,7 @@ const BATCHES_PER_CHECK = 8;
 /** Follows everything that one run of a member publishes, for the log against which all else is checked. */
 export async function recordRun(world: Recording, at: SimMember, run: ActiveRun): Promise<void> {
   const { name } = at;
+  const { comparesEvery = 1 } = world.plan;
   const stream = run.client.watch();
   const startRevision = Math.max(1, run.member.machine.compactRevision);
   stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: '\0', rangeEnd: '\0', startRevision, prevKv: true });
@@ -31,8 +34,8 @@ export async function recordRun(world: Recording, at: SimMember, run: ActiveRun)
   for (;;) {
     const batch = await Promise.race([stream.next().catch(() => undefined), run.died]);
     if (batch === undefined) return;
-    world.compareKeys(name, run.member.machine);
-    if (++batches % BATCHES_PER_CHECK === 0) world.checkMember(at);
+    if (run.member.machine.revision % comparesEvery === 0) world.compareKeys(name, run.member.machine);
+    if (++batches % (BATCHES_PER_CHECK * comparesEvery) === 0) world.checkMember(at);
     for (const { canceled, compactRevision, events } of batch) {
       if (canceled) {
         // It was behind when the history was compacted. Other members have reported the events that it missed.
