@@ -2,7 +2,7 @@ import { ApiError, conflict, internalError, serviceUnavailable, timeout } from '
 import type { Exchange, Filter, Handler } from '../../apiserver/filters/exchange.ts';
 import type { Reply } from '../../apiserver/handlers/reply.ts';
 import { isObject, type Json } from '../../apiserver/scheme/json.ts';
-import { InterceptedWatch } from './api-watch.ts';
+import { discard, InterceptedWatch } from './api-watch.ts';
 import type { Admission, InjectorLink, InterceptedCall, RequestFacts, RequestResult } from './link.ts';
 
 /** Returns the filter that reports an API server's requests to the injector and applies its decisions. */
@@ -40,17 +40,9 @@ async function intercepted(exchange: Exchange, next: Handler, call: InterceptedC
   }
   const delivery = await call.answer(resultOf(exchange, reply));
   if (delivery === 'deliver') return reply;
+  if (reply.type === 'stream') await discard(reply);
   if (delivery === 'timeout') throw timeout(TIMED_OUT, 0);
-  // A stream frees its resources by running. Its client is gone first, so it sends nothing.
-  if (reply.type !== 'stream') return RESET;
-  const { run } = reply;
-  return {
-    ...reply,
-    run: (sink) => {
-      sink.destroy();
-      return run(sink);
-    },
-  };
+  return RESET;
 }
 
 /** Ends a request without a response: the server resets its stream, or with HTTP/1.1 closes its connection. */

@@ -49,9 +49,10 @@ export class InterceptedWatch {
     this.#client = client;
     client.closed.addEventListener('abort', this.#close, { once: true });
     if (client.closed.aborted) this.#close();
-    await reply.run(this.#sink(client), () => {
+    const onBegun = (): void => {
       this.#isInInitialState = false;
-    });
+    };
+    await (this.#closed.aborted ? discard(reply) : reply.run(this.#sink(client), onBegun));
     await this.#queue.emptied();
     if (this.#ending === undefined) return;
     // The stream of an aggregated server may have ended in the middle of an event.
@@ -79,6 +80,15 @@ export class InterceptedWatch {
       destroy: () => client.destroy(),
     };
   }
+}
+
+/** Ends a stream that is not sent. It frees its resources, such as its seat, only by running. */
+export function discard(reply: StreamReply): Promise<void> {
+  const closed = new Cancellation();
+  const drop = (): boolean => true;
+  const running = reply.run({ write: drop, writeParts: drop, drained: async () => undefined, destroy: drop, closed });
+  closed.abort();
+  return running;
 }
 
 function expiredEvent(definition: ResourceDefinition, { headers }: StreamReply): Buffer {

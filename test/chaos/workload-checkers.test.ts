@@ -14,8 +14,13 @@ const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }
 const pod = (name: string, owner: string, parts: Parts = {}): WorkloadObject =>
   object('Pod', name, owner, { status: ready, ...parts, spec: { nodeName: 'n', containers, ...parts.spec } });
 const workload = (kind: string, parts: Parts = {}): WorkloadObject =>
-  object(kind, 'w', undefined, { spec: { template: { spec: { containers } } }, status: { readyReplicas: 1 }, ...parts });
-const replicaSet = (name: string): WorkloadObject => object('ReplicaSet', name, 'w', { spec: { template: { spec: { containers } } } });
+  object(kind, 'w', undefined, {
+    spec: { template: { spec: { containers } } },
+    status: { readyReplicas: 1 },
+    ...parts,
+  });
+const replicaSet = (name: string): WorkloadObject =>
+  object('ReplicaSet', name, 'w', { spec: { template: { spec: { containers } } } });
 const nodes = [object('Node', 'n', undefined), object('Node', 'm', undefined)];
 const onPort = { spec: { containers: [{ image: 'a', ports: [{ hostPort: 80 }] }] } };
 const complete = { succeeded: 1, conditions: [{ type: 'Complete', status: 'True' }] };

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, stat, writeFile } from 'node:fs/promises';
+import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { ActiveFault, RecordedRequest } from '../../chaos/inject/types.d.ts';
@@ -156,4 +156,17 @@ test('a full disk rejects writes, and the cluster stops with a master frozen', O
   for (const { pid } of members)
     await eventually('the member exits', async () => (await stateOf(pid)) === undefined || undefined, WAIT);
   assert.match((await attempt('list')).stderr, /start one with `keelson up --allow-faults`/);
+});
+
+test('the example in the manual runs', OPTIONS, async (t) => {
+  const [, text = ''] = /^```js test\n(.*?)^```$/ms.exec(await readFile('docs/operating/faults.md', 'utf8')) ?? [];
+  // It imports the package by its name, which a file inside the package may do.
+  const file = join('dist', `faults-example-${process.pid}.mjs`);
+  await writeFile(file, text);
+  t.after(() => rm(file));
+  const { code, stdout } = await run('env', ['-u', 'NODE_TEST_CONTEXT', process.execPath, file], {
+    timeoutMs: 200_000,
+  });
+  assert.equal(code, 0, stdout);
+  assert.match(stdout, /pass 1\b/);
 });

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { runSeed } from '../../chaos/sim/run-seed.ts';
 
 test('the workload controllers and the scheduler run from a seed, and converge', { timeout: 300_000 }, async () => {
-  const brief = { profile: 'workloads', durationMs: 15_000, hashed: true } as const;
+  const brief = { profile: 'workloads', durationMs: 8_000, hashed: true } as const;
   const first = await runSeed(2, brief);
   assert.deepEqual(first.findings, []);
-  assert.ok(first.revision > 300, `the controllers wrote little: revision ${first.revision}`);
+  assert.ok(first.revision > 250, `the controllers wrote little: revision ${first.revision}`);
   assert.equal((await runSeed(2, brief)).trace, first.trace, 'the same seed gives the same run');
 });

@@ -19,7 +19,13 @@ function interrupted(kv: KvClient, meanwhile: (apply: () => Promise<unknown>) =>
     await meanwhile(() => kv.txn(request, options));
     throw new StoreError('TIMEOUT_CONNECTION_LOST');
   };
-  const flaky = { txn, range: kv.range.bind(kv), watch: kv.watch.bind(kv), put: kv.put.bind(kv), leaseGrant: kv.leaseGrant.bind(kv) } as KvClient;
+  const flaky = {
+    txn,
+    range: kv.range.bind(kv),
+    watch: kv.watch.bind(kv),
+    put: kv.put.bind(kv),
+    leaseGrant: kv.leaseGrant.bind(kv),
+  } as KvClient;
   return new ObjectStore(flaky, { clock: machineClock });
 }
 
