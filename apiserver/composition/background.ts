@@ -182,6 +182,8 @@ async function follow({ fairness, storage }: BackgroundParts): Promise<() => Pro
 }
 
 function compact(settings: ServerSettings, { onError }: RecordServices, signal: AbortSignal): void {
-  const { kv, clock, compactionIntervalMs: intervalMs = STORE_LIMITS.compactionIntervalMs } = settings;
-  if (intervalMs > 0) void keepCompacting({ kv, clock, intervalMs, signal, onFailure: onError });
+  const { otherStores = [], clock, compactionIntervalMs: intervalMs = STORE_LIMITS.compactionIntervalMs } = settings;
+  if (intervalMs <= 0) return;
+  for (const { kv } of [settings, ...otherStores])
+    void keepCompacting({ kv, clock, intervalMs, signal, onFailure: onError });
 }

@@ -1,6 +1,7 @@
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { HealthCheck, HealthChecks } from '../endpoints/health.ts';
+import type { OtherStore } from '../store/other-stores.ts';
 import { rangeOf } from '../store/range-request.ts';
 import type { Tuning } from './options.ts';
 
@@ -36,6 +37,7 @@ const START_UP = [
 
 interface HealthParts {
   readonly kv: KvClient;
+  readonly otherStores?: readonly OtherStore[];
   readonly storePrefix: string;
   readonly clock: Clock;
   readonly tuning?: Tuning;
@@ -46,7 +48,8 @@ interface HealthParts {
 }
 
 /** Returns the health checks of an API server, with kube-apiserver's names. */
-export function healthChecks({ kv, storePrefix, clock, tuning = {}, stopping, problem }: HealthParts): HealthChecks {
+export function healthChecks(parts: HealthParts): HealthChecks {
+  const { kv, otherStores = [], storePrefix, clock, tuning = {}, stopping, problem } = parts;
   const answers: HealthCheck['check'] = async () => undefined;
   const started: HealthCheck['check'] = async () => (stopping.aborted ? undefined : problem());
   const graceEndMs = clock.nowMs() + (tuning.livezGraceMs ?? 0);
@@ -54,16 +57,20 @@ export function healthChecks({ kv, storePrefix, clock, tuning = {}, stopping, pr
   const key = `${storePrefix}/health`;
   const { storeHealthMs = STORE_TIMEOUT_MS, storeReadyMs = STORE_TIMEOUT_MS } = tuning;
   const store = storeCheck(kv, key, storeHealthMs);
+  const others = (group: string, name: string, timeoutMs: number): readonly HealthCheck[] =>
+    otherStores.map((other, i) => ({ name: `${name}-${i}`, group, check: storeCheck(other.kv, key, timeoutMs) }));
   return {
     live: [
       { name: 'ping', check: answers },
       // Logging is synchronous, so a server that responds is not stuck in it.
       { name: 'log', check: answers },
       { name: 'etcd', check: store },
+      ...others('etcd', 'etcd-override', storeHealthMs),
       ...START_UP.map((name) => ({ name, check: startedInTime })),
     ],
     ready: [
       { name: 'etcd-readiness', check: storeReadyMs === storeHealthMs ? store : storeCheck(kv, key, storeReadyMs) },
+      ...others('etcd-readiness', 'etcd-override-readiness', storeReadyMs),
       { name: 'informer-sync', check: started },
       { name: 'shutdown', check: async () => (stopping.aborted ? 'process is shutting down' : undefined) },
     ],

@@ -19,6 +19,7 @@ import type { KubeletAccess } from '../handlers/resource-call.ts';
 import type { PastArchive } from '../past/span.ts';
 import type { KeyPair } from '../pki/certificate.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
+import type { OtherStore } from '../store/other-stores.ts';
 import type { AuthorizationMode, AuthorizationWebhook } from './authorization.ts';
 import type { RemoteIdentitySettings } from './remote-identity.ts';
 
@@ -56,6 +57,8 @@ export interface ServerSettings {
   readonly kv: KvClient;
   /** Creates a client for each individual store server, for health checks. Defaults to checking `kv`. */
   readonly storeServers?: readonly (() => KvClient)[];
+  /** The stores that hold some resources in place of `kv`. */
+  readonly otherStores?: readonly OtherStore[];
   /** The prefix of all keys, `/registry`. */
   readonly storePrefix: string;
   /** How values are encrypted in the store. The result may change while the server runs. Default: no encryption. */

@@ -3,17 +3,19 @@ import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
-import { StoreMetrics } from '../filters/store-metrics.ts';
+import { StoreMetrics, type StoreSize } from '../filters/store-metrics.ts';
 import { CachePool } from '../registry/cache-pool.ts';
 import { Catalog } from '../registry/catalog.ts';
 import { StoreRegistry } from '../registry/store-registry.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
 import { ObjectStore } from '../store/object-store.ts';
+import { type OtherStore, openOtherStores } from '../store/other-stores.ts';
 import { exportUnreadable } from './unreadable-metrics.ts';
 
 /** The layers from the store up to the registry. The catalog starts empty. */
 export interface Storage {
   readonly catalog: Catalog;
+  /** The main store. `caches` finds that of a resource. */
   readonly store: ObjectStore;
   readonly caches: CachePool;
   readonly registry: StoreRegistry;
@@ -22,6 +24,7 @@ export interface Storage {
 
 interface StorageParts {
   readonly kv: KvClient;
+  readonly otherStores?: readonly OtherStore[];
   readonly storePrefix: string;
   readonly transformerOf?: TransformerOf;
   readonly admission: Admission;
@@ -35,22 +38,27 @@ interface StorageParts {
 export function buildStorage(parts: StorageParts): Storage {
   const { kv, storePrefix, transformerOf, admission, metrics, clock, storeClock, random, onError } = parts;
   const catalog = new Catalog();
-  const requests = new StoreMetrics(metrics, () => sizeOf(kv));
-  const store = new ObjectStore(kv, {
-    prefix: storePrefix,
-    clock: storeClock ?? clock,
-    ...(transformerOf === undefined ? {} : { transformerOf }),
-    answered: (operation, resource, seconds, hasFailed) => requests.answered(operation, resource, seconds, hasFailed),
-  });
+  const { otherStores = [] } = parts;
+  const sizes = async () => (await Promise.all([parts, ...otherStores].map((each) => sizeOf(each.kv)))).flat();
+  const requests = new StoreMetrics(metrics, sizes);
+  const open = (client: KvClient): ObjectStore =>
+    new ObjectStore(client, {
+      prefix: storePrefix,
+      clock: storeClock ?? clock,
+      ...(transformerOf === undefined ? {} : { transformerOf }),
+      answered: (operation, resource, seconds, hasFailed) => requests.answered(operation, resource, seconds, hasFailed),
+    });
+  const store = open(kv);
+  const otherStoreOf = openOtherStores(otherStores, open);
   const onUnreadable = exportUnreadable(metrics, () => caches);
-  const caches: CachePool = new CachePool({ store, catalog, clock, random, onError, onUnreadable });
+  const caches: CachePool = new CachePool({ store, otherStoreOf, catalog, clock, random, onError, onUnreadable });
   return { catalog, store, caches, clock, registry: new StoreRegistry({ store, caches, admission, clock, random }) };
 }
 
-/** Returns the store's size for metrics, or undefined if the store is unreachable. */
-async function sizeOf(kv: KvClient): Promise<{ readonly bytes: number; readonly clusterId: string } | undefined> {
+/** Returns the store's size for metrics, or nothing if the store is unreachable. */
+async function sizeOf(kv: KvClient): Promise<readonly StoreSize[]> {
   const status = await kv.status({ timeoutMs: 2_000 }).catch(() => undefined);
   return status === undefined
-    ? undefined
-    : { bytes: status.dbSize, clusterId: (status.header?.clusterId ?? 0n).toString(16) };
+    ? []
+    : [{ bytes: status.dbSize, clusterId: (status.header?.clusterId ?? 0n).toString(16) }];
 }

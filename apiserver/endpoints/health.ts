@@ -5,6 +5,8 @@ import { bytesReply, type Reply, textReply } from '../handlers/reply.ts';
 /** One named health check. */
 export interface HealthCheck {
   readonly name: string;
+  /** The name of another check whose exclusion also excludes this one. */
+  readonly group?: string;
   /** Rejects, or resolves to the reason, when the check fails. */
   check(): Promise<undefined | string>;
 }
@@ -63,8 +65,8 @@ async function answerAll(
   const excluded = new Set(query.getAll('exclude').flatMap((text) => text.split(',')));
   const lines = await Promise.all(
     checks.map(async (check) => {
-      const { name } = check;
-      if (excluded.delete(name)) return `[+]${name} excluded: ok`;
+      const { name, group = name } = check;
+      if (excluded.has(name) || excluded.has(group)) return `[+]${name} excluded: ok`;
       const isHealthy = (await problemOf(check)) === undefined;
       observe({ name, type }, isHealthy);
       // Anonymous users may read this, so the reason is only shown at the path of the check.
@@ -73,7 +75,10 @@ async function answerAll(
   );
   const failed = lines.some((line) => line.startsWith('[-]'));
   if (!failed && !query.has('verbose')) return textReply(200, 'ok', NO_CACHE);
-  const unknown = [...excluded].sort().map((name) => JSON.stringify(name));
+  const unknown = [...excluded]
+    .filter((name) => !checks.some((check) => check.name === name))
+    .sort()
+    .map((name) => JSON.stringify(name));
   if (unknown.length > 0)
     lines.push(`warn: some health checks cannot be excluded: no matches for ${unknown.join(',')}`);
   return textReply(

@@ -11,6 +11,11 @@ interface Row {
   readonly duration: HistogramRow;
 }
 
+export interface StoreSize {
+  readonly bytes: number;
+  readonly clusterId: string;
+}
+
 /** The metrics of requests to the store, with kube-apiserver's names (storage/etcd3/metrics). */
 export class StoreMetrics {
   readonly #total: Counter<(typeof LABELS)[number]>;
@@ -18,11 +23,8 @@ export class StoreMetrics {
   readonly #duration: RowHistogram<(typeof LABELS)[number]>;
   readonly #rows = new Map<string, Row>();
 
-  /** `size` returns the store's database size and the cluster ID, or undefined if the store is unreachable. */
-  constructor(
-    registry: MetricsRegistry,
-    size: () => Promise<{ readonly bytes: number; readonly clusterId: string } | undefined>,
-  ) {
+  /** `sizes` returns the database size of each store that is reachable. */
+  constructor(registry: MetricsRegistry, sizes: () => Promise<readonly StoreSize[]>) {
     const shared = { labelNames: LABELS, registers: [registry] };
     this.#total = new Counter({ ...shared, name: 'etcd_requests_total', help: 'Number of requests to the store.' });
     this.#errors = new Counter({
@@ -42,8 +44,7 @@ export class StoreMetrics {
       registers: [registry],
       async collect() {
         this.reset();
-        const found = await size();
-        if (found !== undefined) this.set({ storage_cluster_id: found.clusterId }, found.bytes);
+        for (const { clusterId, bytes } of await sizes()) this.set({ storage_cluster_id: clusterId }, bytes);
       },
     });
   }

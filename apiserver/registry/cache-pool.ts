@@ -9,6 +9,7 @@ import { apiVersionOf } from '../scheme/decode.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
+import type { OtherStoreOf } from '../store/other-stores.ts';
 import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import type { Catalog } from './catalog.ts';
 import type { ResourceDefinition } from './definition.ts';
@@ -46,12 +47,15 @@ export class CachePool {
   readonly #onError: (what: string, error: unknown) => void;
   readonly #onUnreadable: ((resource: GroupResource) => void) | undefined;
   readonly #pooled = new Map<string, Pooled>();
-  readonly #fresh: FreshRevision;
+  readonly #otherStoreOf: OtherStoreOf | undefined;
+  /** One read of a store's revision serves the waiting readers of all its resources. */
+  readonly #fresh = new Map<ObjectStore, FreshRevision>();
   readonly #unsubscribe: () => void;
   #closed = false;
 
   constructor(options: {
     readonly store: ObjectStore;
+    readonly otherStoreOf?: OtherStoreOf;
     readonly catalog: Catalog;
     readonly clock: Clock;
     readonly random: Random;
@@ -65,11 +69,13 @@ export class CachePool {
     this.#random = options.random;
     this.#onError = options.onError;
     this.#onUnreadable = options.onUnreadable;
-    // One read of the store's revision serves the waiting readers of all resources.
-    this.#fresh = new FreshRevision(() =>
-      this.#store.currentRevision({ resource: { group: '', resource: 'revisions' } }),
-    );
+    this.#otherStoreOf = options.otherStoreOf;
     this.#unsubscribe = this.#catalog.onChange(() => this.#dropChanged());
+  }
+
+  /** Returns the store that holds a resource and feeds its cache. Revisions of two stores cannot be compared. */
+  storeOf(resource: Pick<ResourceDefinition, 'group' | 'plural'>): ObjectStore {
+    return this.#otherStoreOf?.(resource) ?? this.#store;
   }
 
   get(definition: ResourceDefinition): ResourceCache {
@@ -116,21 +122,26 @@ export class CachePool {
   }
 
   #open(storage: ResourceDefinition): WatchCache {
+    const store = this.storeOf(storage);
+    const fresh =
+      this.#fresh.get(store) ??
+      new FreshRevision(() => store.currentRevision({ resource: { group: '', resource: 'revisions' } }));
+    this.#fresh.set(store, fresh);
     return new WatchCache({
       source: {
-        kv: this.#store.kv,
-        prefix: resourcePrefix(this.#store.prefix, storage),
+        kv: store.kv,
+        prefix: resourcePrefix(store.prefix, storage),
         placeOf: (path) => parseObjectPath(storage, path),
         toServed: (value, revision, key) => {
           try {
-            return servedBytes(storage, this.#store.reveal(groupResource(storage), key, value), revision);
+            return servedBytes(storage, store.reveal(groupResource(storage), key, value), revision);
           } catch (error) {
             if (error instanceof UnreadableValue) this.#onUnreadable?.(groupResource(storage));
             throw error;
           }
         },
       },
-      fresh: this.#fresh,
+      fresh,
       call: { resource: groupResource(storage) },
       kind: `${apiVersionOf(storage)}, Kind=${storage.kind}`,
       clock: this.#clock,

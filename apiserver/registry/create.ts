@@ -101,13 +101,13 @@ async function writeNew(
   const undo = await admitValidation(parts, target, { operation: 'CREATE', object });
   const key = parts.reads.keyOf(definition, target.namespace, nameOf(object));
   if (options.dryRun === true) {
-    const { value } = await parts.store.get(key, storeCallOf(target));
+    const { value } = await parts.caches.storeOf(target.definition).get(key, storeCallOf(target));
     return value === undefined ? object : undefined;
   }
   prepareForFirstWrite(object);
   const ttlSeconds = strategy.ttlSeconds?.(object) ?? 0;
   const { result, bytes } = await writeFitting(target, object, (value) =>
-    createInNamespace(parts.store, { key, value, ttlSeconds, precondition }, storeCallOf(target)),
+    createInNamespace(parts.caches, { key, value, ttlSeconds, precondition }, storeCallOf(target)),
   ).catch(async (error: unknown) => {
     // After a store failure, it is unknown whether the object exists.
     if (error instanceof ApiError && error.code < 500) await undo();

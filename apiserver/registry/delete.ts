@@ -58,14 +58,16 @@ async function tryDelete(
   if (options.dryRun === true) return { done: true, object, gone };
   const key = parts.reads.keyOf(definition, namespace, name);
   if (gone) {
-    const result = await parts.store.delete(key, stored.revision, storeCallOf(target));
+    const result = await parts.caches.storeOf(target.definition).delete(key, stored.revision, storeCallOf(target));
     if (!result.done) return result;
     await strategy.released?.(old);
     return { done: true, object, gone };
   }
   const ttlSeconds = strategy.ttlSeconds?.(object) ?? 0;
   const bytes = await withConversions(() => bytesForStore(definition, object));
-  const result = await parts.store.update(key, bytes, stored.revision, ttlSeconds, storeCallOf(target));
+  const result = await parts.caches
+    .storeOf(target.definition)
+    .update(key, bytes, stored.revision, ttlSeconds, storeCallOf(target));
   if (!result.done) return result;
   metaOf(object).resourceVersion = String(result.revision);
   return { done: true, object, gone };

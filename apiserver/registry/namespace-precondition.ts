@@ -1,7 +1,9 @@
+import { ApiError } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { objectKey, type Stored } from '../store/keys.ts';
 import type { ObjectStore, StoreCall, WriteResult } from '../store/object-store.ts';
 import { serverTimeout } from '../store/store-failure.ts';
+import type { CachePool } from './cache-pool.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 import { metaOf } from './object-meta.ts';
 
@@ -34,6 +36,7 @@ export function namespacePrecondition(
 }
 
 const NAMESPACES: Stored = { storagePath: 'namespaces', scope: 'Cluster' };
+const NAMESPACE_RESOURCE = { group: '', plural: 'namespaces' };
 
 /**
  * Writes a key that must not exist, in one transaction with the precondition when there is one. However old this
@@ -41,7 +44,7 @@ const NAMESPACES: Stored = { storagePath: 'namespaces', scope: 'Cluster' };
  * behind in one that is gone. Errors: ApiError.
  */
 export async function createInNamespace(
-  store: ObjectStore,
+  stores: Pick<CachePool, 'storeOf'>,
   object: {
     readonly key: string;
     readonly value: Buffer;
@@ -52,6 +55,9 @@ export async function createInNamespace(
 ): Promise<WriteResult> {
   const { key, value, ttlSeconds } = object;
   let { precondition } = object;
+  const store = stores.storeOf({ group: call.resource.group, plural: call.resource.resource });
+  if (precondition !== undefined && store !== stores.storeOf(NAMESPACE_RESOURCE))
+    return createApart(store, { key, value, ttlSeconds, precondition }, call);
   for (let attempt = 1; ; attempt++) {
     const unchanged = precondition && {
       key: objectKey(store.prefix, NAMESPACES, '', precondition.namespace),
@@ -64,4 +70,37 @@ export async function createInNamespace(
     if (attempt === REGISTRY_LIMITS.updateAttempts) throw serverTimeout({ verb: 'create', resource: call.resource });
     precondition = await precondition.refresh();
   }
+}
+
+/**
+ * No transaction spans two stores, so the namespace is read after the write. If it is still active then, its deletion
+ * begins later and finds the object. If it is not, the object is removed again. If it cannot be read, the write stands,
+ * as every write does on kube-apiserver.
+ */
+async function createApart(
+  store: ObjectStore,
+  object: {
+    readonly key: string;
+    readonly value: Buffer;
+    readonly ttlSeconds: number;
+    readonly precondition: NamespacePrecondition;
+  },
+  call: StoreCall,
+): Promise<WriteResult> {
+  const { key, value, ttlSeconds, precondition } = object;
+  const result = await store.create(key, value, ttlSeconds, call);
+  if (!result.done) return result;
+  try {
+    await precondition.refresh();
+  } catch (error) {
+    if (!(error instanceof ApiError && (error.code === 403 || error.code === 404))) return result;
+    // A controller may have changed the object already.
+    let revision: number | undefined = result.revision;
+    for (let attempt = 0; revision !== undefined && attempt < REGISTRY_LIMITS.updateAttempts; attempt++) {
+      const removal: WriteResult = await store.delete(key, revision, call);
+      revision = removal.done ? undefined : removal.current?.revision;
+    }
+    throw error;
+  }
+  return result;
 }

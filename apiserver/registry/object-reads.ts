@@ -68,7 +68,7 @@ export class ObjectReads {
     signal: CancelSignal,
   ): Promise<CachedObject> {
     const call = { resource: groupResource(definition), signal };
-    const { value } = await this.#store.get(this.keyOf(definition, namespace, name), call);
+    const { value } = await this.#caches.storeOf(definition).get(this.keyOf(definition, namespace, name), call);
     if (value === undefined) throw notFound(groupResource(definition), name);
     const bytes = await withConversions(() =>
       readable(value.key, () => servedBytes(this.#caches.cachedAs(definition), value.value, value.revision)),
@@ -87,7 +87,7 @@ export class ObjectReads {
   ): Promise<ResourceCache | undefined> {
     const cache = this.#caches.warm(definition);
     if (cache === undefined || cache.revision < revision || cache.since(revision) === undefined) return undefined;
-    await this.#store.checkKept(revision, { resource: groupResource(definition), signal });
+    await this.#caches.storeOf(definition).checkKept(revision, { resource: groupResource(definition), signal });
     return cache.closed.aborted ? undefined : cache;
   }
 
@@ -103,11 +103,9 @@ export class ObjectReads {
   ): Promise<ObjectPage> {
     const root = resourcePrefix(this.#store.prefix, definition);
     const prefix = resourcePrefix(this.#store.prefix, definition, namespace);
-    const page = await this.#store.list(
-      prefix,
-      { start, limit, revision },
-      { resource: groupResource(definition), signal },
-    );
+    const page = await this.#caches
+      .storeOf(definition)
+      .list(prefix, { start, limit, revision }, { resource: groupResource(definition), signal });
     const cached = this.#caches.cachedAs(definition);
     const entryOf = ({ key, value, revision: written }: StoredValue): Entry => {
       const place = parseObjectPath(cached, key.slice(root.length));
@@ -131,7 +129,7 @@ export class ObjectReads {
     signal: CancelSignal | undefined,
   ): Promise<StoredValue | undefined> {
     const call = { resource: groupResource(definition), signal };
-    return (await this.#store.get(this.keyOf(definition, namespace, name), call)).value;
+    return (await this.#caches.storeOf(definition).get(this.keyOf(definition, namespace, name), call)).value;
   }
 
   /**

@@ -152,7 +152,7 @@ async function writeChanged(
   takeNamespace(definition, next, namespace);
   const key = parts.reads.keyOf(definition, namespace, name);
   // In kube-apiserver, a dry run returns before the prefix is added to the key.
-  const shownKey = options.dryRun === true ? key.slice(parts.store.prefix.length) : key;
+  const shownKey = options.dryRun === true ? key.slice(parts.caches.storeOf(target.definition).prefix.length) : key;
   checkPreconditions(definition, next, old, {
     revision: stored.revision,
     key: shownKey,
@@ -179,7 +179,7 @@ async function writeChanged(
     }
   }
   if (isRemoved) {
-    const result = await parts.store.delete(key, stored.revision, storeCallOf(target));
+    const result = await parts.caches.storeOf(target.definition).delete(key, stored.revision, storeCallOf(target));
     if (result.done) await strategy.released?.(next);
     else await undo();
     return result.done ? { done: true, object: next } : result;
@@ -190,7 +190,7 @@ async function writeChanged(
   }
   const ttlSeconds = strategy.ttlSeconds?.(next) ?? 0;
   const { result, bytes } = await writeFitting(target, next, (value) =>
-    parts.store.update(key, value, stored.revision, ttlSeconds, storeCallOf(target)),
+    parts.caches.storeOf(target.definition).update(key, value, stored.revision, ttlSeconds, storeCallOf(target)),
   );
   if (!result.done) {
     await undo();

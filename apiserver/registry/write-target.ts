@@ -3,7 +3,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
 import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import type { ObjectStore, StoreCall, StoredValue } from '../store/object-store.ts';
+import type { StoreCall, StoredValue } from '../store/object-store.ts';
 import type { CachePool } from './cache-pool.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { managedKind } from './managed-fields.ts';
@@ -14,7 +14,6 @@ import type { Subresource } from './subresource.ts';
 
 /** The services that the verbs of the registry use. */
 export interface RegistryParts {
-  readonly store: ObjectStore;
   readonly reads: ObjectReads;
   readonly caches: CachePool;
   readonly admission: Admission;

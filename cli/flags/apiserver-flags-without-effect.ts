@@ -66,7 +66,6 @@ export const APISERVER_FLAGS_WITHOUT_EFFECT: readonly Flag[] = [
   only('authorization-policy-file', 'ABAC is not implemented; use RBAC'),
   only('egress-selector-config-file', 'nodes and webhooks are reached directly'),
   only('service-account-signing-endpoint', 'use --service-account-signing-key-file'),
-  only('etcd-servers-overrides', 'all resources are in one store, so those in another would be missing', ''),
   only('cors-allowed-origins', 'cross-origin requests are never allowed', ''),
   only('max-connection-bytes-per-sec', 'connections are not throttled', '0'),
   only('tls-curve-preferences', "the key exchanges are Node's defaults"),

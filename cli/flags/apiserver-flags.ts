@@ -188,6 +188,12 @@ export const APISERVER_FLAGS: readonly Flag[] = [
     help: "path to write the administrator's kubeconfig to; none disables it (default: CERT-DIR/admin.kubeconfig)",
   },
   {
+    name: 'etcd-servers-overrides',
+    value: 'LIST',
+    repeatable: true,
+    help: 'other stores for built-in resources, as GROUP/RESOURCE#URL;URL: /events#https://10.0.0.4:2379',
+  },
+  {
     name: 'etcd-compaction-interval',
     value: 'DURATION',
     help: "interval between compactions of the store's history; 0 disables compaction",

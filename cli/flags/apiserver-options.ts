@@ -33,6 +33,7 @@ import { asUsageErrors, readBytes, readClientTls, readPem, readText } from './fi
 import { type Flag, FlagReader, type Given } from './flag.ts';
 import { type FrontProxySettings, frontProxySettings } from './front-proxy-options.ts';
 import { type LogLevel, logLevelOf } from './log-level.ts';
+import { type StoreOverrides, storeOverrides } from './store-overrides.ts';
 import { suggestion } from './suggest.ts';
 import { namedCertificates, tuningOf } from './tuning-options.ts';
 
@@ -82,6 +83,9 @@ export interface ApiServerSettings {
   readonly simulationFile: string | undefined;
   readonly frontProxy: FrontProxySettings;
   readonly storePrefix: string;
+  readonly overrides: StoreOverrides;
+  /** Reads the certificates for connections to stores. Errors: UsageError. */
+  readonly rereadStoreTls: () => ClientTls;
   /** Absent if the store is not encrypted. */
   readonly encryption?: EncryptionSettings;
   /** Absent if auditing is disabled. */
@@ -147,6 +151,8 @@ export function apiServerSettings(given: Given): ApiServerSettings {
     kubelets: kubelets(flags),
     frontProxy: frontProxySettings(flags),
     storePrefix: storePrefix(flags),
+    overrides: storeOverrides(flags),
+    rereadStoreTls: () => storeTls(flags),
     ...encryptionSettings(flags),
     ...auditOptions(flags),
     logLevel: logLevelOf(flags.text('log-level')),
@@ -169,14 +175,18 @@ export function storeSettings(given: Given): StoreSettings {
   const flags = new FlagReader(ALL_FLAGS, given);
   if (!flags.has('etcd-servers')) throw new UsageError('--etcd-servers must be specified');
   const endpoints = flags.urls('etcd-servers');
-  if (flags.has('etcd-certfile') !== flags.has('etcd-keyfile'))
-    throw new UsageError('--etcd-certfile and --etcd-keyfile must be specified together');
-  const tls: ClientTls = readClientTls(flags, { ca: 'etcd-cafile', cert: 'etcd-certfile', key: 'etcd-keyfile' });
+  const tls = storeTls(flags);
   return {
     endpoints,
     ...(flags.bool('etcd-prefer-first') && { prefersFirst: true }),
     ...(Object.keys(tls).length === 0 ? {} : { tls }),
   };
+}
+
+function storeTls(flags: FlagReader): ClientTls {
+  if (flags.has('etcd-certfile') !== flags.has('etcd-keyfile'))
+    throw new UsageError('--etcd-certfile and --etcd-keyfile must be specified together');
+  return readClientTls(flags, { ca: 'etcd-cafile', cert: 'etcd-certfile', key: 'etcd-keyfile' });
 }
 
 function bindAddress(flags: FlagReader): string {

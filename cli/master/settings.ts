@@ -32,6 +32,7 @@ const URL_FLAGS = [
 /** The flags that must be equal on all masters, and that a joining master takes from the cluster. */
 const SHARED = [
   'etcd-prefix',
+  'etcd-servers-overrides',
   'service-cluster-ip-range',
   'service-node-port-range',
   'service-account-issuer',
@@ -152,6 +153,10 @@ export function apiServerGiven(
     'bind-address': isLoopback(address) ? address : everywhere,
     'secure-port': String(portOf(apiUrl)),
     'cert-dir': paths.pki,
+    // For the stores of --etcd-servers-overrides.
+    'etcd-cafile': join(paths.pki, 'store-ca.crt'),
+    'etcd-certfile': join(paths.pki, 'store-client.crt'),
+    'etcd-keyfile': join(paths.pki, 'store-client.key'),
     'admin-kubeconfig': 'none',
     'enable-bootstrap-token-auth': 'true',
     // The host names of nodes often do not resolve.

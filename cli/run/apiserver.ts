@@ -26,6 +26,7 @@ import { openAudit } from './audit.ts';
 import { warnOfDates } from './certificate-dates.ts';
 import { compareCredentials, credentialsOf } from './compare-credentials.ts';
 import { machineClock } from './machine.ts';
+import { connectOtherStores } from './other-stores.ts';
 import { presenceOf } from './presence.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
 import { reread } from './reread.ts';
@@ -99,6 +100,8 @@ export async function runApiServer(
   const audit = settings.audit === undefined ? {} : { audit: await openAudit(settings.audit, logger) };
   const archive = archived && (await import('../past/archive.ts')).openPastArchive(archived);
   const memory = isEmbedded ? undefined : servingMemory(logger);
+  const others =
+    isEmbedded && settings.overrides.stores.length === 0 ? undefined : connectOtherStores(settings, await kv, logger);
   const server = await startApiServer({
     archive,
     // A cluster inside a test stays idle between the test's requests.
@@ -111,6 +114,7 @@ export async function runApiServer(
     random,
     identity: `${hostname()}-${process.pid}`,
     kv: await kv,
+    otherStores: others?.stores ?? [],
     ...(storeServers === undefined ? {} : { storeServers }),
     storePrefix: settings.storePrefix,
     transformerOf: encryption.transformerOf,
@@ -156,6 +160,9 @@ export async function runApiServer(
     tuning: settings.tuning,
     ...(await frontProxyOf(settings, keys)),
     logger,
+  }).catch(async (error: unknown) => {
+    await others?.close();
+    throw error;
   });
   await announce(settings, pki, server, logger);
   const stop = reread(tls, (changed) => server.useTls(changed), { logger, what: 'serving certificate and client CA' });
@@ -187,7 +194,7 @@ export async function runApiServer(
       stopAuthorizers?.();
       encryption.stop();
       archive?.close();
-      return server.close();
+      return server.close().finally(() => others?.close());
     },
   };
 }

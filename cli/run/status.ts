@@ -9,6 +9,7 @@ import { EXIT, ExitError } from '../usage-error.ts';
 import { columns } from './columns.ts';
 import { reasonOf } from './connection.ts';
 import { sizeText } from './size-text.ts';
+import { type RecordedStore, recordedStores } from './store-record.ts';
 
 /** The output of `keelson status --json`. */
 export interface ClusterStatus {
@@ -25,6 +26,14 @@ export interface ClusterStatus {
   readonly unreadable?: UnreadableReport;
   /** The backup status that the leader reports. Absent without continuous backup or without a leader. */
   readonly backup?: BackupStatus;
+  /** The stores of --etcd-servers-overrides. Absent if there are none. */
+  readonly otherStores?: readonly OtherStoreStatus[];
+}
+
+/** Has either the store's status, or the reason why none of its members is reachable. */
+export interface OtherStoreStatus extends RecordedStore {
+  readonly status?: ClusterStatus;
+  readonly error?: string;
 }
 
 export interface MemberStatus {
@@ -48,6 +57,25 @@ export interface MemberStatus {
  * is reachable.
  */
 export async function clusterStatus(settings: StatusSettings): Promise<ClusterStatus> {
+  const [status, otherStores] = await Promise.all([storeStatus(settings), askOtherStores(settings)]);
+  return otherStores.length === 0 ? status : { ...status, otherStores };
+}
+
+async function askOtherStores(settings: StatusSettings): Promise<readonly OtherStoreStatus[]> {
+  const { connection, timeoutMs } = settings;
+  // Fails without a leader, or for a user who may not read the record.
+  const recorded = await withClient(connection, (client) => recordedStores(client, { timeoutMs })).catch(() => []);
+  return Promise.all(
+    recorded.map((store) =>
+      storeStatus({ ...settings, connection: { ...connection, endpoints: store.endpoints }, apiServers: [] }).then(
+        (status) => ({ ...store, status }),
+        (error: unknown) => ({ ...store, error: error instanceof Error ? error.message : String(error) }),
+      ),
+    ),
+  );
+}
+
+async function storeStatus(settings: StatusSettings): Promise<ClusterStatus> {
   const { connection, timeoutMs } = settings;
   const [{ clusterId, members: unsorted }, apiServers] = await Promise.all([
     listMembers(settings),
@@ -214,7 +242,16 @@ export function statusText(status: ClusterStatus): string {
       ]),
     );
   if (status.unreadable !== undefined) parts.push(unreadableText(status.unreadable));
+  parts.push(...(status.otherStores ?? []).map((other) => otherStoreText(other, status)));
   return `${parts.join('\n\n')}\n`;
+}
+
+function otherStoreText({ resources, status, error }: OtherStoreStatus, main: ClusterStatus): string {
+  const title = `Store for ${resources.join(', ')}:`;
+  if (status === undefined) return `${title} ${error}.`;
+  const isOmitted = main.backup !== undefined && status.backup === undefined;
+  const note = isOmitted ? '\n\nBackup: NONE reported; the archive of the main store lacks these resources.' : '';
+  return `${title} ${statusText(status).trimEnd()}${note}`;
 }
 
 function unreadableText({ count, objects }: UnreadableReport): string {

@@ -58,7 +58,7 @@ it('flags of kube-apiserver that cannot work are rejected with the reason', () =
     ['request-timeout', '-1s', /--request-timeout/],
     ['tls-sni-cert-key', 'only.crt', /must be CERT,KEY/],
     ['strict-transport-security-directives', 'max-age=x', /must be max-age=SECONDS/],
-    ['etcd-servers-overrides', '/events#http://127.0.0.1:1', /all resources are in one store/],
+    ['etcd-servers-overrides', 'events#http://127.0.0.1:1', /must be of format/],
     ['admission-control', 'NodeRestriction', /use --enable-admission-plugins/],
     ['tls-curve-preferences', '23', /is not supported/],
   ] as const;

@@ -48,6 +48,7 @@ export async function startWholeServer(
       | 'logger'
       | 'runtimeConfig'
       | 'kv'
+      | 'otherStores'
       | 'admission'
       | 'tokenFile'
       | 'audit'
@@ -78,6 +79,7 @@ export async function startWholeServer(
     random: nodeRandom,
     identity: 'test',
     kv: wanted.kv ?? new MemoryKv(),
+    otherStores: wanted.otherStores ?? [],
     storePrefix: '/registry',
     bindAddress: '127.0.0.1',
     port: 0,
