@@ -176,6 +176,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
       plan,
       storePki,
       script: MAIN,
+      nodes,
       memberArgs,
       apiServerArgs: [
         `--simulated-nodes=${nodes}`,

@@ -18,7 +18,7 @@ import { type Endpoints, writeEndpoints } from './endpoints.ts';
 import type { LocalFaults } from './faults.ts';
 import { SERVICE_RANGE, UP_LIMITS } from './limits.ts';
 import type { ClusterPlan, PlannedMember } from './plan.ts';
-import { untilReady } from './ready.ts';
+import { type AskTls, ask, untilReady } from './ready.ts';
 import { localLeaves, type StorePki } from './store-pki.ts';
 
 export interface LocalClusterOptions {
@@ -27,6 +27,8 @@ export interface LocalClusterOptions {
   readonly storePki: StorePki;
   /** The compiled main.js. */
   readonly script: string;
+  /** The number of simulated nodes. */
+  readonly nodes: number;
   /** Additional flags of every API server. */
   readonly apiServerArgs: readonly string[];
   /** Additional flags of every member. */
@@ -105,6 +107,7 @@ export class LocalCluster {
       ...plan.members.map((member) => untilReady(`${this.#apiUrl(member)}/readyz`, signal, tls)),
     ]);
     this.#ids = ids;
+    await this.#untilNodesExist(tls);
     await this.#writeKubeconfig(await pki);
     if (plan.balancerPort !== undefined && !this.#isStopping) {
       const listen = { host: plan.host, port: plan.balancerPort, access: () => this.#access };
@@ -115,6 +118,18 @@ export class LocalCluster {
     this.#stopRenewing = this.#keepRenewed(await pki);
     this.#isReady = true;
     await this.#write();
+  }
+
+  /** The workloads start after their API server is ready. A cluster is usable without nodes, so this never fails. */
+  async #untilNodesExist(tls: AskTls): Promise<void> {
+    const { plan, nodes } = this.#options;
+    const signal = AbortSignal.timeout(UP_LIMITS.nodesMs);
+    const [url] = plan.members.map(this.#apiUrl);
+    for (let i = Math.min(nodes, UP_LIMITS.awaitedNodes); i > 0 && !signal.aborted && !this.#isStopping; ) {
+      const isMissing = /^404 .*"kind":"nodes"/.test(await ask(`${url}/api/v1/nodes/node-${i}`, { tls }));
+      if (isMissing) await pause(UP_LIMITS.askMs * 2);
+      else i--;
+    }
   }
 
   /** Stops the API servers first, so that the store stays available to them. */

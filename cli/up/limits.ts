@@ -4,6 +4,9 @@ export const UP_LIMITS = {
   /** The deadline for the cluster to become ready, and the polling interval. */
   readyMs: 60_000,
   askMs: 25,
+  /** How long the start waits for the first simulated nodes, and for how many. A large cluster gets the others later. */
+  nodesMs: 20_000,
+  awaitedNodes: 25,
   /** The delay before a restart. It doubles up to the maximum, and resets once a process has run for `calmMs`. */
   firstRestartMs: 200,
   longestRestartMs: 5_000,

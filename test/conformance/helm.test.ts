@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { startExtension } from '../apiserver/kit/extension-server.ts';
+import { ask } from '../embed/ask.ts';
 import { Cluster, client, clientAt, Kubectl, temporaryFolder } from '../kit/cluster.ts';
 import { eventually, run } from '../kit/process.ts';
 
@@ -38,6 +39,11 @@ function createBerth(name: string): ReturnType<Kubectl['try']> {
   const berth = { apiVersion: 'harbour.example.com/v1', kind: 'Berth', metadata: { name, namespace: 'port' } };
   return kubectl.try(['create', '--dry-run=server', '--validate=false', '-f', '-'], JSON.stringify(berth));
 }
+
+test('the nodes exist when the cluster is reported ready', async () => {
+  const { body } = await ask(cluster.endpoints.kubeconfig, 'GET', '/api/v1/nodes');
+  assert.equal((body['items'] as unknown[]).length, 3);
+});
 
 test('an installation completes after the command that a waiting Pod suggests', async () => {
   const followHint = async (): Promise<void> => {
