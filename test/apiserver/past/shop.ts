@@ -99,6 +99,7 @@ export function isSettled(objects: Readonly<Record<string, Body>>): boolean {
   const slices = Object.entries(objects).filter(([name]) => name.startsWith('endpointslices/'));
   const { status: web } = objects['deployments/web'] ?? {};
   return (
+    Object.keys(objects).filter((name) => name.startsWith('pods/')).length === 5 &&
     web?.availableReplicas === 3 &&
     web.conditions.some(({ reason }: Body) => reason === 'NewReplicaSetAvailable') &&
     objects['statefulsets/db']?.status.availableReplicas === 1 &&

@@ -23,6 +23,8 @@ export const cronJobController = defineController({
   async reconcile({ namespace, name }, tools) {
     const cron = tools.get(cronJobShape, namespace, name);
     if (cron === undefined) return;
+    // An undelete gives the Jobs their owner in the transaction that creates it, and their cache may be behind.
+    if (tools.controlledBy(jobShape, cron).length < (cron.status.active ?? []).length) await tools.fresh(jobShape);
     const jobs = tools.controlledBy(jobShape, cron);
     const status = seenJobs(tools, cron, jobs);
     if (cron.spec.suspend !== true && !cron.metadata.deletionTimestamp) await schedule(tools, cron, { jobs, status });
