@@ -120,7 +120,7 @@ const resourceOf = ({ resource }: Trigger): string => resource.replace(/\/.*/, '
 const deletionsFirst = (writes: readonly Trigger[]): readonly Trigger[] =>
   writes.toSorted((a, b) => Number(b.verb === 'delete') - Number(a.verb === 'delete'));
 
-/** Returns the writes at which a watch can stall: the workload's, the program's own, and those with indirect effects. */
+/** Returns the writes at which a watch can stall: the workload's, the program's, and those with indirect effects. */
 function stallsOf({ writes, watched }: Trace): readonly { readonly at: Trigger; readonly resource: string }[] {
   const ofWorkload = deletionsFirst(writes.filter(({ by }) => by === 'workload'));
   const own = writes.filter(({ by, nth }) => by === 'program' && nth === 1);

@@ -23,7 +23,7 @@ export function replayText({ directory, program, flags }: TestDefinition, { faul
   return `${JSON.stringify({ format: FORMAT, found, directory, program, flags: Object.fromEntries(given), faults }, undefined, 2)}\n`;
 }
 
-/** Reads a replay file. If its directory does not exist on this machine, the current one is used. Errors: UsageError. */
+/** Reads a replay file. If its directory does not exist, the current one is used. Errors: UsageError. */
 export function readReplay(path: string): Replay {
   const text = readText(path, 'replay');
   try {

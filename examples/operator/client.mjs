@@ -84,7 +84,7 @@ export function informer(path, { onChange, onVanished = onChange, onExpired = ()
   return cache;
 }
 
-/** Competes for a Lease and calls `onElected` on winning it. Returns a function that reports whether it is still held. */
+/** Competes for a Lease and calls `onElected` on winning it. Returns a function that reports whether it is held. */
 export function elect(name, onElected) {
   const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
   const identity = randomUUID();

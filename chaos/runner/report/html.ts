@@ -2,11 +2,11 @@ import { COMMAND_SEPARATOR } from '../../../cli/flags/chaos-run-flags.ts';
 import { lineDiff } from '../../../console/line-diff.ts';
 import { escaped } from '../../timeline/drawing.ts';
 import { adviceFor, describeDisturbance } from '../disturbance.ts';
-import type { Finding } from '../finding.ts';
+import { type Finding, isDifference } from '../finding.ts';
 import type { TestDefinition } from '../settings.ts';
 import { counted, type Failure, type RunRecord, seconds, type Verdict } from '../verdict.ts';
 import { STYLE } from './style.ts';
-import { commandLine, HEADINGS, NOT_REPRODUCED } from './text.ts';
+import { commandLine, HEADINGS, MAY_BE_SLOW, NOT_REPRODUCED } from './text.ts';
 import { timelineHtml } from './timeline.ts';
 
 /** Findings of one failure that are shown unfolded, and lines of output per finding. */
@@ -53,7 +53,7 @@ function failureHtml(
       'Seen',
       `${step === 0 ? 'after the start of the program' : `after step ${step}`} of ${run === 0 ? 'an undisturbed run' : `run ${run}`}. ${isReproduced ? 'Another run reproduced it.' : NOT_REPRODUCED}`,
     ],
-    ['Hint', last && escaped(adviceFor(last))],
+    ['Hint', last && escaped(`${adviceFor(last)} ${findings.every(isDifference) ? MAY_BE_SLOW : ''}`)],
     ['Replay', replay && `<code>${escaped(commandLine(['keelson', 'chaos', 'replay', replay]))}</code>`],
   ];
   return `<section><h2>${escaped(findings[0]?.text ?? '')}</h2>

@@ -1,4 +1,5 @@
 import { adviceFor, describeDisturbance } from '../disturbance.ts';
+import { isDifference } from '../finding.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
 import type { Failure, Verdict } from '../verdict.ts';
 
@@ -29,10 +30,12 @@ export function failureText({ faults, findings, isReproduced }: Failure, replay:
     ...(findings.length > shown.length ? [`         and ${findings.length - shown.length} more`] : []),
     ...(isReproduced || last === undefined ? [] : [`Note:    ${NOT_REPRODUCED}`]),
     ...(last === undefined ? [] : [`Hint:    ${adviceFor(last)}`]),
+    ...(findings.every(isDifference) ? [`         ${MAY_BE_SLOW}`] : []),
     ...(replay === undefined ? [] : [`Replay:  ${commandLine(['keelson', 'chaos', 'replay', replay])}`]),
   ].join('\n');
 }
 
+export const MAY_BE_SLOW = 'If the program only retries later than --recovery-time, raise that instead.';
 export const NOT_REPRODUCED = 'This failure was seen only once, so it may depend on timing.';
 
 const quoted = (output: readonly string[]): readonly string[] =>
