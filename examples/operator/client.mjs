@@ -68,16 +68,15 @@ export function informer(path, { onChange, onVanished = onChange, onExpired = ()
     return version;
   }
 
+  async function listAndWatch(query) {
+    let version = await list(query);
+    while (version !== undefined) version = await watch(version);
+  }
+
   (async () => {
     // As in client-go, the first list accepts data of any age.
     for (let query = '?resourceVersion=0'; ; query = '') {
-      try {
-        let version = await list(query);
-        while (version !== undefined) version = await watch(version);
-        onExpired();
-      } catch (error) {
-        console.error(error.message);
-      }
+      await listAndWatch(query).then(onExpired, (error) => console.error(error.message));
       await sleep(100);
     }
   })();

@@ -26,6 +26,7 @@ const IGNORED_KINDS: ReadonlySet<string> = new Set([
   'ControllerRevision.apps',
   'IPAddress.networking.k8s.io',
   'RangeAllocation.',
+  'ServiceCIDR.networking.k8s.io',
 ]);
 
 /** Returns the part of an entry that is compared, or undefined if the whole entry is ignored. */
