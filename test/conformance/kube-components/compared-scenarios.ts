@@ -71,7 +71,7 @@ spec:
   {
     name: 'Jobs succeed, fail by index, policy, limit and deadline',
     steps: [
-      job('count', 'completions: 3, parallelism: 2'),
+      job('count', 'completions: 3, parallelism: 2', 'simulation.keelson/run-seconds: "1"'),
       job('each', 'completionMode: Indexed, completions: 2, parallelism: 2, backoffLimitPerIndex: 0', FAILS),
       job('often', 'backoffLimit: 0', FAILS),
       job('policy', 'podFailurePolicy: {rules: [{action: FailJob, onExitCodes: {operator: In, values: [3]}}]}', FAILS),
