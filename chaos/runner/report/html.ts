@@ -6,7 +6,7 @@ import { type Finding, isDifference } from '../finding.ts';
 import type { TestDefinition } from '../settings.ts';
 import { counted, type Failure, type RunRecord, seconds, type Verdict } from '../verdict.ts';
 import { STYLE } from './style.ts';
-import { commandLine, HEADINGS, MAY_BE_SLOW, NOT_REPRODUCED } from './text.ts';
+import { commandLine, excerpt, HEADINGS, MAY_BE_SLOW, NOT_REPRODUCED } from './text.ts';
 import { timelineHtml } from './timeline.ts';
 
 /** Findings of one failure that are shown unfolded, and lines of output per finding. */
@@ -79,7 +79,7 @@ function diffHtml({ expected, actual }: NonNullable<Finding['objects']>): string
 }
 
 function outputHtml(output: readonly string[]): string {
-  return output.length === 0 ? '' : `<pre>${escaped(output.slice(-OUTPUT_LINES).join('\n'))}</pre>`;
+  return output.length === 0 ? '' : `<pre>${escaped(excerpt(output, OUTPUT_LINES).join('\n'))}</pre>`;
 }
 
 function runHtml({ number, result, faults, text, durationMs }: RunRecord): string {

@@ -39,7 +39,13 @@ export const MAY_BE_SLOW = 'If the program only retries later than --recovery-ti
 export const NOT_REPRODUCED = 'This failure was seen only once, so it may depend on timing.';
 
 const quoted = (output: readonly string[]): readonly string[] =>
-  output.slice(-RUNNER_LIMITS.shownOutputLines).map((line) => `  | ${line}`);
+  excerpt(output, RUNNER_LIMITS.shownOutputLines).map((line) => `  | ${line}`);
+
+/** Returns the last lines of an output, or the start of a Go panic, whose stack traces would hide its message. */
+export function excerpt(output: readonly string[], count: number): readonly string[] {
+  const panic = output.findLastIndex((line) => /^(?:panic|fatal error): /.test(line));
+  return panic < 0 ? output.slice(-count) : output.slice(panic, panic + count);
+}
 
 /** Quotes words for a shell. */
 export function commandLine(words: readonly string[]): string {

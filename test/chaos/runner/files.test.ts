@@ -106,6 +106,11 @@ describe('the reports', () => {
     assert.match(html, /<span class="added">\+ a: &lt;\/pre&gt;&lt;script&gt;&quot;&amp;/);
   });
 
+  it('show the message of a Go panic instead of the end of its stack', () => {
+    const output = ['starting', 'panic: nil map', ...Array.from({ length: 100 }, (_, i) => `frame ${i}`)];
+    assert.match(reportHtml({ ...verdict, output }, []), /<pre>panic: nil map\nframe 0\n/);
+  });
+
   it('are valid XML with a failed test case', () => {
     const xml = reportJunit(verdict, [MARKUP]);
     assert.ok(!xml.includes('<script') && !xml.includes('\u0007'));
