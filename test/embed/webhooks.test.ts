@@ -129,7 +129,7 @@ test('a routed Service leads to a local port, but only in a simulated cluster', 
     apiVersion: v1
     kind: List
     items:
-      - { apiVersion: v1, kind: Service, metadata: { name: chart }, spec: { selector: { app: chart }, ports: [{ port: 443 }] } }
+      - { apiVersion: v1, kind: Service, metadata: { name: chart }, spec: { clusterIP: None, selector: { app: chart }, ports: [{ port: 443 }] } }
       - apiVersion: apps/v1
         kind: Deployment
         metadata: { name: chart }
@@ -152,7 +152,7 @@ test('a routed Service leads to a local port, but only in a simulated cluster', 
   await configure();
 
   await cluster.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'real' } });
-  await assert.rejects(write(), /no endpoints available/);
+  await assert.rejects(write(), /no endpoints available|cannot route to service/);
   await ask(cluster.kubeconfig, 'DELETE', '/api/v1/nodes/real');
   const annotations = { 'simulation.keelson/local-port': '80=9443' };
   await patch(cluster.kubeconfig, '/api/v1/namespaces/default/services/chart', { metadata: { annotations } });
