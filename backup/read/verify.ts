@@ -25,9 +25,14 @@ export interface Verified {
  */
 export async function verifyArchive(
   archive: Archive,
-  options: { readonly timeline?: number | undefined; readonly onProgress?: OnProgress | undefined } = {},
+  options: {
+    readonly timeline?: number | undefined;
+    /** The result of `listArchive`, if the caller has it. */
+    readonly listings?: readonly Listing[];
+    readonly onProgress?: OnProgress | undefined;
+  } = {},
 ): Promise<Verified> {
-  const all = await listArchive(archive);
+  const all = options.listings ?? (await listArchive(archive));
   const listings = all.filter(({ timeline }) => (options.timeline ?? timeline.number) === timeline.number);
   if (listings.length === 0) throw new ArchiveError('OUT_OF_RANGE', `there is no timeline ${options.timeline}`);
   const objects = listings.flatMap(({ bases, segments }) => [...bases, ...segments]);

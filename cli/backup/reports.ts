@@ -55,7 +55,8 @@ function timelineLines(listing: Listing): readonly string[] {
 }
 
 export async function verifyReport(archive: Archive, timeline: number | undefined): Promise<Report> {
-  const verified = await verifyArchive(archive, { timeline, onProgress: progressOf('Verifying') });
+  const listings = await whileWaiting('Listing the archive', listArchive(archive));
+  const verified = await verifyArchive(archive, { timeline, listings, onProgress: progressOf('Verifying') });
   const { problems, latest, bases, entries, agreedHashes } = verified;
   return {
     data: { ...verified, latest: latest === undefined ? null : { timeline: latest.timeline, ...pointData(latest) } },
