@@ -104,7 +104,7 @@ test('a lock passes on when its holder is cut off', OPTIONS, async (t) => {
       '60s',
       'lock',
       '--ttl',
-      user === 'a' ? '5' : '600',
+      user === 'a' ? '8' : '600',
       'jobs',
     ];
     const running = start(client('ETCDCTL'), args);

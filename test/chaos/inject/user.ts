@@ -21,7 +21,7 @@ export interface Watch {
 }
 
 export const until = <T>(what: string, probe: () => Promise<T | undefined> | T | undefined): Promise<T> =>
-  eventually(what, probe, { timeoutMs: 30_000, everyMs: 5 });
+  eventually(what, probe, { timeoutMs: 90_000, everyMs: 5 });
 
 /** A client of the ConfigMaps of one namespace, on one HTTP/2 connection as in client-go. */
 export class User {

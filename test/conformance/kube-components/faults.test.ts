@@ -7,6 +7,7 @@ import { eventually, start } from '../../kit/process.ts';
 import { CONTROLLER_MANAGER, SKIP } from './kit.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
+const SET = '/apis/apps/v1/namespaces/default/replicasets/web';
 const WAIT = { timeoutMs: 120_000 };
 
 /** The controller manager uses client-go's informers, over HTTP/2 and protobuf. */
@@ -46,6 +47,9 @@ test('client-go understands faults, and recovers from them', { skip: SKIP, timeo
   t.after(() => manager.stop('SIGKILL'));
   const first = await onePodOtherThan('');
   await eventually('every fault fires', () => busy.fired + conflict.fired + lost.fired === 3 || undefined, WAIT);
+  // A manager that has not seen its Pod yet would wait five minutes for it.
+  const status = async () => (await ask(cluster.kubeconfig, 'GET', SET)).body['status'] as { replicas: number };
+  await eventually('it has seen its Pod', async () => (await status()).replicas === 1 || undefined, WAIT);
 
   // It misses the deletion of its Pod, and learns of it only from the list that follows a 410.
   const hold = await faults.aim('manager', { kind: 'delay-watch', resource: 'pods' });

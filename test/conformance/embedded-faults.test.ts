@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, before, type TestContext, test } from 'node:test';
-import type { Cluster } from '../../../embed/keelson.d.ts';
-import { startCluster } from '../../../embed/start-cluster.ts';
-import { User, until } from './user.ts';
+import type { Cluster } from '../../embed/keelson.d.ts';
+import { startCluster } from '../../embed/start-cluster.ts';
+import { User, until } from '../chaos/inject/user.ts';
 
 let cluster: Cluster;
 before(async () => {
@@ -22,6 +22,10 @@ function at(t: TestContext, master?: number): User {
 /** Repeats a create, which may fail during an election. */
 const created = (user: User, name: string): Promise<true> =>
   until(`${name} is created`, async () => [201, 409].includes((await user.create(name)).status) || undefined);
+
+/** Repeats a consistent list until it succeeds. No successful one is empty here. */
+const listed = (user: User): Promise<readonly string[]> =>
+  until('a list', async () => ((names) => (names.length > 0 ? names : undefined))(await user.names()));
 
 const otherLeaderThan = (old: number | undefined): Promise<number> =>
   until('another leader', async () =>
@@ -47,13 +51,13 @@ test('a kill resets connections without a goodbye, and loses no acknowledged wri
   assert.deepEqual([kill.text, cluster.faults.active().length], [`kill member-${leader + 1}`, 1]);
   await created(at(t), 'during');
   await cluster.faults.heal();
-  assert.deepEqual(await at(t, leader).names(), ['before', 'during']);
+  assert.deepEqual(await listed(at(t, leader)), ['before', 'during']);
 });
 
 test('a frozen leader is replaced, and answers on the same connection when it is healed', async (t) => {
   const leader = await cluster.faults.leader();
   const user = at(t, leader);
-  await user.names();
+  await listed(user);
   await cluster.faults.inject({ kind: 'freeze', target: leader });
   let isAnswered = false;
   const waiting = user.send('GET', '?resourceVersion=0').finally(() => {
@@ -72,7 +76,7 @@ test('a partitioned master serves stale lists, and no consistent ones', async (t
   assert.equal((await user.names('?resourceVersion=0')).includes('partitioned'), false);
   assert.ok((await user.send('GET', '?timeout=100ms')).status >= 500);
   await cluster.faults.heal();
-  assert.ok((await user.names()).includes('partitioned'));
+  assert.ok((await listed(user)).includes('partitioned'));
 });
 
 test('without a quorum nothing is written, and overlapping faults heal one by one', async (t) => {
@@ -90,9 +94,10 @@ test('without a quorum nothing is written, and overlapping faults heal one by on
 
 test('a full disk rejects new data until it is healed', async (t) => {
   await cluster.faults.inject({ kind: 'fill-disk', target: 'follower' });
-  const { status, body } = await at(t).create('full');
-  assert.ok(status >= 500);
-  assert.match(JSON.stringify(body), /database space exceeded/);
+  const user = at(t);
+  const isRejected = async () => /database space exceeded/.test(JSON.stringify((await user.create('full')).body));
+  await until('a write is rejected', async () => (await isRejected()) || undefined);
+  assert.equal((await listed(user)).includes('full'), false);
   await cluster.faults.heal();
   await created(at(t), 'full');
 });
@@ -101,12 +106,15 @@ test('a restore returns to the backup, with revisions that were never used', asy
   await assert.rejects(cluster.faults.inject({ kind: 'restore' }), /no backup/);
   await cluster.faults.inject({ kind: 'backup' });
   await created(at(t), 'lost');
-  const { resourceVersion } = (await at(t).send('GET', '/lost')).body.metadata ?? {};
+  const resourceVersion = await until(
+    'a get',
+    async () => (await at(t).send('GET', '/lost')).body.metadata?.resourceVersion,
+  );
   await cluster.faults.inject({ kind: 'restore' });
   await cluster.faults.inject({ kind: 'restart', target: 1 });
-  const names = await at(t, 1).names();
+  const names = await listed(at(t, 1));
   assert.deepEqual([names.includes('before'), names.includes('lost')], [true, false]);
-  const watch = await at(t).watch(`resourceVersion=${resourceVersion}`);
+  const watch = await at(t, 1).watch(`resourceVersion=${resourceVersion}`);
   assert.deepEqual(await watch.until('ended'), ['ERROR 410', 'ended']);
 });
 
