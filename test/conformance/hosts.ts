@@ -27,7 +27,8 @@ export async function createNetwork(count: number): Promise<Network> {
       address,
       run: (command, args, options) => run('nsenter', [namespace, command, ...args], options),
       start: (command, args, options) => {
-        const started = start('nsenter', [namespace, command, ...args], options);
+        // The kernel kills the program if the test itself is killed.
+        const started = start('setpriv', ['--pdeathsig=KILL', 'nsenter', namespace, command, ...args], options);
         processes.push(started);
         return started;
       },

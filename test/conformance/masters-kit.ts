@@ -6,7 +6,7 @@ import { eventually, type Running, type RunResult } from '../kit/process.ts';
 import type { Host } from './hosts.ts';
 import { librariesIn } from './trial-node.ts';
 
-export const WAIT = { timeoutMs: 120_000, everyMs: 200 };
+export const WAIT = { timeoutMs: 120_000, everyMs: 500 };
 const READY = /The master (\S+) is ready/;
 
 /** A host with its working directory, in which `keelson` uses its default data directory. */
