@@ -16,6 +16,8 @@ export interface WorkloadSettings {
   readonly simulatedNodes: number;
   /** The path of a file with simulation annotations for Pods that lack them. */
   readonly simulationFile?: string | undefined;
+  /** See `SimulatedNode`. */
+  readonly entryPointMs?: number | undefined;
 }
 
 /** Returns the workload controllers, the scheduler and the simulated nodes as an extension of an API server. */
@@ -31,8 +33,9 @@ export function workloads(settings: WorkloadSettings): Extension {
   };
 }
 
-function simulation({ simulatedNodes: count, simulationFile }: WorkloadSettings): readonly ExtensionController[] {
-  const nodes = simulatedNodes(count);
+function simulation(settings: WorkloadSettings): readonly ExtensionController[] {
+  const { simulatedNodes: count, simulationFile, entryPointMs } = settings;
+  const nodes = simulatedNodes(count).map((one) => ({ ...one, entryPointMs }));
   const providers = [volumeProvisioner, serviceAddresses(), ingressAddresses];
   return [nodeHeartbeat(nodes), podRunner(nodes, simulationFile), ...providers].map((record) => ({ record }));
 }

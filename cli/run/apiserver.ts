@@ -154,7 +154,8 @@ export async function runApiServer(
     maxWrites: settings.maxWrites,
     priorityAndFairness: settings.priorityAndFairness,
     controllers: settings.controllers,
-    extension: workloads(settings),
+    // Tests that advance the clock rely on a Job's documented second.
+    extension: workloads(isEmbedded ? { ...settings, entryPointMs: 1_000 } : settings),
     ...(memory && { spawnThread: workloadsThread(settings, memory.usage), memoryPressure: memory.pressure }),
     kubelets: settings.kubelets,
     tuning: settings.tuning,

@@ -15,9 +15,9 @@ export interface WorkloadsData {
 
 /** Returns a function that starts a thread for the workloads, or undefined if the settings select none. */
 export function workloadsThread(settings: WorkloadSettings, usage: Float64Array): (() => Thread) | undefined {
-  const { controllers, simulatedNodes, simulationFile } = settings;
+  const { controllers, simulatedNodes, simulationFile, entryPointMs } = settings;
   if (simulatedNodes === 0 && !WORKLOAD_CONTROLLERS.some((name) => controllers.includes(name))) return undefined;
-  const workerData: WorkloadsData = { settings: { controllers, simulatedNodes, simulationFile }, usage };
+  const workerData: WorkloadsData = { settings: { controllers, simulatedNodes, simulationFile, entryPointMs }, usage };
   const resourceLimits = { maxOldGenerationSizeMb: heapLimitMib() };
   return () => {
     const worker = new Worker(new URL('../workloads-worker.js', import.meta.url), {

@@ -29,6 +29,12 @@ describe('a Job with failing Pods', { timeout: 120_000 }, () => {
   const failing = { 'simulation.keelson/exit-code': '1' };
   const indexed = { completionMode: 'Indexed', completions: 2, parallelism: 2 };
 
+  it('is complete after two seconds if nothing fails', async () => {
+    await run('quick', {}, {}, 0);
+    await cluster.advance(2_000);
+    assert.equal((await get('/apis/batch/v1/namespaces/default/jobs/quick')).status.succeeded, 1);
+  });
+
   it('tries each index as often as backoffLimitPerIndex allows', async () => {
     const { status } = await run('each', { ...indexed, backoffLimitPerIndex: 1 }, failing, 40);
     assert.deepEqual(

@@ -24,6 +24,7 @@ export interface Setting {
   readonly startedMs?: Map<string | undefined, number> | undefined;
   /** Evaluates commands with the files of the node. Default: without any. */
   readonly outcomeOf?: OutcomeOf | undefined;
+  readonly entryPointMs?: number | undefined;
 }
 
 /** One run of a container. */
@@ -138,7 +139,8 @@ function planOf(container: Container, setting: Setting, restarts: number): Plan 
   const overrides = settingsFor(container, setting, restarts);
   const { startedMs, readyMs, killedMs } = probed(container, overrides);
   const outcome = setting.outcomeOf?.(pod, container, restarts) ?? commandOutcome(pod, container);
-  const taskMs = (container.command ?? container.args) === undefined ? ENTRY_POINT_MS : TASK_MS;
+  const taskMs =
+    (container.command ?? container.args) === undefined ? (setting.entryPointMs ?? ENTRY_POINT_MS) : TASK_MS;
   const unknownMs = role === 'init' ? 0 : policyOf(container, setting) === 'Always' ? NEVER : taskMs;
   const ownMs = outcome.isExact ? outcome.runMs : Math.max(outcome.runMs, unknownMs);
   const isKilled = overrides.runMs === undefined && killedMs < ownMs;

@@ -145,6 +145,7 @@ export class Kubelet {
     return {
       place: this.#placeOf(pod),
       outcomeOf: this.#commands.outcomeOf,
+      entryPointMs: this.#node.entryPointMs,
       acceptedMs: this.#acceptedMs.get(pod.metadata.uid),
       canMount: () => {
         const failure = unlessIgnored(mountFailure(tools, pod));

@@ -8,6 +8,8 @@ import { hostIpOf, podRangeOf } from './addresses.ts';
 
 /** A simulated node of a cluster; `index` counts from 1. */
 export interface SimulatedNode {
+  /** Overrides the run time of an image's own entry point in a Pod that is expected to end. */
+  readonly entryPointMs?: number | undefined;
   readonly name: string;
   readonly index: number;
 }

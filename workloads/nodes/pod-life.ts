@@ -13,7 +13,7 @@ export interface Moment {
 }
 
 /** The facts about a Pod that only its node knows. */
-export interface Circumstances extends When, Pick<Setting, 'configError' | 'outcomeOf' | 'startedMs'> {
+export interface Circumstances extends When, Pick<Setting, 'configError' | 'entryPointMs' | 'outcomeOf' | 'startedMs'> {
   /** The time at which the node accepted the Pod, if known more exactly than from `startTime`, which has whole seconds. */
   readonly acceptedMs?: number | undefined;
   /** Called before the first container starts. Returns false while a volume cannot be mounted. */
