@@ -12,6 +12,7 @@ const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, t
   npm run bench -- growth-puts --keys 10000000         one part of that, up to ten million
   npm run bench -- range --against none --save none    Keelson alone, nothing written
   npm run bench -- kube                                the API servers: see npm run bench -- kube --help
+  npm run bench -- envelope                            a master at full size: see npm run bench -- envelope --help
   npm run bench -- put --profile profiles              write a profile and a flame graph of each member to that folder
 
   --rounds N      number of rounds (5)             --seconds S   duration of each run (4)
