@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, renameSync, statSync } from 'node:fs';
-import { heapLimitMib } from '../../io/node/memory.ts';
+import { givenHeapMib, heapLimitMib } from '../../io/node/memory.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
 import { IN_NEW_CLUSTER, SUPERVISED, TAKES_FAULTS } from '../run/shutdown.ts';
 import { EXIT } from '../usage-error.ts';
@@ -129,7 +129,7 @@ export class SupervisedChild {
 
 /** Sizes the heap from the machine or the cgroup, unless the user has set a size. */
 const heapFlags = ({ NODE_OPTIONS = '' }: NodeJS.ProcessEnv): readonly string[] =>
-  /max[-_]old[-_]space[-_]size/.test(NODE_OPTIONS) ? [] : [`--max-old-space-size=${heapLimitMib()}`];
+  givenHeapMib(NODE_OPTIONS) === undefined ? [`--max-old-space-size=${heapLimitMib()}`] : [];
 
 function openLog(path: string): number {
   try {

@@ -1,12 +1,13 @@
 import { totalmem } from 'node:os';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { resourceLimits } from 'node:worker_threads';
 
 const MIB = 2 ** 20;
 /** The share of the memory that one heap may use. Buffers, which hold the stored objects, need the rest. */
 const HEAP_SHARE = 0.5;
-/** V8's heap limit includes the young generation, in which no lasting object can stay. This is its usual size. */
-const YOUNG_BYTES = 48 * MIB;
+/** The least part of V8's default heap limit that is for the old generation. */
+const OLD_SHARE = 0.9;
 
 /** Returns the memory of the machine, or the limit of this process's cgroup if that is lower. */
 export const memoryLimitBytes = (): number =>
@@ -14,6 +15,19 @@ export const memoryLimitBytes = (): number =>
 
 /** Returns the limit for the old generation of a new process or thread. Node's own default never exceeds 4 GiB. */
 export const heapLimitMib = (): number => Math.floor((HEAP_SHARE * memoryLimitBytes()) / MIB);
+
+/** Returns the last `--max-old-space-size` in a command line. */
+export function givenHeapMib(options: string): number | undefined {
+  const found = [...options.matchAll(/--max[-_]old[-_]space[-_]size[= ](\d+)/g)].at(-1);
+  return Number(found?.[1]) || undefined;
+}
+
+/** V8 reports only the limit of the whole heap, of which the young generation has a part that varies by version. */
+function oldLimitBytes(heapLimitBytes: number): number {
+  const flag = givenHeapMib([process.env['NODE_OPTIONS'], ...process.execArgv].join(' '));
+  const mib = flag ?? resourceLimits.maxOldGenerationSizeMb;
+  return mib === undefined ? OLD_SHARE * heapLimitBytes : Math.min(mib * MIB, heapLimitBytes);
+}
 
 /** The memory of one thread, including garbage. */
 export interface ThreadMemory {
@@ -27,7 +41,7 @@ export function threadMemory(): ThreadMemory {
   const { used_heap_size: heap, external_memory: buffers, heap_size_limit: limit } = getHeapStatistics();
   const young = getHeapSpaceStatistics().filter(({ space_name: name }) => name.startsWith('new_'));
   const old = young.reduce((rest, space) => rest - space.space_used_size, heap);
-  return { heapBytes: heap, bufferBytes: buffers, heapShare: old / Math.max(limit - YOUNG_BYTES, limit / 2) };
+  return { heapBytes: heap, bufferBytes: buffers, heapShare: old / oldLimitBytes(limit) };
 }
 
 const LARGE_HEAP_BYTES = 128 * MIB;

@@ -132,7 +132,9 @@ export async function startWholeServer(
     send: (method, path, body, headers) => sendTo(server.url, agent, { method, path, body, headers }),
     close: async () => {
       agent.destroy();
-      await server.close();
+      // Work in progress may wait for the server's timers, and a store in memory has no socket that keeps Node running.
+      const keepAlive = setInterval(() => undefined, 1_000);
+      await server.close().finally(() => clearInterval(keepAlive));
     },
   };
 }

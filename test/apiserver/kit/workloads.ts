@@ -16,13 +16,13 @@ export class Workloads {
 
   static async start(nodes = 3): Promise<Workloads> {
     const controllers = [...API_CONTROLLERS, ...WORKLOAD_CONTROLLERS];
-    return new Workloads(await startWholeServer({ controllers, simulatedNodes: nodes }));
+    const cluster = new Workloads(await startWholeServer({ controllers, simulatedNodes: nodes }));
+    await cluster.until('/api/v1/nodes', (list) => list?.items.length === nodes, 'all nodes exist');
+    return cluster;
   }
 
   close(): Promise<void> {
-    // Work in progress may wait for the server's timers, and a store in memory has no socket that keeps Node running.
-    const keepAlive = setInterval(() => undefined, 1_000);
-    return this.#server.close().finally(() => clearInterval(keepAlive));
+    return this.#server.close();
   }
 
   async get(path: string): Promise<Body> {

@@ -11,7 +11,6 @@ describe('a workload that may not create its Pods', () => {
   let cluster: Workloads;
   before(async () => {
     cluster = await Workloads.start(2);
-    await cluster.until('/api/v1/nodes', ({ items }) => items.length === 2, 'two nodes');
     const quotas = '/api/v1/namespaces/default/resourcequotas';
     await cluster.create(quotas, { metadata: { name: 'none' }, spec: { hard: { pods: '0' } } });
     await cluster.until(`${quotas}/none`, ({ status }) => status.used !== undefined, 'the quota is counted');
