@@ -4,6 +4,8 @@ import { assert } from '../../base/assert.ts';
 export const CONTROLLER_LIMITS = {
   /** Number of keys that one controller processes concurrently. */
   concurrency: 8,
+  /** A queue processes at least this many keys before it lets other work run, so a short one is never delayed. */
+  keysWithoutPause: 32,
   /** Number of concurrent writes while the default objects of a new cluster are created. */
   bootstrapConcurrency: 32,
   /** Number of concurrent deletions when a namespace or CRD is deleted. */

@@ -21,6 +21,8 @@ export class WorkQueue {
   readonly #repeated = new Set<string>();
   readonly #pacer: Pacer;
   #isPaused = false;
+  /** Number of keys that have finished since the queue was last empty or paused. */
+  #streak = 0;
   #prefersExisting = false;
   readonly #failures = new Map<string, number>();
   readonly #clock: Clock;
@@ -101,12 +103,16 @@ export class WorkQueue {
   }
 
   #continue(): void {
-    if (this.#isPaused || this.#waiting.keys.size + this.#existing.keys.size === 0) return;
-    if (!this.#pacer.isDue()) {
+    if (this.#isPaused || this.#waiting.keys.size + this.#existing.keys.size === 0) {
+      this.#streak = 0;
+      return;
+    }
+    if (++this.#streak < CONTROLLER_LIMITS.keysWithoutPause || !this.#pacer.isDue()) {
       this.#pump();
       return;
     }
     this.#isPaused = true;
+    this.#streak = 0;
     void this.#pacer.pause().then(() => {
       this.#isPaused = false;
       this.#pump();
