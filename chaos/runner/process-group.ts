@@ -31,10 +31,13 @@ export class ProcessGroup {
   readonly #output: string[] = [];
   #isGone = false;
 
-  constructor([command = '', ...args]: readonly string[], { env, cwd, onLine }: GroupOptions) {
-    const child = spawn(command, args, { env, cwd, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+  constructor(command: readonly string[], { env, cwd, onLine }: GroupOptions) {
+    // The command starts only once its guard exists. If this process dies before that, the shell's input closes.
+    const gate = 'read keelson_gate && exec "$@" </dev/null';
+    const child = spawn('/bin/sh', ['-c', gate, 'sh', ...command], { env, cwd, detached: true, stdio: 'pipe' });
     this.#child = child;
     const guard = child.pid === undefined ? undefined : guardOf(child.pid);
+    child.stdin.on('error', () => {}).end('\n');
     for (const stream of [child.stdout, child.stderr]) {
       readLines(stream, (line) => {
         if (this.#output.push(line) > RUNNER_LIMITS.maxOutputLines) this.#output.shift();
