@@ -17,6 +17,7 @@ const MODULES = [
   'member',
   'backup',
   'apiserver',
+  'workloads',
   'chaos',
 ];
 

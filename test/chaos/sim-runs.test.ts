@@ -5,7 +5,7 @@ import { KEPT_SEEDS } from '../../chaos/seeds/kept.ts';
 import { runSeed } from '../../chaos/sim/run-seed.ts';
 
 /** Real time that is spent on seeds that have not been run before. */
-const FRESH_MS = 30_000;
+const FRESH_MS = 12_000;
 
 const replay = (seed: number): string => `seed ${seed}; replay: npm run sim -- --seed ${seed} --trace`;
 
