@@ -32,7 +32,7 @@ export interface Master {
   serveUser(user: string): Promise<string>;
 }
 
-/** Makes room for a restore. The data is kept until the next one, in `DIR.before-restore`. */
+/** Moves the data aside for a restore. It is kept until the next one, in `DIR.before-restore`. */
 export async function setAside(dataDir: string): Promise<void> {
   await rm(`${dataDir}.before-restore`, { recursive: true, force: true });
   await rename(dataDir, `${dataDir}.before-restore`);

@@ -26,7 +26,7 @@ export interface Commands {
 
 type Command = { [Name in keyof Commands]: { readonly name: Name } & Commands[Name]['given'] }[keyof Commands];
 
-/** What the client of a command with a hook is told before the result. */
+/** The message that the client of a command with a hook receives before the result. */
 export type Progress = { readonly armed: ActiveFault } | { readonly fired: RecordedRequest };
 
 type Reply = Progress | { readonly result: unknown } | { readonly error: string; readonly isUsage: boolean };

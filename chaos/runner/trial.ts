@@ -132,7 +132,7 @@ class Trial {
     if (replica !== undefined || request.user === WORKLOAD_USER) activity.noteRequest(request);
     if (replica === undefined) return;
     replica.isConnected = true;
-    // No client of the Kubernetes API can tell that it was frozen before it writes, so only the effects are judged.
+    // No client of the Kubernetes API can detect that it was frozen before it writes, so only the effects are judged.
     // The same holds for a write that a failing master delays.
     const hadOutage = this.#disturber.fired.some(({ kind }) => kind === 'control-plane');
     const isExempt = activity.step === 0 || hadOutage || this.#disturber.frozen.has(replica.name);
