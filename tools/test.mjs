@@ -46,7 +46,7 @@ if (conformance) {
   }
 }
 // One conformance file runs at a time, because each starts whole clusters. Many other tests mostly wait.
-const concurrency = conformance ? 1 : 3;
+const concurrency = conformance ? 1 : 4;
 const flags = ['--test', `--test-concurrency=${concurrency}`, `--test-timeout=${conformance ? 600_000 : 180_000}`];
 // This reporter repeats the failures at the end, because some CI systems keep only the end of a long output.
 const reporters = ['spec', ...(conformance && env.CI ? [new URL('no-skips.mjs', import.meta.url).href] : [])];
