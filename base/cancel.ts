@@ -1,5 +1,6 @@
 /**
- * Signals that a caller has cancelled. Every AbortSignal implements it; `Cancellation` costs a tenth as much per call.
+ * Signals that a caller has cancelled. Every AbortSignal implements it. `Cancellation` costs a tenth as much per call,
+ * and adds or removes a listener in constant time, whereas an AbortSignal visits all of its listeners.
  */
 export interface CancelSignal {
   readonly aborted: boolean;
@@ -11,7 +12,7 @@ export interface CancelSignal {
 export class Cancellation implements CancelSignal {
   /** Nearly every signal has one listener. */
   #first: (() => void) | undefined;
-  #others: (() => void)[] | undefined;
+  #others: Set<() => void> | undefined;
   #aborted = false;
 
   get aborted(): boolean {
@@ -21,19 +22,12 @@ export class Cancellation implements CancelSignal {
   addEventListener(_type: 'abort', listener: () => void): void {
     if (this.#aborted) return;
     if (this.#first === undefined && this.#others === undefined) this.#first = listener;
-    else {
-      this.#others ??= [];
-      this.#others.push(listener);
-    }
+    else (this.#others ??= new Set()).add(listener);
   }
 
   removeEventListener(_type: 'abort', listener: () => void): void {
-    if (this.#first === listener) {
-      this.#first = undefined;
-      return;
-    }
-    const at = this.#others?.indexOf(listener) ?? -1;
-    if (at >= 0) this.#others?.splice(at, 1);
+    if (this.#first === listener) this.#first = undefined;
+    else this.#others?.delete(listener);
   }
 
   abort(): void {

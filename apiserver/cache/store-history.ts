@@ -1,3 +1,4 @@
+import type { CancelSignal } from '../../base/cancel.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
@@ -19,7 +20,7 @@ import type { CacheEvent } from './types.ts';
 export async function readStoreHistory(
   { source, clock }: { readonly source: StoreSource; readonly clock: Clock },
   { from, upTo }: { readonly from: number; readonly upTo: number },
-  signal: AbortSignal,
+  signal: CancelSignal,
 ): Promise<readonly CacheEvent[] | undefined> {
   if (from > upTo) return [];
   if (!(await knowsProgress(source.kv, signal))) return undefined;

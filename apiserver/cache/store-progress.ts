@@ -1,4 +1,5 @@
 import { prefixEnd } from '../../base/bytes.ts';
+import type { CancelSignal } from '../../base/cancel.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { decodeKeyValue, SortOrder, SortTarget } from '../../proto/gen/etcd.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
@@ -26,14 +27,14 @@ export function answersInOrder(version: string): boolean {
 }
 
 /** Asks a member of the store for its version. Errors: StoreError. */
-export async function knowsProgress(kv: KvClient, signal: AbortSignal): Promise<boolean> {
+export async function knowsProgress(kv: KvClient, signal: CancelSignal): Promise<boolean> {
   const { callTimeoutMs: timeoutMs, attemptTimeoutMs } = STORE_LIMITS;
   const { version } = await kv.status({ signal, timeoutMs, attemptTimeoutMs });
   return answersInOrder(version);
 }
 
 /** Reads the state of a prefix linearizably. Errors: StoreError. */
-export async function newestUnder(kv: KvClient, prefix: string, signal: AbortSignal): Promise<Newest> {
+export async function newestUnder(kv: KvClient, prefix: string, signal: CancelSignal): Promise<Newest> {
   const request = rangeOf({
     key: prefix,
     rangeEnd: prefixEnd(prefix),

@@ -1,3 +1,4 @@
+import type { CancelSignal } from '../../base/cancel.ts';
 import type { ApiError } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 
@@ -104,6 +105,6 @@ export interface ResourceCache {
     term?: Term,
   ): () => void;
   /** Aborted by close(): the resource is gone or has changed its shape, and watchers must end. */
-  readonly closed: AbortSignal;
+  readonly closed: CancelSignal;
   close(): void;
 }

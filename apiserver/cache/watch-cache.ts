@@ -1,4 +1,4 @@
-import { setMaxListeners } from 'node:events';
+import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { type ApiError, expired } from '../errors.ts';
@@ -68,10 +68,9 @@ export class WatchCache implements ResourceCache, FeedTarget {
   #patienceMs: number = CACHE_LIMITS.silenceMs;
   /** The reason why the cache is out of sync with the store. */
   #refusal: ApiError | undefined;
-  readonly #closed = new AbortController();
+  readonly #closed = new Cancellation();
 
   constructor(options: WatchCacheOptions) {
-    setMaxListeners(0, this.#closed.signal); // every watcher listens
     this.#options = options;
     this.#state = new CachedState(options.clock);
     this.#subscribers = new Subscribers((error) => options.onError('a subscriber of the watch cache failed', error));
@@ -187,8 +186,8 @@ export class WatchCache implements ResourceCache, FeedTarget {
     return this.#subscribers.add({ onEvents, onGap }, term);
   }
 
-  get closed(): AbortSignal {
-    return this.#closed.signal;
+  get closed(): CancelSignal {
+    return this.#closed;
   }
 
   close(): void {

@@ -1,3 +1,4 @@
+import type { CancelSignal } from '../../base/cancel.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { Shape } from '../scheme/shapes.ts';
@@ -53,7 +54,7 @@ export interface EncodedObjects {
   /** Returns a function that unsubscribes. */
   subscribe(onEvents: (events: readonly EncodedEvent[]) => void): () => void;
   /** Aborted when the view is no longer updated, for example because its CRD was deleted. */
-  readonly closed: AbortSignal;
+  readonly closed: CancelSignal;
 }
 
 export interface EncodedObject {

@@ -1,4 +1,5 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
+import { Cancellation } from '../../base/cancel.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { isExposed, type RuntimeConfig } from '../api/runtime-config.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
@@ -63,6 +64,9 @@ export function buildRequestHandler(
   const version = versionDocument();
   const { limit, underWay: inFlight } = buildRequestLimit(settings, { storage, fairness, metrics: register });
   const metrics = buildRequestMetrics(register, { inFlight, caches, version });
+  // Every watch listens, which is too many for an AbortSignal.
+  const endOfWatches = new Cancellation();
+  stopping.addEventListener('abort', () => endOfWatches.abort());
   return handlerChain({
     ...settings.tuning,
     catalog,
@@ -72,7 +76,7 @@ export function buildRequestHandler(
     random,
     components: () => componentsOf(settings),
     ...(kubelets === undefined ? {} : { kubelets }),
-    stopping,
+    stopping: endOfWatches,
     countWatchEvents: (definition, events) => metrics.watchEvents(definition, events),
     ...(audit === undefined ? {} : { audit }),
     authenticator,

@@ -159,7 +159,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const aggregation = buildAggregation(storage, { clock, identity: settings.proxyClient }, onError);
   exportAvailability(metrics, aggregation.apis);
   const stopping = new AbortController();
-  setMaxListeners(0, stopping.signal); // every watch listens
+  setMaxListeners(0, stopping.signal); // background work listens
   const fairness = buildFairness(settings);
   const life = new ServerLife(
     { settings, storage, services, client, authorization, aggregation, pools, network, fairness, metrics },

@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
+import type { CancelSignal } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Gate } from '../api/gates/names.ts';
@@ -32,7 +33,7 @@ export interface HandlerDeps {
   readonly clock: Clock;
   readonly random: Random;
   /** Aborted when the server begins to stop: watches end. */
-  readonly stopping: AbortSignal;
+  readonly stopping: CancelSignal;
   /** The value of --min-request-timeout. */
   readonly minWatchSeconds?: number;
   readonly disabledGates?: readonly Gate[];

@@ -1,3 +1,4 @@
+import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
@@ -24,7 +25,7 @@ export interface WatcherOptions {
   readonly bookmarks: boolean;
   readonly timeoutMs: number;
   /** Aborted when the watch must end early: the client is gone, the server stops. */
-  readonly signal: AbortSignal;
+  readonly signal: CancelSignal;
   readonly onSent: (events: number) => void;
   /** Called when the initial state has been sent. */
   readonly onBegun?: () => void;
@@ -41,7 +42,7 @@ const INITIAL_EVENTS_END = { 'k8s.io/initial-events-end': 'true' };
 export class Watcher {
   readonly #options: WatcherOptions;
   readonly #sink: Sink;
-  readonly #end = new AbortController();
+  readonly #end = new Cancellation();
   readonly #finish = (): void => this.#end.abort();
   #position = 0;
   /** Equal for watchers that receive identical events. */
@@ -59,7 +60,7 @@ export class Watcher {
   /** Resolves when the watch is over. Errors are reported in the stream, because its headers have been sent. */
   async run(): Promise<void> {
     const { cache, clock, signal, timeoutMs } = this.#options;
-    const stop = this.#end.signal;
+    const stop = this.#end;
     const sources = [signal, this.#sink.closed, cache.closed];
     for (const source of sources) {
       if (source.aborted) this.#finish();
@@ -90,7 +91,7 @@ export class Watcher {
   }
 
   /** Writes the initial state, or the events since the start revision. */
-  async #begin(stop: AbortSignal): Promise<void> {
+  async #begin(stop: CancelSignal): Promise<void> {
     const { cache, clock, start, selection, form } = this.#options;
     await freshen(cache, start.atLeast);
     if (start.after !== undefined) return this.#resume(start.after, stop);
@@ -102,7 +103,7 @@ export class Watcher {
     if (start.endBookmark) await this.#write([bookmarkLine(form, at, INITIAL_EVENTS_END)], stop);
   }
 
-  async #resume(after: number, stop: AbortSignal): Promise<void> {
+  async #resume(after: number, stop: CancelSignal): Promise<void> {
     const { cache } = this.#options;
     this.#position = after;
     if (cache.since(after) !== undefined) return;
@@ -113,7 +114,7 @@ export class Watcher {
   }
 
   /** Replays the history from the position to the present, then goes live. */
-  async #catchUp(stop: AbortSignal): Promise<void> {
+  async #catchUp(stop: CancelSignal): Promise<void> {
     while (!stop.aborted) {
       const events = this.#options.cache.since(this.#position);
       if (events === undefined) throw expired(WATCH_EXPIRED);
@@ -158,11 +159,11 @@ export class Watcher {
   #pause(): void {
     this.#live = false;
     this.#drained()
-      .then(() => this.#catchUp(this.#end.signal))
+      .then(() => this.#catchUp(this.#end))
       .catch(this.#finish);
   }
 
-  async #bookmarks(stop: AbortSignal, deadlineMs: number): Promise<void> {
+  async #bookmarks(stop: CancelSignal, deadlineMs: number): Promise<void> {
     const { bookmarks, clock, random } = this.#options;
     if (!bookmarks) return untilAborted(stop);
     let lastSent = false;
@@ -197,7 +198,7 @@ export class Watcher {
       this.#sink.write(bookmarkLine(form, revision));
   }
 
-  async #writeEvents(events: readonly CacheEvent[], stop: AbortSignal): Promise<void> {
+  async #writeEvents(events: readonly CacheEvent[], stop: CancelSignal): Promise<void> {
     const { clock, selection, form, onSent } = this.#options;
     const lines: (readonly Buffer[])[] = [];
     await new Pacer(clock).each(events, (event) => {
@@ -208,7 +209,7 @@ export class Watcher {
     await this.#writeAll(lines, stop);
   }
 
-  async #writeAll(lines: Iterable<readonly Buffer[]>, stop: AbortSignal): Promise<void> {
+  async #writeAll(lines: Iterable<readonly Buffer[]>, stop: CancelSignal): Promise<void> {
     const pacer = new Pacer(this.#options.clock);
     for (const parts of coalesce(lines)) {
       if (stop.aborted) return;
@@ -217,7 +218,7 @@ export class Watcher {
     }
   }
 
-  async #write(parts: readonly Buffer[], stop: AbortSignal): Promise<void> {
+  async #write(parts: readonly Buffer[], stop: CancelSignal): Promise<void> {
     if (!stop.aborted && !this.#sink.writeParts(parts)) await this.#drained();
   }
 
@@ -236,7 +237,7 @@ function* linesOf(objects: Iterable<Parameters<typeof stateLine>[0]>, form: Even
   for (const object of objects) yield stateLine(object, form);
 }
 
-function untilAborted(signal: AbortSignal): Promise<void> {
+function untilAborted(signal: CancelSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve();
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }

@@ -14,7 +14,8 @@ interface Connection {
  */
 export class Connections {
   readonly #open = new Map<Socket, Connection>();
-  readonly #handshaking = new Set<Socket>();
+  /** By the addresses of both ends, because a TLS socket does not name the TCP socket below it. */
+  readonly #handshaking = new Map<string, Socket>();
   readonly #graceMs: number;
   #keepsAlive = true;
   #draining = false;
@@ -25,17 +26,14 @@ export class Connections {
 
   /** Adds a connection whose handshake begins. */
   handshake(socket: Socket): void {
-    this.#handshaking.add(socket);
-    socket.on('close', () => this.#handshaking.delete(socket));
+    const ends = endsOf(socket);
+    this.#handshaking.set(ends, socket);
+    socket.on('close', () => this.#handshaking.get(ends) === socket && this.#handshaking.delete(ends));
   }
 
   /** Called when the handshake is done. */
   secured(socket: Socket): void {
-    // The TLS socket does not name the TCP socket below it; the peer's port does.
-    for (const raw of this.#handshaking) {
-      if (raw.remotePort === socket.remotePort && raw.remoteAddress === socket.remoteAddress)
-        this.#handshaking.delete(raw);
-    }
+    this.#handshaking.delete(endsOf(socket));
   }
 
   /** Adds an HTTP/1.1 connection. */
@@ -69,13 +67,13 @@ export class Connections {
     this.#draining = true;
     this.stopKeepingAlive();
     setTimeout(() => {
-      for (const socket of this.#handshaking) socket.destroy();
+      for (const socket of this.#handshaking.values()) socket.destroy();
     }, this.#graceMs).unref();
     for (const [socket, connection] of this.#open) this.#closeWhenIdle(socket, connection);
   }
 
   destroy(): void {
-    for (const socket of [...this.#open.keys(), ...this.#handshaking]) socket.destroy();
+    for (const socket of [...this.#open.keys(), ...this.#handshaking.values()]) socket.destroy();
   }
 
   #closeWhenIdle(socket: Socket, connection: Connection): void {
@@ -85,6 +83,9 @@ export class Connections {
     else setTimeout(() => this.#closeWhenIdle(socket, connection), leftMs).unref();
   }
 }
+
+const endsOf = ({ remoteAddress, remotePort, localAddress }: Socket): string =>
+  `${remoteAddress} ${remotePort} ${localAddress}`;
 
 function closeAfter(response: ServerResponse | Socket): void {
   if (response instanceof ServerResponse && !response.headersSent) response.shouldKeepAlive = false;

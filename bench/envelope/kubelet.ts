@@ -95,12 +95,11 @@ export class Kubelet {
     let version: string | undefined = from;
     let rest = '';
     const onData = (bytes: Buffer): void => {
+      if (!this.#watching.has(path)) return;
       const lines = (rest + bytes.toString('latin1')).split('\n');
       rest = lines.pop() ?? '';
       for (const line of lines) {
-        const { type, object } = JSON.parse(line) as { type?: string; object?: ApiObject };
-        // Anything else is the Status of a rejected request.
-        if (object === undefined) continue;
+        const { type, object } = JSON.parse(line) as { type: string; object: ApiObject };
         version = type === 'ERROR' ? undefined : object.metadata.resourceVersion;
         if (type === 'ADDED' || type === 'MODIFIED') onObject(object);
       }
