@@ -58,41 +58,47 @@ test('only the owner reaches the control socket, and mistakes are named', OPTION
   assert.deepEqual([code, stderr], [2, 'keelson: there is no such master: the cluster has 3\n']);
 });
 
-test('kubectl loses a response, waits out a 429, and is killed between a write and its response', OPTIONS, async () => {
-  const lost = await inject('lose-response --user app --resource configmaps');
-  assert.match((await kubectl('create configmap lost')).stderr, /stream error/);
-  const busy = await inject('error --user app --code 429 --verb create');
-  assert.equal((await kubectl('create configmap patient')).code, 0);
-  const pidFile = join(folder.path, 'pid');
-  const hook = start(
-    process.execPath,
-    keelson(
-      'chaos',
-      'inject',
-      'after-write',
-      '--user',
-      'app',
-      '--run',
-      `until kill -9 $(cat ${pidFile}); do sleep 0.1; done`,
-    ),
-  );
-  await hook.waitFor(/waiting/, WAIT.timeoutMs);
-  const victim = start(client('KUBECTL_NEW'), asApp('create configmap killed'));
-  await writeFile(pidFile, String(victim.pid));
-  await hook.waitFor(/fired 1/, WAIT.timeoutMs);
-  await eventually('kubectl dies', () => victim.child.signalCode ?? undefined, WAIT);
-  assert.equal(victim.output(), '');
-  const writes = (await inject<RecordedRequest[]>('requests --user app')).filter(({ isWrite }) => isWrite);
-  assert.deepEqual(
-    writes.map(({ name, code, faults }) => [name, code, faults]),
-    [
-      ['lost', 201, [lost.id]],
-      ['', 429, [busy.id]],
-      ['patient', 201, []],
-      ['killed', 201, [busy.id + 1]],
-    ],
-  );
-});
+test(
+  'kubectl loses a response, waits out a 429, and is killed between a write and its response',
+  OPTIONS,
+  async (t) => {
+    const lost = await inject('lose-response --user app --resource configmaps');
+    assert.match((await kubectl('create configmap lost')).stderr, /stream error/);
+    const busy = await inject('error --user app --code 429 --verb create');
+    assert.equal((await kubectl('create configmap patient')).code, 0);
+    const pidFile = join(folder.path, 'pid');
+    const hook = start(
+      process.execPath,
+      keelson(
+        'chaos',
+        'inject',
+        'after-write',
+        '--user',
+        'app',
+        '--run',
+        `until kill -9 $(cat ${pidFile}); do sleep 0.1; done`,
+      ),
+    );
+    t.after(() => hook.stop());
+    await hook.waitFor(/waiting/, WAIT.timeoutMs);
+    const victim = start(client('KUBECTL_NEW'), asApp('create configmap killed'));
+    t.after(() => victim.stop('SIGKILL'));
+    await writeFile(pidFile, String(victim.pid));
+    await hook.waitFor(/fired 1/, WAIT.timeoutMs);
+    await eventually('kubectl dies', () => victim.child.signalCode ?? undefined, WAIT);
+    assert.equal(victim.output(), '');
+    const writes = (await inject<RecordedRequest[]>('requests --user app')).filter(({ isWrite }) => isWrite);
+    assert.deepEqual(
+      writes.map(({ name, code, faults }) => [name, code, faults]),
+      [
+        ['lost', 201, [lost.id]],
+        ['', 429, [busy.id]],
+        ['patient', 201, []],
+        ['killed', 201, [busy.id + 1]],
+      ],
+    );
+  },
+);
 
 test('a lock passes on when its holder is cut off', OPTIONS, async (t) => {
   const lock = async (user: string): Promise<Running> => {

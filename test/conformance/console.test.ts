@@ -105,7 +105,10 @@ describe('the console in a browser', {
     const goesOn = async () => ((await browser.evaluate<number>('refreshes')) > seen + 2 ? true : undefined);
     await eventually('the page is refreshed', goesOn, { timeoutMs: 20_000 });
     await browser.waitFor(/The console does not answer/, 1);
-    await browser.evaluate('location.reload()');
+    // The old page shows the same text until it is replaced.
+    await browser.evaluate('isOld = true; location.reload()');
+    const isNew = async () => ((await browser.evaluate<boolean>('!window.isOld')) ? true : undefined);
+    await eventually('the page is reloaded', isNew, { timeoutMs: 20_000 });
     await browser.waitFor(/members are reachable/);
   });
 

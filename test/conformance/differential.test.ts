@@ -110,7 +110,9 @@ async function sameRevision(): Promise<number> {
 
 test('members of three', { timeout: 120_000 }, async (chapter) => {
   const etcds = await startRealEtcd(join(folder.path, 'three'), 3);
+  chapter.after(() => etcds.stop());
   const three = await startMembers(3);
+  chapter.after(() => three.stop());
   const sides = { ours: await Side.connect(three.urls), theirs: await Side.connect(etcds.clientUrls) };
   try {
     // Changes are rejected until all members have been connected for etcd's HealthInterval.
@@ -122,7 +124,6 @@ test('members of three', { timeout: 120_000 }, async (chapter) => {
   } finally {
     sides.ours.close();
     sides.theirs.close();
-    await Promise.all([three.stop(), etcds.stop()]);
   }
 });
 

@@ -91,6 +91,8 @@ test('watch: now, from the past, and from before a compaction', async () => {
   }
   const head = revisionOf(await json('get', 'w/a'));
   assert.equal(await ok('compaction', String(head)), `compacted revision ${head}\n`);
+  // Another member may have acknowledged the compaction. A linearizable read waits until this one has applied it.
+  assert.equal((await run(client('ETCDCTL'), [`--endpoints=${cluster.clientUrls[0]}`, 'get', 'w/a'])).code, 0);
   const compacted = await run(
     client('ETCDCTL'),
     [`--endpoints=${cluster.clientUrls[0]}`, 'watch', 'w/a', `--rev=${first}`],
@@ -134,8 +136,12 @@ test('member list, endpoint status, health and hashkv of all three', async () =>
   assert.equal(status.length, 3);
   assert.equal(new Set(status.map((s) => s.Status.leader)).size, 1, 'all name one leader');
   assert.match(status[0]?.Status.version ?? '', /^3\.7\.\d+$/);
+  // The API servers keep writing, so hash a fixed revision. The health check's read makes each member apply it.
+  const revision = revisionOf(await json('put', 'hashed', '1'));
   assert.equal((await ok('endpoint', 'health')).match(/is healthy/g)?.length, 3);
-  const hashes = JSON.parse(await ok('endpoint', 'hashkv', '-w', 'json')) as { HashKV: { hash: number } }[];
+  const hashes = JSON.parse(await ok('endpoint', 'hashkv', `--rev=${revision}`, '-w', 'json')) as {
+    HashKV: { hash: number };
+  }[];
   assert.equal(new Set(hashes.map((h) => h.HashKV.hash)).size, 1, 'the same history hashes the same');
 });
 

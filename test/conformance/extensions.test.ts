@@ -120,9 +120,19 @@ describe('an admission webhook', () => {
             `admission webhook "validate\\.${language}\\.example\\.com" denied the request: grey is no colour`,
           ),
         );
-        assert.equal((await create('red', 'red')).code, 0);
+        // The mutating webhook is in another cache, and the next request may reach another API server.
         const seen = `jsonpath={.metadata.annotations.${language}\\.example/seen}`;
-        assert.equal(await kubectl.ok(['-n', `hooked-${language}`, 'get', 'cm', 'red', '-o', seen]), 'CREATE');
+        const outcome = await eventually(
+          'a mutation',
+          async () => {
+            const name = `red-${Date.now()}`;
+            const { code, stderr } = await create(name, 'red');
+            if (code !== 0) return `rejected: ${stderr}`;
+            return (await kubectl.ok(['-n', `hooked-${language}`, 'get', 'cm', name, '-o', seen])) || undefined;
+          },
+          { timeoutMs: 30_000 },
+        );
+        assert.equal(outcome, 'CREATE');
       } finally {
         await kubectl.try([
           'delete',

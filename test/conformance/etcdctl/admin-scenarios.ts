@@ -32,6 +32,8 @@ export const adminScenarios: Readonly<Record<string, Scenario>> = {
     await ctl.run(['put', 'e/a', '2']);
     await ctl.run(['put', 'e/b', '1']);
     await ctl.run(['del', 'e/a']);
+    // Status and hash are local to a member. A linearizable read waits until a follower has caught up.
+    for (const follower of [1, 2]) await ctl.run(['get', 'e/b'], { endpoints: [follower] });
     for (const format of ['simple', 'json', 'fields', 'table']) {
       await ctl.run(['endpoint', 'status', '-w', format], { ...ALL, ownNumbers: true });
       await ctl.run(['endpoint', 'hashkv', '-w', format], ALL);

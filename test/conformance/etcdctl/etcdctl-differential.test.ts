@@ -51,19 +51,14 @@ for (const generation of GENERATIONS) {
   describe(`etcdctl ${generation.version}`, { concurrency: false }, () => {
     let folder: { readonly path: string; remove(): Promise<void> };
     const seen = new Set<Explained>();
-    let stores: readonly { readonly name: string; readonly store: Store }[] = [];
+    const stores: { readonly name: string; readonly store: Store }[] = [];
 
     before(async () => {
       folder = await temporaryFolder();
       const cheap = ['--bcrypt-cost', '4'];
-      const [keelson, etcd] = await Promise.all([
-        startKeelson(join(folder.path, 'keelson'), 3, cheap),
-        startRealEtcd(join(folder.path, 'etcd'), 3, { binary: clientAt(generation.etcd), args: cheap }),
-      ]);
-      stores = [
-        { name: 'keelson', store: keelson },
-        { name: 'etcd', store: etcd },
-      ];
+      stores.push({ name: 'keelson', store: await startKeelson(join(folder.path, 'keelson'), 3, cheap) });
+      const options = { binary: clientAt(generation.etcd), args: cheap };
+      stores.push({ name: 'etcd', store: await startRealEtcd(join(folder.path, 'etcd'), 3, options) });
     });
     after(async () => {
       await Promise.all(stores.map(({ store }) => store.stop()));

@@ -13,18 +13,23 @@ const TIMEOUT = { timeout: 40_000 };
 suite('locks and elections of etcdctl on three members', () => {
   let members: Members;
   let kv: KvClient;
+  const commands: Running[] = [];
 
   before(async () => {
     members = await startMembers(3);
     kv = connectKvClient({ endpoints: members.urls });
   }, TIMEOUT);
   after(async () => {
+    await Promise.all(commands.map((command) => command.stop('SIGKILL')));
     await kv?.close();
     await members?.stop();
   });
 
-  const etcdctl = (...words: string[]): Running =>
-    start(client('ETCDCTL'), [`--endpoints=${members.urls.join(',')}`, ...words]);
+  const etcdctl = (...words: string[]): Running => {
+    const command = start(client('ETCDCTL'), [`--endpoints=${members.urls.join(',')}`, ...words]);
+    commands.push(command);
+    return command;
+  };
   const untilWaiting = (key: string, count: number): Promise<unknown> =>
     eventually(
       `${count} keys below ${key}`,

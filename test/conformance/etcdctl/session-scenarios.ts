@@ -60,6 +60,8 @@ export const sessionScenarios: Readonly<Record<string, Scenario>> = {
     await lines(alive, 3);
     await ctl.run(['lease', 'revoke', id]);
     await alive.waitFor(/expired or revoked/, WAIT_MS);
+    // It exits by itself, and a signal just before that would change its exit code.
+    await eventually('keep-alive exits', () => alive.child.exitCode ?? undefined, { timeoutMs: WAIT_MS });
     await ctl.ended(alive, 'keep-alive');
   },
   'an expired lease takes its keys': async (ctl) => {

@@ -106,6 +106,8 @@ const VOLATILE: readonly Rule[] = [
   [/^.*"msg":"retrying of unary invoker failed".*context canceled.*\n/gm, ''],
   [/"raft_term":\d+/g, '"raft_term":T'],
   [/"RaftTerm" : \d+/g, '"RaftTerm" : T'],
+  // A scenario waits for three renewals. More follow while its next command starts.
+  [/^(lease \S+ keepalived with TTL\(\d+\)\n)\1{3,}/gm, '$1$1$1'],
   [/remaining\(\d+s\)/g, 'remaining(S)'],
   [/("ttl":|"TTL" : )999\d\d\b/g, '$1100000'],
   [/took(:? =)? ?"?\d+(\.\d+)?[mµn]?s"?/g, 'took$1 S'],

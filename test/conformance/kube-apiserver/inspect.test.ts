@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import { crd, SHOP } from '../../apiserver/past/shop.ts';
 import { client, KEELSON, temporaryFolder } from '../../kit/cluster.ts';
 import { startRealEtcd } from '../../kit/etcd.ts';
-import { run } from '../../kit/process.ts';
+import { eventually, run } from '../../kit/process.ts';
 import { succeeds } from '../undelete-kit.ts';
 import { KUBE_APISERVER, startKubeApiserver } from './kit.ts';
 
@@ -42,6 +42,11 @@ describe('keelson snapshot inspect on a snapshot of etcd and kube-apiserver', {
         await kubectl.ok(['create', '-f', '-'], JSON.stringify(crd('orders', 'Order')));
         await kubectl.ok(['create', 'namespace', 'shop']);
         await kubectl.ok(['wait', '--for=condition=Established', 'crd/orders.acme.io', '--timeout=60s']);
+        // Discovery lists a resource a little after its definition is established.
+        await eventually('orders are served', () => kubectl.ok(['get', 'orders.acme.io']), {
+          timeoutMs: 30_000,
+          everyMs: 300,
+        });
         const list = { apiVersion: 'v1', kind: 'List', items: SHOP.map(([, , object]) => object) };
         await kubectl.ok(['create', '-n', 'shop', '-f', '-'], JSON.stringify(list));
         await kubectl.ok(['delete', '-n', 'shop', 'serviceaccount/clerk']);

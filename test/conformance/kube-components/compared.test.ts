@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { Cluster, client, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
 import { eventually, type Running } from '../../kit/process.ts';
 import { SCENARIOS, type Scenario } from './compared-scenarios.ts';
@@ -42,13 +43,26 @@ describe('workloads with our own controllers and with the real ones', { skip: SK
 
   for (const scenario of SCENARIOS)
     it(scenario.name, { timeout: 120_000 }, async () => {
-      const [own, real] = await Promise.all([play(sides.own, scenario), play(sides.real, scenario)]);
-      assert.deepEqual(own, real);
+      const [readOwn, readReal] = await Promise.all([play(sides.own, scenario), play(sides.real, scenario)]);
+      // Events, and statuses that no step waits for, are written a little later.
+      let own: readonly string[] = [];
+      let real: readonly string[] = [];
+      const agree = async (): Promise<true | undefined> => {
+        [own, real] = await Promise.all([readOwn(), readReal()]);
+        return isDeepStrictEqual(own, real) || undefined;
+      };
+      await eventually('both clusters agree', agree, { timeoutMs: 30_000, everyMs: 500 }).catch((error: unknown) => {
+        assert.deepEqual(own, real);
+        throw error;
+      });
     });
 });
 
-/** Runs a scenario and returns its final state, without the parts that vary between runs. */
-async function play(kubectl: Kubectl | undefined, { name, steps, kinds }: Scenario): Promise<readonly string[]> {
+/** Runs a scenario and returns a function that reads its state. */
+async function play(
+  kubectl: Kubectl | undefined,
+  { name, steps, kinds }: Scenario,
+): Promise<() => Promise<readonly string[]>> {
   if (kubectl === undefined) return assert.fail('no cluster');
   const namespace = name
     .toLowerCase()
@@ -68,6 +82,14 @@ async function play(kubectl: Kubectl | undefined, { name, steps, kinds }: Scenar
         { timeoutMs: 60_000, everyMs: 200 },
       );
   }
+  return () => stateOf(run, kinds);
+}
+
+/** Returns the objects and events of a scenario, without the parts that vary between runs. */
+async function stateOf(
+  run: (args: readonly string[]) => Promise<string>,
+  kinds: readonly string[],
+): Promise<readonly string[]> {
   const seen: string[] = [];
   for (const kind of kinds) {
     const { items } = JSON.parse(await run(['get', kind, '-o', 'json'])) as { readonly items: readonly object[] };

@@ -66,7 +66,8 @@ function componentsSuite(contentType: ContentType): void {
 
   test('a Service has endpoints and EndpointSlices', { timeout: 60_000 }, async () => {
     await ok('expose', 'deployment', 'web', '--port=80');
-    const addresses = (await field('pods -l app=web', '.items[*].status.podIP')).split(' ').sort();
+    // Pods of the earlier rollouts may still be terminating.
+    const addresses = (await becomes('pods -l app=web', '.items[*].status.podIP', /^\S+( \S+){3}$/)).split(' ').sort();
     await eventually(
       'the slices name the Pods',
       async () => {
@@ -170,7 +171,8 @@ function componentsSuite(contentType: ContentType): void {
     await leaderOf(kubectl, 'kube-controller-manager', leader);
     await rolledOut('deployment/steady');
     await becomes('replicasets -l app=steady', '.items[*].status.replicas', /^(0 12|12 0)$/);
-    assert.match(await field('pods -l app=steady', '.items[*].spec.containers[0].image'), /^(two ?){12}$/);
+    // A ReplicaSet does not count its terminating Pods.
+    await becomes('pods -l app=steady', '.items[*].spec.containers[0].image', /^(two ?){12}$/);
     await ok('delete', 'deployment', 'steady');
   });
 

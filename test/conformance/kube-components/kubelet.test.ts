@@ -74,7 +74,8 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
   test('runs the Pods of a Deployment, with their volumes', { timeout: 120_000 }, async () => {
     await kubectl.ok(['apply', '-f', '-'], MOUNTING);
     assert.match(await ok('rollout', 'status', 'deployment/web', '--timeout=60s'), /successfully rolled out/);
-    assert.match(await ok('get', 'events'), /Started +pod\/web-/);
+    const isReported = async () => /Started +pod\/web-/.test(await ok('get', 'events')) || undefined;
+    await eventually('the start is reported', isReported, { timeoutMs: 30_000, everyMs: 300 });
     const uid = await field('pods -l app=web', '.items[0].metadata.uid');
     const volumes = join(kubelet.root, 'pods', uid, 'volumes');
     const inPod = (path: string): Promise<string> => readFile(join(volumes, path), 'utf8');

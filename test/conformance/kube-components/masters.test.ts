@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Cluster, client, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
-import { eventually, type Running } from '../../kit/process.ts';
+import { eventually, type Running, run } from '../../kit/process.ts';
 import { leaderOf, SKIP, startControllerManager, startScheduler } from './kit.ts';
 
 /**
@@ -39,15 +39,22 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
     await folder?.remove();
   });
 
-  test('lose one in the middle of a rollout, and nothing else', { timeout: 300_000 }, async () => {
+  test('lose one in the middle of a rollout, and nothing else', { timeout: 300_000 }, async (t) => {
     const server = `--server=${cluster.endpoints.apiservers[2]?.url}`;
     const ok = (...args: readonly string[]): Promise<string> => kubectl.ok([server, ...args]);
-    const rolledOut = async (): Promise<void> =>
-      assert.match(await ok('rollout', 'status', 'deployment/steady', '--timeout=150s'), /successfully rolled out/);
+    // `ok` would kill kubectl after one minute.
+    const rolledOut = async (): Promise<void> => {
+      const access = [`--kubeconfig=${cluster.endpoints.kubeconfig}`, `--cache-dir=${join(folder.path, 'cache')}`];
+      const args = [...access, server, 'rollout', 'status', 'deployment/steady', '--timeout=150s'];
+      const { code, stdout, stderr } = await run(client('KUBECTL_NEW'), args, { timeoutMs: 160_000 });
+      assert.equal(code, 0, `${stdout}\n${stderr}`);
+      assert.match(stdout, /successfully rolled out/);
+    };
     await ok('create', 'deployment', 'steady', '--image=one', `--replicas=${REPLICAS}`);
     await rolledOut();
 
     const writer = await Writer.start(cluster);
+    t.after(() => writer.stop());
     await ok('set', 'image', 'deployment/steady', 'one=two');
     const updated = ['get', 'deployment', 'steady', '-o', 'jsonpath={.status.updatedReplicas}'];
     await eventually('the rollout goes on', async () => Number(await ok(...updated)) > 2 || undefined, {
@@ -55,6 +62,7 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
     });
     await Promise.all(programs.slice(0, 2).map((program) => program.stop('SIGKILL')));
     const master = holdDown(cluster, 0);
+    t.after(() => master.release());
     const before = writer.acknowledged.length;
     await rolledOut();
     await eventually('writes go on', () => writer.acknowledged.length > before + 20 || undefined, {
@@ -62,8 +70,13 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
     });
     await writer.stop();
 
-    const pods = await ok('get', 'pods', '-l', 'app=steady', '-o', 'jsonpath={.items[*].spec.containers[0].image}');
-    assert.equal(pods, Array(REPLICAS).fill('two').join(' '));
+    // A rollout is complete while the old Pods are still terminating.
+    const images = ['get', 'pods', '-l', 'app=steady', '-o', 'jsonpath={.items[*].spec.containers[0].image}'];
+    const areAllNew = async (): Promise<true> => {
+      assert.equal(await ok(...images), Array(REPLICAS).fill('two').join(' '));
+      return true;
+    };
+    await eventually('only the new Pods are left', areAllNew, { timeoutMs: 90_000, everyMs: 500 });
     const isThere = async (): Promise<void> => {
       const names = (await ok('get', 'configmaps', '-o', 'jsonpath={.items[*].metadata.name}')).split(' ');
       const missing = writer.acknowledged.filter((name) => !names.includes(name));
@@ -72,7 +85,7 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
     await isThere();
 
     // The master returns and catches up on the changes that it missed.
-    await master.release();
+    assert.ok((await master.release()) >= 2, 'a member and an API server were killed');
     const first = `--server=${cluster.endpoints.apiservers[0]?.url}`;
     const count = async (): Promise<true | undefined> => {
       const { stdout } = await kubectl.try([first, 'get', 'configmaps', '-o', 'name']);
@@ -83,8 +96,8 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
   });
 });
 
-/** Kills a member and its API server each time that they are started again, until it is released. */
-function holdDown(cluster: Cluster, index: number): { release(): Promise<void> } {
+/** Kills a member and its API server each time that they are started again. `release` returns the number of kills. */
+function holdDown(cluster: Cluster, index: number): { release(): Promise<number> } {
   let isHeld = true;
   const killed = new Set<number>();
   const loop = (async () => {
@@ -106,7 +119,7 @@ function holdDown(cluster: Cluster, index: number): { release(): Promise<void> }
     release: async () => {
       isHeld = false;
       await loop;
-      assert.ok(killed.size >= 2, 'a member and an API server were killed');
+      return killed.size;
     },
   };
 }

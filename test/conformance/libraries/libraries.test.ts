@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, before, type TestContext, test } from 'node:test';
 import { clientAt, temporaryFolder } from '../../kit/cluster.ts';
 import { leaderOf, type Store, startKeelson, startRealEtcd } from '../../kit/etcd.ts';
 import { start } from '../../kit/process.ts';
@@ -31,14 +31,12 @@ const LIBRARIES: readonly Library[] = [
 ];
 
 let folder: { readonly path: string; remove(): Promise<void> };
-let stores: readonly Store[] = [];
+const stores: Store[] = [];
 
 before(async () => {
   folder = await temporaryFolder();
-  stores = await Promise.all([
-    startKeelson(join(folder.path, 'keelson'), 3, ['--bcrypt-cost', '4']),
-    startRealEtcd(join(folder.path, 'etcd'), 3, { args: ['--bcrypt-cost', '4'] }),
-  ]);
+  stores.push(await startKeelson(join(folder.path, 'keelson'), 3, ['--bcrypt-cost', '4']));
+  stores.push(await startRealEtcd(join(folder.path, 'etcd'), 3, { args: ['--bcrypt-cost', '4'] }));
 });
 after(async () => {
   await Promise.all(stores.map((store) => store.stop()));
@@ -47,28 +45,25 @@ after(async () => {
 
 for (const library of LIBRARIES) {
   test(library.script, { timeout: 180_000 }, async (t) => {
-    const [ours = [], theirs = []] = await Promise.all(stores.map((store) => steps(library, store)));
+    const [ours = [], theirs = []] = await Promise.all(stores.map((store) => steps(t, library, store)));
     t.diagnostic(`${theirs.length} steps`);
     assert.deepEqual(ours, theirs);
   });
 }
 
 /** Returns the output lines of a script. When it prints `kill`, the leader is killed and the script continues. */
-async function steps(library: Library, store: Store): Promise<readonly string[]> {
+async function steps(t: TestContext, library: Library, store: Store): Promise<readonly string[]> {
   const { command, env } = library.command();
   const script = start(command, [join(SCRIPTS, library.script), ...library.args(store)], { env });
   const ended = new Promise<number | null>((resolve) => script.child.once('close', resolve));
-  try {
-    await Promise.race([script.waitFor(/"step":"kill"/, 150_000).catch(() => undefined), ended]);
-    if (script.child.exitCode === null) {
-      const leader = await leaderOf(store);
-      process.kill(store.processes[leader]?.pid ?? 0, 'SIGKILL');
-      script.child.stdin?.write('\n');
-    }
-    const code = await ended;
-    assert.equal(code, 0, `${script.output()}\n${script.errors()}`);
-    return script.output().trim().split('\n');
-  } finally {
-    await script.stop('SIGKILL');
+  t.after(() => script.stop('SIGKILL'));
+  await Promise.race([script.waitFor(/"step":"kill"/, 150_000).catch(() => undefined), ended]);
+  if (script.child.exitCode === null) {
+    const leader = await leaderOf(store);
+    process.kill(store.processes[leader]?.pid ?? 0, 'SIGKILL');
+    script.child.stdin?.write('\n');
   }
+  const code = await ended;
+  assert.equal(code, 0, `${script.output()}\n${script.errors()}`);
+  return script.output().trim().split('\n');
 }

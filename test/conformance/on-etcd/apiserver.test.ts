@@ -23,9 +23,9 @@ describe('on a real etcd', { timeout: 30_000 }, () => {
     api = await startApi(kv);
   });
   after(async () => {
-    await api.close();
-    await kv.close();
-    await etcd.stop();
+    await api?.close();
+    await kv?.close();
+    await etcd?.stop();
     await rm(folder, { recursive: true, force: true });
   });
 
@@ -55,13 +55,14 @@ describe('on a real etcd', { timeout: 30_000 }, () => {
     }
   });
 
-  it('watches, resumes from before this server, and pages', async () => {
+  it('watches, resumes from before this server, and pages', async (t) => {
     const first = await api.call('GET', `${MAPS}?limit=7`);
     assert.equal(first.json.items.length, 7);
     const rest = await api.call('GET', `${MAPS}?continue=${first.json.metadata.continue}`);
     assert.equal(rest.json.items.length, 13);
     const version = first.json.items[0].metadata.resourceVersion;
     const second = await startApi(kv);
+    t.after(() => second.close());
     const watch = await second.watch(`${MAPS}?watch=true&resourceVersion=${version}`);
     const seen: number[] = [];
     for (let i = 0; i < 19; i++) seen.push(Number((await watch.next()).object.metadata.resourceVersion));
@@ -74,10 +75,9 @@ describe('on a real etcd', { timeout: 30_000 }, () => {
     assert.equal(deleted.type, 'DELETED');
     assert.deepEqual(deleted.object.data, { a: 'b' });
     watch.close();
-    await second.close();
   });
 
-  it('reports compacted history', async () => {
+  it('reports compacted history', async (t) => {
     const list = await api.call('GET', `${MAPS}?limit=2`);
     await api.call('POST', MAPS, map('more'));
     const { header } = await kv.compact({ revision: Number(list.json.metadata.resourceVersion) + 1, physical: true });
@@ -89,8 +89,8 @@ describe('on a real etcd', { timeout: 30_000 }, () => {
       2,
     );
     const second = await startApi(kv);
+    t.after(() => second.close());
     const watch = await second.watch(`${MAPS}?watch=true&resourceVersion=2`);
     assert.equal((await watch.next()).object.reason, 'Expired');
-    await second.close();
   });
 });

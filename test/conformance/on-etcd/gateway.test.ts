@@ -188,7 +188,7 @@ function headersIn(handshake: string): Readonly<Record<string, string>> {
 }
 
 suite('the JSON gateway responds like that of a real etcd', () => {
-  let etcds: readonly RealEtcd[] = [];
+  const etcds: RealEtcd[] = [];
   let kv: KvClient | undefined;
   let ours: FakeServer;
   let theirs = '';
@@ -197,7 +197,7 @@ suite('the JSON gateway responds like that of a real etcd', () => {
   before(async () => {
     const folder = await temporaryFolder();
     removeFolder = folder.remove;
-    etcds = await Promise.all([1, 2].map((n) => startRealEtcd(join(folder.path, String(n)))));
+    for (const name of ['1', '2']) etcds.push(await startRealEtcd(join(folder.path, name)));
     theirs = etcds[0]?.clientUrls[0] ?? '';
     kv = connectKvClient({ endpoints: etcds[1]?.clientUrls ?? [] });
     ours = await serveFake(kv);

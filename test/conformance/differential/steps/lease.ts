@@ -10,7 +10,9 @@ export const LEASE_STEPS: readonly Step[] = [
   ask('revoke it before it ends', L.LeaseRevoke, { ID: 101n }),
   ask('grant 101 for long', L.LeaseGrant, { ID: 101n, TTL: 500 }),
   ask('grant for 0', L.LeaseGrant, { ID: 102n, TTL: 0 }),
+  ask('revoke 102 before it ends', L.LeaseRevoke, { ID: 102n }),
   ask('grant for less than 0', L.LeaseGrant, { ID: 103n, TTL: -10 }),
+  ask('revoke 103 before it ends', L.LeaseRevoke, { ID: 103n }),
   ask('grant for too long', L.LeaseGrant, { ID: 104n, TTL: 9_000_000_001 }),
   ask('grant for as long as can be', L.LeaseGrant, { ID: 105n, TTL: 9_000_000_000 }),
   ask('grant a negative id', L.LeaseGrant, { ID: -7n, TTL: 500 }),
@@ -43,6 +45,6 @@ export const LEASE_STEPS: readonly Step[] = [
   ask('revoke one without keys', L.LeaseRevoke, { ID: 105n }),
   ask('renew what was revoked', L.LeaseKeepAlive, { ID: 100n }),
   ask('put with a revoked lease', KV.Put, put('l/c', '', { lease: 100n })),
-  ...[-7n, 1n << 40n, 10n, 20n, 101n, 102n, 103n].map((ID) => ask(`revoke ${ID}`, L.LeaseRevoke, { ID })),
+  ...[-7n, 1n << 40n, 10n, 20n, 101n].map((ID) => ask(`revoke ${ID}`, L.LeaseRevoke, { ID })),
   ask('nothing changed', KV.Range, get('l/', { rangeEnd: 'l0' })),
 ];
