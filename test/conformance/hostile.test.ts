@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Cluster, client, type Endpoints, Kubectl, temporaryFolder } from '../kit/cluster.ts';
+import { eventually } from '../kit/process.ts';
 
 /** Every kind of bad input gets the error that etcd or Kubernetes gives, changes nothing, and stops no process. */
 
@@ -24,11 +25,14 @@ before(async () => {
   ca = await readFile(started.ca ?? '');
 });
 after(async () => {
-  const { members, apiservers } = await cluster.refresh();
-  const pids = (e: Endpoints): number[] => [...e.members, ...e.apiservers].map((p) => p.pid);
-  assert.deepEqual(pids({ ...started, members, apiservers }), pids(started), 'no process went down');
-  await cluster?.stop();
-  await folder?.remove();
+  try {
+    const { members, apiservers } = await cluster.refresh();
+    const pids = (e: Endpoints): number[] => [...e.members, ...e.apiservers].map((p) => p.pid);
+    assert.deepEqual(pids({ ...started, members, apiservers }), pids(started), 'no process went down');
+  } finally {
+    await cluster?.stop();
+    await folder?.remove();
+  }
 });
 
 const frame = (message: Buffer): Buffer => {
@@ -198,6 +202,12 @@ test('REST: bad bodies, types, sizes and paths', async () => {
     '--serviceaccount=default:tester',
   ]);
   const authorization = `Bearer ${(await kubectl.ok(['create', 'token', 'tester'])).trim()}`;
+  // kubectl may have created the binding through another API server.
+  await eventually(
+    'the binding applies',
+    async () => (await rest('GET', '/api/v1/configmaps', { headers: { authorization } })).code === 200 || undefined,
+    { timeoutMs: 20_000 },
+  );
   const post = (
     body: string | Buffer,
     type = 'application/json',

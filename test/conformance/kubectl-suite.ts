@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Kubectl } from '../kit/cluster.ts';
+import { eventually } from '../kit/process.ts';
 
 const CONFIG_MAP = `apiVersion: v1
 kind: ConfigMap
@@ -52,6 +53,10 @@ spec:
     - {name: Colour, type: string, jsonPath: .spec.colour}
     - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
 `;
+
+/** Waits until the assertions in `check` hold: a call may reach an API server that has not yet seen the last write. */
+const soon = (what: string, check: () => Promise<void>): Promise<boolean> =>
+  eventually(what, () => check().then(() => true), { timeoutMs: 20_000, everyMs: 200 });
 
 const widget = (name: string, spec: string): string =>
   `apiVersion: acme.example/v1\nkind: Widget\nmetadata: {name: ${name}}\nspec: ${spec}\n`;
@@ -255,7 +260,9 @@ source: {component: suite}
       await kubectl().ok(['wait', '--for=condition=Established', `crd/widgets.${label}.acme.example`, '--timeout=20s']),
       /condition met/,
     );
-    assert.match(await apply(make('one', '{size: 3}')), /^widget\.\S+\/one created\n$/);
+    await soon('the kind is served', async () =>
+      assert.match(await apply(make('one', '{size: 3}')), /^widget\.\S+\/one created\n$/),
+    );
     assert.match(await apply(make('one', '{size: 4, tags: [a]}')), /configured\n$/);
     assert.match(await apply(make('one', '{size: 4, tags: [a]}')), /unchanged\n$/);
     const resource = `widgets.${label}.acme.example`;
@@ -302,7 +309,9 @@ source: {component: suite}
     );
     assert.match(await kubectl().ok(['explain', 'configmap.data']), /FIELD: data <map\[string\]string>/);
     assert.match(await kubectl().ok(['delete', 'crd', resource]), /deleted/);
-    await refused(['get', resource], /the server doesn't have a resource type|could not find the requested resource/);
+    await soon('the kind is withdrawn', () =>
+      refused(['get', resource], /the server doesn't have a resource type|could not find the requested resource/),
+    );
   });
 
   test(`${label}: authorization`, async () => {
@@ -313,7 +322,9 @@ source: {component: suite}
     assert.equal(denied.stdout, 'no\n');
     await k('create', 'role', 'reader', '--verb=get,list', '--resource=configmaps');
     await k('create', 'rolebinding', 'robot-reads', '--role=reader', `--serviceaccount=${ns}:robot`);
-    assert.equal(await k('auth', 'can-i', 'get', 'configmaps', `--as=${robot}`), 'yes\n');
+    await soon('the binding applies', async () =>
+      assert.equal(await k('auth', 'can-i', 'get', 'configmaps', `--as=${robot}`), 'yes\n'),
+    );
     const token = (await k('create', 'token', 'robot')).trim();
     assert.match(token, /^[\w-]+\.[\w-]+\.[\w-]+$/);
     const list = await kubectl().try(['-n', ns, 'get', 'secrets', `--as=${robot}`]);

@@ -97,7 +97,9 @@ test('SIGKILL of all three at once: nothing acknowledged is missing after the re
   for (let round = 0; round < 2; round++) {
     const prefix = `all/${round}/`;
     const writers = new Writers(cluster.clientUrls, { writers: 8, prefix });
+    t.after(() => writers.stop());
     await delay(1_500);
+    await eventually('the writers write', () => writers.acknowledged.length > 100 || undefined, { timeoutMs: 60_000 });
     const restarted = cluster.killAllAndRestart();
     const acknowledged = await writers.stop();
     await restarted;

@@ -85,6 +85,18 @@ async function etcdctlOk(names: readonly string[], args: readonly string[]): Pro
   );
 }
 
+/** Returns why `member add` is rejected, once the asked member's own connections are old enough. */
+function rejectionOfAdd(name: string, args: readonly string[]): Promise<string> {
+  return eventually(
+    `${name} considers the cluster healthy`,
+    async () => {
+      const { stderr } = await etcdctl([name], ['member', 'add', ...args]);
+      return stderr.includes('unhealthy cluster') ? undefined : stderr;
+    },
+    { timeoutMs: 30_000, everyMs: 500 },
+  );
+}
+
 /** The exit code of a process that ends by itself. */
 function exitOf(running: Running): Promise<number> {
   return eventually('the process ends', () => running.child.exitCode ?? undefined, { timeoutMs: 15_000 });
@@ -158,11 +170,8 @@ test(
       const m4 = { name: 'm4', ...urls() };
       const added = await etcdctlOk(['m1'], ['member', 'add', 'm4', '--learner', `--peer-urls=${m4.peerUrl}`]);
       const cluster = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(added)?.[1] ?? '';
-      const again = await etcdctl(['m2'], ['member', 'add', 'm4', '--learner', `--peer-urls=${m4.peerUrl}`]);
-      assert.match(
-        again.stderr,
-        /FailedPrecondition desc = etcdserver: (Peer URLs already exists|member ID already exist)/,
-      );
+      const again = await rejectionOfAdd('m2', ['m4', '--learner', `--peer-urls=${m4.peerUrl}`]);
+      assert.match(again, /FailedPrecondition desc = etcdserver: (Peer URLs already exists|member ID already exist)/);
       const other = await etcdctl(['m2'], ['member', 'add', 'm9', '--learner', '--peer-urls=http://127.0.0.1:1']);
       assert.match(other.stderr, /FailedPrecondition desc = etcdserver: too many learner members in cluster/);
       const { id } = (await list('m1')).find(({ peerUrl }) => peerUrl === m4.peerUrl) ?? { id: '' };
@@ -216,7 +225,7 @@ test('a member is updated; a removed one stops, and cannot rejoin when it is sta
   }
 });
 
-test('a member that lost its data directory cannot simply rejoin', TIMEOUT, async () => {
+test('a member that lost its data directory cannot simply rejoin', TIMEOUT, async (t) => {
   const m3 = nodeOf('m3');
   await m3.process.stop('SIGKILL');
   const cluster = ['m1', 'm2', 'm3'].map((name) => `${name}=${nodeOf(name).peerUrl}`).join(',');
@@ -227,12 +236,13 @@ test('a member that lost its data directory cannot simply rejoin', TIMEOUT, asyn
       ...['--listen-client-urls', empty.clientUrl, '--listen-peer-urls', empty.peerUrl],
       ...['--initial-cluster', cluster, '--initial-cluster-state', state],
     ]);
+    t.after(() => process_.stop('SIGKILL'));
     await process_.waitFor(/has already been bootstrapped/, 15_000);
     assert.equal(await exitOf(process_), 1);
   }
 });
 
-test('a dead member is replaced by one command, under writes', TIMEOUT, async () => {
+test('a dead member is replaced by one command, under writes', TIMEOUT, async (t) => {
   const writers = new Writers([nodeOf('m1').clientUrl, nodeOf('m2').clientUrl], { writers: 4, prefix: 'replace/' });
   try {
     const m5 = { name: 'm5', ...urls() };
@@ -240,6 +250,7 @@ test('a dead member is replaced by one command, under writes', TIMEOUT, async ()
     const replace = start(process.execPath, [
       ...[KEELSON, 'cluster', 'replace', '--endpoints', endpoints('m1', 'm2'), ...args],
     ]);
+    t.after(() => replace.stop('SIGKILL'));
     await replace.waitFor(/start it now/, 40_000);
     const cluster = /--initial-cluster (\S+)/.exec(replace.output())?.[1] ?? '';
     spawn(m5, { cluster, state: 'existing' });
@@ -254,7 +265,7 @@ test('a dead member is replaced by one command, under writes', TIMEOUT, async ()
   }
 });
 
-test('a running leader is replaced: it transfers leadership, and leaves last', TIMEOUT, async () => {
+test('a running leader is replaced: it transfers leadership, and leaves last', TIMEOUT, async (t) => {
   const leader = await leaderOf('m1', 'm2', 'm5');
   const others = ['m1', 'm2', 'm5'].filter((name) => name !== leader);
   const writers = new Writers(
@@ -267,6 +278,7 @@ test('a running leader is replaced: it transfers leadership, and leaves last', T
     const replace = start(process.execPath, [
       ...[KEELSON, 'cluster', 'replace', '--endpoints', endpoints(...others), ...args],
     ]);
+    t.after(() => replace.stop('SIGKILL'));
     await replace.waitFor(/start it now/, 40_000);
     spawn(m6, { cluster: /--initial-cluster (\S+)/.exec(replace.output())?.[1] ?? '', state: 'existing' });
     await replace.waitFor(/^done: /m, 30_000);

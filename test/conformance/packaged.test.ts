@@ -3,12 +3,12 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { freePorts } from '../../io/node/free-ports.ts';
 
 /**
  * The package as users install it, outside of a checkout, on every Node that it supports. npm fetches packages for it.
@@ -80,10 +80,11 @@ test('a git URL installs a program that runs', { timeout: 300_000 }, async () =>
   assert.ok(existsSync(join(scratch, 'from-git', 'node_modules', 'keelson', 'dist', 'native')));
 });
 
-test('a member that npx started ends with npx', { timeout: 120_000 }, async () => {
+test('a member that npx started ends with npx', { timeout: 120_000 }, async (t) => {
   const client = await freeUrl();
   const flags = await memberFlags('npx', client);
   const npx = spawn('npx', ['keelson', 'member', ...flags], { cwd: join(scratch, 'app'), stdio: 'ignore' });
+  t.after(() => killNow(npx));
   await until(() => isHealthy(client));
   npx.kill('SIGKILL'); // its shell keeps running
   await until(async () => !(await isHealthy(client)));
@@ -157,12 +158,8 @@ async function memberFlags(name: string, client: string): Promise<readonly strin
 }
 
 async function freeUrl(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  await once(server, 'close');
-  return `http://127.0.0.1:${typeof address === 'object' ? address?.port : ''}`;
+  const [port] = await freePorts(1);
+  return `http://127.0.0.1:${port}`;
 }
 
 /** Installs the package in a folder of its own; returns its program. */

@@ -4,13 +4,14 @@ import { connectKvClient } from '../../client/grpc-client.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
 import { client as program, temporaryFolder } from '../kit/cluster.ts';
 import { type Store, startKeelson, startRealEtcd } from '../kit/etcd.ts';
-import { start } from '../kit/process.ts';
+import { eventually, start } from '../kit/process.ts';
 
 /**
  * Go's gRPC pings after DATA, once per round trip, on both ends of a connection. Neither may close a busy connection.
  */
 
 const TIMEOUT = { timeout: 120_000 };
+const WAIT = { timeoutMs: 30_000 };
 const EVENTS = 8_000;
 const KEY = 'pinged';
 
@@ -44,10 +45,18 @@ suite('the pings of Go', () => {
         // With --debug it logs the state of its connection.
         const watch = start(program('ETCDCTL'), ['--endpoints', store.clientUrls.join(','), '--debug', 'watch', KEY]);
         try {
-          await new Promise((resolve) => setTimeout(resolve, 1_000));
+          const isWatching = async (): Promise<true | undefined> => {
+            const metrics = await (await fetch(`${store.clientUrls[0]}/metrics`)).text();
+            return /^etcd_debugging_mvcc_watcher_total 1$/m.test(metrics) || undefined;
+          };
+          await eventually('etcdctl watches', isWatching, WAIT);
           await putAll(store);
-          await new Promise((resolve) => setTimeout(resolve, 500));
-          assert.equal(watch.output().match(/^PUT$/gm)?.length, EVENTS);
+          const printed = (): number => watch.output().match(/^PUT$/gm)?.length ?? 0;
+          await eventually('all events are printed', () => printed() >= EVENTS || undefined, {
+            ...WAIT,
+            about: () => `${printed()} of ${EVENTS}`,
+          });
+          assert.equal(printed(), EVENTS);
           assert.equal(watch.errors().match(/Subchannel Connectivity change to READY/g)?.length, 1);
         } finally {
           await watch.stop();
@@ -65,10 +74,15 @@ suite('the pings of Go', () => {
           const watch = client.watch();
           watch.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: KEY });
           assert.equal((await watch.next())?.[0]?.created, true);
-          const puts = putAll(store);
           let events = 0;
-          while (events < EVENTS) for (const response of (await watch.next()) ?? []) events += response.events.length;
-          await puts;
+          const count = async (): Promise<void> => {
+            while (events < EVENTS) {
+              const responses = await watch.next();
+              assert.ok(responses !== undefined, `the watch ended after ${events} events`);
+              for (const response of responses) events += response.events.length;
+            }
+          };
+          await Promise.all([putAll(store), count()]);
           assert.equal(events, EVENTS);
           watch.close();
         } finally {

@@ -93,7 +93,7 @@ async function exitOf({ child }: Running): Promise<number> {
   return eventually('the end of the process', () => child.exitCode ?? undefined, { timeoutMs: 60_000 });
 }
 
-test('a damaged log: the member names the command, which resumes after an interruption', TIMEOUT, async () => {
+test('a damaged log: the member names the command, which resumes after an interruption', TIMEOUT, async (t) => {
   await put('m3', 100);
   await running.get('m3')?.stop();
   const wal = join(folder.path, 'm3', 'wal');
@@ -105,9 +105,11 @@ test('a damaged log: the member names the command, which resumes after an interr
   assert.ok(command.includes(`${urls.get('m1')?.client}`) && command.includes(`${urls.get('m2')?.client}`), command);
 
   const first = start(process.execPath, [KEELSON, ...command.trim().split(' ')]);
+  t.after(() => first.stop('SIGKILL'));
   await first.waitFor(/adding m3 as a learner/, 60_000);
   await first.stop('SIGKILL');
   const second = start(process.execPath, [KEELSON, ...command.trim().split(' ')]);
+  t.after(() => second.stop('SIGKILL'));
   await second.waitFor(/start m3 now/, 60_000);
   assert.match(second.output(), /the old data is in .*m3\/damaged-1/);
   spawn('m3');

@@ -257,6 +257,7 @@ test('a snapshot saved under load is complete, and writes continue in the meanti
   const store = await restored('keelson', path('origin.db'), 'loaded', ['--bump-revision', '0']);
   const writers = new Writers([store.url], { writers: 4, prefix: 'load/' });
   try {
+    await eventually('the first write', () => writers.acknowledged[0], { timeoutMs: 30_000 });
     for (let i = 0; i < 5; i++) {
       const before = writers.acknowledged.length;
       await store.ctl('snapshot', 'save', path(`load-${i}.db`));
@@ -280,7 +281,8 @@ test('a cluster of three from one file', { timeout: 120_000 }, async () => {
     peer: `http://127.0.0.1:${ports[2 * i + 1]}`,
   }));
   const initialCluster = members.map(({ name, peer }) => `${name}=${peer}`).join(',');
-  const processes = [];
+  const processes: Running[] = [];
+  running.push({ stop: () => Promise.all(processes.map((process_) => process_.stop())) });
   for (const { name, url, peer } of members) {
     const cluster = [
       '--name',
@@ -309,7 +311,6 @@ test('a cluster of three from one file', { timeout: 120_000 }, async () => {
       ]),
     );
   }
-  running.push(...processes);
   const stores = members.map(({ url }) => storeAt(url, async () => undefined));
   await eventually(
     'three members serve',

@@ -28,12 +28,13 @@ test('the commands of the page on TLS work when they are pasted', { timeout: 180
       await readFile(PAGE, 'utf8'),
     );
     const blocks = [...page.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = '']) => block);
-    // A reader pauses after starting a server; the test waits until the server's port is open.
+    // A reader pauses after starting a server; the test waits until the member listens or the API server is ready.
     const waitFor = (port: number | undefined): string =>
       `for i in $(seq 300); do (exec 3<>/dev/tcp/127.0.0.1/${port}) 2>/dev/null && break; sleep 0.2; done; sleep 3\n`;
+    const untilReady = `for i in $(seq 300); do curl -sf -o /dev/null --noproxy '*' --cacert api-ca.crt https://127.0.0.1:${ports[2]}/readyz && break; sleep 0.2; done\n`;
     const script = blocks.map((block) => {
       if (block.includes('keelson member')) return block + waitFor(ports[0]);
-      return block.includes('keelson apiserver') ? block + waitFor(ports[2]) : block;
+      return block.includes('keelson apiserver') ? block + untilReady : block;
     });
     const { stdout, stderr } = await run(
       'bash',

@@ -120,8 +120,11 @@ const SERVERS: readonly { readonly flags: readonly string[]; readonly rows: read
 for (const { flags, rows } of SERVERS) {
   test(`clients that are accepted with ${flags.join(' ') || 'nothing but a certificate'}`, {
     timeout: 60_000,
-  }, async () => {
-    const [one, other] = await Promise.all([startServer('keelson', flags), startServer('etcd', flags)]);
+  }, async (t) => {
+    const starting = [startServer('keelson', flags), startServer('etcd', flags)] as const;
+    // If one server fails to start, the other must still be stopped.
+    t.after(() => Promise.allSettled(starting.map(async (server) => (await server).process.stop())));
+    const [one, other] = await Promise.all(starting);
     const wrong: unknown[] = [];
     try {
       for (const row of rows) {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, client, Kubectl, temporaryFolder } from '../kit/cluster.ts';
+import { eventually } from '../kit/process.ts';
 
 /**
  * kubectl runs a Deployment on the simulated nodes of `keelson up`, from its creation to its end; the store's leader is
@@ -22,6 +23,9 @@ after(async () => {
   await folder?.remove();
 });
 
+/** Waits until the assertions in `check` hold. */
+const soon = (what: string, check: () => Promise<void>): Promise<boolean> =>
+  eventually(what, () => check().then(() => true), { timeoutMs: 60_000, everyMs: 250 });
 const rolledOut = async (name: string): Promise<void> =>
   assert.match(
     await kubectl.ok(['rollout', 'status', `deployment/${name}`, '--timeout=60s']),
@@ -38,9 +42,11 @@ test('three Pods run a moment after `kubectl create deployment`', async () => {
   const pods = (await read('pods', '-l', 'app=web', '--no-headers')).trim().split('\n');
   assert.equal(pods.length, 3);
   for (const pod of pods) assert.match(pod, /^web-\w+-\w{5}\s+1\/1\s+Running\s+0\s/);
-  assert.match(
-    await kubectl.ok(['describe', 'deployment', 'web']),
-    /ScalingReplicaSet .*Scaled up replica set web-\w+ from 0 to 3/,
+  await soon('the event is written', async () =>
+    assert.match(
+      await kubectl.ok(['describe', 'deployment', 'web']),
+      /ScalingReplicaSet .*Scaled up replica set web-\w+ from 0 to 3/,
+    ),
   );
 });
 
@@ -54,6 +60,8 @@ test('a new image is rolled out, undone and scaled', async () => {
   assert.deepEqual(history.match(/^\d+/gm), ['2', '3']);
   await kubectl.ok(['scale', 'deployment/web', '--replicas=5']);
   await kubectl.ok(['wait', 'deployment/web', '--for=jsonpath={.status.availableReplicas}=5', '--timeout=60s']);
+  // The status does not count terminating Pods, and the next test must not pick one.
+  await soon('the old Pods are gone', async () => assert.deepEqual(await images('web'), Array(5).fill('nginx')));
 });
 
 test('logs and commands report that the node is simulated', async () => {
@@ -79,5 +87,5 @@ test('a rollout continues when the leader of the store is killed', async () => {
 test('deleting a Deployment deletes its Pods', async () => {
   await kubectl.ok(['delete', 'deployment', 'web']);
   await kubectl.ok(['wait', 'pods', '-l', 'app=web', '--for=delete', '--timeout=60s']);
-  assert.equal(await read('rs', '-l', 'app=web', '-o', 'name'), '');
+  await soon('the ReplicaSets are gone', async () => assert.equal(await read('rs', '-l', 'app=web', '-o', 'name'), ''));
 });
