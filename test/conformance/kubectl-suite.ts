@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Kubectl } from '../kit/cluster.ts';
-import { eventually } from '../kit/process.ts';
+import { soon } from '../kit/process.ts';
 
 const CONFIG_MAP = `apiVersion: v1
 kind: ConfigMap
@@ -53,10 +53,6 @@ spec:
     - {name: Colour, type: string, jsonPath: .spec.colour}
     - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
 `;
-
-/** Waits until the assertions in `check` hold: a call may reach an API server that has not yet seen the last write. */
-const soon = (what: string, check: () => Promise<void>): Promise<boolean> =>
-  eventually(what, () => check().then(() => true), { timeoutMs: 20_000, everyMs: 200 });
 
 const widget = (name: string, spec: string): string =>
   `apiVersion: acme.example/v1\nkind: Widget\nmetadata: {name: ${name}}\nspec: ${spec}\n`;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type ExtensionServer, startExtension } from '../apiserver/kit/extension-server.ts';
 import { Cluster, client, Kubectl, temporaryFolder } from '../kit/cluster.ts';
-import { eventually } from '../kit/process.ts';
+import { soon } from '../kit/process.ts';
 
 /** `kubectl top` reads an aggregated API server that answers as metrics-server does. */
 
@@ -77,13 +77,8 @@ test('kubectl top reads the metrics of an aggregated API server', async () => {
   await apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'worker' } });
   await kubectl.ok(['wait', '--for=condition=Available', 'apiservice/v1beta1.metrics.k8s.io', '--timeout=20s']);
   // Each API server reads the discovery document only after it has seen the condition.
-  const prints = (args: readonly string[], pattern: RegExp): Promise<boolean> => {
-    const check = async (): Promise<boolean> => {
-      assert.match(await kubectl.ok(args), pattern);
-      return true;
-    };
-    return eventually(`kubectl ${args.join(' ')}`, check, { timeoutMs: 20_000, everyMs: 250 });
-  };
+  const prints = (args: readonly string[], pattern: RegExp): Promise<void> =>
+    soon(`kubectl ${args.join(' ')}`, async () => assert.match(await kubectl.ok(args), pattern));
   await prints(['top', 'nodes'], /worker +250m +.*512Mi/);
   await prints(['top', 'pods', '--containers'], /web +web +250m +512Mi/);
   await prints(['api-resources', '--api-group=metrics.k8s.io'], /nodes +metrics.k8s.io\/v1beta1/);

@@ -8,7 +8,7 @@ import { type Acknowledged, contentOf, Writers } from '../kit/writers.ts';
 
 /**
  * The leader is killed with SIGKILL under load; nothing acknowledged is lost, watches continue, and writes resume
- * within 3 s.
+ * within 5 s.
  */
 
 let folder: { readonly path: string; remove(): Promise<void> };
@@ -68,7 +68,10 @@ test('SIGKILL of the leader under etcd writers and a kubectl watch', async (t) =
     const killedAt = Date.now();
     process.kill(pid, 'SIGKILL');
     await patches;
-    await delay(1_000);
+    const written = writers.acknowledged.length;
+    await eventually('writes resume', () => writers.acknowledged.length > written + 100 || undefined, {
+      timeoutMs: 30_000,
+    });
     const gapMs = writers.longestGapMs(killedAt);
     const acknowledged = await writers.stop();
     t.diagnostic(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, client, Kubectl, temporaryFolder } from '../kit/cluster.ts';
-import { eventually } from '../kit/process.ts';
+import { soon } from '../kit/process.ts';
 
 /**
  * kubectl runs a Deployment on the simulated nodes of `keelson up`, from its creation to its end; the store's leader is
@@ -23,9 +23,6 @@ after(async () => {
   await folder?.remove();
 });
 
-/** Waits until the assertions in `check` hold. */
-const soon = (what: string, check: () => Promise<void>): Promise<boolean> =>
-  eventually(what, () => check().then(() => true), { timeoutMs: 60_000, everyMs: 250 });
 const rolledOut = async (name: string): Promise<void> =>
   assert.match(
     await kubectl.ok(['rollout', 'status', `deployment/${name}`, '--timeout=60s']),

@@ -176,7 +176,9 @@ export class Kubectl {
   }
 
   try(args: readonly string[], input?: string, env: Readonly<Record<string, string>> = {}): Promise<RunResult> {
-    return run(this.#binary, this.#arguments(args), { env, ...(input === undefined ? {} : { input }) });
+    // kubectl gets the time of its own --timeout, and a minute on top.
+    const timeoutMs = 60_000 + 1000 * Number(/--timeout=(\d+)s/.exec(args.join(' '))?.[1] ?? 0);
+    return run(this.#binary, this.#arguments(args), { env, timeoutMs, ...(input === undefined ? {} : { input }) });
   }
 
   /** Returns the standard output of a call that must succeed. */

@@ -141,3 +141,8 @@ export async function eventually<T>(
     `not within ${options.timeoutMs} ms: ${what}${last === undefined ? '' : ` (${String(last)})`}${about}`,
   );
 }
+
+/** Repeats `check` until its assertions hold. */
+export async function soon(what: string, check: () => Promise<void>): Promise<void> {
+  await eventually(what, () => check().then(() => true), { timeoutMs: 60_000, everyMs: 250 });
+}

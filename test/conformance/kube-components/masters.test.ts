@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Cluster, client, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
-import { eventually, type Running, run } from '../../kit/process.ts';
+import { eventually, type Running, soon } from '../../kit/process.ts';
 import { leaderOf, SKIP, startControllerManager, startScheduler } from './kit.ts';
 
 /**
@@ -42,14 +42,8 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
   test('lose one in the middle of a rollout, and nothing else', { timeout: 300_000 }, async (t) => {
     const server = `--server=${cluster.endpoints.apiservers[2]?.url}`;
     const ok = (...args: readonly string[]): Promise<string> => kubectl.ok([server, ...args]);
-    // `ok` would kill kubectl after one minute.
-    const rolledOut = async (): Promise<void> => {
-      const access = [`--kubeconfig=${cluster.endpoints.kubeconfig}`, `--cache-dir=${join(folder.path, 'cache')}`];
-      const args = [...access, server, 'rollout', 'status', 'deployment/steady', '--timeout=150s'];
-      const { code, stdout, stderr } = await run(client('KUBECTL_NEW'), args, { timeoutMs: 160_000 });
-      assert.equal(code, 0, `${stdout}\n${stderr}`);
-      assert.match(stdout, /successfully rolled out/);
-    };
+    const rolledOut = async (): Promise<void> =>
+      assert.match(await ok('rollout', 'status', 'deployment/steady', '--timeout=150s'), /successfully rolled out/);
     await ok('create', 'deployment', 'steady', '--image=one', `--replicas=${REPLICAS}`);
     await rolledOut();
 
@@ -72,11 +66,9 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
 
     // A rollout is complete while the old Pods are still terminating.
     const images = ['get', 'pods', '-l', 'app=steady', '-o', 'jsonpath={.items[*].spec.containers[0].image}'];
-    const areAllNew = async (): Promise<true> => {
-      assert.equal(await ok(...images), Array(REPLICAS).fill('two').join(' '));
-      return true;
-    };
-    await eventually('only the new Pods are left', areAllNew, { timeoutMs: 90_000, everyMs: 500 });
+    await soon('only the new Pods are left', async () =>
+      assert.equal(await ok(...images), Array(REPLICAS).fill('two').join(' ')),
+    );
     const isThere = async (): Promise<void> => {
       const names = (await ok('get', 'configmaps', '-o', 'jsonpath={.items[*].metadata.name}')).split(' ');
       const missing = writer.acknowledged.filter((name) => !names.includes(name));
