@@ -27,17 +27,17 @@ export function workloads(settings: WorkloadSettings): Extension {
     simulatesNodes: simulates,
     controllers: (client) => [
       ...workloadControllers(client, settings.controllers),
-      ...(simulates ? simulation(settings) : []),
+      ...(simulates ? simulation(settings, client) : []),
     ],
     kinds: (client) => (simulates ? simulatedMetrics(measured(client)) : []),
   };
 }
 
-function simulation(settings: WorkloadSettings): readonly ExtensionController[] {
+function simulation(settings: WorkloadSettings, { clock }: ApiClient): readonly ExtensionController[] {
   const { simulatedNodes: count, simulationFile, entryPointMs } = settings;
   const nodes = simulatedNodes(count).map((one) => ({ ...one, entryPointMs }));
   const providers = [volumeProvisioner, serviceAddresses(), ingressAddresses];
-  return [nodeHeartbeat(nodes), podRunner(nodes, simulationFile), ...providers].map((record) => ({ record }));
+  return [nodeHeartbeat(nodes), podRunner(nodes, clock, simulationFile), ...providers].map((record) => ({ record }));
 }
 
 /** Returns the Pods and nodes whose usage is reported. */

@@ -70,6 +70,7 @@ export interface KindFacts<T> {
     Pick<
       ResourceDefinition,
       | 'textFields'
+      | 'indexedFields'
       | 'unknownFieldSelector'
       | 'rejectsNamespaceSelector'
       | 'internalAnnotations'

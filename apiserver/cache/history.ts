@@ -1,3 +1,4 @@
+import { type EventLog, firstAfter } from './event-index.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import type { CacheEvent } from './types.ts';
 
@@ -28,6 +29,11 @@ export class History {
     return this.#isFull;
   }
 
+  /** The events after `start`, which may be preceded by some that are already dropped. */
+  get log(): EventLog {
+    return this.#events;
+  }
+
   push(event: CacheEvent, nowMs: number): void {
     this.#events.push(event);
     this.#times.push(nowMs);
@@ -38,14 +44,7 @@ export class History {
   /** Events after `revision`; undefined when some of them are gone. */
   since(revision: number): readonly CacheEvent[] | undefined {
     if (revision < this.#start) return undefined;
-    let low = this.#head;
-    let high = this.#events.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#events[middle] as CacheEvent).resourceVersion <= revision) low = middle + 1;
-      else high = middle;
-    }
-    return this.#events.slice(low);
+    return this.#events.slice(firstAfter(this.#events, revision));
   }
 
   #trim(nowMs: number): void {

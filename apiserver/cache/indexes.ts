@@ -51,9 +51,20 @@ export class Indexes {
     }
   }
 
+  /** Builds indexes for `attributes` in the background if the cache is large. They are never dropped. */
+  maintain(attributes: readonly Attribute[]): void {
+    if (this.#source.size < CACHE_LIMITS.largeObjects) return;
+    for (const attribute of attributes) {
+      const index = this.#byId.get(attribute.id) ?? new Index(attribute, this.#source, this.#clock);
+      index.isPermanent = true;
+      this.#byId.set(attribute.id, index);
+    }
+  }
+
   apply(event: CacheEvent): void {
     for (const [id, index] of this.#byId) {
-      if (index.isComplete && this.#clock.nowMs() - index.usedMs > CACHE_LIMITS.idleIndexMs) this.#byId.delete(id);
+      const isIdle = index.isComplete && this.#clock.nowMs() - index.usedMs > CACHE_LIMITS.idleIndexMs;
+      if (isIdle && !index.isPermanent) this.#byId.delete(id);
       else index.apply(event);
     }
   }
@@ -65,6 +76,7 @@ class Index {
   readonly built: Promise<void>;
   readonly #byValue = new Map<string, Objects>();
   isComplete = false;
+  isPermanent = false;
   usedMs = 0;
 
   constructor(attribute: Attribute, source: Source, clock: Clock) {

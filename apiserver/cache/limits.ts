@@ -39,10 +39,14 @@ export const CACHE_LIMITS = {
   comparedKeysPerPage: 10_000,
   /** Objects in one chunk of the order index; a full one is split. */
   orderChunk: 512,
-  /** Fewer objects than this are scanned instead of indexed. */
+  /** Fewer objects or events than this are scanned instead of indexed. */
   minIndexedObjects: 500,
   /** Labels that one cache indexes. Fields need no limit, because a kind has few. */
   maxLabelIndexes: 8,
+  /** Attributes by which the events of one history are indexed. */
+  maxEventIndexes: 8,
+  /** A cache of this size builds the indexes of its kind's `indexedFields` without waiting for a list. */
+  largeObjects: 5_000,
   /** An index that no list has used for this long is dropped. */
   idleIndexMs: 3_600_000,
   /** A longer response of the store is applied in parts of about this many changes. A revision is never split. */

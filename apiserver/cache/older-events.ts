@@ -1,19 +1,19 @@
 import type { Clock } from '../../io/interfaces.ts';
+import type { EventLog } from './event-index.ts';
 import { CACHE_LIMITS } from './limits.ts';
-import type { CacheEvent } from './types.ts';
 
 /** Reads the events after one revision up to another. Returns undefined if they are not available. */
-type Read = (after: number, upTo: number) => Promise<readonly CacheEvent[] | undefined>;
+type Read = (after: number, upTo: number) => Promise<EventLog | undefined>;
 
 /**
  * The events from before a cache's own history. When a server restarts, all its watchers ask for nearly the same ones,
- * so they share one read of the store at a time, and its result is kept for a moment.
+ * so they share one read of the store at a time, and its result is kept while they use it.
  */
 export class OlderEvents {
   readonly #read: Read;
   readonly #clock: Clock;
   #reading: Promise<unknown> | undefined;
-  #kept: { readonly after: number; readonly upTo: number; readonly events: readonly CacheEvent[] } | undefined;
+  #kept: { readonly after: number; readonly upTo: number; readonly events: EventLog } | undefined;
   /** The events after this revision, and so those after earlier ones, were not available. */
   #unavailable = -1;
   #cancelExpiry: (() => void) | undefined;
@@ -23,12 +23,17 @@ export class OlderEvents {
     this.#clock = clock;
   }
 
-  /** Errors: those of the read, also of one that another caller started. */
-  async between(after: number, upTo: number): Promise<readonly CacheEvent[] | undefined> {
+  /**
+   * Returns a log that has the events after `after` up to `upTo`, and possibly earlier ones. Errors: those of the read,
+   * also of one that another caller started.
+   */
+  async between(after: number, upTo: number): Promise<EventLog | undefined> {
     while (this.#reading !== undefined) await this.#reading;
     if (after <= this.#unavailable) return undefined;
-    const kept = this.#kept;
-    if (kept?.upTo === upTo && kept.after <= after) return kept.events.filter((one) => one.resourceVersion > after);
+    if (this.#kept?.upTo === upTo && this.#kept.after <= after) {
+      this.#keepLonger();
+      return this.#kept.events;
+    }
     const reading = this.#load(after, upTo).finally(() => {
       this.#reading = undefined;
     });
@@ -42,12 +47,21 @@ export class OlderEvents {
     this.#unavailable = -1;
   }
 
-  async #load(after: number, upTo: number): Promise<readonly CacheEvent[] | undefined> {
-    const events = await this.#read(after, upTo);
-    if (events === undefined) this.#unavailable = after;
-    else this.#kept = { after, upTo, events };
+  /** Reads only the events that precede the kept ones. */
+  async #load(after: number, upTo: number): Promise<EventLog | undefined> {
+    const later = this.#kept?.upTo === upTo ? this.#kept : { after: upTo, events: [] };
+    const events = (await this.#read(after, later.after))?.concat(later.events);
+    this.#keepLonger();
+    if (events === undefined || events.length > CACHE_LIMITS.maxStoreHistoryEvents) {
+      this.#unavailable = after;
+      return undefined;
+    }
+    this.#kept = { after, upTo, events };
+    return events;
+  }
+
+  #keepLonger(): void {
     this.#cancelExpiry?.();
     this.#cancelExpiry = this.#clock.after(CACHE_LIMITS.storeHistoryKeptMs, () => this.forget());
-    return events;
   }
 }

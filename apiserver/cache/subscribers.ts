@@ -1,4 +1,5 @@
 import type { ApiError } from '../errors.ts';
+import { valuesOf } from './event-index.ts';
 import type { Attribute, CacheEvent, Term } from './types.ts';
 
 export interface Subscriber {
@@ -77,18 +78,13 @@ export class Subscribers {
 /** Returns, for each group of subscribers, the events of objects that have or had its value. */
 function routed({ attribute, byValue }: Route, events: readonly CacheEvent[]): Map<Set<Subscriber>, CacheEvent[]> {
   const found = new Map<Set<Subscriber>, CacheEvent[]>();
-  const add = (event: CacheEvent, value: string | undefined): void => {
-    const peers = value === undefined ? undefined : byValue.get(value);
-    if (peers === undefined) return;
-    const own = found.get(peers);
-    if (own === undefined) found.set(peers, [event]);
-    else own.push(event);
-  };
-  for (const event of events) {
-    const before = event.previous && attribute.of(event.previous);
-    const after = event.type === 'DELETED' && before !== undefined ? before : attribute.of(event.object);
-    add(event, after);
-    if (before !== after) add(event, before);
-  }
+  for (const event of events)
+    for (const value of valuesOf(event, attribute)) {
+      const peers = byValue.get(value);
+      if (peers === undefined) continue;
+      const own = found.get(peers);
+      if (own === undefined) found.set(peers, [event]);
+      else own.push(event);
+    }
   return found;
 }

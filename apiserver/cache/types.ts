@@ -87,10 +87,19 @@ export interface ResourceCache {
   /** Returns the events after `revision` up to now, or undefined if the window does not reach back so far. */
   since(revision: number): readonly CacheEvent[] | undefined;
   /**
-   * For a revision before the window, reads the store's own history up to where the window begins. Follow it with
-   * `since` of the last revision returned. Errors: ApiError Expired when the store has compacted it.
+   * Like `since` for a revision in the window, but may omit the events of objects that neither have nor had `term`.
+   * Errors: ApiError Expired.
    */
-  storeHistory(revision: number): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }>;
+  concerning(term: Term | undefined, revision: number): Promise<readonly CacheEvent[]>;
+  /**
+   * For a revision before the window, reads the store's own history up to where the window begins. Follow it with
+   * `since` of the last revision returned. `term` is used as in `concerning`. Errors: ApiError Expired when the store has
+   * compacted the revision.
+   */
+  storeHistory(
+    revision: number,
+    term?: Term,
+  ): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }>;
   /**
    * `onEvents` is called in revision order, synchronously, after the cache holds the change. When the store has
    * compacted the changes in between, only the differences can be reported: changes are missing in them, and an object

@@ -14,6 +14,7 @@ import {
 } from '../store/store-failure.ts';
 import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import { CachedState } from './cached-state.ts';
+import { eventsAfter } from './event-index.ts';
 import type { FreshRevision } from './fresh-revision.ts';
 import { History } from './history.ts';
 import { CACHE_LIMITS } from './limits.ts';
@@ -22,7 +23,7 @@ import { type FeedTarget, type Snapshot, StoreFeed } from './store-feed.ts';
 import { readStoreHistory } from './store-history.ts';
 import type { Change, Place, StoreSource } from './store-source.ts';
 import { Subscribers } from './subscribers.ts';
-import type { CachedObject, CacheEvent, ObjectsPage, ResourceCache, Term } from './types.ts';
+import type { Attribute, CachedObject, CacheEvent, ObjectsPage, ResourceCache, Term } from './types.ts';
 
 export interface WatchCacheOptions {
   readonly source: StoreSource;
@@ -30,6 +31,8 @@ export interface WatchCacheOptions {
   readonly call: StoreCall;
   /** The kind of its objects, for errors: `acme.io/v1, Kind=Widget`. */
   readonly kind: string;
+  /** The attributes that are indexed as soon as the cache is large. */
+  readonly indexed?: readonly Attribute[];
   readonly clock: Clock;
   readonly random: Random;
   /** Called for failures of the feed and of subscribers. The cache keeps running. */
@@ -164,7 +167,15 @@ export class WatchCache implements ResourceCache, FeedTarget {
     return this.#history.since(revision);
   }
 
-  async storeHistory(revision: number): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }> {
+  async concerning(term: Term | undefined, revision: number): Promise<readonly CacheEvent[]> {
+    if (revision < this.#history.start) throw expired(WATCH_EXPIRED);
+    return eventsAfter(this.#history.log, { revision, term }, this.#options.clock);
+  }
+
+  async storeHistory(
+    revision: number,
+    term?: Term,
+  ): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }> {
     if (revision < this.#historyStart) throw expired(HISTORY_CHANGED);
     // The start of a full history moves on with every event, so the watcher would fall behind it again.
     if (this.#history.isFull) throw expired(WATCH_EXPIRED);
@@ -175,7 +186,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
       throw storeFailure(error, { verb: 'watch', resource: this.#options.call.resource, write: false });
     });
     if (events === undefined) throw expired(WATCH_EXPIRED);
-    return { events, upTo };
+    return { events: await eventsAfter(events, { revision, term }, this.#options.clock), upTo };
   }
 
   subscribe(
@@ -204,6 +215,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     const isGap = this.#filled;
     const { state, differences } = await this.#state.successor(entries, revision);
     this.#state = state;
+    state.indexes.maintain(this.#options.indexed ?? []);
     this.#older.forget();
     // The changes in the gap are unknown: no watch may resume from before its end.
     this.#history = new History(revision);
@@ -225,6 +237,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
       if (event !== undefined) events.push(event);
       isGap ||= event === undefined ? change.entry !== undefined : this.#state.unreadable.size < unreadable;
     }
+    this.#state.indexes.maintain(this.#options.indexed ?? []);
     const revision = changes.at(-1)?.revision ?? this.#revision;
     if (isGap) {
       // An unreadable state cannot be passed on, so the events around it are not a complete history.

@@ -108,22 +108,23 @@ export class Watcher {
     this.#position = after;
     if (cache.since(after) !== undefined) return;
     // The revision predates this cache's window or this server's start, but the store may still have it.
-    const { events, upTo } = await cache.storeHistory(after);
+    const { events, upTo } = await cache.storeHistory(after, narrowestTerm(this.#options.selection));
     await this.#writeEvents(events, stop);
     this.#position = upTo;
   }
 
   /** Replays the history from the position to the present, then goes live. */
   async #catchUp(stop: CancelSignal): Promise<void> {
+    const { cache, selection } = this.#options;
     while (!stop.aborted) {
-      const events = this.#options.cache.since(this.#position);
+      const events = cache.since(this.#position);
       if (events === undefined) throw expired(WATCH_EXPIRED);
       // A short backlog is taken in one step, or a watcher that has to wait for its turns could trail forever.
       if (events.length <= HANDLER_LIMITS.liveBacklogEvents) {
         this.#live = true;
         return this.#take(events);
       }
-      await this.#writeEvents(events, stop);
+      await this.#writeEvents(await cache.concerning(narrowestTerm(selection), this.#position), stop);
       this.#position = (events.at(-1) as CacheEvent).resourceVersion;
     }
   }

@@ -1,6 +1,7 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { KINDS } from '../api/kinds.ts';
+import { textAttribute } from '../cache/attributes.ts';
 import { FreshRevision } from '../cache/fresh-revision.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
@@ -128,6 +129,7 @@ export class CachePool {
       new FreshRevision(() => store.currentRevision({ resource: { group: '', resource: 'revisions' } }));
     this.#fresh.set(store, fresh);
     return new WatchCache({
+      indexed: (storage.indexedFields ?? []).map(textAttribute),
       source: {
         kv: store.kv,
         prefix: resourcePrefix(store.prefix, storage),

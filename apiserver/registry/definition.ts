@@ -161,6 +161,8 @@ export interface ResourceDefinition {
   readonly fieldSelectors: Readonly<Record<string, (object: KubeObject) => string>>;
   /** Those of `fieldSelectors` that are the string at their own path. Selecting by them decodes no object. */
   readonly textFields?: readonly string[];
+  /** The text fields that a large cache indexes in advance, because the first list would take seconds otherwise. */
+  readonly indexedFields?: readonly string[];
   /** Returns the error for any other field, for kinds with their own message. */
   readonly unknownFieldSelector?: (field: string) => string;
   /** `metadata.namespace` is not a selectable field (some cluster-scoped kinds). */

@@ -3,8 +3,9 @@ import { Client, tokenOf } from './client.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 const RENEW_MS = 10_000;
-/** A failed call is repeated after one to two times this delay, as the first retry of client-go's reflector is. */
-const RETRY_MS = 800;
+/** The delays after failures. Sources: client-go tools/cache NewReflector; component-helpers apimachinery/lease. */
+const REFLECTOR = { firstMs: 800, longestMs: 30_000 };
+const LEASE = { firstMs: 200, longestMs: 7_000 };
 const RESOURCES = { cpu: '32', memory: '256Gi', pods: '110' };
 
 interface ApiObject {
@@ -54,7 +55,7 @@ export class Kubelet {
 
   async #keepLease(): Promise<void> {
     for (let delayMs = Math.random() * RENEW_MS; ; delayMs = RENEW_MS) {
-      while (!(await this.#renew())) await backOff();
+      for (let failures = 0; !(await this.#renew()); failures++) await backOff(LEASE, failures);
       this.#isRenewed = true;
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, delayMs);
@@ -78,13 +79,16 @@ export class Kubelet {
 
   /** Lists, then watches. A broken watch resumes at its last version, and lists again only if that has expired. */
   async #follow(path: string, onObject: (object: ApiObject) => void = () => undefined): Promise<void> {
-    for (let version: string | undefined; ; await backOff()) {
+    let failures = 0;
+    for (let version: string | undefined; ; await backOff(REFLECTOR, failures++)) {
       if (version === undefined) {
         const list = await this.#client.read<ApiObject & { items: ApiObject[] }>(`${path}&resourceVersion=0`);
         for (const item of list?.items ?? []) onObject(item);
         version = list?.metadata.resourceVersion;
       }
+      const startMs = performance.now();
       if (version !== undefined) version = await this.#watch(path, version, onObject);
+      if (performance.now() - startMs > RENEW_MS) failures = 0;
     }
   }
 
@@ -120,7 +124,7 @@ export class Kubelet {
     const { namespace, name, deletionTimestamp } = pod.metadata;
     if (deletionTimestamp === undefined && pod.status?.phase === 'Running') return;
     const path = `/api/v1/namespaces/${namespace}/pods/${name}`;
-    for (; ; await backOff()) {
+    for (let failures = 0; ; await backOff(REFLECTOR, failures++)) {
       const { status } = await (deletionTimestamp === undefined
         ? this.#client.send('PUT', `${path}/status`, running(pod))
         : this.#client.send('DELETE', `${path}?gracePeriodSeconds=0`));
@@ -129,7 +133,9 @@ export class Kubelet {
   }
 }
 
-const backOff = (): Promise<void> => pause(RETRY_MS * (1 + Math.random()));
+/** Waits for one to two times a delay that doubles with each failure. */
+const backOff = ({ firstMs, longestMs }: typeof LEASE, failures: number): Promise<void> =>
+  pause(Math.min(firstMs * 2 ** failures, longestMs) * (1 + Math.random()));
 
 function running(pod: ApiObject): object {
   const now = new Date().toISOString();

@@ -35,7 +35,7 @@ export class Kubelet {
   readonly #addresses = new Addresses();
   readonly #allocations = new Allocations();
   readonly #commands = new Commands();
-  /** The exact times at which pending Pods were accepted, by UID. Timestamps have whole seconds. */
+  /** The exact times at which pending Pods reached this node, by UID. Timestamps have whole seconds. */
   readonly #acceptedMs = new Map<string | undefined, number>();
   /** The same for the start of containers, while their Pod is going to change by itself. */
   readonly #startedMs = new Map<string | undefined, Map<string | undefined, number>>();
@@ -47,7 +47,7 @@ export class Kubelet {
   }
 
   /** Notes the current state of a Pod. Returns true if that frees resources. */
-  observe(pod: Pod, { isGone }: { readonly isGone: boolean }): boolean {
+  observe(pod: Pod, { isGone, nowMs }: { readonly isGone: boolean; readonly nowMs: number }): boolean {
     const { metadata, status } = pod;
     if (isGone || status.phase !== 'Pending') this.#acceptedMs.delete(metadata.uid);
     if (isGone || hasEnded(pod)) {
@@ -57,6 +57,7 @@ export class Kubelet {
       this.#addresses.release(metadata.uid ?? '');
       return this.#allocations.release(pod);
     }
+    if (!status.startTime) this.#arrive(pod, nowMs);
     if (status.podIP) this.#addresses.of(pod);
     if (status.startTime && !this.#allocations.has(pod)) this.#allocations.set(asAllocated(pod));
     return false;
@@ -113,11 +114,20 @@ export class Kubelet {
     if (graceMs > 0 || finalizers.length === 0) await tools.remove(podShape, pod, { gracePeriodSeconds: 0 });
   }
 
+  /** Notes that the node is off, so that a new Pod's start begins only when it is on again. */
+  postpone({ metadata, status }: Pod): void {
+    if (!status.startTime) this.#acceptedMs.delete(metadata.uid);
+  }
+
+  #arrive({ metadata: { uid } }: Pod, nowMs: number): void {
+    if (!this.#acceptedMs.has(uid)) this.#acceptedMs.set(uid, nowMs);
+  }
+
   #accept(pod: Pod, node: Node | undefined, { clock }: Tools): Rejection | undefined {
     const rejection = node && this.#allocations.rejectionOf(pod, node);
     if (rejection !== undefined) return rejection;
     this.#allocations.set(pod);
-    this.#acceptedMs.set(pod.metadata.uid, clock.wallMs());
+    this.#arrive(pod, clock.wallMs());
     return undefined;
   }
 

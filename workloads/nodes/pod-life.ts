@@ -61,7 +61,14 @@ const hasStarted = ({ initContainerStatuses = [], containerStatuses = [] }: PodS
 function containersAt(pod: Pod, behaviour: Behaviour, when: Circumstances): Moment {
   const { status, spec } = pod;
   const { nowMs } = when;
-  if (!status.startTime) return { status: podStatusOf(pod, containersOf(pod), when), nextMs: behaviour.startMs };
+  if (!status.startTime) {
+    const pending = podStatusOf(pod, containersOf(pod), when);
+    const waitedMs = nowMs - (when.acceptedMs ?? nowMs);
+    // A kubelet that is behind with its reports sends only the latest status.
+    const isLate = behaviour.startMs > 0 && waitedMs >= behaviour.startMs;
+    if (isLate) return containersAt({ ...pod, status: pending }, behaviour, when);
+    return { status: pending, nextMs: Math.max(0, behaviour.startMs - waitedMs) };
+  }
   if (!hasStarted(status)) {
     // Another writer has set the phase.
     if (status.phase !== 'Pending') return { status, nextMs: undefined };

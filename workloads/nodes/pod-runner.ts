@@ -8,6 +8,7 @@ import { isNotFound, unless } from '../../apiserver/client/calls.ts';
 import type { Change } from '../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
 import { ALL, type Key, keyOf, related, relatedByName, type Watch } from '../../apiserver/client/watches.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { Kubelet } from './kubelet.ts';
 import { NODE_LIMITS } from './limits.ts';
@@ -20,8 +21,8 @@ import type { SimulationRule } from './simulation-rules.ts';
 import { WaitingPods } from './waiting-pods.ts';
 
 /** Passes each Pod of a simulated node to that node's kubelet. `path` names the simulation file. */
-export function podRunner(nodes: readonly SimulatedNode[], path?: string): ControllerRecord {
-  const runner = new PodRunner(nodes, path === undefined ? undefined : new SimulationFile(path));
+export function podRunner(nodes: readonly SimulatedNode[], clock: Clock, path?: string): ControllerRecord {
+  const runner = new PodRunner(nodes, clock, path === undefined ? undefined : new SimulationFile(path));
   return defineController({
     name: 'simulated-pods',
     component: 'kubelet',
@@ -40,6 +41,7 @@ const isOff = (node: Node | undefined): boolean => node?.metadata.annotations?.[
 
 class PodRunner {
   readonly #kubelets: ReadonlyMap<string | undefined, Kubelet>;
+  readonly #clock: Clock;
   readonly #file: SimulationFile | undefined;
   readonly #waiting = new WaitingPods();
   #wake: (key: Key) => void = () => undefined;
@@ -47,7 +49,8 @@ class PodRunner {
   #applied: readonly SimulationRule[] | undefined;
   #logged: string | undefined;
 
-  constructor(nodes: readonly SimulatedNode[], file: SimulationFile | undefined) {
+  constructor(nodes: readonly SimulatedNode[], clock: Clock, file: SimulationFile | undefined) {
+    this.#clock = clock;
     this.#kubelets = new Map(nodes.map((node) => [node.name, new Kubelet(node)]));
     this.#file = file;
   }
@@ -83,7 +86,9 @@ class PodRunner {
     if (!isGone && pod !== now) return [];
     if (isGone) this.#waiting.remove(keyOf(pod));
     const { nodeName = '' } = pod.spec;
-    return this.#kubelets.get(nodeName)?.observe(pod, { isGone }) ? this.#waiting.of(resourcesOf(nodeName)) : [];
+    return this.#kubelets.get(nodeName)?.observe(pod, { isGone, nowMs: this.#clock.wallMs() })
+      ? this.#waiting.of(resourcesOf(nodeName))
+      : [];
   }
 
   async reconcile(key: Key, tools: Tools): Promise<void> {
@@ -93,7 +98,10 @@ class PodRunner {
     const kubelet = this.#kubelets.get(pod?.spec.nodeName);
     if (pod === undefined || kubelet === undefined) return;
     const { nodeName = '' } = pod.spec;
-    if (isOff(tools.get(nodeShape, '', nodeName))) return this.#waiting.add(key, powerOf(nodeName));
+    if (isOff(tools.get(nodeShape, '', nodeName))) {
+      kubelet.postpone(pod);
+      return this.#waiting.add(key, powerOf(nodeName));
+    }
     if (pod.metadata.deletionTimestamp) await unless(kubelet.end(pod, tools), isNotFound);
     else if (!hasEnded(pod)) await unless(this.#run(pod, kubelet, tools), isNotFound);
   }

@@ -59,7 +59,10 @@ export const pods = defineKind(pod, {
     'status.podIPs': () => '',
     'status.nominatedNodeName': ({ status }) => status.nominatedNodeName ?? '',
   },
-  definition: { textFields: ['spec.nodeName', 'spec.schedulerName', 'spec.serviceAccountName', 'status.phase'] },
+  definition: {
+    textFields: ['spec.nodeName', 'spec.schedulerName', 'spec.serviceAccountName', 'status.phase'],
+    indexedFields: ['spec.nodeName', 'status.phase'],
+  },
   defaults: setPodDefaults,
   prepareForCreate: beginStatus,
   prepareForUpdate: ({ spec }, old) => dropDisabledFields(spec, old.spec),

@@ -33,6 +33,9 @@ export class FakeCache implements ResourceCache {
   since(): undefined {
     return undefined;
   }
+  async concerning(): Promise<readonly CacheEvent[]> {
+    return [];
+  }
   async storeHistory(): Promise<{ readonly events: readonly CacheEvent[]; readonly upTo: number }> {
     return { events: [], upTo: this.revision };
   }

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { controllerOf } from '../../../apiserver/controllers/runner.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
+import { sleep } from '../../../io/timers.ts';
+import { NODE_LIMITS } from '../../../workloads/nodes/limits.ts';
 import { simulatedNodes } from '../../../workloads/nodes/node-objects.ts';
 import { podRunner } from '../../../workloads/nodes/pod-runner.ts';
 import { fakeCluster } from '../../apiserver/controllers/fake-registry.ts';
@@ -35,7 +37,7 @@ test('a condition that another client writes concurrently is kept', async () => 
     }
     return update(...call);
   };
-  const stop = await controllerOf(podRunner(simulatedNodes(1)), { ...cluster, clock }).start();
+  const stop = await controllerOf(podRunner(simulatedNodes(1), clock), { ...cluster, clock }).start();
   await clock.advance(2_000);
   await stop();
   const { status } = (await registry.get(pods, 'default', 'web')) as unknown as {
@@ -65,7 +67,7 @@ test('a Pod fails when it exceeds its active deadline', async () => {
     spec,
     status: {},
   });
-  const stop = await controllerOf(podRunner(simulatedNodes(1)), { ...cluster, clock }).start();
+  const stop = await controllerOf(podRunner(simulatedNodes(1), clock), { ...cluster, clock }).start();
   const stateOf = async (): Promise<readonly unknown[]> => {
     const { status } = (await registry.get(pods, 'default', 'slow')) as unknown as { status: Record<string, unknown> };
     return [status['phase'], status['reason']];
@@ -92,7 +94,7 @@ test('a sidecar ends with the other containers', async () => {
   const pods = definition('', 'pods');
   const pod = { kind: 'Pod', apiVersion: 'v1', metadata: { name: 'task' }, spec, status: {} };
   await registry.create(pods, 'default', pod as unknown as KubeObject);
-  const stop = await controllerOf(podRunner(simulatedNodes(1)), { ...cluster, clock }).start();
+  const stop = await controllerOf(podRunner(simulatedNodes(1), clock), { ...cluster, clock }).start();
   const stateOf = async (): Promise<readonly unknown[]> => {
     const { status } = (await registry.get(pods, 'default', 'task')) as unknown as Pod;
     const [proxy] = status.initContainerStatuses ?? [];
@@ -105,5 +107,31 @@ test('a sidecar ends with the other containers', async () => {
   await clock.advance(1_000);
   assert.deepEqual(await stateOf(), ['Succeeded', false, ['terminated']]);
   await stop();
+  assert.deepEqual(errors, []);
+});
+
+test('a kubelet that is behind reports a started Pod with one write', async () => {
+  const cluster = fakeCluster();
+  const { registry, definition, errors } = cluster;
+  const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));
+  const pods = definition('', 'pods');
+  const spec = { nodeName: 'node-1', containers: [{ name: 'main', image: 'x', resources: {} }] };
+  const names = Array.from({ length: NODE_LIMITS.podsAtOnce + 1 }, (_, i) => `pod-${100 + i}`);
+  for (const name of names)
+    await registry.create(pods, 'default', { kind: 'Pod', apiVersion: 'v1', metadata: { name }, spec, status: {} });
+  const phases = new Map<string, (string | undefined)[]>();
+  const update = registry.update.bind(registry);
+  const stall = sleep(clock, 1_000);
+  registry.update = async (...call) => {
+    await stall;
+    const result = await update(...call);
+    phases.set(call[2], [...(phases.get(call[2]) ?? []), (result.object as unknown as Pod).status.phase]);
+    return result;
+  };
+  const stop = await controllerOf(podRunner(simulatedNodes(1), clock), { ...cluster, clock }).start();
+  await clock.advance(2_000);
+  await stop();
+  assert.deepEqual(phases.get(names[0] ?? ''), ['Pending', 'Running']);
+  assert.deepEqual(phases.get(names.at(-1) ?? ''), ['Running']);
   assert.deepEqual(errors, []);
 });
