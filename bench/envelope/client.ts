@@ -30,6 +30,12 @@ export class Client {
     return (await this.connection())?.fetch(method, path, body) ?? { status: 0, body: '' };
   }
 
+  /** Reads a response of any size without keeping it, and returns its status. */
+  async drain(path: string): Promise<number> {
+    const connection = await this.connection();
+    return connection === undefined ? 0 : new Promise((onEnd) => connection.request('GET', path, undefined, { onEnd }));
+  }
+
   /** Returns undefined unless the request succeeds. */
   async read<T>(path: string): Promise<T | undefined> {
     const { status, body } = await this.send('GET', path);

@@ -93,6 +93,13 @@ export async function rollOut(client: Client, index: number, limitMs: number): P
   return (await until(restart, limitMs)) !== undefined && (await until(isDone, limitMs)) !== undefined;
 }
 
+/** Deletes the first namespace of `fill`, and returns when it was gone unless that took too long. */
+export async function deleteNamespace(client: Client, limitMs: number): Promise<number | undefined> {
+  const path = `/api/v1/namespaces/${namespaceOf(0)}`;
+  await until(async () => (await client.send('DELETE', path)).status === 200, limitMs);
+  return until(async () => (await client.send('GET', path)).status === 404, limitMs);
+}
+
 function isComplete(found: Deployment | undefined): boolean {
   if (found === undefined || found.status.observedGeneration !== found.metadata.generation) return false;
   const { replicas, updatedReplicas, readyReplicas } = found.status;

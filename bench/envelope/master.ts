@@ -7,7 +7,7 @@ import { type Running, start } from '../../test/kit/process.ts';
 import { ADMIN_TOKEN, Client, nodeName, tokenOf, until } from './client.ts';
 import type { Options, Side } from './options.ts';
 
-export interface MasterOptions extends Pick<Options, 'nodes' | 'profileFolder' | 'limitMs'> {
+export interface MasterOptions extends Pick<Options, 'nodes' | 'soakMs' | 'profileFolder' | 'limitMs'> {
   readonly side: Side;
   /** Shared by all masters, and prepared by `writeCredentials`. */
   readonly folder: string;
@@ -81,10 +81,12 @@ export async function writeCredentials(folder: string, nodes: number): Promise<v
   await writeFile(join(folder, 'sa.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
 }
 
-const apiServerFlags = ({ storeUrls, folder, port }: MasterOptions): readonly string[] => [
+const apiServerFlags = ({ storeUrls, folder, port, soakMs }: MasterOptions): readonly string[] => [
   ...[`--etcd-servers=${storeUrls.join(',')}`, `--token-auth-file=${join(folder, 'tokens')}`],
   ...['--bind-address=127.0.0.1', `--secure-port=${port}`, `--cert-dir=${join(folder, 'certs')}`],
   '--authorization-mode=Node,RBAC',
+  // With the default of an hour, the number of events would grow during the whole soak.
+  ...(soakMs > 0 ? ['--event-ttl=10m'] : []),
 ];
 
 function keelson(options: MasterOptions): () => Running {

@@ -13,13 +13,18 @@ export interface Options {
   readonly sides: readonly Side[];
   readonly nodes: number;
   readonly pods: number;
-  /** The limit for each phase. */
+  /** The limit for registering the nodes, and for filling. */
   readonly limitMs: number;
+  /** Whether both masters serve from the start, each for half of the kubelet clients. */
+  readonly isSpread: boolean;
   /** 0: measure the table instead. */
   readonly soakMs: number;
   readonly killEveryMs: number;
   readonly profileFolder: string | undefined;
 }
+
+/** The time that a control plane gets to recover from a kill, or to finish a rollout or a deletion. */
+export const PATIENCE_MS = 180_000;
 
 export const HELP = `keelson bench envelope: one master at Kubernetes' full size, beside etcd and Kubernetes' own programs
 
@@ -28,7 +33,8 @@ export const HELP = `keelson bench envelope: one master at Kubernetes' full size
   --nodes N             number of nodes (5000)
   --pods N              number of Pods, in Deployments of 100 (150000)
   --sides NAMES         any of ${Object.keys(SIDES).join(', ')} (all; with --soak: simulated)
-  --limit SECONDS       time after which a phase ends; filling continues with the size that it has reached (900)
+  --limit SECONDS       time after which filling ends; the later phases use the size that it has reached (900)
+  --spread              only fill, with two masters that each serve half of the kubelet clients
   --soak MINUTES        instead of the table: run rollouts on two masters, and kill one of them periodically
   --kill-every MINUTES  the interval between the kills of a soak (3)
   --profile DIR         only fill, and write CPU profiles of Keelson's API server and its threads to DIR
@@ -36,6 +42,7 @@ export const HELP = `keelson bench envelope: one master at Kubernetes' full size
 
 const TEXT = { type: 'string' } as const;
 const FLAGS = { nodes: TEXT, pods: TEXT, sides: TEXT, limit: TEXT, soak: TEXT, 'kill-every': TEXT, profile: TEXT };
+const SWITCHES = { spread: { type: 'boolean' } } as const;
 
 /** Returns undefined for --help. Errors: UsageError. */
 export function optionsOf(args: readonly string[]): Options | undefined {
@@ -56,15 +63,16 @@ export function optionsOf(args: readonly string[]): Options | undefined {
     nodes: Math.ceil(positive('nodes', 5_000)),
     pods: Math.ceil(positive('pods', 150_000)),
     limitMs: positive('limit', 900) * 1000,
+    isSpread: values.spread === true,
     soakMs,
     killEveryMs: positive('kill-every', 3) * 60_000,
     profileFolder: values.profile,
   };
 }
 
-function parse(args: readonly string[]): { readonly [Name in keyof typeof FLAGS]?: string } {
+function parse(args: readonly string[]) {
   try {
-    return parseArgs({ args: [...args], options: FLAGS }).values;
+    return parseArgs({ args: [...args], options: { ...FLAGS, ...SWITCHES } }).values;
   } catch (error) {
     throw new UsageError(error instanceof Error ? error.message : String(error));
   }

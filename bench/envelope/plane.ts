@@ -43,9 +43,10 @@ export async function withControlPlane<T>(
     const masters = [masterAt(ports[0]), masterAt(ports[1])] as const;
     stops.push(() => Promise.all(masters.map((one) => one.stop(profileFolder === undefined ? 'SIGKILL' : 'SIGTERM'))));
     await masters[0].start();
+    if (options.isSpread) await masters[1].start();
     const [client, probe] = [new Client(ports), new Probe(ports)];
     stops.push(() => Promise.all([client.close(), probe.stop()]));
-    const kubelets = side === 'simulated' ? undefined : startKubelets(nodes, ports);
+    const kubelets = side === 'simulated' ? undefined : startKubelets(options, ports);
     if (kubelets !== undefined) stops.push(kubelets.stop);
     if ((await until(kubelets?.areConnected ?? (() => hasNodes(client, nodes)), limitMs)) === undefined)
       throw new Error(`${side}: the nodes did not register in time`);
@@ -67,8 +68,10 @@ const startStore = (side: Side, folder: string): Promise<Store> =>
     ? startRealEtcd(folder, 1, { args: STORE_FLAGS })
     : startKeelson(folder, 1, STORE_FLAGS, { env: PROCESS_SETTINGS });
 
-function startKubelets(nodes: number, ports: readonly number[]) {
-  const worker = new Worker(new URL('./kubelet-worker.js', import.meta.url), { workerData: { nodes, ports } });
+function startKubelets({ nodes, isSpread }: Options, ports: readonly number[]) {
+  const worker = new Worker(new URL('./kubelet-worker.js', import.meta.url), {
+    workerData: { nodes, ports, isSpread },
+  });
   return {
     async areConnected(): Promise<boolean> {
       worker.postMessage('count');

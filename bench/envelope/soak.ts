@@ -1,11 +1,13 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { markdown } from '../report.ts';
 import { REPLICAS, rollOut } from './deployments.ts';
-import type { Options } from './options.ts';
+import { type Options, PATIENCE_MS } from './options.ts';
 import type { ControlPlane } from './plane.ts';
 import { measureFilling, megabytes, seconds } from './table.ts';
 
 const ROLLOUTS_AT_ONCE = 2;
+/** Each of them starts this often, so that the load is the same throughout and on every side. */
+const ROLLOUT_EVERY_MS = 10_000;
 const HEAD = ['minute', 'rollouts', 'unfinished', 'small read: p99', 'longest', 'masters', 'store', 'disk'];
 
 /**
@@ -14,14 +16,17 @@ const HEAD = ['minute', 'rollouts', 'unfinished', 'small read: p99', 'longest', 
  */
 export async function soak(plane: ControlPlane, options: Options): Promise<{ table: string; isSound: boolean }> {
   const { client, probe, masters } = plane;
-  const { soakMs, killEveryMs, limitMs } = options;
+  const { soakMs, killEveryMs } = options;
   const deployments = Math.ceil((await measureFilling(plane, options, () => undefined)) / REPLICAS);
   await masters[1].start();
   const startMs = performance.now();
   const counts = { started: 0, finished: 0, unfinished: 0 };
   const keepRolling = async (): Promise<void> => {
-    while (performance.now() < startMs + soakMs)
-      counts[(await rollOut(client, counts.started++ % deployments, limitMs)) ? 'finished' : 'unfinished']++;
+    while (performance.now() < startMs + soakMs) {
+      const rolledOut = rollOut(client, counts.started++ % deployments, PATIENCE_MS);
+      const [isFinished] = await Promise.all([rolledOut, pause(ROLLOUT_EVERY_MS)]);
+      counts[isFinished ? 'finished' : 'unfinished']++;
+    }
   };
   const rolling = Promise.all(Array.from({ length: Math.min(ROLLOUTS_AT_ONCE, deployments) }, keepRolling));
   const rows: string[][] = [];

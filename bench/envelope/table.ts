@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { until } from './client.ts';
-import { deploy, fill } from './deployments.ts';
-import type { Options } from './options.ts';
+import { deleteNamespace, deploy, fill } from './deployments.ts';
+import { type Options, PATIENCE_MS } from './options.ts';
 import type { ControlPlane } from './plane.ts';
 
 /** Records one row of a side's column. */
@@ -19,20 +19,26 @@ const since = (startMs: number, endMs: number | undefined): string =>
 /** Measures one side's column. */
 export async function measureColumn(plane: ControlPlane, options: Options, report: Report): Promise<void> {
   await measureFilling(plane, options, report);
-  if (options.profileFolder !== undefined) return;
-  await measureList(plane, report);
+  if (options.profileFolder !== undefined || options.isSpread) return;
+  const under =
+    (phase: string): Report =>
+    (row, figure) =>
+      report(`${phase}: ${row}`, figure);
+  await measureList(plane, '/api/v1/pods?fieldSelector=status.phase%3DFailed', under('list by `status.phase`'));
+  await measureList(plane, '/api/v1/pods', under('list of all Pods'));
+  await measureDeletion(plane, under('deletion of a namespace'));
   const [first, second] = plane.masters;
   const restartMs = await measureKill(
     plane,
-    { ...options, name: 'after-restart', kill: () => first.killApiServer() },
-    (row, figure) => report(`API server killed and restarted: ${row}`, figure),
+    { name: 'after-restart', kill: () => first.killApiServer() },
+    under('API server killed and restarted'),
   );
   await second.start();
   await pause(restartMs + STANDBY_MS);
   await measureKill(
     plane,
-    { ...options, name: 'after-failover', kill: () => void first.stop('SIGKILL') },
-    (row, figure) => report(`master killed, with a standby: ${row}`, figure),
+    { name: 'after-failover', kill: () => void first.stop('SIGKILL') },
+    under('master killed, with a standby'),
   );
   report('programs that exited by themselves', String(first.exits + second.exits));
 }
@@ -67,29 +73,36 @@ export async function measureFilling(plane: ControlPlane, options: Options, repo
   return ready;
 }
 
-async function measureList({ client, probe }: ControlPlane, report: Report): Promise<void> {
+async function measureList({ client, probe }: ControlPlane, path: string, report: Report): Promise<void> {
   probe.take();
   const startMs = performance.now();
-  const { status } = await client.send('GET', '/api/v1/pods?fieldSelector=status.phase%3DFailed');
-  report('list of Pods by `status.phase`', status === 200 ? since(startMs, performance.now()) : `status ${status}`);
-  report('longest small read during that list', seconds(probe.take().maxMs));
+  const status = await client.drain(path);
+  report('time', status === 200 ? since(startMs, performance.now()) : `status ${status}`);
+  report('longest small read', seconds(probe.take().maxMs));
+}
+
+async function measureDeletion({ client, probe }: ControlPlane, report: Report): Promise<void> {
+  probe.take();
+  const startMs = performance.now();
+  report('time', since(startMs, await deleteNamespace(client, PATIENCE_MS)));
+  report('longest small read', seconds(probe.take().maxMs));
 }
 
 /** Returns the time until the control plane had recovered. */
 async function measureKill(
   { client, probe, areKubeletsConnected }: ControlPlane,
-  { name, kill, limitMs }: { readonly name: string; readonly kill: () => void; readonly limitMs: number },
+  { name, kill }: { readonly name: string; readonly kill: () => void },
   report: Report,
 ): Promise<number> {
   probe.take();
   const startMs = performance.now();
   kill();
   const reconnected = async (areConnected: () => Promise<boolean>): Promise<number | undefined> => {
-    await until(async () => !(await areConnected()), limitMs);
-    return until(areConnected, limitMs);
+    await until(async () => !(await areConnected()), PATIENCE_MS);
+    return until(areConnected, PATIENCE_MS);
   };
   const [{ acceptedMs, readyMs }, connectedMs] = await Promise.all([
-    deploy(client, name, limitMs),
+    deploy(client, name, PATIENCE_MS),
     areKubeletsConnected && reconnected(areKubeletsConnected),
   ]);
   report('a write is accepted', since(startMs, acceptedMs));
