@@ -1,10 +1,14 @@
+import { Pacer } from '../../io/pacer.ts';
 import type { RemoteContent, RemoteResource } from '../aggregation/remote-content.ts';
 import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
 import { forEachBounded, isConflict, isNotFound, unless } from '../client/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
 import { each } from '../client/watches.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
+import { findProperty } from '../store/json-bytes.ts';
+import { metadataStart } from '../store/served-bytes.ts';
 import type { ControllerServices } from './controller.ts';
+import { ownershipOf } from './garbage-collection/ownership.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import { conditionsOf, type Obstacles, type Remains } from './namespace-conditions.ts';
 
@@ -20,7 +24,7 @@ const CONTENT_RETRY_MS = 1_000;
  * conditions, and removes the `kubernetes` finalizer when nothing is left. Source: pkg/controller/namespace/deletion.
  */
 export function namespaceDeletion(
-  { registry, catalog }: Pick<ControllerServices, 'registry' | 'catalog'>,
+  { registry, catalog, clock }: Pick<ControllerServices, 'registry' | 'catalog' | 'clock'>,
   remote?: RemoteContent,
 ): ControllerRecord {
   return defineController({
@@ -87,7 +91,11 @@ export function namespaceDeletion(
       await cache.ready();
       // Objects that were just created through another server must be visible.
       await cache.waitFresh();
-      await forEachBounded(cache.list(namespace), CONTROLLER_LIMITS.deletionConcurrency, async ({ name }) => {
+      const pacer = new Pacer(clock);
+      await forEachBounded(cache.list(namespace), CONTROLLER_LIMITS.deletionConcurrency, async ({ name, bytes }) => {
+        if (pacer.isDue()) await pacer.pause();
+        const finalizers = awaitedBy(bytes);
+        if (finalizers !== undefined) return void objects.push(finalizers);
         const deleted = await unless(
           registry.delete(definition, namespace, name, { propagationPolicy: 'Background' }),
           isNotFound,
@@ -108,6 +116,15 @@ export function namespaceDeletion(
       return { resource, objects: [], error };
     }
   }
+}
+
+/** Returns the finalizers of an object that another deletion would not change: it waits for them, or for its kubelet. */
+function awaitedBy(served: Buffer): readonly string[] | undefined {
+  const { deletion, finalizers } = ownershipOf(served);
+  if (deletion !== 'background') return undefined;
+  const grace = findProperty(served, metadataStart(served), 'deletionGracePeriodSeconds');
+  const hasGrace = grace !== undefined && served.toString('latin1', grace.start, grace.end) !== '0';
+  return hasGrace || finalizers.length > 0 ? finalizers : undefined;
 }
 
 const isLeft = ({ objects, error }: Remains): boolean => objects.length > 0 || error !== undefined;
