@@ -1,4 +1,5 @@
 import { utf8Bytes } from '../../base/bytes.ts';
+import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
@@ -37,7 +38,14 @@ export interface CompactorOptions {
  * its first check. After a failure the next attempt waits.
  */
 export async function keepCompacting({ kv, clock, intervalMs, signal, onFailure }: CompactorOptions): Promise<void> {
+  // Without this first check, servers that are restarted within two intervals would never compact.
   let state: CompactionState = { version: 0, revision: 0 };
+  stateOf(kv, signal).then(
+    (first) => {
+      if (state.revision === 0) state = first;
+    },
+    () => undefined, // The first turn finds it out instead.
+  );
   for (;;) {
     await sleep(clock, intervalMs, signal);
     if (signal.aborted) return;
@@ -47,12 +55,19 @@ export async function keepCompacting({ kv, clock, intervalMs, signal, onFailure 
       state = now;
       if (isOurs && revision > 0) await kv.compact({ revision, physical: false }, CALL);
     } catch (error) {
-      if (!signal.aborted) onFailure('the store was not compacted', error);
+      const isDone = error instanceof StoreError && error.code === 'COMPACTED';
+      if (!signal.aborted && !isDone) onFailure('the store was not compacted', error);
     }
   }
 }
 
 const CALL = { timeoutMs: STORE_LIMITS.callTimeoutMs };
+
+/** Errors: StoreError. */
+async function stateOf(kv: KvClient, signal: AbortSignal): Promise<CompactionState> {
+  const { header, kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: COMPACT_REVISION_KEY }, { ...CALL, signal });
+  return { version: kvs[0] === undefined ? 0 : decodeKeyValue(kvs[0]).version, revision: header?.revision ?? 0 };
+}
 
 /**
  * Competes for the right to compact up to `last.revision`. The version of the shared key is the clock: the server that

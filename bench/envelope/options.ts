@@ -15,6 +15,8 @@ export interface Options {
   readonly pods: number;
   /** The limit for registering the nodes, and for filling. */
   readonly limitMs: number;
+  /** The limit for filling through kubelet clients. */
+  readonly kubeletLimitMs: number;
   /** Whether both masters serve from the start, each for half of the kubelet clients. */
   readonly isSpread: boolean;
   /** 0: measure the table instead. */
@@ -24,7 +26,7 @@ export interface Options {
 }
 
 /** The time that a control plane gets to recover from a kill, or to finish a rollout or a deletion. */
-export const PATIENCE_MS = 180_000;
+export const PATIENCE_MS = 120_000;
 
 export const HELP = `keelson bench envelope: one master at Kubernetes' full size, beside etcd and Kubernetes' own programs
 
@@ -34,6 +36,7 @@ export const HELP = `keelson bench envelope: one master at Kubernetes' full size
   --pods N              number of Pods, in Deployments of 100 (150000)
   --sides NAMES         any of ${Object.keys(SIDES).join(', ')} (all; with --soak: simulated)
   --limit SECONDS       time after which filling ends; the later phases use the size that it has reached (900)
+  --kubelet-limit SECONDS  the same for the two sides with kubelet clients (--limit)
   --spread              only fill, with two masters that each serve half of the kubelet clients
   --soak MINUTES        instead of the table: run rollouts on two masters, and kill one of them periodically
   --kill-every MINUTES  the interval between the kills of a soak (3)
@@ -41,7 +44,16 @@ export const HELP = `keelson bench envelope: one master at Kubernetes' full size
 `;
 
 const TEXT = { type: 'string' } as const;
-const FLAGS = { nodes: TEXT, pods: TEXT, sides: TEXT, limit: TEXT, soak: TEXT, 'kill-every': TEXT, profile: TEXT };
+const FLAGS = {
+  nodes: TEXT,
+  pods: TEXT,
+  sides: TEXT,
+  limit: TEXT,
+  'kubelet-limit': TEXT,
+  soak: TEXT,
+  'kill-every': TEXT,
+  profile: TEXT,
+};
 const SWITCHES = { spread: { type: 'boolean' } } as const;
 
 /** Returns undefined for --help. Errors: UsageError. */
@@ -63,6 +75,7 @@ export function optionsOf(args: readonly string[]): Options | undefined {
     nodes: Math.ceil(positive('nodes', 5_000)),
     pods: Math.ceil(positive('pods', 150_000)),
     limitMs: positive('limit', 900) * 1000,
+    kubeletLimitMs: positive('kubelet-limit', positive('limit', 900)) * 1000,
     isSpread: values.spread === true,
     soakMs,
     killEveryMs: positive('kill-every', 3) * 60_000,

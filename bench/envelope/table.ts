@@ -49,7 +49,8 @@ export async function measureFilling(plane: ControlPlane, options: Options, repo
   const [before, startMs] = [plane.usage(), performance.now()];
   let loggedMs = startMs;
   probe.take();
-  const ready = await fill(client, options, (count) => {
+  const limitMs = plane.areKubeletsConnected === undefined ? options.limitMs : options.kubeletLimitMs;
+  const ready = await fill(client, { ...options, limitMs }, (count) => {
     if (performance.now() < loggedMs + PROGRESS_MS) return;
     loggedMs = performance.now();
     const { masters, store } = plane.usage();

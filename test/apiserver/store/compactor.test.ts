@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keepCompacting } from '../../../apiserver/store/compactor.ts';
 import { machineClock } from '../../../cli/run/machine.ts';
+import { ManualClock } from '../kit/manual-clock.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 
 const until = async (what: string, is: () => boolean): Promise<void> => {
@@ -69,4 +70,20 @@ test('a failure is reported and the next round still runs', { timeout: 20_000 },
   await until('a compaction', () => kv.compacted > 0);
   stop.abort();
   await running;
+});
+
+test('servers that each live for little more than one interval still compact', async () => {
+  const [kv, clock] = [new MemoryKv(), new ManualClock(0)];
+  const onFailure = (what: string, error: unknown): void => assert.fail(`${what}: ${error}`);
+  for (let life = 0; life < 3; life++) {
+    const revision = kv.put1('/registry/x', Buffer.of(life));
+    const stop = new AbortController();
+    const running = keepCompacting({ kv, clock, intervalMs: 300_000, signal: stop.signal, onFailure });
+    await clock.advance(1_000);
+    kv.put1('/registry/y', Buffer.of(life));
+    await clock.advance(359_000);
+    stop.abort();
+    await running;
+    assert.equal(kv.compacted, revision);
+  }
 });
