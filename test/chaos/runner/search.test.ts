@@ -102,6 +102,12 @@ describe('reduction', () => {
         needed,
       );
     });
+
+  it('keeps only the last fault although its first trial passed', async () => {
+    let trials = 0;
+    const fails = async (faults: readonly number[]): Promise<boolean> => ++trials > 1 && faults.includes(4);
+    assert.deepEqual(await reduce([1, 2, 3, 4], fails), [4]);
+  });
 });
 
 describe('leadership', () => {
