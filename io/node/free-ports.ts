@@ -1,12 +1,15 @@
 import { randomInt } from 'node:crypto';
-import { createServer, type Server } from 'node:net';
+import { createServer, type ListenOptions, type Server } from 'node:net';
 
 /**
  * A range below the ephemeral ports, which an outgoing connection could take before the program listens or while it is
  * down.
  */
 const [FIRST, LAST] = [10_000, 32_000];
-let next = randomInt(FIRST, LAST);
+/** Ports are taken from blocks of this size. */
+const BLOCK = 50;
+const CLAIM_ATTEMPTS = 20;
+const unused: number[] = [];
 
 /**
  * Returns distinct ports that are currently free, for programs that must be given their port before they listen. Throws
@@ -17,10 +20,9 @@ export async function freePorts(count: number, host = '127.0.0.1'): Promise<read
   const ports: number[] = [];
   try {
     for (let tries = 0; ports.length < count; tries++) {
-      const port = next;
-      next = port < LAST ? port + 1 : FIRST;
+      const port = await nextPort();
       try {
-        servers.push(await listen(port, host));
+        servers.push(await listen({ port, host }));
         ports.push(port);
       } catch (error) {
         const { code } = error as NodeJS.ErrnoException;
@@ -33,10 +35,33 @@ export async function freePorts(count: number, host = '127.0.0.1'): Promise<read
   return ports;
 }
 
-function listen(port: number, host: string): Promise<Server> {
+async function nextPort(): Promise<number> {
+  for (;;) {
+    const port = unused.shift();
+    if (port !== undefined) return port;
+    const first = await claimBlock();
+    unused.push(...Array.from({ length: BLOCK }, (_, i) => first + i));
+  }
+}
+
+/**
+ * Returns the first port of a block. A port looks free until its program listens, and while that is down, so two
+ * processes could choose the same one. On Linux, an abstract socket therefore marks the block until this process exits.
+ */
+async function claimBlock(): Promise<number> {
+  for (let attempt = 1; ; attempt++) {
+    const first = FIRST + BLOCK * randomInt((LAST - FIRST) / BLOCK);
+    if (process.platform !== 'linux' || attempt > CLAIM_ATTEMPTS) return first;
+    const mark = await listen({ path: `\0keelson-ports-${first}` }).catch(() => undefined);
+    mark?.on('connection', (socket) => socket.destroy()).unref();
+    if (mark !== undefined) return first;
+  }
+}
+
+function listen(address: ListenOptions): Promise<Server> {
   return new Promise((resolve, reject) => {
     const server = createServer();
     server.once('error', reject);
-    server.listen(port, host, () => resolve(server));
+    server.listen(address, () => resolve(server));
   });
 }
