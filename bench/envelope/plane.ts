@@ -19,8 +19,8 @@ export interface ControlPlane {
   readonly masters: readonly [Master, Master];
   readonly client: Client;
   readonly probe: Probe;
-  /** Reports whether all kubelet clients are connected. Undefined with simulated nodes. */
-  readonly areKubeletsConnected: (() => Promise<boolean>) | undefined;
+  /** Returns the number of kubelet clients that are not connected. Undefined with simulated nodes. */
+  readonly missingKubelets: (() => Promise<number>) | undefined;
   usage(): { readonly masters: Usage; readonly store: Usage };
   diskBytes(): Promise<number>;
 }
@@ -48,10 +48,12 @@ export async function withControlPlane<T>(
     stops.push(() => Promise.all([client.close(), probe.stop()]));
     const kubelets = side === 'simulated' ? undefined : startKubelets(options, ports);
     if (kubelets !== undefined) stops.push(kubelets.stop);
-    if ((await until(kubelets?.areConnected ?? (() => hasNodes(client, nodes)), limitMs)) === undefined)
+    const areRegistered = async (): Promise<boolean> =>
+      kubelets === undefined ? hasNodes(client, nodes) : (await kubelets.missing()) === 0;
+    if ((await until(areRegistered, limitMs)) === undefined)
       throw new Error(`${side}: the nodes did not register in time`);
     return await use({
-      ...{ masters, client, probe, areKubeletsConnected: kubelets?.areConnected },
+      ...{ masters, client, probe, missingKubelets: kubelets?.missing },
       usage: () => ({
         masters: usageOf(masters.flatMap(({ pids }) => pids)),
         store: usageOf(store.processes.map(({ pid }) => pid)),
@@ -73,9 +75,9 @@ function startKubelets({ nodes, isSpread }: Options, ports: readonly number[]) {
     workerData: { nodes, ports, isSpread },
   });
   return {
-    async areConnected(): Promise<boolean> {
+    async missing(): Promise<number> {
       worker.postMessage('count');
-      return (await once(worker, 'message'))[0] === nodes;
+      return nodes - (await once(worker, 'message'))[0];
     },
     stop: () => worker.terminate(),
   };

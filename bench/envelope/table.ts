@@ -47,16 +47,15 @@ export async function measureColumn(plane: ControlPlane, options: Options, repor
 export async function measureFilling(plane: ControlPlane, options: Options, report: Report): Promise<number> {
   const { client, probe } = plane;
   const [before, startMs] = [plane.usage(), performance.now()];
-  let loggedMs = startMs;
+  const progress = progressLog(startMs);
   probe.take();
-  const limitMs = plane.areKubeletsConnected === undefined ? options.limitMs : options.kubeletLimitMs;
-  const ready = await fill(client, { ...options, limitMs }, (count) => {
-    if (performance.now() < loggedMs + PROGRESS_MS) return;
-    loggedMs = performance.now();
-    const { masters, store } = plane.usage();
-    const memory = `${megabytes(masters.residentBytes)} + ${megabytes(store.residentBytes)}`;
-    process.stderr.write(`  ${since(startMs, loggedMs)}: ${count} Pods are ready, ${memory}\n`);
-  });
+  const limitMs = plane.missingKubelets === undefined ? options.limitMs : options.kubeletLimitMs;
+  const ready = await fill(client, { ...options, limitMs }, (count) =>
+    progress(() => {
+      const { masters, store } = plane.usage();
+      return `${count} Pods are ready, ${megabytes(masters.residentBytes)} + ${megabytes(store.residentBytes)}`;
+    }),
+  );
   const elapsedMs = performance.now() - startMs;
   const [{ masters, store }, { p99Ms, maxMs, rejected }] = [plane.usage(), probe.take()];
   const perPod = (cpuSeconds: number): string => `${((1000 * cpuSeconds) / ready).toFixed(2)} ms`;
@@ -91,24 +90,41 @@ async function measureDeletion({ client, probe }: ControlPlane, report: Report):
 
 /** Returns the time until the control plane had recovered. */
 async function measureKill(
-  { client, probe, areKubeletsConnected }: ControlPlane,
+  { client, probe, missingKubelets }: ControlPlane,
   { name, kill }: { readonly name: string; readonly kill: () => void },
   report: Report,
 ): Promise<number> {
   probe.take();
   const startMs = performance.now();
   kill();
-  const reconnected = async (areConnected: () => Promise<boolean>): Promise<number | undefined> => {
-    await until(async () => !(await areConnected()), PATIENCE_MS);
-    return until(areConnected, PATIENCE_MS);
-  };
   const [{ acceptedMs, readyMs }, connectedMs] = await Promise.all([
     deploy(client, name, PATIENCE_MS),
-    areKubeletsConnected && reconnected(areKubeletsConnected),
+    missingKubelets && reconnected(missingKubelets, startMs),
   ]);
   report('a write is accepted', since(startMs, acceptedMs));
   report('a new Deployment is ready', since(startMs, readyMs));
-  report('all kubelets have reconnected', areKubeletsConnected === undefined ? '–' : since(startMs, connectedMs));
+  report('all kubelets have reconnected', missingKubelets === undefined ? '–' : since(startMs, connectedMs));
   report('longest stall of the small read', seconds(probe.take().maxMs));
   return performance.now() - startMs;
+}
+
+/** Returns when all kubelet clients had lost their connections and were back, unless that took too long. */
+async function reconnected(missingKubelets: () => Promise<number>, startMs: number): Promise<number | undefined> {
+  await until(async () => (await missingKubelets()) > 0, PATIENCE_MS);
+  const progress = progressLog(startMs);
+  return until(async () => {
+    const missing = await missingKubelets();
+    progress(() => `${missing} kubelets are not connected`);
+    return missing === 0;
+  }, PATIENCE_MS);
+}
+
+/** Returns a function that logs a text if enough time has passed since the last one. */
+function progressLog(startMs: number): (text: () => string) => void {
+  let loggedMs = startMs;
+  return (text) => {
+    if (performance.now() < loggedMs + PROGRESS_MS) return;
+    loggedMs = performance.now();
+    process.stderr.write(`  ${since(startMs, loggedMs)}: ${text()}\n`);
+  };
 }

@@ -1,4 +1,4 @@
-import { connect, type TLSSocket } from 'node:tls';
+import { connect, createSecureContext, type TLSSocket } from 'node:tls';
 import { ErrorCode, Flag, FrameType } from '../../http2/protocol.ts';
 import { FrameConnection } from '../frame-connection.ts';
 
@@ -38,6 +38,8 @@ const NOTHING = Buffer.alloc(0);
 const CANCEL = Buffer.from([0, 0, 0, ErrorCode.CANCEL]);
 /** The first entry of HPACK's dynamic table. */
 const FIRST_DYNAMIC = 62;
+/** Shared, because a context costs more than a handshake. It trusts nothing, so no time is spent on signatures of CAs. */
+const WITHOUT_CERTIFICATE = createSecureContext({ ca: [] });
 
 /**
  * The requests of a load generator to an API server, over TLS; responses are drained without parsing. The fields that
@@ -67,7 +69,8 @@ export class ApiConnection extends FrameConnection {
   static open(target: ApiTarget): Promise<ApiConnection> {
     return new Promise((resolve, reject) => {
       const { host, port, cert, key } = target;
-      const socket = connect({ host, port, cert, key, ALPNProtocols: ['h2'], rejectUnauthorized: false });
+      const identity = cert === undefined ? { secureContext: WITHOUT_CERTIFICATE } : { cert, key };
+      const socket = connect({ host, port, ...identity, ALPNProtocols: ['h2'], rejectUnauthorized: false });
       socket.once('error', reject);
       socket.once('secureConnect', () => {
         socket.off('error', reject);
