@@ -18,6 +18,11 @@ export function sleep(clock: Clock, delayMs: number, signal?: CancelSignal): Pro
   });
 }
 
+export function untilAborted(signal: CancelSignal): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
+}
+
 /** Calls `run` every `intervalMs` until the returned function is called. */
 export function every(clock: Clock, intervalMs: number, run: () => void): () => void {
   let cancel = (): void => undefined;

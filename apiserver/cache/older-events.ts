@@ -28,11 +28,15 @@ export class OlderEvents {
    * also of one that another caller started.
    */
   async between(after: number, upTo: number): Promise<EventLog | undefined> {
-    while (this.#reading !== undefined) await this.#reading;
-    if (after <= this.#unavailable) return undefined;
-    if (this.#kept?.upTo === upTo && this.#kept.after <= after) {
-      this.#keepLonger();
-      return this.#kept.events;
+    for (;;) {
+      if (after <= this.#unavailable) return undefined;
+      // A read of older events does not delay the callers for which the kept ones are enough.
+      if (this.#kept?.upTo === upTo && this.#kept.after <= after) {
+        this.#keepLonger();
+        return this.#kept.events;
+      }
+      if (this.#reading === undefined) break;
+      await this.#reading;
     }
     const reading = this.#load(after, upTo).finally(() => {
       this.#reading = undefined;

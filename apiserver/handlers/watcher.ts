@@ -2,7 +2,7 @@ import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
-import { sleep } from '../../io/timers.ts';
+import { sleep, untilAborted } from '../../io/timers.ts';
 import type { CacheEvent, ResourceCache } from '../cache/types.ts';
 import { ApiError, expired, internalError } from '../errors.ts';
 import { WATCH_EXPIRED } from '../store/store-failure.ts';
@@ -27,7 +27,7 @@ export interface WatcherOptions {
   /** Aborted when the watch must end early: the client is gone, the server stops. */
   readonly signal: CancelSignal;
   readonly onSent: (events: number) => void;
-  /** Called when the initial state has been sent. */
+  /** Called when the initial state has been sent. Missed events follow afterwards. */
   readonly onBegun?: () => void;
 }
 
@@ -73,6 +73,7 @@ export class Watcher {
     try {
       await this.#begin(stop);
       this.#options.onBegun?.();
+      await this.#replayStoreHistory(stop);
       unsubscribe = cache.subscribe(
         (events) => this.#take(events),
         (reason) => this.#gap(reason),
@@ -90,11 +91,14 @@ export class Watcher {
     }
   }
 
-  /** Writes the initial state, or the events since the start revision. */
+  /** Sets the position, and writes the initial state if there is one. */
   async #begin(stop: CancelSignal): Promise<void> {
     const { cache, clock, start, selection, form } = this.#options;
     await freshen(cache, start.atLeast);
-    if (start.after !== undefined) return this.#resume(start.after, stop);
+    if (start.after !== undefined) {
+      this.#position = start.after;
+      return;
+    }
     const none = { objects: [], revision: cache.revision };
     const { objects, revision: at } = start.initialState ? await chosen(cache, selection, 0, clock) : none;
     this.#position = at;
@@ -103,14 +107,15 @@ export class Watcher {
     if (start.endBookmark) await this.#write([bookmarkLine(form, at, INITIAL_EVENTS_END)], stop);
   }
 
-  async #resume(after: number, stop: CancelSignal): Promise<void> {
-    const { cache } = this.#options;
-    this.#position = after;
-    if (cache.since(after) !== undefined) return;
-    // The revision predates this cache's window or this server's start, but the store may still have it.
-    const { events, upTo } = await cache.storeHistory(after, narrowestTerm(this.#options.selection));
+  /** Writes the events of a resumed watch that predate the cache's window or this server's start. */
+  async #replayStoreHistory(stop: CancelSignal): Promise<void> {
+    const { cache, start, selection, bookmarks, form } = this.#options;
+    if (start.after === undefined || cache.since(start.after) !== undefined) return;
+    const { events, upTo } = await cache.storeHistory(start.after, narrowestTerm(selection));
     await this.#writeEvents(events, stop);
     this.#position = upTo;
+    // Otherwise a client whose servers keep failing before their first bookmark needs more history each time.
+    if (bookmarks) await this.#write([bookmarkLine(form, upTo)], stop);
   }
 
   /** Replays the history from the position to the present, then goes live. */
@@ -236,11 +241,6 @@ export class Watcher {
 
 function* linesOf(objects: Iterable<Parameters<typeof stateLine>[0]>, form: EventForm): Generator<readonly Buffer[]> {
   for (const object of objects) yield stateLine(object, form);
-}
-
-function untilAborted(signal: CancelSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }
 
 const asStatus = (error: unknown): ApiError =>

@@ -218,6 +218,18 @@ describe('watches', { timeout: 20_000 }, () => {
     await second.close();
   });
 
+  it("get a bookmark after the store's history, so that the next resumption needs less of it", async () => {
+    const own = new MemoryKv();
+    const from = own.revision;
+    own.put1('/elsewhere', Buffer.from('x'));
+    const server = await startApi(own);
+    const watch = await server.watch(`${MAPS}?watch=true&allowWatchBookmarks=true&resourceVersion=${from}`);
+    const { type, object } = await watch.next();
+    assert.deepEqual([type, Number(object.metadata.resourceVersion) > from], ['BOOKMARK', true]);
+    watch.close();
+    await server.close();
+  });
+
   it('report in the stream that a version is too old', async () => {
     await api.call('POST', MAPS, map('old'));
     await kv.compact({ revision: kv.revision });
