@@ -2,11 +2,13 @@ import type { Clock } from './interfaces.ts';
 
 /** How long one piece of work may hold the thread. */
 const SLICE_MS = 5;
+/** After a long turn a slice lasts half as long as that turn, up to this limit, so that a busy thread starves no loop. */
+const LONGEST_SLICE_MS = 20;
 /** The steps in a slice if the clock stands still, as it does in the simulator. */
 const SLICE_STEPS = 4_096;
 
 /** The last turn that was handed out on each clock. */
-const lastTurns = new WeakMap<Clock, Promise<void>>();
+const lastTurns = new WeakMap<Clock, Promise<unknown>>();
 
 /**
  * Divides a long loop into slices, between which other work runs: `if (pacer.isDue()) await pacer.pause()`. Paused loops
@@ -30,11 +32,16 @@ export class Pacer {
   /** Resolves when the next slice begins. */
   async pause(): Promise<void> {
     const clock = this.#clock;
-    const turn = (lastTurns.get(clock) ?? Promise.resolve()).then(() => clock.turn());
+    let sinceMs = 0;
+    const turn = (lastTurns.get(clock) ?? Promise.resolve()).then(() => {
+      sinceMs = clock.nowMs();
+      return clock.turn();
+    });
     lastTurns.set(clock, turn);
     await turn;
+    const nowMs = clock.nowMs();
     this.#steps = 0;
-    this.#endMs = clock.nowMs() + SLICE_MS;
+    this.#endMs = nowMs + Math.min(Math.max(SLICE_MS, (nowMs - sinceMs) / 2), LONGEST_SLICE_MS);
   }
 
   /** Calls `visit` for each item, in slices. */

@@ -59,7 +59,10 @@ export class EventRecorder {
     const context = systemContext(component);
     const name = `${metadata.name}.${this.#stamp()}`;
     const create = (said: EventFacts): Promise<unknown> =>
-      this.#registry.create(events, home, this.#eventOf(about, { name, home, component, facts: said }), { context });
+      this.#registry.create(events, home, this.#eventOf(about, { name, home, component, facts: said }), {
+        context,
+        ownsObject: true,
+      });
     if (facts.action !== undefined) {
       await create(facts);
       return;

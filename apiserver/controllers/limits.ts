@@ -10,8 +10,6 @@ export const CONTROLLER_LIMITS = {
   bootstrapConcurrency: 32,
   /** Number of concurrent deletions when a namespace or CRD is deleted. */
   deletionConcurrency: 16,
-  /** Number of objects that the garbage collector reads per turn during startup. */
-  objectsPerTurn: 500,
   /**
    * Number of absent owners to remember, to avoid repeated lookups for their dependents. Source: garbagecollector
    * absentOwnerCache.
@@ -52,7 +50,8 @@ export const CONTROLLER_LIMITS = {
   ownWritesMs: 10_000,
   /** Maximum number of queued events. Further ones are dropped. */
   waitingEvents: 2_000,
-  eventConcurrency: 4,
+  /** Few, so that events take little of a busy server. client-go writes one at a time for each component. */
+  eventConcurrency: 2,
   /** Events whose repetitions are counted. */
   rememberedEvents: 4_096,
   /** This many similar events about an object within this time are combined. Source: client-go tools/record. */

@@ -33,7 +33,7 @@ export function readStoredObject(storage: ResourceDefinition, value: Buffer): St
     if (isEnvelope(value)) return readProtobuf(storage, value);
     const object = parseObject(value);
     if (!storage.builtIn) return readCustom(storage, object);
-    if (isCurrentForm(storage, value)) return { object, unknown: takeUnknown(object, storage.schema) };
+    if (hasCurrentLayout(storage, value)) return { object, unknown: takeUnknown(object, storage.schema) };
     const apiVersion = isMislabelledCrd(object) ? 'apiextensions.k8s.io/v1beta1' : object.apiVersion;
     const version = storedVersion(storage, apiVersion, object.kind);
     const schema = version.schema ?? storage.schema;
@@ -52,9 +52,12 @@ export function readStoredObject(storage: ResourceDefinition, value: Buffer): St
  * Reports whether a value is a built-in object as Keelson writes it today, which can be served without decoding. The
  * JSON of a kube-apiserver never is: it ends with a line break.
  */
-export function isCurrentForm(storage: ResourceDefinition, value: Buffer): boolean {
-  if (!storage.builtIn || !startsWithAt(value, headOf(storage), 0)) return false;
-  if (value.at(-1) !== CLOSE_OBJECT || skipValue(value, 0) !== value.length) return false;
+export const isCurrentForm = (storage: ResourceDefinition, value: Buffer): boolean =>
+  hasCurrentLayout(storage, value) && skipValue(value, 0) === value.length;
+
+/** Like `isCurrentForm`, for a value that is known to be complete JSON. */
+function hasCurrentLayout(storage: ResourceDefinition, value: Buffer): boolean {
+  if (!storage.builtIn || !startsWithAt(value, headOf(storage), 0) || value.at(-1) !== CLOSE_OBJECT) return false;
   if (storage.kind !== 'CustomResourceDefinition') return true;
   const spec = findProperty(value, 0, 'spec');
   return spec === undefined || findProperty(value, spec.start, 'version') === undefined;

@@ -16,13 +16,16 @@ export async function* pagesUnder(
 ): AsyncGenerator<{ readonly values: readonly KeyValue[]; readonly revision: number }> {
   const rangeEnd = prefixEnd(prefix);
   let revision = wanted.revision ?? 0;
-  for (let key = prefix; ; ) {
-    const page = await kv.range(rangeOf({ limit: STORE_LIMITS.pageObjects, ...wanted, key, rangeEnd, revision }), call);
+  const read = (key: string): ReturnType<KvClient['range']> =>
+    kv.range(rangeOf({ limit: STORE_LIMITS.pageObjects, ...wanted, key, rangeEnd, revision }), call);
+  for (let reading: ReturnType<typeof read> | undefined = read(prefix); reading !== undefined; ) {
+    const page: Awaited<typeof reading> = await reading;
     if (revision === 0) revision = page.header?.revision ?? 0;
     const values = page.kvs.map((bytes) => decodeKeyValue(bytes));
-    yield { values, revision };
     const last = values.at(-1);
-    if (!page.more || last === undefined) return;
-    key = `${last.key}\0`;
+    // The store reads the next page while the caller processes this one. A caller that stops does not see its failure.
+    reading = page.more && last !== undefined ? read(`${last.key}\0`) : undefined;
+    reading?.catch(() => undefined);
+    yield { values, revision };
   }
 }

@@ -101,14 +101,29 @@ function metadataAt(bytes: Buffer): number {
 
 const MANAGERS = ',"managedFields":';
 
-/**
- * Returns the JSON of a served object, or of a `part` that contains its metadata, without managedFields. That field is
- * never the first of the metadata, which is the resourceVersion.
- */
-export function textWithoutManagers(served: Buffer, part: Span = { start: 0, end: served.length }): string {
-  const span = findProperty(served, metadataStart(served), 'managedFields');
-  if (span === undefined) return served.toString('utf8', part.start, part.end);
-  return (
-    served.toString('utf8', part.start, span.start - MANAGERS.length) + served.toString('utf8', span.end, part.end)
+/** Returns the JSON of a served object without managedFields. */
+export const textWithoutManagers = (served: Buffer): string =>
+  without(served, { start: 0, end: served.length }, managersIn(served));
+
+/** Returns the JSON of a served object's metadata without managedFields. */
+export function metadataWithoutManagers(served: Buffer): string {
+  const managers = managersIn(served);
+  // They are usually the last field, and then need not be scanned again.
+  const isLast = managers !== undefined && served[managers.end] === 0x7d;
+  return without(
+    served,
+    isLast ? { start: metadataStart(served), end: managers.end + 1 } : metadataSpan(served),
+    managers,
   );
 }
+
+/** Includes the name and the comma before it. The field is never the first one, which is the resourceVersion. */
+function managersIn(served: Buffer): Span | undefined {
+  const value = findProperty(served, metadataStart(served), 'managedFields');
+  return value && { start: value.start - MANAGERS.length, end: value.end };
+}
+
+const without = (bytes: Buffer, { start, end }: Span, gap: Span | undefined): string =>
+  gap === undefined
+    ? bytes.toString('utf8', start, end)
+    : bytes.toString('utf8', start, gap.start) + bytes.toString('utf8', gap.end, end);

@@ -16,3 +16,20 @@ it('long loops take turns, so that other work waits for one slice however many t
   await Promise.all(loops);
   assert.equal(longestMs, 5);
 });
+
+it('a loop gets longer slices on a busy thread, up to 20 ms', async () => {
+  for (const [busyMs, sliceMs] of [
+    [2, 5],
+    [24, 12],
+    [1_000, 20],
+  ] as const) {
+    let nowMs = 0;
+    const busyTurn = async (): Promise<void> => {
+      nowMs += busyMs;
+    };
+    const pacer = new Pacer({ nowMs: () => nowMs, wallMs: () => nowMs, after: () => () => undefined, turn: busyTurn });
+    await pacer.pause();
+    while (!pacer.isDue()) nowMs++;
+    assert.equal(nowMs - busyMs, sliceMs);
+  }
+});

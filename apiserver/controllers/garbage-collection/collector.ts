@@ -1,3 +1,4 @@
+import { Pacer } from '../../../io/pacer.ts';
 import type { CachedObject } from '../../cache/types.ts';
 import { forEachBounded, isConflict, isNotFound, unless } from '../../client/calls.ts';
 import type { DeleteOptions } from '../../registry/registry.ts';
@@ -69,12 +70,10 @@ class GarbageCollector implements ObjectListener {
   async start(): Promise<void> {
     await this.#resources.start();
     this.#isFilled = true;
-    let checked = 0;
-    for (const dependent of [...this.#dependents.all()]) {
-      if (++checked % CONTROLLER_LIMITS.objectsPerTurn === 0) await this.#services.clock.turn();
+    await new Pacer(this.#services.clock).each([...this.#dependents.all()], (dependent) => {
       // An object that was deleted or changed in the meantime was handled by its event.
       if (this.#dependents.get(dependent.key) === dependent) this.#checkOwners(dependent);
-    }
+    });
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,6 @@
 import { isObject, type Json, type JsonObject } from '../../scheme/json.ts';
 import { findProperty } from '../../store/json-bytes.ts';
-import { metadataSpan, metadataStart, textWithoutManagers } from '../../store/served-bytes.ts';
+import { metadataStart, metadataWithoutManagers } from '../../store/served-bytes.ts';
 
 /** One entry of metadata.ownerReferences. */
 export interface OwnerReference {
@@ -34,7 +34,7 @@ const INTERESTING = ['"ownerReferences":[', '"deletionTimestamp":"', '"finalizer
 export function ownershipOf(served: Buffer): Ownership {
   if (!INTERESTING.some((field) => served.includes(field)))
     return { uid: servedUid(served), owners: NONE, deletion: undefined, finalizers: NONE };
-  const metadata = JSON.parse(textWithoutManagers(served, metadataSpan(served))) as JsonObject;
+  const metadata = JSON.parse(metadataWithoutManagers(served)) as JsonObject;
   const finalizers = textsOf(metadata['finalizers']);
   return {
     uid: textOf(metadata['uid']),

@@ -1,3 +1,4 @@
+import { Pacer } from '../../../io/pacer.ts';
 import { CRD_STORAGE_PATH } from '../../api/apiextensions/custom-resource-definition.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../cache/types.ts';
 import { isNotFound, unless } from '../../client/calls.ts';
@@ -5,7 +6,6 @@ import { ApiError, serviceUnavailable } from '../../errors.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import { apiVersionOf } from '../../scheme/decode.ts';
 import type { ControllerServices } from '../controller.ts';
-import { CONTROLLER_LIMITS } from '../limits.ts';
 import { WorkQueue } from '../work-queue.ts';
 import { servedUid } from './ownership.ts';
 
@@ -204,13 +204,11 @@ export class FollowedResources {
 
   /** Reports the objects of a new cache, and those of the old cache that no longer exist. */
   async #compare(definition: ResourceDefinition, old: ResourceCache | undefined, now: ResourceCache): Promise<void> {
-    for (const [index, object] of now.listReadable().entries()) {
-      if (index % CONTROLLER_LIMITS.objectsPerTurn === CONTROLLER_LIMITS.objectsPerTurn - 1)
-        await this.#services.clock.turn();
+    await new Pacer(this.#services.clock).each(now.listReadable(), (object) => {
       const { namespace, name } = object;
       // An object that changed in the meantime was reported by its event.
       if (now.get(namespace, name) === object) this.#listener.observe(keyOf(definition, namespace, name), object);
-    }
+    });
     for (const { namespace, name, bytes } of old?.listReadable() ?? []) {
       if (!isReadable(now, namespace, name)) continue;
       const successor = now.get(namespace, name);

@@ -9,6 +9,7 @@ import {
   encodeStored,
   labelsIn,
   metadataSpan,
+  metadataWithoutManagers,
   replaceApiVersion,
   replaceResourceVersion,
   spliceResourceVersion,
@@ -79,6 +80,18 @@ describe('bytes of objects', () => {
     assert.equal(JSON.parse(served.subarray(start, end).toString()).name, 'x');
     assert.deepEqual({ ...labelsIn(served) }, object.metadata.labels);
     assert.deepEqual({ ...labelsIn(encodeStored({ apiVersion: 'v1', kind: 'X', metadata: { name: 'a' } })) }, {});
+  });
+  it('give metadata without managedFields, wherever those are', () => {
+    const [name, uid, managedFields] = ['a}', 'u', [{ manager: '"]}' }]];
+    for (const metadata of [
+      { name, uid },
+      { managedFields, name, uid },
+      { name, managedFields, uid },
+      { name, uid, managedFields },
+    ]) {
+      const served = spliceResourceVersion(encodeStored({ apiVersion: 'v1', kind: 'X', metadata, spec: {} }), 5);
+      assert.deepEqual(JSON.parse(metadataWithoutManagers(served)), { resourceVersion: '5', name, uid });
+    }
   });
   it('let properties be found among nested and quoted values', () => {
     const bytes = Buffer.from('{"a":"x\\\\\\"}","b":[{"c":1},"]"],"d":-1.5,"e":{}}');
