@@ -6,7 +6,7 @@ export const WORKLOAD_LIMITS = {
    */
   podBurst: 500,
   /** Number of concurrent Pod bindings. */
-  bindingsAtOnce: 128,
+  bindingsAtOnce: 256,
   /** Maximum number of feasible nodes that are scored for one Pod. */
   comparedNodes: 100,
   /** Devices that are tried for one Pod on one node before the node is rejected. */
@@ -38,5 +38,5 @@ export const WORKLOAD_LIMITS = {
   /** The minimum interval between deletions of the ended Pods beyond that. */
   endedPodsCheckMs: 20_000,
   /** Pods that one controller writes concurrently. */
-  podConcurrency: 32,
+  podConcurrency: 128,
 } as const;

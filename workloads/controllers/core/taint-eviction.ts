@@ -1,6 +1,7 @@
 import { node as nodeShape, type Taint } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
+import type { Informers } from '../../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
 import { keyOf, keyText, related } from '../../../apiserver/client/watches.ts';
 import { tolerates } from '../../scheduler/node-match.ts';
@@ -21,9 +22,9 @@ export function taintEvictionController(): ControllerRecord {
     name: 'taint-eviction',
     component: 'taint-eviction-controller',
     watches: [
-      related(podShape, (pod, _, { now, before }) => {
+      related(podShape, (pod, caches, { now, before }) => {
         if (now === undefined) for (const times of [seenMs, lostMs]) times.delete(keyText(keyOf(pod)));
-        return now !== undefined && isNews(now, before) ? [keyOf(pod)] : [];
+        return now !== undefined && isNews(now, before) && !isSafe(now, caches) ? [keyOf(pod)] : [];
       }),
       related(nodeShape, ({ metadata: { name = '' } }, caches, { now, before }) =>
         now !== undefined &&
@@ -70,6 +71,13 @@ function isNews({ metadata, spec }: Pod, before: Pod | undefined): boolean {
   if (metadata.deletionTimestamp && !before?.metadata.deletionTimestamp) return true;
   if (!spec.nodeName) return false;
   return before?.spec.nodeName !== spec.nodeName || !same(before.spec.tolerations, spec.tolerations);
+}
+
+/** Reports whether a Pod stays until it or its node changes, as nearly all do. */
+function isSafe({ metadata, spec }: Pod, caches: Informers): boolean {
+  const node = caches.of(nodeShape)?.get('', spec.nodeName ?? '');
+  if (node === undefined || metadata.deletionTimestamp) return false;
+  return node.spec.taints?.some(({ effect }) => effect === 'NoExecute') !== true;
 }
 
 /**
