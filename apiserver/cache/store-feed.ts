@@ -14,6 +14,7 @@ import { pagesUnder } from '../store/pages.ts';
 import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import { Entry } from './entry.ts';
 import { CACHE_LIMITS } from './limits.ts';
+import { Preview } from './preview.ts';
 import { compareHistory, type KnownState, type LastWrite } from './same-history.ts';
 import { knowsProgress, newestUnder } from './store-progress.ts';
 import { type Change, placeOfKey, type StoreSource, type UnreadableEntry, watchOf } from './store-source.ts';
@@ -46,6 +47,7 @@ export interface FeedTarget extends KnownState {
  * everything is read again.
  */
 export class StoreFeed {
+  readonly preview = new Preview();
   readonly #source: StoreSource;
   readonly #target: FeedTarget;
   readonly #clock: Clock;
@@ -196,7 +198,7 @@ export class StoreFeed {
       if (history === 'changed')
         this.#onError(`the history of the store has changed: reloading ${this.#source.prefix}`, undefined);
     }
-    await this.#fill();
+    await this.#fill().finally(() => this.preview.end());
     this.#next = 'compare';
   }
 
@@ -209,13 +211,16 @@ export class StoreFeed {
     const pacer = new Pacer(this.#clock);
     for await (const page of pagesUnder(kv, prefix, {}, call)) {
       revision = page.revision;
-      entries.push(...(await eachWithConversions(page.values, (value) => this.#entryOf(value), pacer)));
+      const read = await eachWithConversions(page.values, (value) => this.#entryOf(value), pacer);
+      entries.push(...read);
+      this.preview.add(read.filter((entry) => entry instanceof Entry));
       for (const value of page.values) if (value.modRevision > (last?.modRevision ?? 0)) last = value;
     }
     // A copy, because the value is a view of a whole page.
     this.#lastWrite = last && { ...last, value: Uint8Array.from(last.value) };
     this.#undecryptable = undefined;
     const isNewHistory = this.#next === 'start-over' || revision < this.#target.revision;
+    this.preview.complete(revision);
     await this.#target.refill({ entries, revision, isNewHistory });
   }
 

@@ -56,6 +56,11 @@ export interface ObjectsPage {
 export interface ResourceCache {
   /** Resolves when first filled. Errors: ApiError when it cannot be filled in time. */
   ready(): Promise<void>;
+  /**
+   * Passes on the readable objects while the cache is being filled for the first time, beginning with those that it has
+   * read already. Returns a function that stops this, and that returns their revision if they were the whole state.
+   */
+  preview(onObjects: (objects: readonly CachedObject[]) => void): () => number | undefined;
   /** The cache includes all changes up to this store revision. */
   readonly revision: number;
   /** Number of objects, of all namespaces. */

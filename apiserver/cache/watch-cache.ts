@@ -109,6 +109,10 @@ export class WatchCache implements ResourceCache, FeedTarget {
     if (!filled) throw this.#refusal ?? serverTimeout({ verb: 'list', resource: this.#options.call.resource });
   }
 
+  preview(onObjects: (objects: readonly CachedObject[]) => void): () => number | undefined {
+    return this.#feed.preview.subscribe(onObjects);
+  }
+
   get(namespace: string, name: string): CachedObject | undefined {
     return this.#state.objects.get(objectPath(namespace, name));
   }

@@ -9,6 +9,8 @@ import { Leadership, type Presence } from '../controllers/leadership.ts';
 import { startControllers, untilDone } from '../controllers/run.ts';
 import type { RecordServices } from '../controllers/runner.ts';
 import { ControllerThread } from '../controllers/thread/host.ts';
+import { THREAD_LIMITS } from '../controllers/thread/limits.ts';
+import { Placement } from '../controllers/thread/placement.ts';
 import { copyEarlierCrds } from '../crd/earlier-place.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
 import { followFlowControl } from '../filters/fairness/follow.ts';
@@ -61,8 +63,7 @@ export function startBackground(
     presence,
     onError: services.onError,
   });
-  const thread = controllerThread(parts);
-  thread?.open();
+  const placement = placementOf(parts);
   const serving = crdServing(services, aggregation.objects);
   const ownService = kubernetesService(parts, port);
   const stops: (() => Promise<void>)[] = [];
@@ -98,7 +99,9 @@ export function startBackground(
     await defaults();
     if (signal.aborted) return async () => undefined;
     void service();
-    return startControllers(controllersOf(settings, services, { ...pools, aggregation, client: parts.client, thread }));
+    return startControllers(
+      controllersOf(settings, services, { ...pools, aggregation, client: parts.client, placement }),
+    );
   };
   // Start as much as possible concurrently.
   const start = async (): Promise<void> => {
@@ -133,7 +136,7 @@ export function startBackground(
       await leave();
       aggregation.apis.close();
       await leadership.close();
-      await thread?.close();
+      await placement?.close();
       await Promise.all(stops.map((stop) => stop()));
     },
   };
@@ -148,18 +151,14 @@ function once(work: () => Promise<void>): () => Promise<void> {
   };
 }
 
-function controllerThread({
-  settings,
-  storage,
-  services,
-  client,
-  metrics,
-}: BackgroundParts): ControllerThread | undefined {
-  const { spawnThread, storePrefix, logger } = settings;
-  const feeds = { storePrefix, unreadable: () => storage.caches.unreadable() };
-  return (
-    spawnThread && new ControllerThread(spawnThread, { services: { ...services, ...feeds }, client, metrics, logger })
-  );
+function placementOf({ settings, storage, services, client, metrics }: BackgroundParts): Placement | undefined {
+  const { extension, thread: wanted, storePrefix, logger } = settings;
+  if (extension === undefined || wanted === undefined) return undefined;
+  const { caches } = storage;
+  const feeds = { storePrefix, unreadable: () => caches.unreadable() };
+  const thread = new ControllerThread(wanted.spawn, { services: { ...services, ...feeds }, client, metrics, logger });
+  const largeObjects = wanted.isAlwaysUsed ? 0 : THREAD_LIMITS.largeObjects;
+  return new Placement({ extension, thread, largeObjects, caches, services, client, logger });
 }
 
 function kubernetesService({ settings, storage, services, network }: BackgroundParts, port: number): KubernetesService {

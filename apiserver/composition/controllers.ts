@@ -33,12 +33,13 @@ export function controllersOf(
   {
     aggregation,
     client,
-    thread,
+    placement,
     ...pools
   }: ServicePools & {
     readonly aggregation: Aggregation;
     readonly client: ApiClient;
-    readonly thread: Controller | undefined;
+    /** Runs the extension's controllers, if they may move to another thread. */
+    readonly placement: Controller | undefined;
   },
 ): readonly Controller[] {
   const always = [
@@ -56,8 +57,8 @@ export function controllersOf(
     controllerOf(roleAggregation, services),
   ];
   const added =
-    thread === undefined
+    placement === undefined
       ? (extension?.controllers(client) ?? []).map((one) => extensionController(one, services))
-      : [thread];
+      : [placement];
   return [...always, ...switchable.filter(({ name }) => controllers.includes(name)), ...added];
 }

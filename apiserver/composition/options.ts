@@ -127,8 +127,8 @@ export interface ServerSettings {
   readonly controllers: readonly string[];
   /** Additional controllers and kinds: the workloads. */
   readonly extension?: Extension;
-  /** Starts a thread that runs the extension's controllers. Default: they run on this thread. */
-  readonly spawnThread?: (() => Thread) | undefined;
+  /** The thread that runs the extension's controllers in a large cluster. Default: they stay on this thread. */
+  readonly thread?: { readonly spawn: () => Thread; readonly isAlwaysUsed: boolean } | undefined;
   /** Sees every authenticated request before limits and authorization, for fault injection. */
   readonly interceptor?: Filter | undefined;
   /** Reports how close the process is to its memory limit. Default: no load is shed. */

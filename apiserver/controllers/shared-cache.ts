@@ -18,12 +18,14 @@ export class SharedCache<T extends Stored> implements Informer<T> {
   readonly cache: ObjectSource;
   readonly #indexes = new Map<Index<T>, Map<string, Set<EncodedObject>>>();
   readonly #listeners = new Set<(change: Change<T>) => void>();
+  /** Stops following the source. */
+  readonly close: () => void;
 
   constructor({ group, version, plural }: ResourceName, cache: ObjectSource) {
     this.resource = { group, version, plural };
     this.cache = cache;
     // Update the indexes before notifying listeners, so that controllers always see them consistent with the cache.
-    cache.subscribe((events) => {
+    this.close = cache.subscribe((events) => {
       for (const [index, groups] of this.#indexes)
         for (const { type, object, previous } of events) {
           if (previous !== undefined) leave(groups, index(as<T>(previous)), previous);
@@ -122,6 +124,10 @@ export class SharedCaches implements Informers {
     const cache = new SharedCache<T>(opened.resource, opened.source);
     this.#caches.set(shape, cache as unknown as SharedCache<Stored>);
     return cache;
+  }
+
+  close(): void {
+    for (const cache of this.#caches.values()) cache.close();
   }
 }
 

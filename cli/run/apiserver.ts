@@ -156,7 +156,7 @@ export async function runApiServer(
     controllers: settings.controllers,
     // Tests that advance the clock rely on a Job's documented second.
     extension: workloads(isEmbedded ? { ...settings, entryPointMs: 1_000 } : settings),
-    ...(memory && { spawnThread: workloadsThread(settings, memory.usage), memoryPressure: memory.pressure }),
+    ...(memory && { thread: workloadsThread(settings, memory.usage), memoryPressure: memory.pressure }),
     kubelets: settings.kubelets,
     tuning: settings.tuning,
     ...(await frontProxyOf(settings, keys)),

@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { Thread } from '../../apiserver/controllers/thread/session.ts';
+import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { heapLimitMib } from '../../io/node/memory.ts';
 import { WORKLOAD_CONTROLLERS } from '../../workloads/names.ts';
 import type { WorkloadSettings } from '../../workloads/workloads.ts';
@@ -13,13 +14,13 @@ export interface WorkloadsData {
   readonly usage: Float64Array;
 }
 
-/** Returns a function that starts a thread for the workloads, or undefined if the settings select none. */
-export function workloadsThread(settings: WorkloadSettings, usage: Float64Array): (() => Thread) | undefined {
+/** Returns the thread for the workloads, or undefined if the settings select none. */
+export function workloadsThread(settings: WorkloadSettings, usage: Float64Array): ApiServerOptions['thread'] {
   const { controllers, simulatedNodes, simulationFile, entryPointMs } = settings;
   if (simulatedNodes === 0 && !WORKLOAD_CONTROLLERS.some((name) => controllers.includes(name))) return undefined;
   const workerData: WorkloadsData = { settings: { controllers, simulatedNodes, simulationFile, entryPointMs }, usage };
   const resourceLimits = { maxOldGenerationSizeMb: heapLimitMib() };
-  return () => {
+  const spawn = (): Thread => {
     const worker = new Worker(new URL('../workloads-worker.js', import.meta.url), {
       name: 'workloads',
       workerData,
@@ -37,4 +38,5 @@ export function workloadsThread(settings: WorkloadSettings, usage: Float64Array)
       terminate: () => void worker.terminate(),
     };
   };
+  return { spawn, isAlwaysUsed: process.env['KEELSON_CONTROLLER_THREAD'] === 'always' };
 }

@@ -11,7 +11,9 @@ import { ObjectsWorkload } from '../../chaos/kubernetes/objects.ts';
 import type { ClusterUnderTest } from '../../chaos/kubernetes/workload.ts';
 import { untilReady } from '../../cli/up/ready.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
-import { Cluster, temporaryFolder } from '../kit/cluster.ts';
+import { Cluster, temporaryFolder, useControllerThread } from '../kit/cluster.ts';
+
+useControllerThread();
 
 /**
  * Kubernetes clients at work while API servers and members are killed: no acknowledged write is lost, no cache is

@@ -193,3 +193,8 @@ export class Kubectl {
     return start(this.#binary, this.#arguments(args));
   }
 }
+
+/** Makes the servers that this test file starts run their workloads as in a large cluster, on a thread of their own. */
+export function useControllerThread(): void {
+  process.env['KEELSON_CONTROLLER_THREAD'] = 'always';
+}

@@ -38,9 +38,17 @@ export class Feeds {
     const definition = catalog.lookup(group, version, plural);
     if (definition === undefined) throw noSuchPath();
     const cache = registry.cache(definition);
-    await cache.ready();
-    if (this.#isClosed || cache.closed.aborted) throw noSuchPath();
     const outbox = this.#outbox;
+    const sendObjects = (objects: readonly CachedObject[]): void => outbox.sendAll(initialState(feed, objects));
+    // The other thread decodes the objects while this one still reads them from the store.
+    outbox.send({ type: 'reset', feed });
+    const stopPreview = cache.preview(sendObjects);
+    await cache.ready().finally(stopPreview);
+    if (this.#isClosed || cache.closed.aborted) throw noSuchPath();
+    if (stopPreview() !== cache.revision) {
+      outbox.send({ type: 'reset', feed });
+      sendObjects(cache.listReadable());
+    }
     let cancelRepeat: (() => void) | undefined;
     const sendState = (): void => {
       const unreadable = this.#unreadableOf(definition);
@@ -49,7 +57,6 @@ export class Feeds {
       cancelRepeat?.();
       if (unreadable.length > 0) cancelRepeat = clock.after(THREAD_LIMITS.unreadableMs, sendState);
     };
-    outbox.sendAll(initialState(feed, cache.listReadable()));
     sendState();
     const stopChanges = cache.subscribe((events) => {
       for (const { type, object, resourceVersion: revision } of events)

@@ -19,6 +19,7 @@ import {
   type GuestMessage,
   type HostBatch,
   type HostMessage,
+  isMirrored,
   type Port,
   pathOfResource,
 } from './protocol.ts';
@@ -30,9 +31,6 @@ export interface GuestOptions {
   readonly clock: Clock;
   readonly random: Random;
 }
-
-/** Built-in resources that are large and that no workload controller reads. They are mirrored only on demand. */
-const UNREAD = ['events', 'customresourcedefinitions'];
 
 /** Runs an extension's controllers on this thread while the server at the other end of `port` leads. */
 export function runGuest(port: Port<HostBatch, GuestBatch>, options: GuestOptions): void {
@@ -94,6 +92,7 @@ class Guest {
       case 'put':
       case 'delete':
       case 'state':
+      case 'reset':
       case 'closed':
         return void this.#feeds.get(message.feed)?.receive(message, body);
       case 'answer': {
@@ -117,9 +116,9 @@ class Guest {
     }
   }
 
-  /** Controllers also read kinds that they do not watch. A kind that cannot be loaded fails only its readers. */
+  /** A kind that cannot be loaded fails only its readers. */
   async #load(): Promise<void> {
-    const wanted = this.#catalog.all().filter((one) => one.builtIn && one.stored && !UNREAD.includes(one.plural));
+    const wanted = this.#catalog.all().filter(isMirrored);
     await Promise.allSettled(wanted.map((resource) => this.#mirror(resource).ready()));
   }
 

@@ -2,6 +2,7 @@ import { Counter, Gauge, type Registry as MetricsRegistry } from 'prom-client';
 import type { Logger } from '../../../io/interfaces.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { Controller } from '../controller.ts';
+import type { QueueSamples } from '../queue-metrics.ts';
 import { THREAD_LIMITS } from './limits.ts';
 import { type HostServices, Session, type Thread } from './session.ts';
 
@@ -42,7 +43,11 @@ export class ControllerThread implements Controller {
       registers,
       collect: () => backlog.set(this.#session?.backlogBytes ?? 0),
     });
-    options.services.queues?.include(async () => this.#session?.samples() ?? {});
+  }
+
+  /** Returns the metrics of the thread's queues. */
+  async samples(): Promise<QueueSamples> {
+    return this.#session?.samples() ?? {};
   }
 
   /** Starts the thread. */
@@ -59,7 +64,7 @@ export class ControllerThread implements Controller {
     void this.#session.ended.then((cause) => this.#restart(cause, startedMs));
   }
 
-  /** Does not wait for the controllers, because the server is ready while they still load a large cluster. */
+  /** Does not wait for the controllers. */
   async start(): Promise<() => Promise<void>> {
     this.#isLeading = true;
     this.#session?.lead();

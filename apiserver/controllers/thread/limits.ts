@@ -1,16 +1,22 @@
 /** Limits of the link between the serving thread and the controllers' thread. */
 export const THREAD_LIMITS = {
+  /**
+   * With this many mirrored objects the controllers move to their own thread. A new cluster has about 300. Starting the
+   * controllers on more would hold the serving thread for tens of milliseconds.
+   */
+  largeObjects: 1_000,
+  sizeCheckMs: 250,
   /** A batch for the controllers' thread is complete at this size. */
   batchBytes: 256 * 1024,
   /** Number of batches that may be unacknowledged. Further messages wait on the serving thread. */
-  openBatches: 4,
+  openBatches: 16,
   /** A thread for which this many bytes of changes wait is restarted. Initial states do not count. */
   backlogBytes: 256 * 1024 * 1024,
   /** A thread that acknowledges no batch during this many consecutive checks is restarted. */
   silentChecks: 12,
   checkMs: 10_000,
   /** Number of the controllers' messages that the serving thread starts to process before it serves other work. */
-  messagesPerTurn: 24,
+  messagesPerTurn: 64,
   /** The delay before a thread is restarted. It doubles unless the thread has run for the longest delay. */
   firstRestartMs: 100,
   longestRestartMs: 30_000,

@@ -24,7 +24,7 @@ export interface MirrorOptions {
 /** A copy of one watch cache on the controllers' thread. Its objects are decoded, and have no managedFields. */
 export class Mirror implements ObjectSource {
   readonly #options: MirrorOptions;
-  readonly #objects = new ObjectsByPath<MirroredObject>();
+  #objects = new ObjectsByPath<MirroredObject>();
   /** The latest object of each owner, by the owner's uid. */
   readonly #models = new Map<string, KubeObject>();
   readonly #subscribers = new Set<(events: readonly EncodedEvent[]) => void>();
@@ -117,6 +117,10 @@ export class Mirror implements ObjectSource {
   receive(message: FeedMessage, body: Buffer): void {
     if (message.type === 'closed') {
       this.#closed.abort();
+      return;
+    }
+    if (message.type === 'reset') {
+      this.#objects = new ObjectsByPath();
       return;
     }
     if (message.type === 'state') this.#unreadable = message.unreadable;

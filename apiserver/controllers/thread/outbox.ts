@@ -60,13 +60,16 @@ export class Outbox {
     this.#backlogBytes = 0;
   }
 
+  get #maySend(): boolean {
+    return this.#waiting.length > 0 && this.#openBatches < THREAD_LIMITS.openBatches;
+  }
+
   #schedule(): void {
-    if (this.#isScheduled || this.#waiting.length === 0 || this.#openBatches >= THREAD_LIMITS.openBatches) return;
+    if (this.#isScheduled || !this.#maySend) return;
     this.#isScheduled = true;
     void this.#clock.turn().then(() => {
       this.#isScheduled = false;
-      if (!this.#isClosed) this.#sendBatch();
-      this.#schedule();
+      while (this.#maySend) this.#sendBatch();
     });
   }
 

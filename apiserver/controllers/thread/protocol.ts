@@ -41,6 +41,8 @@ export type FeedMessage = { readonly feed: number } & (
   | /** The body is the object as it is served. */ { readonly type: 'put' | 'delete'; readonly revision: number }
   /** Follows the initial objects, and each gap in the changes. */
   | { readonly type: 'state'; readonly revision: number; readonly unreadable: readonly UnreadableObject[] }
+  /** Discards the objects of an initial state that was not completed. */
+  | { readonly type: 'reset' }
   | { readonly type: 'closed' }
 );
 
@@ -117,5 +119,12 @@ export function errorFrom({ message, stack, status }: Failure): Error {
   if (status !== undefined) return new ApiError(status.code, status.reason, message, status.details);
   return Object.assign(new Error(message), stack === undefined ? {} : { stack });
 }
+
+/** Built-in resources that are large and that no workload controller reads. They are mirrored only on demand. */
+const UNREAD = ['events', 'customresourcedefinitions'];
+
+/** Reports whether a resource is loaded before the controllers start. They also read kinds that they do not watch. */
+export const isMirrored = ({ builtIn, stored, plural }: Pick<KindFacts, 'builtIn' | 'stored' | 'plural'>): boolean =>
+  builtIn && stored && !UNREAD.includes(plural);
 
 export const pathOfResource = ({ group, version, plural }: ResourceName): string => `${group}/${version}/${plural}`;

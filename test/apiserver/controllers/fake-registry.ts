@@ -21,6 +21,7 @@ import { echoServices } from '../services.ts';
 
 /** A watch cache filled by hand. */
 export class FakeCache implements ResourceCache {
+  readonly preview = () => () => undefined;
   readonly #objects = new Map<string, CachedObject>();
   readonly #listeners = new Set<(events: readonly CacheEvent[]) => void>();
   revision = 1;

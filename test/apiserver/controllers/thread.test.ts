@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { EventEmitter } from 'node:events';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
@@ -8,7 +7,6 @@ import type { ApiClient } from '../../../apiserver/client/api-client.ts';
 import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { atStart } from '../../../apiserver/client/watches.ts';
-import { runGuest } from '../../../apiserver/controllers/thread/guest.ts';
 import { THREAD_LIMITS } from '../../../apiserver/controllers/thread/limits.ts';
 import { Outbox } from '../../../apiserver/controllers/thread/outbox.ts';
 import type { HostBatch } from '../../../apiserver/controllers/thread/protocol.ts';
@@ -16,11 +14,11 @@ import type { Thread } from '../../../apiserver/controllers/thread/session.ts';
 import { shareValues } from '../../../apiserver/controllers/thread/shared-values.ts';
 import { at, type Json } from '../../../apiserver/scheme/json.ts';
 import { machineClock } from '../../../cli/run/machine.ts';
-import { nodeRandom } from '../../../io/node/random.ts';
 import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
 import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
+import { sharedThread } from '../kit/thread.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const WAIT = { timeoutMs: 60_000, everyMs: 10 };
@@ -40,27 +38,22 @@ describe('controllers on another thread', () => {
   let run: Run;
 
   function spawnThread(): Thread {
-    const [host, guest] = [new EventEmitter(), new EventEmitter()];
-    const portTo = (own: EventEmitter, other: EventEmitter) => ({
-      on: own.on.bind(own),
-      postMessage: (batch: unknown) => void setImmediate(() => other.emit('message', structuredClone(batch))),
-    });
-    const exit = (cause?: Error): void => {
-      guest.removeAllListeners();
-      host.emit('exit', cause);
-    };
     const controllers = (client: ApiClient) => {
-      const crash = (): void => exit(new Error('crashed'));
+      const crash = (): void => thread.exit(new Error('crashed'));
       const reconcile = async (_: unknown, tools: Tools): Promise<void> => void runs.push({ client, tools, crash });
       return [{ record: defineController({ name: 'probe', component: 'probe', watches: [atStart], reconcile }) }];
     };
-    runGuest(portTo(guest, host), { extension: { controllers }, clock: machineClock, random: nodeRandom });
-    return { port: portTo(host, guest), exited: new Promise((done) => host.once('exit', done)), terminate: exit };
+    const thread = sharedThread({ controllers });
+    return thread;
   }
 
   before(async () => {
     const error = ({ err }: { err?: unknown }, message: string): void => void errors.push(`${message}: ${err}`);
-    server = await startWholeServer({ kv, spawnThread, logger: { info() {}, warn() {}, error } });
+    server = await startWholeServer({
+      kv,
+      thread: { spawn: spawnThread, isAlwaysUsed: true },
+      logger: { info() {}, warn() {}, error },
+    });
     run = await eventually('the controller runs', async () => runs[0], WAIT);
   });
   after(() => server.close());

@@ -43,7 +43,7 @@ export async function startWholeServer(
     Pick<
       ApiServerOptions,
       | 'controllers'
-      | 'spawnThread'
+      | 'thread'
       | 'memoryPressure'
       | 'logger'
       | 'runtimeConfig'
@@ -114,7 +114,7 @@ export async function startWholeServer(
     ...(wanted.tuning === undefined ? {} : { tuning: wanted.tuning }),
     controllers: wanted.controllers ?? [],
     extension: workloads({ controllers: wanted.controllers ?? [], simulatedNodes: wanted.simulatedNodes ?? 0 }),
-    spawnThread: wanted.spawnThread,
+    thread: wanted.thread,
     memoryPressure: wanted.memoryPressure,
     logger: wanted.logger ?? quiet,
   });

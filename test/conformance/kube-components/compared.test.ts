@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { Cluster, client, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
+import { Cluster, client, Kubectl, temporaryFolder, useControllerThread } from '../../kit/cluster.ts';
 import { eventually, type Running } from '../../kit/process.ts';
 import { SCENARIOS, type Scenario } from './compared-scenarios.ts';
 import { leaderOf, SKIP, startControllerManager, startScheduler } from './kit.ts';
+
+useControllerThread();
 
 /**
  * The same workflows on two clusters: one with Keelson's own controllers and scheduler, one with the unmodified
