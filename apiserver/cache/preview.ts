@@ -33,5 +33,6 @@ export class Preview {
 
   end(): void {
     this.#pages = undefined;
+    this.#listeners.clear();
   }
 }

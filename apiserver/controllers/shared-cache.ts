@@ -107,7 +107,7 @@ type OpenKind = (
 
 /** The shared caches of one thread, by kind. */
 export class SharedCaches implements Informers {
-  readonly #open: OpenKind;
+  #open: OpenKind;
   readonly #caches = new Map<Shape<unknown>, SharedCache<Stored>>();
 
   constructor(open: OpenKind) {
@@ -126,8 +126,11 @@ export class SharedCaches implements Informers {
     return cache;
   }
 
+  /** From now on no kind is served, so every read and write of a controller fails. */
   close(): void {
     for (const cache of this.#caches.values()) cache.close();
+    this.#caches.clear();
+    this.#open = () => undefined;
   }
 }
 

@@ -1,5 +1,6 @@
 import { KINDS } from '../../api/kinds.ts';
 import type { CachedObject, ResourceCache } from '../../cache/types.ts';
+import { failureOf } from '../../client/calls.ts';
 import { noSuchPath } from '../../errors.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import { parseObjectPath, resourcePrefix } from '../../store/keys.ts';
@@ -39,15 +40,11 @@ export class Feeds {
     if (definition === undefined) throw noSuchPath();
     const cache = registry.cache(definition);
     const outbox = this.#outbox;
-    const sendObjects = (objects: readonly CachedObject[]): void => outbox.sendAll(initialState(feed, objects));
-    // The other thread decodes the objects while this one still reads them from the store.
-    outbox.send({ type: 'reset', feed });
-    const stopPreview = cache.preview(sendObjects);
-    await cache.ready().finally(stopPreview);
+    const previewed = await this.#sendWhileFilling(feed, cache);
     if (this.#isClosed || cache.closed.aborted) throw noSuchPath();
-    if (stopPreview() !== cache.revision) {
+    if (previewed !== cache.revision) {
       outbox.send({ type: 'reset', feed });
-      sendObjects(cache.listReadable());
+      outbox.sendAll(initialState(feed, cache.listReadable()));
     }
     let cancelRepeat: (() => void) | undefined;
     const sendState = (): void => {
@@ -86,6 +83,27 @@ export class Feeds {
     this.#isClosed = true;
     this.#stopKinds();
     for (const { stop } of this.#feeds.values()) stop();
+  }
+
+  /**
+   * Lets the other thread decode the objects while this one reads them from the store, however long that takes. Returns
+   * their revision if they were the whole state. Errors: those of `ready`, once no more objects arrive.
+   */
+  async #sendWhileFilling(feed: number, cache: ResourceCache): Promise<number | undefined> {
+    let pages = 0;
+    const stop = cache.preview((objects) => {
+      pages++;
+      this.#outbox.sendAll(initialState(feed, objects));
+    });
+    for (;;) {
+      const before = pages;
+      const failure = await failureOf(cache.ready());
+      if (failure === undefined) return stop();
+      if (pages > before) continue;
+      stop();
+      this.#outbox.send({ type: 'reset', feed });
+      throw failure;
+    }
   }
 
   #unreadableOf(definition: ResourceDefinition): readonly UnreadableObject[] {

@@ -20,7 +20,7 @@ export const THREAD_LIMITS = {
   /** The delay before a thread is restarted. It doubles unless the thread has run for the longest delay. */
   firstRestartMs: 100,
   longestRestartMs: 30_000,
-  /** A thread that has not stopped its controllers after this time is terminated. */
+  /** Controllers that have not stopped after this time are cut off, and their own thread is terminated. */
   resignMs: 10_000,
   /** A scrape waits this long for the thread's metrics, and then reports the previous ones. */
   metricsMs: 500,

@@ -1,6 +1,6 @@
 import { Registry as MetricsRegistry } from 'prom-client';
 import type { Logger } from '../../../io/interfaces.ts';
-import { every, untilAborted } from '../../../io/timers.ts';
+import { every, sleep, untilAborted } from '../../../io/timers.ts';
 import type { ApiClient, Extension } from '../../client/api-client.ts';
 import type { CachePool } from '../../registry/cache-pool.ts';
 import type { Controller } from '../controller.ts';
@@ -43,13 +43,18 @@ export class Placement implements Controller {
     this.#options = options;
     this.#queues = new QueueMetrics(new MetricsRegistry(), services.clock);
     services.queues?.include(() => (this.#isLarge ? thread : this.#queues).samples());
-    // A standby needs these caches to notice the size, so that its thread is loaded before it takes over.
-    for (const plural of ['nodes', 'pods']) {
-      const definition = services.catalog.lookup('', 'v1', plural);
-      if (definition !== undefined) services.registry.cache(definition);
-    }
     this.#stopChecks = every(services.clock, THREAD_LIMITS.sizeCheckMs, () => this.#checkSize());
     this.#checkSize();
+    // With these caches a standby notices the size too, and a starting server notices it before they are filled.
+    let read = 0;
+    for (const plural of ['nodes', 'pods']) {
+      const definition = services.catalog.lookup('', 'v1', plural);
+      if (definition === undefined) continue;
+      services.registry.cache(definition).preview((objects) => {
+        read += objects.length;
+        if (read >= options.largeObjects) this.#startThread();
+      });
+    }
   }
 
   /** Does not wait for the controllers, because the server is ready while they still load a large cluster. */
@@ -92,20 +97,24 @@ export class Placement implements Controller {
     );
   }
 
-  /** The controllers get indexes of their own, which end with them. */
+  /** The controllers get their own view of the caches. Closing it drops its indexes, and fails work that is late. */
   async #runHere(signal: AbortSignal): Promise<void> {
     const { extension, client, services: shared } = this.#options;
     const caches = localCaches(shared.registry, shared.catalog);
     const services = { ...shared, caches, queues: this.#queues };
-    let stop: (() => Promise<void>) | undefined;
+    let stop = async (): Promise<void> => undefined;
     const start = async (): Promise<void> => {
       const controllers = extension.controllers({ ...client, informers: caches });
       stop = await startControllers(controllers.map((one) => extensionController(one, services)));
     };
-    const onFailure = (error: unknown): void => services.onError('starting the controllers', error);
+    const onFailure = (error: unknown): void => services.onError('starting or stopping the controllers', error);
     await untilDone(start, { clock: services.clock, signal, onFailure });
     await untilAborted(signal);
-    await stop?.();
+    const stopped = new AbortController();
+    void stop()
+      .catch(onFailure)
+      .finally(() => stopped.abort());
+    await sleep(services.clock, THREAD_LIMITS.resignMs, stopped.signal);
     caches.close();
   }
 

@@ -5,7 +5,7 @@ import type { ApiClient } from '../../../apiserver/client/api-client.ts';
 import { THREAD_LIMITS } from '../../../apiserver/controllers/thread/limits.ts';
 import { STORE_LIMITS } from '../../../apiserver/store/limits.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import type { RangeRequest, RangeResponse } from '../../../proto/gen/etcd.ts';
+import type { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from '../../../proto/gen/etcd.ts';
 import { workloads } from '../../../workloads/workloads.ts';
 import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
@@ -60,6 +60,30 @@ it('controllers move to their thread when the cluster grows, and continue their 
   const pods = await server.send('GET', '/api/v1/pods');
   assert.deepEqual([clients.length, pods.body.items.length], [1, 6]);
   assert.equal(await eventually('the queue is exported', async () => (await count(depth)) || undefined, WAIT), 1);
+});
+
+it('a write that hangs does not keep the controllers from moving, and its controller writes no more', async (t) => {
+  const waiting: (() => void)[] = [];
+  let creations = 0;
+  class HangingKv extends MemoryKv {
+    override async txn(request: TxnRequest): Promise<TxnResponse> {
+      const isPod = request.success.some(
+        ({ request: op }) => op?.case === 'requestPut' && op.requestPut.key.startsWith('/registry/pods/'),
+      );
+      if (isPod && ++creations === 1) await new Promise<void>((resolve) => waiting.push(resolve));
+      return super.txn(request);
+    }
+  }
+  const kv = new HangingKv();
+  const { server, replicate } = await start(t, kv);
+  const replicated = replicate('late');
+  const release = await eventually('the first creation hangs', async () => waiting[0], WAIT);
+  addSecrets(kv, THREAD_LIMITS.largeObjects);
+  await replicated;
+  release();
+  const events = '/api/v1/events?fieldSelector=reason=SuccessfulDelete';
+  await eventually('the late Pod is surplus', async () => (await server.send('GET', events)).body.items[0], WAIT);
+  assert.equal(creations, 4);
 });
 
 it('controllers of a cluster that is already large start on their thread', async (t) => {
