@@ -21,7 +21,7 @@ test('Pods start by priority, then in their order of arrival, and overtake a bac
   assert.deepEqual(started.splice(0).slice(0, 3), ['first', 'second', 'p0']);
   queue.push([pod('urgent', 9)]);
   for (const name of ['p0', 'p1', 'p2', 'p3']) queue.finish(key(name));
-  assert.deepEqual(started, ['urgent', 'p126', 'p127', 'low']);
+  assert.deepEqual(started, ['urgent', `p${backlog.length - 2}`, `p${backlog.length - 1}`, 'low']);
 });
 
 test('a Pod that changes during an attempt gets one more', () => {
