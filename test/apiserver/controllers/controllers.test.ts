@@ -196,6 +196,9 @@ describe('a namespace that is deleted', () => {
       'Some resources are remaining: configmaps. has 1 resource instances',
     );
     assert.equal(condition('NamespaceDeletionDiscoveryFailure')?.['status'], 'False');
+    await cluster.registry.create(maps, 'a', { metadata: { name: 'late' } });
+    await eventually(() => cluster.registry.cache(maps).get('a', 'late') === undefined, 'another pass');
+    assert.equal(cluster.registry.writes.filter((write) => write === 'delete configmaps a/held').length, 1);
     await cluster.registry.update(maps, 'a', 'held', (now) => ({
       ...now,
       metadata: { ...now?.metadata, finalizers: [] },

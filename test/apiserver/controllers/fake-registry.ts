@@ -13,6 +13,7 @@ import type { DeleteOptions, Registry, WriteOptions } from '../../../apiserver/r
 import type { Subresource } from '../../../apiserver/registry/subresource.ts';
 import { applySchemaDefaults } from '../../../apiserver/scheme/decode.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
+import { encodeServed } from '../../../apiserver/store/served-bytes.ts';
 import type { Random } from '../../../base/random.ts';
 import { machineClock } from '../../../cli/run/machine.ts';
 import type { Clock } from '../../../io/interfaces.ts';
@@ -97,7 +98,7 @@ export class FakeCache implements ResourceCache {
       name,
       path: `${namespace}/${name}`,
       resourceVersion: this.revision,
-      bytes: Buffer.from(JSON.stringify(object)),
+      bytes: encodeServed({ kind: '', apiVersion: '', ...object }),
       labels: {},
       bodyStart: 0,
       object: () => object,
