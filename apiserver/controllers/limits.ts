@@ -50,8 +50,7 @@ export const CONTROLLER_LIMITS = {
   ownWritesMs: 10_000,
   /** Maximum number of queued events. Further ones are dropped. */
   waitingEvents: 2_000,
-  /** Few, so that events take little of a busy server. client-go writes one at a time for each component. */
-  eventConcurrency: 2,
+  eventConcurrency: 4,
   /** Events whose repetitions are counted. */
   rememberedEvents: 4_096,
   /** This many similar events about an object within this time are combined. Source: client-go tools/record. */

@@ -1,8 +1,8 @@
 /** Limits of the link between the serving thread and the controllers' thread. */
 export const THREAD_LIMITS = {
   /**
-   * With this many mirrored objects the controllers move to their own thread. A new cluster has about 300. Starting the
-   * controllers on more would hold the serving thread for tens of milliseconds.
+   * With this many mirrored objects the controllers move to their own thread. Starting the controllers on more
+   * would hold the serving thread for tens of milliseconds.
    */
   largeObjects: 1_000,
   sizeCheckMs: 250,
