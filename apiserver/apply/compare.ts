@@ -2,7 +2,7 @@ import { sameJson } from '../patch/json-patch.ts';
 import { emptyAt } from '../scheme/empty-lists.ts';
 import { isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
-import { type FieldSet, fieldSet, insert, isEmpty, NO_FIELDS } from './field-set.ts';
+import { type FieldSet, fieldSet, insert, isEmpty, NO_FIELDS, nodeFor } from './field-set.ts';
 import {
   type Form,
   fieldSchema,
@@ -40,7 +40,7 @@ export const isSame = ({ removed, modified, added }: Comparison): boolean =>
 function wholeSet(schema: Schema, value: Json): FieldSet {
   const form = formOf(value) ?? formBySchema(schema);
   if (isAtomic(schema, form) || isBare(value)) return NO_FIELDS;
-  const set: { [element: PathElement]: FieldSet } = { '.': NO_FIELDS };
+  const set = nodeFor(isObject(value) ? 'f:' : 'k:', true);
   if (isObject(value)) {
     for (const name in value) {
       const inner = value[name];

@@ -16,6 +16,17 @@ export const NO_FIELDS: FieldSet = Object.freeze({});
 const LEAF: FieldSet = NO_FIELDS;
 const SELF = '.';
 
+/**
+ * Returns a new node for children like `element`, which is itself in the set if it `isMember`. The names of list items
+ * are data, such as addresses. As properties of a plain object each would add a hidden class, and a few thousand of
+ * those slow down every `{}` in the process, so their nodes are hash tables.
+ */
+export function nodeFor(element: PathElement, isMember: boolean): Building {
+  const node: Building = element[0] === 'f' ? {} : Object.setPrototypeOf(Object.create(null), Object.prototype);
+  if (isMember) node[SELF] = LEAF;
+  return node;
+}
+
 /** Sets with many elements. V8 lists all keys of a large object even to find its first one. */
 const large = new WeakSet<FieldSet>();
 const LARGE_ELEMENTS = 64;
@@ -29,10 +40,6 @@ export function isEmpty(set: FieldSet): boolean {
 }
 
 const isMember = (node: FieldSet): boolean => node[SELF] !== undefined || isEmpty(node);
-const hasChildren = (node: FieldSet): boolean => {
-  for (const element in node) if (element !== SELF) return true;
-  return false;
-};
 
 /** Returns a set of these paths; the empty path is in no set. */
 export function fieldSet(...paths: readonly (readonly PathElement[])[]): FieldSet {
@@ -52,7 +59,7 @@ export function insert(set: FieldSet, path: readonly PathElement[], inner: Field
     const element = path[i] as PathElement;
     const next = node[element];
     // A field that was in the set by itself stays in it when it gets others below it.
-    if (next === undefined || next === LEAF) node[element] = next === LEAF ? { [SELF]: LEAF } : {};
+    if (next === undefined || next === LEAF) node[element] = nodeFor(path[i + 1] as PathElement, next === LEAF);
     node = node[element] as Building;
   }
   const element = path[last];
@@ -87,7 +94,7 @@ export const hasMember = (set: FieldSet, element: PathElement): boolean => {
 export function union(a: FieldSet, b: FieldSet): FieldSet {
   if (a === b || isEmpty(b)) return a;
   if (isEmpty(a)) return b;
-  return mergeChildren(a, b, {});
+  return mergeChildren(a, b, false);
 }
 
 /** The union of many sets. Adding them one by one would copy the growing result each time. */
@@ -97,19 +104,18 @@ export function unionOf(sets: readonly FieldSet[]): FieldSet {
   return union(unionOf(sets.slice(0, half)), unionOf(sets.slice(half)));
 }
 
-function mergeChildren(a: FieldSet, b: FieldSet, out: Building): FieldSet {
+function mergeChildren(a: FieldSet, b: FieldSet, isInSet: boolean): FieldSet {
+  let out: Building | undefined;
   for (const element in a) {
     if (element === SELF) continue;
     const [left, right] = [a[element] as FieldSet, b[element]];
-    out[element] = right === undefined || right === left ? left : unionNodes(left, right);
+    (out ??= nodeFor(element, isInSet))[element] =
+      right === undefined || right === left ? left : mergeChildren(left, right, isMember(left) || isMember(right));
   }
-  for (const element in b) if (element !== SELF && a[element] === undefined) out[element] = b[element] as FieldSet;
-  return out;
-}
-
-function unionNodes(a: FieldSet, b: FieldSet): FieldSet {
-  if (isEmpty(a) && isEmpty(b)) return LEAF;
-  return mergeChildren(a, b, isMember(a) || isMember(b) ? { [SELF]: LEAF } : {});
+  for (const element in b)
+    if (element !== SELF && a[element] === undefined)
+      (out ??= nodeFor(element, isInSet))[element] = b[element] as FieldSet;
+  return out ?? LEAF;
 }
 
 /** Reports whether everything in `b` is in `a` too. */
@@ -147,41 +153,37 @@ export function overlaps(a: FieldSet, b: FieldSet): boolean {
   return false;
 }
 
-export const intersection = (a: FieldSet, b: FieldSet): FieldSet => (overlaps(a, b) ? common(a, b, {}) : NO_FIELDS);
+export const intersection = (a: FieldSet, b: FieldSet): FieldSet =>
+  overlaps(a, b) ? (common(a, b, false) ?? NO_FIELDS) : NO_FIELDS;
 
-function common(a: FieldSet, b: FieldSet, out: Building): FieldSet {
+/** Returns undefined if nothing is left of the node. */
+function common(a: FieldSet, b: FieldSet, isInSet: boolean): FieldSet | undefined {
+  let out: Building | undefined;
   for (const element in a) {
     const [left, right] = [a[element] as FieldSet, b[element]];
     if (element === SELF || right === undefined) continue;
-    const both = isMember(left) && isMember(right);
-    const inner = common(left, right, both ? { [SELF]: LEAF } : {});
-    if (hasChildren(inner)) out[element] = inner;
-    else if (both) out[element] = LEAF;
+    const inner = common(left, right, isMember(left) && isMember(right));
+    if (inner !== undefined) (out ??= nodeFor(element, isInSet))[element] = inner;
   }
-  return out;
+  return out ?? (isInSet ? LEAF : undefined);
 }
 
 /** Returns the paths that are in `a` and not in `b`; with `whole`, a field in `b` also removes all fields below it. */
 export function difference(a: FieldSet, b: FieldSet, { whole = false }: { readonly whole?: boolean } = {}): FieldSet {
-  return (whole ? isEmpty(a) || isEmpty(b) : !overlaps(a, b)) ? a : without(a, b, whole, {});
+  return (whole ? isEmpty(a) || isEmpty(b) : !overlaps(a, b)) ? a : (without(a, b, whole, false) ?? NO_FIELDS);
 }
 
-function without(a: FieldSet, b: FieldSet, whole: boolean, out: Building): FieldSet {
+/** Returns undefined if nothing is left of the node. */
+function without(a: FieldSet, b: FieldSet, whole: boolean, isInSet: boolean): FieldSet | undefined {
+  let out: Building | undefined;
   for (const element in a) {
-    if (element === SELF) continue;
     const [left, right] = [a[element] as FieldSet, b[element]];
-    if (right === undefined) {
-      out[element] = left;
-      continue;
-    }
-    const isTaken = isMember(right);
-    if (isTaken && whole) continue;
-    const stays = isMember(left) && !isTaken;
-    const inner = without(left, right, whole, stays ? { [SELF]: LEAF } : {});
-    if (hasChildren(inner)) out[element] = inner;
-    else if (stays) out[element] = LEAF;
+    const isTaken = right !== undefined && isMember(right);
+    if (element === SELF || (isTaken && whole)) continue;
+    const inner = right === undefined ? left : without(left, right, whole, isMember(left) && !isTaken);
+    if (inner !== undefined) (out ??= nodeFor(element, isInSet))[element] = inner;
   }
-  return out;
+  return out ?? (isInSet ? LEAF : undefined);
 }
 
 /** Yields every path in the set: a level's own paths first, then those below them, each in element order. */
@@ -206,13 +208,12 @@ export const pathText = (path: readonly PathElement[]): string => path.map(eleme
 
 /** Returns the set with its elements in the order in which they are stored and shown. */
 export function sorted(set: FieldSet): FieldSet {
-  if (isEmpty(set)) return LEAF;
   // Shared sets are already sorted, including their subsets.
   if (Object.isFrozen(set)) return set;
-  const out: Building = {};
-  if (set[SELF] !== undefined) out[SELF] = LEAF;
-  for (const element of elementsOf(set)) out[element] = sorted(set[element] as FieldSet);
-  return out;
+  let out: Building | undefined;
+  for (const element of elementsOf(set))
+    (out ??= nodeFor(element, set[SELF] !== undefined))[element] = sorted(set[element] as FieldSet);
+  return out ?? LEAF;
 }
 
 /** Parses an external set, skipping elements of unknown types. Errors: SyntaxError. */
@@ -224,17 +225,13 @@ export function readFieldSet(value: Json | undefined): FieldSet {
 }
 
 function readNode(value: JsonObject): FieldSet {
-  const out: Building = {};
+  let out: Building | undefined;
   for (const name in value) {
-    if (name === SELF) {
-      out[SELF] = LEAF;
-      continue;
-    }
-    const element = readElement(name);
+    const element = name === SELF ? undefined : readElement(name);
     const inner = value[name];
     if (element === undefined) continue;
     if (!isObject(inner) && inner !== null) throw new SyntaxError(`${JSON.stringify(name)} has no set below it`);
-    out[element] = inner === null ? LEAF : readNode(inner);
+    (out ??= nodeFor(element, Object.hasOwn(value, SELF)))[element] = inner === null ? LEAF : readNode(inner);
   }
-  return hasChildren(out) ? out : LEAF;
+  return out ?? LEAF;
 }
