@@ -57,9 +57,11 @@ export function systemSecrets(catalog: Catalog, registry: Registry): (name: stri
 
 /** Returns the lookup of built-in objects for admission. */
 export function clusterObjects(catalog: Catalog, registry: Registry): ClusterObjects {
+  const names = new Map<string, readonly string[]>();
   const definitionOf = (kind: string): ResourceDefinition | undefined => {
-    const [plural = '', ...group] = kind.split('.');
-    return catalog.lookup(group.join('.'), 'v1', plural);
+    if (!names.has(kind)) names.set(kind, kind.split(/\.(.*)/));
+    const [plural = '', group = ''] = names.get(kind) ?? [];
+    return catalog.lookup(group, 'v1', plural);
   };
   return {
     async find<T>(kind: string, namespace: string, name: string): Promise<T | undefined> {

@@ -1,3 +1,4 @@
+import { endpointOf } from './object-of.ts';
 import type { Admission, AdmissionPlugin, AdmissionRequest } from './plugin.ts';
 import { Reinvocation } from './reinvocation.ts';
 import { type AdmissionTimers, NO_TIMERS } from './timers.ts';
@@ -10,11 +11,12 @@ export function admissionChain(plugins: readonly AdmissionPlugin[], timers: Admi
   const run = async (method: 'mutate' | 'validate', request: AdmissionRequest, again?: Reinvocation): Promise<void> => {
     const type = method === 'mutate' ? 'admit' : 'validate';
     const { operation } = request;
+    const endpoint = endpointOf(request);
     const startedMs = timers.nowMs();
     let lastMs = startedMs;
     do {
       for (const plugin of plugins) {
-        if (plugin[method] === undefined) continue;
+        if (plugin[method] === undefined || plugin.endpoints?.includes(endpoint) === false) continue;
         try {
           await plugin[method](request);
         } catch (error) {

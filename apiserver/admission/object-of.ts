@@ -3,18 +3,22 @@ import type { Container } from '../api/core/pod-spec/containers.ts';
 import type { PodSpec } from '../api/core/pod-spec/pod-spec.ts';
 import type { AdmissionRequest } from './plugin.ts';
 
+const resourceOf = ({ definition: { group, plural } }: AdmissionRequest): string =>
+  group === '' ? plural : `${plural}.${group}`;
+
+/** Returns the name of the request's endpoint: `pods/status`, `ingresses.networking.k8s.io`. */
+export const endpointOf = (request: AdmissionRequest): string =>
+  request.subresource === '' ? resourceOf(request) : `${resourceOf(request)}/${request.subresource}`;
+
 /**
  * Reports whether the request is about this resource itself, not about a subresource: `pods`,
  * `ingresses.networking.k8s.io`.
  */
-export function concerns(
-  { definition, subresource }: AdmissionRequest,
+export const concerns = (
+  request: AdmissionRequest,
   resource: string,
   subresources: readonly string[] = [''],
-): boolean {
-  const { group, plural } = definition;
-  return resource === (group === '' ? plural : `${plural}.${group}`) && subresources.includes(subresource);
-}
+): boolean => resource === resourceOf(request) && subresources.includes(request.subresource);
 
 /**
  * Returns the typed new and old object of a request for `resource`, or undefined for another resource or a deletion.

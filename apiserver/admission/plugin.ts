@@ -36,6 +36,11 @@ export interface AdmissionRequest {
 /** One plugin of the chain. It rejects a request by throwing ApiError (403 Forbidden by default). */
 export interface AdmissionPlugin {
   readonly name: string;
+  /**
+   * The only endpoints whose requests the plugin acts on, such as `pods`, `pods/resize` or `ingresses.networking.k8s.io`.
+   * The chain skips it for others. Default: all.
+   */
+  readonly endpoints?: readonly string[];
   mutate?(request: AdmissionRequest): Promise<void>;
   validate?(request: AdmissionRequest): Promise<void>;
 }

@@ -18,6 +18,7 @@ type Authorizer = AdmissionServices['authorizer'];
 /** Approving needs the verb `approve` on the signer: the right to write /approval alone is not enough. */
 export const certificateApproval = ({ authorizer }: Pick<AdmissionServices, 'authorizer'>): AdmissionPlugin => ({
   name: 'CertificateApproval',
+  endpoints: [`${REQUESTS}/approval`],
   async validate(request) {
     if (request.operation !== 'UPDATE' || !concerns(request, REQUESTS, ['approval'])) return;
     await demand(authorizer, request, 'approve');
@@ -27,6 +28,7 @@ export const certificateApproval = ({ authorizer }: Pick<AdmissionServices, 'aut
 /** Issuing a certificate, or reporting a failure, needs the verb `sign` on the signer. */
 export const certificateSigning = ({ authorizer }: Pick<AdmissionServices, 'authorizer'>): AdmissionPlugin => ({
   name: 'CertificateSigning',
+  endpoints: [`${REQUESTS}/status`],
   async validate(request) {
     const change = changeOf<CertificateSigningRequest>(request, REQUESTS, ['status']);
     if (request.operation !== 'UPDATE' || change === undefined) return;
@@ -54,6 +56,7 @@ const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client';
 /** Rejects requests for client certificates of the group system:masters, which may do everything. */
 export const certificateSubjectRestriction: AdmissionPlugin = {
   name: 'CertificateSubjectRestriction',
+  endpoints: [REQUESTS],
   async validate(request) {
     const spec = changeOf<CertificateSigningRequest>(request, REQUESTS)?.object.spec;
     if (request.operation !== 'CREATE' || spec?.signerName !== CLIENT_SIGNER) return;

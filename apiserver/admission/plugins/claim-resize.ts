@@ -14,6 +14,7 @@ import type { AdmissionServices } from '../services.ts';
 export function persistentVolumeClaimResize({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'PersistentVolumeClaimResize',
+    endpoints: ['persistentvolumeclaims'],
     async validate(request) {
       const change = changeOf<PersistentVolumeClaim>(request, 'persistentvolumeclaims');
       if (request.operation !== 'UPDATE' || change?.old === undefined) return;

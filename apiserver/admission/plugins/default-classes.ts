@@ -11,6 +11,7 @@ import type { AdmissionServices } from '../services.ts';
 export function defaultStorageClass({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'DefaultStorageClass',
+    endpoints: ['persistentvolumeclaims'],
     async mutate(request) {
       const claim =
         request.operation === 'CREATE'
@@ -29,6 +30,7 @@ export function defaultStorageClass({ objects }: Pick<AdmissionServices, 'object
 export function defaultIngressClass({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'DefaultIngressClass',
+    endpoints: ['ingresses.networking.k8s.io'],
     async mutate(request) {
       const ingress =
         request.operation === 'CREATE' ? changeOf<Ingress>(request, 'ingresses.networking.k8s.io')?.object : undefined;

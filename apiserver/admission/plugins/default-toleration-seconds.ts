@@ -14,6 +14,7 @@ export function defaultTolerationSeconds({ settings }: Pick<AdmissionServices, '
   ] as const;
   return {
     name: 'DefaultTolerationSeconds',
+    endpoints: ['pods'],
     async mutate(request) {
       const spec = changeOf<Pod>(request, 'pods')?.object.spec;
       if (spec === undefined) return;

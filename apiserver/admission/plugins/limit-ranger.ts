@@ -19,6 +19,7 @@ export function limitRanger({ objects }: Pick<AdmissionServices, 'objects'>): Ad
   const rangesOf = ({ namespace }: AdmissionRequest) => objects.list<LimitRange>('limitranges', namespace);
   return {
     name: 'LimitRanger',
+    endpoints: ['pods', 'pods/resize', 'persistentvolumeclaims'],
     async mutate(request) {
       const pod = limitedPod(request);
       if (pod === undefined || isBeingDeleted(request)) return;

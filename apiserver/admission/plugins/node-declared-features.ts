@@ -29,6 +29,7 @@ const NEEDED: readonly (readonly [feature: string, by: (next: Pod, old: Pod) => 
 export function nodeDeclaredFeatures({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'NodeDeclaredFeatureValidator',
+    endpoints: ['pods', 'pods/resize'],
     async validate(request) {
       const change = changeOf<Pod>(request, 'pods', ['', 'resize']);
       const { object, old } = change ?? {};

@@ -13,6 +13,7 @@ import type { AdmissionServices } from '../services.ts';
 export function podResizeValidator({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'PodResizeValidator',
+    endpoints: ['pods/resize'],
     async validate(request) {
       const change = changeOf<Pod>(request, 'pods', ['resize']);
       if (change?.old === undefined || same(change.object.spec, change.old.spec)) return;

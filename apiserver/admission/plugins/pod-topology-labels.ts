@@ -10,6 +10,7 @@ import type { AdmissionServices } from '../services.ts';
 export function podTopologyLabels({ objects }: Pick<AdmissionServices, 'objects'>): AdmissionPlugin {
   return {
     name: 'PodTopologyLabels',
+    endpoints: ['pods', 'pods/binding'],
     async mutate(request) {
       const { operation, object, subresource } = request;
       if (operation !== 'CREATE' || object === undefined || !concerns(request, 'pods', ['', 'binding'])) return;

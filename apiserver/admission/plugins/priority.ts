@@ -25,6 +25,7 @@ export function priority({ objects }: Pick<AdmissionServices, 'objects'>): Admis
   };
   return {
     name: 'Priority',
+    endpoints: ['pods', CLASSES],
     async mutate(request) {
       const pod = createdPod(request);
       if (pod !== undefined) {

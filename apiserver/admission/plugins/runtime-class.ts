@@ -24,6 +24,7 @@ export function runtimeClass({ objects }: Pick<AdmissionServices, 'objects'>): A
   };
   return {
     name: 'RuntimeClass',
+    endpoints: ['pods'],
     async mutate(request) {
       const pod = createdPod(request);
       const found = pod && (await classOf(request, pod));

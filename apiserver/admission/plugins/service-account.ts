@@ -65,6 +65,7 @@ export function serviceAccount({
   };
   return {
     name: 'ServiceAccount',
+    endpoints: ['pods', 'pods/ephemeralcontainers'],
     async mutate(request) {
       const pod = createdPod(request);
       if (pod === undefined) return;

@@ -13,6 +13,7 @@ const FINALIZERS = {
  */
 export const storageObjectInUseProtection: AdmissionPlugin = {
   name: 'StorageObjectInUseProtection',
+  endpoints: Object.keys(FINALIZERS),
   async mutate(request) {
     if (request.operation !== 'CREATE' || request.object === undefined) return;
     const finalizer = Object.entries(FINALIZERS).find(([resource]) => concerns(request, resource))?.[1];

@@ -7,6 +7,7 @@ const NOT_READY = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' } 
 /** Taints a new node, so that it gets no Pods before it is ready. Source: plugin/pkg/admission/nodetaint. */
 export const taintNodesByCondition: AdmissionPlugin = {
   name: 'TaintNodesByCondition',
+  endpoints: ['nodes'],
   async mutate(request) {
     const node = request.operation === 'CREATE' ? changeOf<Node>(request, 'nodes')?.object : undefined;
     if (node === undefined) return;
