@@ -3,13 +3,17 @@ import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
 import type { Informers } from '../../apiserver/client/informer.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
-import { type Amounts, amountsOf, heldSpecOf, mayBeResized, requestsOf } from './requests.ts';
+import { amountsOf, heldSpecOf, mayBeResized, requestsOf } from './requests.ts';
+import { Resources, resourcesOf } from './resources.ts';
+
+export const HOST = 'kubernetes.io/hostname';
+export const ZONE = 'topology.kubernetes.io/zone';
 
 /** A Pod that has a node. */
 export interface PlacedPod {
   readonly pod: Pod;
-  readonly requests: Amounts;
-  readonly modestRequests: Amounts;
+  readonly requests: Resources;
+  readonly modestRequests: Resources;
   readonly ports: readonly string[];
 }
 
@@ -18,11 +22,17 @@ export class NodeInfo {
   readonly name: string;
   /** Undefined if Pods name a node that does not exist. */
   node: Node | undefined;
-  allocatable: Amounts = new Map();
+  // Copies of the node's values that are read for every Pod.
+  allocatable = new Resources();
+  host: string | undefined;
+  zone: string | undefined;
+  isCordoned = false;
+  taints: Node['spec']['taints'];
+  images: Node['status']['images'];
   readonly pods = new Map<string, PlacedPod>();
-  readonly used = new Map<string, number>();
+  readonly used = new Resources();
   /** The resources in use, with default requests for Pods that have none. */
-  readonly modestlyUsed = new Map<string, number>();
+  readonly modestlyUsed = new Resources();
   /** How many Pods of each workload stay here, by the uid of their controlling owner. */
   readonly siblings = new Map<string, number>();
   /**
@@ -35,10 +45,20 @@ export class NodeInfo {
     this.name = name;
   }
 
+  describe(node: Node | undefined): void {
+    this.node = node;
+    this.allocatable = new Resources(amountsOf(node?.status.allocatable));
+    this.host = node?.metadata.labels?.[HOST];
+    this.zone = node?.metadata.labels?.[ZONE];
+    this.isCordoned = node?.spec.unschedulable === true;
+    this.taints = node?.spec.taints;
+    this.images = node?.status.images;
+  }
+
   add(placed: PlacedPod): void {
     this.pods.set(placed.pod.metadata.uid ?? '', placed);
-    change(this.used, placed.requests, 1);
-    change(this.modestlyUsed, placed.modestRequests, 1);
+    this.used.add(placed.requests);
+    this.modestlyUsed.add(placed.modestRequests);
     this.#countSibling(placed.pod, 1);
   }
 
@@ -46,8 +66,8 @@ export class NodeInfo {
     const placed = this.pods.get(uid);
     if (placed === undefined) return;
     this.pods.delete(uid);
-    change(this.used, placed.requests, -1);
-    change(this.modestlyUsed, placed.modestRequests, -1);
+    this.used.add(placed.requests, -1);
+    this.modestlyUsed.add(placed.modestRequests, -1);
     this.#countSibling(placed.pod, -1);
   }
 
@@ -63,10 +83,6 @@ export class NodeInfo {
 /** Returns the uid of the controlling owner. */
 export const ownerOf = ({ ownerReferences }: Pod['metadata']): string | undefined =>
   ownerReferences?.find(({ controller }) => controller === true)?.uid;
-
-function change(used: Map<string, number>, amounts: Amounts, sign: 1 | -1): void {
-  for (const [name, amount] of amounts) used.set(name, (used.get(name) ?? 0) + sign * amount);
-}
 
 /**
  * The nodes and the Pods on them, kept as the caches change.
@@ -184,8 +200,7 @@ export class ClusterView {
 
   #setNode(name: string, node: Node | undefined): void {
     const nodeInfo = this.#nodeInfo(name);
-    nodeInfo.node = node;
-    nodeInfo.allocatable = amountsOf(node?.status.allocatable);
+    nodeInfo.describe(node);
     if (node === undefined && nodeInfo.pods.size === 0) this.#forget(name);
   }
 
@@ -207,7 +222,12 @@ export class ClusterView {
 
 function placedOf(pod: Pod): PlacedPod {
   const spec = heldSpecOf(pod);
-  return { pod, requests: requestsOf(spec), modestRequests: requestsOf(spec, { modest: true }), ports: portsOf(pod) };
+  return {
+    pod,
+    requests: resourcesOf(requestsOf(spec)),
+    modestRequests: resourcesOf(requestsOf(spec, { modest: true })),
+    ports: portsOf(pod),
+  };
 }
 
 /** Reports whether two states of a Pod are the same to the scheduler. */

@@ -4,16 +4,17 @@ import { type ClusterView, type NodeInfo, type PlacedPod, portsOf } from './clus
 import type { ClaimedDevices } from './devices/claims.ts';
 import { changeBy, isInhabited, type Moves, type Neighbourhood, neighbourhoodsOf, repellentsOf } from './neighbours.ts';
 import { tolerates, untolerated, wantsNode } from './node-match.ts';
-import { type Amounts, requestsOf } from './requests.ts';
+import { requestsOf } from './requests.ts';
+import { Resources, resourcesOf } from './resources.ts';
 import { domainOf, type NamespaceLabels, type Spread, skewOn, spreadOf } from './topology.ts';
 import { type ClaimedVolumes, isInZoneOf, volumeRefusals } from './volumes.ts';
 
 /** The state that is computed once for a Pod before the nodes are filtered. */
 export interface PodRequirements {
   readonly pod: Pod;
-  readonly requests: Amounts;
+  readonly requests: Resources;
   /** The requests, with small defaults for containers that have none. */
-  readonly modestRequests: Amounts;
+  readonly modestRequests: Resources;
   readonly ports: readonly string[];
   readonly spreads: readonly Spread[];
   readonly near: readonly Neighbourhood[];
@@ -37,8 +38,8 @@ export function requirementsOf(
   const { near, apart } = neighbourhoodsOf(view, pod, labelsOf);
   const requirements = {
     pod,
-    requests: requestsOf(pod.spec),
-    modestRequests: requestsOf(pod.spec, { modest: true }),
+    requests: resourcesOf(requestsOf(pod.spec)),
+    modestRequests: resourcesOf(requestsOf(pod.spec, { modest: true })),
     ports: portsOf(pod),
     spreads: topologySpreadConstraints
       .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule')
@@ -86,14 +87,16 @@ const EXCLUSIVE_CLAIM = 'PersistentVolumeClaim with ReadWriteOncePod access mode
 /** In kube-scheduler's order; the first rejection wins. Source: pkg/scheduler/framework/plugins. */
 const FILTERS: readonly FilterEntry[] = [
   {
-    refuses: ({ pod }, { node }) =>
-      node?.spec.unschedulable === true && !tolerates(pod.spec.tolerations, CORDON)
+    refuses: ({ pod }, { isCordoned }) =>
+      isCordoned && !tolerates(pod.spec.tolerations, CORDON)
         ? refuse('node(s) were unschedulable', { final: true })
         : undefined,
   },
   {
-    refuses: ({ pod }, { node }) =>
-      node?.spec.taints !== undefined && untolerated(pod.spec, node, ['NoSchedule', 'NoExecute']) !== undefined
+    refuses: ({ pod }, { node, taints }) =>
+      taints !== undefined &&
+      node !== undefined &&
+      untolerated(pod.spec, node, ['NoSchedule', 'NoExecute']) !== undefined
         ? refuse('node(s) had untolerated taint(s)', { final: true })
         : undefined,
   },
@@ -185,6 +188,8 @@ const FILTERS: readonly FilterEntry[] = [
   },
 ];
 
+const NO_MOVES: Moves = { leaving: [], arriving: [] };
+
 /**
  * Returns undefined if the Pod fits the node. `leaving` lists the Pods that were removed from the node after
  * `requirementsOf`.
@@ -192,9 +197,10 @@ const FILTERS: readonly FilterEntry[] = [
 export function refusalOf(
   requirements: PodRequirements,
   nodeInfo: NodeInfo,
-  leaving: readonly Pod[] = [],
+  leaving: readonly Pod[] = NO_MOVES.leaving,
 ): Refusal | undefined {
-  const moves = { leaving, arriving: goingFirst(requirements.pod, nodeInfo).map(({ pod }) => pod) };
+  const first = goingFirst(requirements.pod, nodeInfo);
+  const moves = first.length + leaving.length === 0 ? NO_MOVES : { leaving, arriving: first.map(({ pod }) => pod) };
   for (const refuses of requirements.filters) {
     const refusal = refuses(requirements, nodeInfo, moves);
     if (refusal !== undefined) return refusal;
@@ -215,20 +221,36 @@ const goingFirst = ({ metadata, spec }: Pod, { nominated }: NodeInfo): readonly 
 const NONE: readonly PlacedPod[] = [];
 
 function fitsIn({ pod, requests }: PodRequirements, nodeInfo: NodeInfo): Refusal | undefined {
-  const { allocatable, used, pods } = nodeInfo;
+  const { allocatable, pods } = nodeInfo;
   const first = goingFirst(pod, nodeInfo);
-  let reasons: string[] | undefined;
-  if ((pods.size + first.length + 1) * 1000 > (allocatable.get('pods') ?? 0)) reasons = ['Too many pods'];
-  let final = false;
-  for (const [name, amount] of requests) {
-    const total = allocatable.get(name) ?? 0;
-    const kept = first.length === 0 ? 0 : first.reduce((sum, { requests: own }) => sum + (own.get(name) ?? 0), 0);
-    if (amount === 0 || amount <= total - (used.get(name) ?? 0) - kept) continue;
-    (reasons ??= []).push(`Insufficient ${name}`);
-    final ||= amount > total;
-  }
-  return reasons && { reasons, final };
+  const used =
+    first.length === 0
+      ? nodeInfo.used
+      : first.reduce((sum, placed) => sum.add(placed.requests), new Resources().add(nodeInfo.used));
+  const isFull = (pods.size + first.length + 1) * 1000 > allocatable.pods;
+  let refusal = isFull ? refuse('Too many pods', { final: false }) : undefined;
+  refusal = withShortage(refusal, 'cpu', requests.cpu, used.cpu, allocatable.cpu);
+  refusal = withShortage(refusal, 'memory', requests.memory, used.memory, allocatable.memory);
+  if (requests.others === undefined) return refusal;
+  for (const [name, amount] of requests.others)
+    refusal = withShortage(refusal, name, amount, used.other(name), allocatable.other(name));
+  return refusal;
 }
+
+/** Adds a reason to a refusal if less than `amount` of a resource is free. */
+const withShortage = (
+  refusal: Refusal | undefined,
+  name: string,
+  amount: number,
+  used: number,
+  total: number,
+): Refusal | undefined =>
+  amount === 0 || amount <= total - used
+    ? refusal
+    : {
+        reasons: [...(refusal?.reasons ?? []), `Insufficient ${name}`],
+        final: refusal?.final === true || amount > total,
+      };
 
 /** Reports whether two host ports conflict. An empty address conflicts with every address. */
 export function clash(a: string, b: string): boolean {

@@ -1,4 +1,3 @@
-import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Service } from '../../apiserver/api/core/service.ts';
 import type { ClusterView, NodeInfo } from './cluster-view.ts';
@@ -37,32 +36,28 @@ export function bestOf(
     [2, podAffinityPoints(pod, nodeInfos, cluster)],
     [1, imagePoints(pod, nodeInfos)],
   ] as const)
-    for (const [i, value] of points.entries()) totals[i] = (totals[i] ?? 0) + weight * value;
+    for (let i = 0; i < points.length; i++) totals[i] = (totals[i] ?? 0) + weight * (points[i] ?? 0);
   const top = Math.max(...totals);
   return nodeInfos.filter((_, i) => (totals[i] ?? 0) > top - 1e-9);
 }
 
 /** Returns the percentage of CPU and memory that stays free. */
-function freeShare({ modestRequests }: PodRequirements, { allocatable, modestlyUsed }: NodeInfo): number {
-  let sum = 0;
-  for (const name of ['cpu', 'memory']) {
-    const total = allocatable.get(name) ?? 0;
-    const used = (modestlyUsed.get(name) ?? 0) + (modestRequests.get(name) ?? 0);
-    if (used < total) sum += (100 * (total - used)) / total;
-  }
-  return sum / 2;
-}
+const freeShare = ({ modestRequests }: PodRequirements, { allocatable, modestlyUsed }: NodeInfo): number =>
+  (percentFree(modestlyUsed.cpu + modestRequests.cpu, allocatable.cpu) +
+    percentFree(modestlyUsed.memory + modestRequests.memory, allocatable.memory)) /
+  2;
+
+const percentFree = (used: number, total: number): number => (used < total ? (100 * (total - used)) / total : 0);
 
 /** Returns up to 25 points, or takes as many, as the Pod evens out or skews the shares of CPU and memory in use. */
 function balance({ requests }: PodRequirements, { allocatable, used }: NodeInfo): number {
-  const [cpu = 0, memory = 0] = [allocatable.get('cpu'), allocatable.get('memory')];
-  if (requests.size === 0 || cpu === 0 || memory === 0) return 0;
-  const gap = (pods: number): number => {
-    const amount = (name: string): number => (used.get(name) ?? 0) + pods * (requests.get(name) ?? 0);
-    return Math.abs(Math.min(1, amount('cpu') / cpu) - Math.min(1, amount('memory') / memory));
-  };
-  return 25 * (gap(0) - gap(1));
+  if (allocatable.cpu === 0 || allocatable.memory === 0) return 0;
+  const before = gap(used.cpu / allocatable.cpu, used.memory / allocatable.memory);
+  const after = gap((used.cpu + requests.cpu) / allocatable.cpu, (used.memory + requests.memory) / allocatable.memory);
+  return 25 * (before - after);
 }
+
+const gap = (share: number, other: number): number => Math.abs(Math.min(1, share) - Math.min(1, other));
 
 /** Scales values so that the highest is 100. */
 function relative(values: readonly number[]): Points {
@@ -71,9 +66,9 @@ function relative(values: readonly number[]): Points {
 }
 
 function taintPoints({ spec }: Pod, nodeInfos: readonly NodeInfo[]): Points {
-  const countOn = ({ node }: NodeInfo): number =>
-    node?.spec.taints?.filter((one) => one.effect === 'PreferNoSchedule' && !tolerates(spec.tolerations, one)).length ??
-    0;
+  if (nodeInfos.every(({ taints }) => taints === undefined)) return [];
+  const countOn = ({ taints }: NodeInfo): number =>
+    taints?.filter((one) => one.effect === 'PreferNoSchedule' && !tolerates(spec.tolerations, one)).length ?? 0;
   return relative(nodeInfos.map(countOn)).map((points) => 100 - points);
 }
 
@@ -98,12 +93,12 @@ const [SMALL_BYTES, LARGE_BYTES] = [23 * 2 ** 20, 1000 * 2 ** 20];
 
 /** Prefers nodes that have the images. One that few nodes have counts less, so that those do not get all Pods. */
 function imagePoints({ spec }: Pod, nodeInfos: readonly NodeInfo[]): Points {
-  if (nodeInfos.every(({ node }) => node?.status.images === undefined)) return [];
+  if (nodeInfos.every(({ images }) => images === undefined)) return [];
   const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? [])];
   const sums = nodeInfos.map(() => 0);
   for (const { image = '' } of containers) {
     const name = image.lastIndexOf(':') > image.lastIndexOf('/') ? image : `${image}:latest`;
-    const sizes = nodeInfos.map(({ node }) => imageBytes(node, name));
+    const sizes = nodeInfos.map((nodeInfo) => imageBytes(nodeInfo, name));
     const share = sizes.filter((size) => size > 0).length / sizes.length;
     for (const [i, size] of sizes.entries()) sums[i] = (sums[i] ?? 0) + size * share;
   }
@@ -111,5 +106,5 @@ function imagePoints({ spec }: Pod, nodeInfos: readonly NodeInfo[]): Points {
   return sums.map((sum) => 100 * Math.max(0, Math.min(1, (sum - SMALL_BYTES) / range)));
 }
 
-const imageBytes = (node: Node | undefined, name: string): number =>
-  Number(node?.status.images?.find(({ names }) => names?.includes(name))?.sizeBytes ?? 0);
+const imageBytes = ({ images }: NodeInfo, name: string): number =>
+  Number(images?.find(({ names }) => names?.includes(name))?.sizeBytes ?? 0);
