@@ -44,6 +44,11 @@ const HEAD_BYTES = 18;
 /** The built-in Node modules that every server needs and that are slowest to load. */
 const BUILT_IN = ['node:crypto', 'node:https', 'node:zlib', 'node:dns/promises', 'node:child_process'];
 
+export function loadBuiltIns(): void {
+  const require = createRequire(import.meta.url);
+  for (const module of BUILT_IN) require(module);
+}
+
 /**
  * Loads the program from a single file with V8's code cache from an earlier run, which halves the startup time. Returns
  * undefined if the build has no bundle, if KEELSON_NO_BUNDLE is set, or under a profiler or debugger, which need the
@@ -63,17 +68,24 @@ export async function openBundle<T = Program>(
   const require = createRequire(path);
   // Load them while other threads read the files.
   const isServer = name === 'program' ? COMMANDS.includes(command) : name !== 'workloads-program';
-  if (isServer) for (const module of BUILT_IN) require(module);
+  if (isServer) loadBuiltIns();
   const [bytes, cached] = await files;
   const script = new Script(bytes.toString('latin1'), {
     filename: path,
     ...(cached !== undefined && { cachedData: cached }),
   });
+  release(bytes, cached);
   if (cached === undefined || script.cachedDataRejected === true) keepCode(script, cachePath, started);
   const module: { exports: T | undefined } = { exports: undefined };
   const load = Object.assign((id: string): unknown => surroundings?.modules.get(id) ?? require(id), require);
   script.runInThisContext()(module, load, DIRECTORY, surroundings?.globals ?? globalThis);
   return module.exports;
+}
+
+/** Frees the buffers' memory at the next minor collection. An idle process may never reach a full one. */
+function release(...buffers: readonly (Buffer | undefined)[]): void {
+  const transfer = buffers.flatMap((one) => (one === undefined ? [] : [one.buffer as ArrayBuffer]));
+  structuredClone(transfer, { transfer });
 }
 
 function wantsModules(command: string | undefined): boolean {

@@ -1,5 +1,5 @@
-import { setCollector } from '../io/node/collector.ts';
-import { openBundle, type Program, type ProgramName } from './bundle.ts';
+import { clearHeapFlag, setCollector } from '../io/node/collector.ts';
+import { loadBuiltIns, openBundle, type Program, type ProgramName } from './bundle.ts';
 
 /**
  * Runs the command line, from the bundle if there is one, and returns the exit code. Invoked as `etcd`, the program
@@ -8,6 +8,9 @@ import { openBundle, type Program, type ProgramName } from './bundle.ts';
 export async function launch(given: readonly string[], calledAs = 'keelson'): Promise<number> {
   const args = calledAs === 'kube-apiserver' ? apiServerArguments(given) : given;
   const name = programFor(calledAs === 'etcd' ? 'member' : args[0]);
+  // Node's modules come compiled for V8's default flags. Under other flags, they are compiled again when they are loaded.
+  clearHeapFlag();
+  if (name === 'member-program') loadBuiltIns();
   // A restore, like a member, passes many buffers through a small heap.
   if (name === 'member-program' || args[0] === 'backup') setCollector();
   const program = (await openBundle(name, args[0])) ?? (await MODULES[name]());

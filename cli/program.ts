@@ -23,7 +23,7 @@ import { upCommand } from './commands/up.ts';
 import { versionCommand } from './commands/version.ts';
 
 /**
- * Runs a command and returns the exit code. `member` and `apiserver` have programs of their ownand are only listed
+ * Runs a command and returns the exit code. `member` and `apiserver` have programs of their own and are only listed
  * here.
  */
 export function main(args: readonly string[]): Promise<number> {

@@ -4,11 +4,12 @@ import { publishAuthentication } from './authentication-config-map.ts';
 import type { ControllerServices } from './controller.ts';
 import { trackLegacyTokens } from './legacy-token-tracking.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
-import { policyPresence, policyToWrite, reconcilePolicy } from './rbac-bootstrap.ts';
+import { policyCheck, reconcilePolicy } from './rbac-bootstrap.ts';
+import { removeRetiredPolicy } from './retired-policy.ts';
 import { ensureSystemNamespaces } from './system-namespaces.ts';
 import { ensureSystemPriorityClasses } from './system-priority-classes.ts';
 
-const ASK_MS = 50;
+const ASK_MS = 20;
 
 /**
  * Makes the default objects that are missing: system namespaces and priority classes, default roles, the client CA's ConfigMap. Where another server
@@ -24,26 +25,29 @@ export async function bootstrap(
     readonly signal: AbortSignal;
   },
 ): Promise<void> {
-  if (options.rbac && !options.isLeader()) await awaitLeader(services, options);
+  const isPolicyComplete = options.rbac && !options.isLeader() && (await awaitLeader(services, options));
   if (options.signal.aborted) return;
+  const updatePolicy = isPolicyComplete ? removeRetiredPolicy : reconcilePolicy;
   await Promise.all([
     ensureSystemNamespaces(services).then(() =>
       Promise.all([publishAuthentication(services, options), trackLegacyTokens(services)]),
     ),
     ensureSystemPriorityClasses(services),
-    options.rbac ? reconcilePolicy(services) : Promise.resolve(),
+    options.rbac ? updatePolicy(services) : Promise.resolve(),
   ]);
 }
 
+/** Reports whether the leader has completed the default policy in time. */
 async function awaitLeader(
   services: ControllerServices,
   { isLeader, signal }: { readonly isLeader: () => boolean; readonly signal: AbortSignal },
-): Promise<void> {
+): Promise<boolean> {
   const { clock } = services;
   const untilMs = clock.nowMs() + CONTROLLER_LIMITS.bootstrapPatienceMs;
-  const isThere = await policyPresence(services);
+  const isComplete = await policyCheck(services);
   while (clock.nowMs() < untilMs && !isLeader() && !signal.aborted) {
-    if (isThere() && (await policyToWrite(services)).length === 0) return;
+    if (isComplete()) return true;
     await sleep(clock, ASK_MS, signal);
   }
+  return false;
 }

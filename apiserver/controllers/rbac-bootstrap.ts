@@ -6,6 +6,7 @@ import type { RoleBinding } from '../api/rbac/role-binding.ts';
 import { AUTOUPDATE_ANNOTATION, bootstrapPolicy } from '../authz/policy/bootstrap.ts';
 import { rulesIn } from '../authz/policy-index.ts';
 import { uncovered } from '../authz/rules.ts';
+import type { CachedObject } from '../cache/types.ts';
 import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../client/calls.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { copyJson } from '../scheme/defaults.ts';
@@ -36,26 +37,25 @@ export async function reconcilePolicy(services: ControllerServices): Promise<voi
   await removeRetiredPolicy(services);
 }
 
-/**
- * Returns a function that reports whether all default roles and bindings exist. It is cheap, because it ignores their
- * contents.
- */
-export async function policyPresence(services: ControllerServices): Promise<() => boolean> {
+/** Returns a function that reports whether all default roles and bindings are complete. It is cheap while one is missing. */
+export async function policyCheck(services: ControllerServices): Promise<() => boolean> {
   const wanted = await wantedPolicy(services);
   return () =>
-    wanted.every(({ definition, object: { metadata } }) => {
-      const { name = '', namespace = '' } = metadata;
-      return services.registry.cache(definition).get(namespace, name) !== undefined;
-    });
+    wanted.every((one) => cachedOf(services, one) !== undefined) && !wanted.some((one) => isIncomplete(services, one));
 }
 
 /** Returns the objects that are missing or incomplete. */
-export async function policyToWrite(services: ControllerServices): Promise<readonly Wanted[]> {
-  return (await wantedPolicy(services)).filter(({ definition, object }) => {
-    const { name = '', namespace = '' } = object.metadata;
-    const cached = services.registry.cache(definition).get(namespace, name)?.object();
-    return cached === undefined || complete(copyJson(cached) as RbacObject, object);
-  });
+export const policyToWrite = async (services: ControllerServices): Promise<readonly Wanted[]> =>
+  (await wantedPolicy(services)).filter((one) => isIncomplete(services, one));
+
+const cachedOf = (
+  { registry }: ControllerServices,
+  { definition, object: { metadata } }: Wanted,
+): CachedObject | undefined => registry.cache(definition).get(metadata.namespace ?? '', metadata.name ?? '');
+
+function isIncomplete(services: ControllerServices, wanted: Wanted): boolean {
+  const cached = cachedOf(services, wanted)?.object();
+  return cached === undefined || complete(copyJson(cached) as RbacObject, wanted.object);
 }
 
 /** Returns the default policy, once the caches of its kinds are ready. */

@@ -17,7 +17,6 @@ import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeRandom } from '../../io/node/random.ts';
-import { workloads } from '../../workloads/workloads.ts';
 import type { ApiServerSettings } from '../flags/apiserver-options.ts';
 import type { ArchiveSettings } from '../flags/backup-options.ts';
 import type { Logger } from '../log.ts';
@@ -31,7 +30,7 @@ import { presenceOf } from './presence.ts';
 import { collectProcessMetrics } from './process-metrics.ts';
 import { reread } from './reread.ts';
 import { servingMemory } from './serving-memory.ts';
-import { workloadsThread } from './workloads-thread.ts';
+import { hasWorkloads, workloadsThread } from './workloads-thread.ts';
 
 export interface RunOptions {
   /** A client for each server of the store, for /healthz and ComponentStatus. */
@@ -99,6 +98,9 @@ export async function runApiServer(
   const verifying = verifyingKeys(settings, signing);
   const audit = settings.audit === undefined ? {} : { audit: await openAudit(settings.audit, logger) };
   const archive = archived && (await import('../past/archive.ts')).openPastArchive(archived);
+  const workloads = hasWorkloads(settings) ? await import('../../workloads/workloads.ts') : undefined;
+  // Tests that advance the clock rely on a Job's documented second.
+  const extension = workloads?.workloads(isEmbedded ? { ...settings, entryPointMs: 1_000 } : settings);
   const memory = isEmbedded ? undefined : servingMemory(logger);
   const others =
     isEmbedded && settings.overrides.stores.length === 0 ? undefined : connectOtherStores(settings, await kv, logger);
@@ -154,8 +156,7 @@ export async function runApiServer(
     maxWrites: settings.maxWrites,
     priorityAndFairness: settings.priorityAndFairness,
     controllers: settings.controllers,
-    // Tests that advance the clock rely on a Job's documented second.
-    extension: workloads(isEmbedded ? { ...settings, entryPointMs: 1_000 } : settings),
+    ...(extension && { extension }),
     ...(memory && { thread: workloadsThread(settings, memory.usage), memoryPressure: memory.pressure }),
     kubelets: settings.kubelets,
     tuning: settings.tuning,

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import type { Thread } from '../../apiserver/controllers/thread/session.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
-import { heapLimitMib } from '../../io/node/memory.ts';
+import { heapLimitMib, ownHeapMib } from '../../io/node/memory.ts';
 import { WORKLOAD_CONTROLLERS } from '../../workloads/names.ts';
 import type { WorkloadSettings } from '../../workloads/workloads.ts';
 
@@ -14,12 +14,15 @@ export interface WorkloadsData {
   readonly usage: Float64Array;
 }
 
+export const hasWorkloads = ({ controllers, simulatedNodes }: WorkloadSettings): boolean =>
+  simulatedNodes > 0 || WORKLOAD_CONTROLLERS.some((name) => controllers.includes(name));
+
 /** Returns the thread for the workloads, or undefined if the settings select none. */
 export function workloadsThread(settings: WorkloadSettings, usage: Float64Array): ApiServerOptions['thread'] {
   const { controllers, simulatedNodes, simulationFile, entryPointMs } = settings;
-  if (simulatedNodes === 0 && !WORKLOAD_CONTROLLERS.some((name) => controllers.includes(name))) return undefined;
+  if (!hasWorkloads(settings)) return undefined;
   const workerData: WorkloadsData = { settings: { controllers, simulatedNodes, simulationFile, entryPointMs }, usage };
-  const resourceLimits = { maxOldGenerationSizeMb: heapLimitMib() };
+  const resourceLimits = { maxOldGenerationSizeMb: ownHeapMib() ?? heapLimitMib() };
   const spawn = (): Thread => {
     const worker = new Worker(new URL('../workloads-worker.js', import.meta.url), {
       name: 'workloads',

@@ -18,7 +18,7 @@ import { type Endpoints, writeEndpoints } from './endpoints.ts';
 import type { LocalFaults } from './faults.ts';
 import { SERVICE_RANGE, UP_LIMITS } from './limits.ts';
 import type { ClusterPlan, PlannedMember } from './plan.ts';
-import { type AskTls, ask, untilReady } from './ready.ts';
+import { type AskOptions, type AskTls, ask, pollingAgent, untilReady } from './ready.ts';
 import { localLeaves, type StorePki } from './store-pki.ts';
 
 export interface LocalClusterOptions {
@@ -102,12 +102,8 @@ export class LocalCluster {
       plan.members.map((member) => untilReady(`${this.#clientUrl(member)}/health?exclude=NOSPACE`, signal)),
     );
     say('the store is ready; starting API servers ...');
-    const [ids] = await Promise.all([
-      this.#memberIds(signal),
-      ...plan.members.map((member) => untilReady(`${this.#apiUrl(member)}/readyz`, signal, tls)),
-    ]);
+    const [ids] = await Promise.all([this.#memberIds(signal), this.#untilApiServersAreReady(signal, tls)]);
     this.#ids = ids;
-    await this.#untilNodesExist(tls);
     await this.#writeKubeconfig(await pki);
     if (plan.balancerPort !== undefined && !this.#isStopping) {
       const listen = { host: plan.host, port: plan.balancerPort, access: () => this.#access };
@@ -120,14 +116,25 @@ export class LocalCluster {
     await this.#write();
   }
 
+  async #untilApiServersAreReady(signal: AbortSignal, tls: AskTls): Promise<void> {
+    const agent = pollingAgent('https:', tls);
+    try {
+      const urls = this.#options.plan.members.map(this.#apiUrl);
+      await Promise.all(urls.map((url) => untilReady(`${url}/readyz`, signal, tls, agent)));
+      await this.#untilNodesExist({ agent });
+    } finally {
+      agent.destroy();
+    }
+  }
+
   /** The workloads start after their API server is ready. A cluster is usable without nodes, so this never fails. */
-  async #untilNodesExist(tls: AskTls): Promise<void> {
+  async #untilNodesExist(options: AskOptions): Promise<void> {
     const { plan, nodes } = this.#options;
     const signal = AbortSignal.timeout(UP_LIMITS.nodesMs);
     const [url] = plan.members.map(this.#apiUrl);
     for (let i = Math.min(nodes, UP_LIMITS.awaitedNodes); i > 0 && !signal.aborted && !this.#isStopping; ) {
-      const isMissing = /^404 .*"kind":"nodes"/.test(await ask(`${url}/api/v1/nodes/node-${i}`, { tls }));
-      if (isMissing) await pause(UP_LIMITS.askMs * 2);
+      const isMissing = /^404 .*"kind":"nodes"/.test(await ask(`${url}/api/v1/nodes/node-${i}`, options));
+      if (isMissing) await pause(UP_LIMITS.askMs);
       else i--;
     }
   }

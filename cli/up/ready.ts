@@ -2,6 +2,7 @@ import { Agent as HttpAgent, request as httpRequest } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
 import { trustOptions } from '../../client/trust.ts';
 import { UP_LIMITS } from './limits.ts';
 
@@ -12,22 +13,29 @@ const ANSWER_MS = 2_000;
  * Polls `url` over one connection until it returns 200. During most of a startup nothing is listening, which is cheap
  * to detect. Errors: the last failure, when `signal` aborts.
  */
-export async function untilReady(url: string, signal: AbortSignal, tls: AskTls = {}): Promise<void> {
-  const agent = new (url.startsWith('https:') ? HttpsAgent : HttpAgent)({ keepAlive: true, maxSockets: 1 });
+export async function untilReady(url: string, signal: AbortSignal, tls: AskTls = {}, given?: HttpAgent): Promise<void> {
+  const agent = given ?? pollingAgent(url, tls);
   let last = 'no answer';
   let isListening = false;
   try {
     while (!signal.aborted) {
       if (!isListening) last = await knock(url);
       isListening ||= last === '';
-      if (isListening) last = await ask(url, { tls, agent });
+      if (isListening) last = await ask(url, { agent });
       if (isListening && last === '') return;
       await pause(UP_LIMITS.askMs);
     }
   } finally {
-    agent.destroy();
+    if (given === undefined) agent.destroy();
   }
   throw new NotReady(`${url} is not ready: ${last}`);
+}
+
+/** Returns an agent for URLs like this one that keeps one connection to each server. */
+export function pollingAgent(url: string, tls: AskTls): HttpAgent {
+  const options = { keepAlive: true, maxSockets: 1 };
+  if (!url.startsWith('https:')) return new HttpAgent(options);
+  return new HttpsAgent({ ...options, secureContext: createSecureContext({ ...tls, ...trustOptions(tls.ca) }) });
 }
 
 /** Returns '' if the address accepts connections, and the system's error otherwise. */
@@ -60,7 +68,7 @@ export interface AskTls {
 export interface AskOptions {
   readonly tls?: AskTls | undefined;
   readonly timeoutMs?: number;
-  /** Reuses the connection. Without an agent, each call opens a new one. */
+  /** Reuses the connection, and has its own credentials. Without an agent, each call opens a new one. */
   readonly agent?: HttpAgent;
 }
 
@@ -68,7 +76,8 @@ export interface AskOptions {
 export function ask(url: string, { tls = {}, timeoutMs = ANSWER_MS, agent }: AskOptions = {}): Promise<string> {
   return new Promise((resolve) => {
     const isTls = url.startsWith('https:');
-    const options = { timeout: timeoutMs, agent: agent ?? false, ...tls, ...(isTls && trustOptions(tls.ca)) };
+    const own = isTls && agent === undefined ? { ...tls, ...trustOptions(tls.ca) } : {};
+    const options = { timeout: timeoutMs, agent: agent ?? false, ...own };
     const request = (isTls ? httpsRequest : httpRequest)(url, options, (response) => {
       let body = '';
       response.setEncoding('utf8');

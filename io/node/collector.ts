@@ -18,6 +18,15 @@ export function setCollector(): void {
 }
 
 /**
+ * Resets `--max-old-space-size` of the command line, which has sized this thread's heap already. Threads that start
+ * later need `resourceLimits`.
+ */
+export function clearHeapFlag(): void {
+  if (process.execArgv.some((flag) => flag.startsWith('--max-old-space-size=')))
+    setFlagsFromString('--max-old-space-size=0');
+}
+
+/**
  * Avoids most full collections. V8 starts one when the heap and buffers have grown by a fraction of the heap, and a
  * member's heap is only about 16 MB.
  */

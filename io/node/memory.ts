@@ -22,10 +22,13 @@ export function givenHeapMib(options: string): number | undefined {
   return Number(found?.[1]) || undefined;
 }
 
+/** Returns the `--max-old-space-size` with which this process was started. */
+export const ownHeapMib = (): number | undefined =>
+  givenHeapMib([process.env['NODE_OPTIONS'], ...process.execArgv].join(' '));
+
 /** V8 reports only the limit of the whole heap, of which the young generation has a part that varies by version. */
 function oldLimitBytes(heapLimitBytes: number): number {
-  const flag = givenHeapMib([process.env['NODE_OPTIONS'], ...process.execArgv].join(' '));
-  const mib = flag ?? resourceLimits.maxOldGenerationSizeMb;
+  const mib = ownHeapMib() ?? resourceLimits.maxOldGenerationSizeMb;
   return mib === undefined ? OLD_SHARE * heapLimitBytes : Math.min(mib * MIB, heapLimitBytes);
 }
 

@@ -9,6 +9,16 @@ type Rounding = (value: Json | undefined) => void;
  * the schema has none. A ResourceList is a map of quantities in a shape of the core group.
  */
 export function resourceListRounding(schema: Schema): Rounding | undefined {
+  if (schema.items === undefined && schema.properties === undefined) return undefined;
+  // Many kinds share large shapes, such as that of a Pod.
+  const shared = schema.properties ?? schema;
+  if (!known.has(shared)) known.set(shared, roundingOf(schema));
+  return known.get(shared);
+}
+
+const known = new WeakMap<object, Rounding | undefined>();
+
+function roundingOf(schema: Schema): Rounding | undefined {
   if (schema.items !== undefined) {
     const round = resourceListRounding(schema.items);
     return round && ((list) => (isArray(list) ? list.forEach(round) : undefined));
@@ -29,7 +39,8 @@ const hasQuantities = ({ additionalProperties: values }: Schema): boolean =>
 
 function roundAmounts(amounts: Json | undefined): void {
   if (!isObject(amounts)) return;
-  for (const [name, text] of Object.entries(amounts)) {
+  for (const name in amounts) {
+    const text = amounts[name];
     const quantity = typeof text === 'string' ? parseQuantity(text) : undefined;
     const rounded = quantity && roundUpToMilli(quantity);
     if (rounded !== undefined && rounded !== quantity) setOwn(amounts, name, formatQuantity(rounded));

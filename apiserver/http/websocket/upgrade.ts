@@ -3,7 +3,6 @@ import type { Socket } from 'node:net';
 import { Cancellation, type CancelSignal } from '../../../base/cancel.ts';
 import { takeUpgrades } from '../../../http2/upgrade-offers.ts';
 import type { Logger } from '../../../io/interfaces.ts';
-import { acceptWebSocket } from '../../../websocket/connection.ts';
 import { badRequest, unauthorized } from '../../errors.ts';
 import type { ApiRequest } from '../../handlers/api-request.ts';
 import { errorReply } from '../../handlers/error-reply.ts';
@@ -59,6 +58,8 @@ async function exchange(
   const gone = new Cancellation();
   socket.on('error', () => socket.destroy());
   socket.on('close', () => gone.abort());
+  // Most servers never get such a request.
+  const { acceptWebSocket } = await import('../../../websocket/connection.ts');
   const protocols = protocolsOf(request.headers);
   const reply =
     protocols === undefined
