@@ -20,6 +20,7 @@ const READS_UNKNOWN_JSON = {
   'authz/webhook.ts': 'answers of a webhook',
   'crd/conversion': 'answers of webhooks',
   'crd/scale.ts': 'fields of custom resources that a CRD names',
+  'registry/own-writes.ts': 'the indexed fields that a definition names',
 };
 
 const IMPORTS_READER = /import \{[^}]*\b(?:at|textAt)\b[^}]*\} from '[./]*(?:apiserver\/)?(?:scheme\/)?json\.ts'/;

@@ -169,6 +169,12 @@ export function keepField(field: string, object: JsonObject, old: JsonObject): v
   else object[field] = copyJson(old[field]);
 }
 
+/** Like `keepField`, for a field that is not changed afterwards. */
+function shareField(field: string, object: JsonObject, old: JsonObject): void {
+  if (old[field] === undefined) delete object[field];
+  else object[field] = old[field];
+}
+
 /** The metadata that a status endpoint resets. Source: apimachinery meta/v1 ResetObjectMetaForStatus. */
 export const USER_METADATA = [
   'labels',
@@ -193,9 +199,9 @@ export function statusOf<T>(
     /** Fields for which an update through this endpoint records no manager. Default: the preserved fields. */
     readonly resetFields?: readonly string[];
     readonly hasTable?: boolean;
+    /** Must not modify the preserved top-level fields in place: `object` shares them with `old`. */
     readonly prepare?: (object: T, old: T, nowMs: number) => void;
     readonly validate?: (object: T, old: T) => readonly FieldError[];
-
     readonly warnings?: (object: T, old: T) => readonly string[];
   } = {},
 ): PartSubresource {
@@ -207,7 +213,7 @@ export function statusOf<T>(
     verbs: ['get', 'update', 'patch'],
     resetFields: rules.resetFields ?? [...keep, ...keepMetadata.map((part) => `metadata.${part}`)],
     prepareForUpdate: (next, old, nowMs) => {
-      for (const field of keep) keepField(field, next, old);
+      for (const field of keep) shareField(field, next, old);
       const metadata = (next.metadata ??= {});
       for (const part of keepMetadata) keepField(part, metadata, old.metadata ?? {});
       prepare?.(next as T, old as T, nowMs);

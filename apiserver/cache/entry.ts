@@ -1,5 +1,6 @@
 import { readJson } from '../scheme/exact-json.ts';
-import type { Json, KubeObject } from '../scheme/json.ts';
+import { isArray, type Json, type KubeObject } from '../scheme/json.ts';
+import { FROM_STORE, parseWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { objectPath } from '../store/keys.ts';
 import { bodyStart, labelsIn, replaceResourceVersion } from '../store/served-bytes.ts';
 import type { CachedObject } from './types.ts';
@@ -21,6 +22,7 @@ export class Entry implements CachedObject {
   readonly path: string;
   readonly resourceVersion: number;
   readonly bytes: Buffer;
+  isOwn = false;
   #bodyStart = 0;
   #labels: Readonly<Record<string, string>> | undefined;
   #decoded: WeakRef<KubeObject> | undefined;
@@ -46,7 +48,7 @@ export class Entry implements CachedObject {
   object(): KubeObject {
     const known = this.#decoded?.deref();
     if (known !== undefined) return known;
-    const decoded = deepFreeze(readJson(this.bytes.toString('utf8')) as KubeObject);
+    const decoded = deepFreeze(parseWithFieldSets(this.bytes.toString('utf8'), readJson, FROM_STORE) as KubeObject);
     this.#decoded = new WeakRef(decoded);
     return decoded;
   }
@@ -67,6 +69,7 @@ export class Entry implements CachedObject {
 function deepFreeze<T extends Json>(value: T): T {
   // A frozen value is frozen down to its leaves.
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
-  for (const child of Object.values(value)) deepFreeze(child as Json);
+  if (isArray(value)) for (const item of value) deepFreeze(item);
+  else for (const name in value) deepFreeze(value[name] as Json);
   return Object.freeze(value);
 }

@@ -286,7 +286,11 @@ export class StoreFeed {
     const { key, modRevision: resourceVersion } = kv;
     const place = placeOfKey(this.#source, key);
     try {
-      return new Entry(place, resourceVersion, this.#source.toServed(valueBuffer(kv), resourceVersion, key));
+      const value = valueBuffer(kv);
+      return (
+        this.#source.ownEntry?.(key, place, value, resourceVersion) ??
+        new Entry(place, resourceVersion, this.#source.toServed(value, resourceVersion, key))
+      );
     } catch (error) {
       if (error instanceof TransformError) this.#undecryptable = { key, reason: 'the value cannot be decrypted' };
       if (error instanceof TransformError || isConversionPending(error)) throw error;

@@ -17,6 +17,8 @@ export interface StoreSource {
   readonly placeOf: (path: string) => Place;
   /** Converts stored bytes to served bytes. Errors: UnreadableValue; TransformError if they cannot be decrypted. */
   readonly toServed: (value: Buffer, revision: number, key: string) => Buffer;
+  /** Returns the entry of a value that this server has just written, which needs no checks. */
+  readonly ownEntry?: (key: string, place: Place, value: Buffer, revision: number) => Entry | undefined;
 }
 
 /** A key of the resource whose value cannot be decoded. */

@@ -16,6 +16,8 @@ export interface CachedObject {
   readonly labels: Readonly<Record<string, string>>;
   /** The offset after kind and apiVersion. */
   readonly bodyStart: number;
+  /** This server encoded the object, so it has no fields that are unknown here. */
+  readonly isOwn: boolean;
   /** Frozen; copy before changing. */
   object(): KubeObject;
   /** Returns the result of `read`, which is called once for each `id`. */

@@ -8,6 +8,7 @@ import { timestamp } from '../registry/object-meta.ts';
 import type { DeleteOptions, WriteOptions } from '../registry/registry.ts';
 import { apiVersionOf, conform } from '../scheme/decode.ts';
 import { isArray, isObject, type Json, type KubeObject, setOwn } from '../scheme/json.ts';
+import { isSharedFieldSet } from '../scheme/shared-field-sets.ts';
 import type { ControllerServices } from './controller.ts';
 import { whileItStays } from './namespace-stays.ts';
 import { systemContext } from './system-context.ts';
@@ -50,12 +51,21 @@ export interface ObjectCalls {
   ): Promise<string | undefined>;
 }
 
+/** The calls on the serving thread. */
+export interface LocalCalls extends ObjectCalls {
+  /**
+   * Like `update`, but `replace` leaves the stored object as it is. It returns one that shares the unchanged fields, which
+   * are not decoded again, and has no undefined values.
+   */
+  replace(write: ObjectWrite, replace: (stored: KubeObject) => KubeObject): Promise<KubeObject>;
+}
+
 /** Returns the calls of controllers, served by the registry. */
 export function localCalls({
   registry,
   catalog,
   clock,
-}: Pick<ControllerServices, 'registry' | 'catalog' | 'clock'>): ObjectCalls {
+}: Pick<ControllerServices, 'registry' | 'catalog' | 'clock'>): LocalCalls {
   const find = ({ group, version, plural }: ResourceName): ResourceDefinition => {
     const definition = catalog.lookup(group, version, plural);
     if (definition === undefined) throw noSuchPath();
@@ -65,6 +75,26 @@ export function localCalls({
     unless(registry.get(find(resource), namespace, name), isNotFound);
   const liveNamespace = (name: string): Promise<KubeObject | undefined> =>
     live({ resource: { group: '', version: 'v1', plural: 'namespaces' }, namespace: '', name });
+  /** `normalized` is applied to the result of `change` if that is treated like a client's request. */
+  const writeChange = async (
+    write: ObjectWrite,
+    change: (stored: KubeObject) => KubeObject,
+    normalized: (next: KubeObject, definition: ResourceDefinition, stored: KubeObject) => KubeObject,
+    leavesSpec = false,
+  ): Promise<KubeObject> => {
+    const definition = find(write.resource);
+    const isClient = write.writer.component !== undefined;
+    // The registry takes over the effect of such an endpoint on the object, as its own work.
+    const isTakenOver = definition.subresources.some(
+      ({ name, type }) => name === write.subresource && type === 'action',
+    );
+    const changed = (current: KubeObject | undefined): KubeObject => {
+      const stored = intended(write, current);
+      return isClient && !isTakenOver ? normalized(change(stored), definition, stored) : change(stored);
+    };
+    const options = { ...optionsOf(write), ownsObject: isTakenOver || isClient, leavesSpec };
+    return (await registry.update(definition, write.namespace, write.name, changed, options)).object;
+  };
   return {
     live,
     async create({ resource, object, writer, inActiveNamespace }) {
@@ -82,21 +112,15 @@ export function localCalls({
         },
       );
     },
-    async update(write, change) {
-      const definition = find(write.resource);
-      const isClient = write.writer.component !== undefined;
-      // The registry takes over the effect of such an endpoint on the object, as its own work.
-      const isTakenOver = definition.subresources.some(
-        ({ name, type }) => name === write.subresource && type === 'action',
-      );
-      const changed = (current: KubeObject | undefined): KubeObject => {
-        const draft = intended(write, current);
+    update(write, change) {
+      const changed = (draft: KubeObject): KubeObject => {
         change(draft);
-        return isClient && !isTakenOver ? decoded(draft, definition) : draft;
+        return draft;
       };
-      const options = { ...optionsOf(write), ownsObject: isTakenOver || isClient };
-      return (await registry.update(definition, write.namespace, write.name, changed, options)).object;
+      return writeChange(write, changed, decoded);
     },
+    replace: (write, replace) =>
+      writeChange(write, replace, (next, definition, known) => conform(next, definition, { known }).object, true),
     async apply(write) {
       const definition = find(write.resource);
       const endpoint = definition.subresources.find(({ name }) => name === write.subresource);
@@ -151,7 +175,10 @@ function withoutUndefined(value: Json): Json {
   if (isArray(value)) return value.map(withoutUndefined);
   if (!isObject(value)) return value;
   const copy: Record<string, Json> = {};
-  for (const [name, inner] of Object.entries(value))
-    if (inner !== undefined) setOwn(copy, name, withoutUndefined(inner));
+  for (const name in value) {
+    const inner = value[name];
+    if (inner === undefined) continue;
+    setOwn(copy, name, name === 'fieldsV1' && isSharedFieldSet(inner) ? inner : withoutUndefined(inner));
+  }
   return copy;
 }

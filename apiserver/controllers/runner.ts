@@ -10,7 +10,7 @@ import type { Shape } from '../scheme/shapes.ts';
 import type { Controller, ControllerServices } from './controller.ts';
 import type { EventRecorder } from './events.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
-import type { ObjectCalls, ObjectWrite, Writer } from './object-calls.ts';
+import type { LocalCalls, ObjectCalls, ObjectWrite, Writer } from './object-calls.ts';
 import type { ObjectSource, SharedCache, SharedCaches } from './shared-cache.ts';
 import { WorkQueue } from './work-queue.ts';
 
@@ -22,7 +22,9 @@ export interface RunnerServices extends Omit<ControllerServices, 'registry' | 'c
 }
 
 /** The services of controllers on the serving thread. */
-export interface RecordServices extends ControllerServices, RunnerServices {}
+export interface RecordServices extends ControllerServices, RunnerServices {
+  readonly calls: LocalCalls;
+}
 
 /** Turns a record into a runnable controller. It stays idle if a kind that it watches is not served. */
 export function controllerOf(record: ControllerRecord, services: RunnerServices): Controller {

@@ -46,6 +46,7 @@ export async function patch(call: ResourceCall): Promise<Reply> {
       ...options,
       ...(subresource === undefined ? {} : { subresource: subresource.name }),
       ownsObject: true,
+      leavesSpec: isObject(parsed.value) && parsed.value['spec'] === undefined,
       isIdempotent: type !== JSON_PATCH && !hasResourceVersion(parsed.value),
     },
   );

@@ -37,7 +37,9 @@ export async function admitMutation(
     assignOwn(change.object, written);
   }
   // Fields that a plugin added get their defaults too (conformance: "mutate pod and apply defaults after mutation").
-  if (change.object !== undefined) applyAllDefaults(target.definition, change.object, target.options);
+  // Only webhooks and policies change a status, and each such change starts a second round.
+  const mayBeChanged = target.subresource !== 'status' || request.reinvocation?.round !== 0;
+  if (change.object !== undefined && mayBeChanged) applyAllDefaults(target.definition, change.object, target.options);
   return request.namespacePrecondition;
 }
 

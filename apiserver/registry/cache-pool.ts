@@ -7,6 +7,7 @@ import type { ResourceCache } from '../cache/types.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
 import type { GroupResource } from '../errors.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
+import type { KubeObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
@@ -15,10 +16,12 @@ import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import type { Catalog } from './catalog.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { groupResource } from './object-meta.ts';
+import { OwnWrites } from './own-writes.ts';
 import { servedBytes, storedApiVersion } from './stored-form.ts';
 
 interface Pooled {
   readonly cache: WatchCache;
+  readonly writes: OwnWrites;
   /** The version that the cache holds: how stored values are read. */
   readonly cached: ResourceDefinition;
   /**
@@ -83,11 +86,13 @@ export class CachePool {
     const pooled = this.#pooled.get(placeOf(definition));
     if (pooled !== undefined) return pooled.cache;
     const cached = this.cachedAs(definition);
-    const cache = this.#open(cached);
+    const writes = new OwnWrites(cached);
+    const cache = this.#open(cached, writes);
     if (this.#closed) cache.close();
     else
       this.#pooled.set(placeOf(definition), {
         cache,
+        writes,
         cached,
         schemas: customSchemas(this.#catalog.all()).get(placeOf(definition)) ?? [],
       });
@@ -98,6 +103,12 @@ export class CachePool {
   warm(definition: ResourceDefinition): ResourceCache | undefined {
     const cache = this.#pooled.get(placeOf(definition))?.cache;
     return cache?.isSynchronized ? cache : undefined;
+  }
+
+  /** Tells the resource's cache, if it runs, that `object` is about to be written as `stored`. */
+  expect(definition: ResourceDefinition, key: string, stored: Buffer, object: KubeObject): void {
+    const pooled = this.#pooled.get(placeOf(definition));
+    if (pooled?.cached === definition) pooled.writes.expect(key, stored, object);
   }
 
   /** Returns how many objects each started cache holds: for metrics. */
@@ -122,7 +133,7 @@ export class CachePool {
     this.#pooled.clear();
   }
 
-  #open(storage: ResourceDefinition): WatchCache {
+  #open(storage: ResourceDefinition, writes: OwnWrites): WatchCache {
     const store = this.storeOf(storage);
     const fresh =
       this.#fresh.get(store) ??
@@ -134,6 +145,7 @@ export class CachePool {
         kv: store.kv,
         prefix: resourcePrefix(store.prefix, storage),
         placeOf: (path) => parseObjectPath(storage, path),
+        ownEntry: (key, place, value, revision) => writes.entryOf(key, place, value, revision),
         toServed: (value, revision, key) => {
           try {
             return servedBytes(storage, store.reveal(groupResource(storage), key, value), revision);

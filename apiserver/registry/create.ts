@@ -106,9 +106,10 @@ async function writeNew(
   }
   prepareForFirstWrite(object);
   const ttlSeconds = strategy.ttlSeconds?.(object) ?? 0;
-  const { result, bytes } = await writeFitting(target, object, (value) =>
-    createInNamespace(parts.caches, { key, value, ttlSeconds, precondition }, storeCallOf(target)),
-  ).catch(async (error: unknown) => {
+  const { result, bytes } = await writeFitting(target, object, (value) => {
+    parts.caches.expect(definition, key, value, object);
+    return createInNamespace(parts.caches, { key, value, ttlSeconds, precondition }, storeCallOf(target));
+  }).catch(async (error: unknown) => {
     // After a store failure, it is unknown whether the object exists.
     if (error instanceof ApiError && error.code < 500) await undo();
     throw error;

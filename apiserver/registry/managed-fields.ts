@@ -54,12 +54,19 @@ export function managedKind(
 
 const STATUS = namedFields('status');
 
+const sets = new WeakMap<readonly string[], ManagedKind['reset']>();
+
+function setOf(fields: readonly string[]): ManagedKind['reset'] {
+  let set = sets.get(fields);
+  if (set === undefined) sets.set(fields, (set = namedFields(...fields)));
+  return set;
+}
+
 /** Returns the fields that an endpoint does not change. Source: the strategies' GetResetFields. */
 function resetFields(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind['reset'] {
-  if (subresource?.type === 'part' && subresource.resetFields !== undefined)
-    return namedFields(...subresource.resetFields);
+  if (subresource?.type === 'part' && subresource.resetFields !== undefined) return setOf(subresource.resetFields);
   if (subresource === undefined && definition.strategy.resetFields !== undefined)
-    return namedFields(...definition.strategy.resetFields);
+    return setOf(definition.strategy.resetFields);
   const hasStatus = subresource === undefined && definition.subresources.some(({ name }) => name === 'status');
   return hasStatus ? STATUS : NO_FIELDS;
 }

@@ -39,8 +39,14 @@ export function copyObject(object: KubeObject): KubeObject {
   return copy;
 }
 
+let latest = { seconds: Number.NaN, text: '' };
+
 /** RFC 3339 in whole seconds, as metav1.Time is written. */
-export const timestamp = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
+export function timestamp(ms: number): string {
+  const seconds = Math.floor(ms / 1000);
+  if (seconds !== latest.seconds) latest = { seconds, text: `${new Date(ms).toISOString().slice(0, 19)}Z` };
+  return latest.text;
+}
 
 export function finalizersOf(object: KubeObject): readonly string[] {
   return object.metadata?.finalizers ?? [];

@@ -24,6 +24,9 @@ export interface ObjectPage {
   readonly remaining: number;
 }
 
+/** A stored value that may come from the watch cache. */
+export type CachedValue = StoredValue & Partial<Pick<CachedObject, 'isOwn'>>;
+
 /** Reads straight from the store: single objects linearizably, pages as of a revision. Errors are ApiError. */
 export class ObjectReads {
   readonly #store: ObjectStore;
@@ -136,12 +139,12 @@ export class ObjectReads {
    * Returns the object as the watch cache has it; the store may have a newer one. Undefined if the cache does not have
    * it, or has only a part of it.
    */
-  cached(definition: ResourceDefinition, namespace: string, name: string): StoredValue | undefined {
+  cached(definition: ResourceDefinition, namespace: string, name: string): CachedValue | undefined {
     const place = definition.scope === 'Namespaced' ? namespace : '';
     const object = this.#caches.warm(definition)?.get(place, name);
     if (object === undefined || !isComplete(object.bytes)) return undefined;
     const key = this.keyOf(definition, namespace, name);
-    return { key, value: object.bytes, revision: object.resourceVersion, isStale: false };
+    return { key, value: object.bytes, revision: object.resourceVersion, isStale: false, isOwn: object.isOwn };
   }
 
   /** Returns a stored value as an object of the definition's version. The caller owns it. */
@@ -150,7 +153,7 @@ export class ObjectReads {
   }
 
   /** Decodes an object, and also returns the stored fields that a write would lose. */
-  decodeForWrite(definition: ResourceDefinition, stored: StoredValue): Promise<StoredObject> {
+  decodeForWrite(definition: ResourceDefinition, stored: CachedValue): Promise<StoredObject> {
     const storage = this.#caches.storageOf(definition);
     return withConversions(() => readable(stored.key, () => decodeStored(definition, storage, stored)));
   }

@@ -18,6 +18,8 @@ export interface WriteOptions {
   readonly namespacePrecondition?: NamespacePrecondition;
   /** The registry may change the object that it is given, as no other code keeps it. Default: it changes a copy. */
   readonly ownsObject?: boolean;
+  /** The `change` of an update neither modifies the spec that it is given nor builds another one from parts of it. */
+  readonly leavesSpec?: boolean;
   /** The update has no precondition and means the same when it is repeated. See `StoreCall`. */
   readonly isIdempotent?: boolean;
 }

@@ -9,7 +9,7 @@ import { findProperty } from '../store/json-bytes.ts';
 import { encodeServed, encodeStored, replaceApiVersion, spliceResourceVersion } from '../store/served-bytes.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { metaOf } from './object-meta.ts';
-import { isCurrentForm, readStoredObject, type StoredObject } from './stored-object.ts';
+import { isCurrentForm, readOwnObject, readStoredObject, type StoredObject } from './stored-object.ts';
 
 /** Conversions between stored values and the versions of a resource. */
 
@@ -40,8 +40,13 @@ export function servedBytes(storage: ResourceDefinition, value: Buffer, revision
 /** Reports whether a result of `servedBytes` has all fields of the stored value, so that an update may start from it. */
 export const isComplete = (served: Buffer): boolean => !partial.has(served);
 
-function readInVersion(definition: ResourceDefinition, storage: ResourceDefinition, value: Buffer): StoredObject {
-  const { object: stored, unknown } = readStoredObject(storage, value);
+function readInVersion(
+  definition: ResourceDefinition,
+  storage: ResourceDefinition,
+  value: Buffer,
+  isOwn = false,
+): StoredObject {
+  const { object: stored, unknown } = isOwn ? readOwnObject(value) : readStoredObject(storage, value);
   const { group, knownVersions } = definition;
   const isKnown = knownVersions?.some((version) => stored.apiVersion === `${group}/${version}`) ?? true;
   const object = toVersion(definition, stored, apiVersionOf(definition));
@@ -75,9 +80,9 @@ export function applyAllDefaults(
 export function decodeStored(
   definition: ResourceDefinition,
   storage: ResourceDefinition,
-  { value, revision }: { readonly value: Buffer; readonly revision: number },
+  { value, revision, isOwn }: { readonly value: Buffer; readonly revision: number; readonly isOwn?: boolean },
 ): StoredObject {
-  const stored = readInVersion(definition, storage, value);
+  const stored = readInVersion(definition, storage, value, isOwn);
   metaOf(stored.object).resourceVersion = String(revision);
   return stored;
 }

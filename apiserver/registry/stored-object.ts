@@ -10,7 +10,7 @@ import { objectMeta } from '../scheme/meta-v1.ts';
 import { ProtobufError } from '../scheme/protobuf-error.ts';
 import { noteRawTexts } from '../scheme/raw-extension.ts';
 import type { Schema } from '../scheme/schema.ts';
-import { parseWithFieldSets } from '../scheme/shared-field-sets.ts';
+import { FROM_STORE, parseWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { unknownFields } from '../scheme/unknown-fields.ts';
 import { findProperty, skipValue, startsWithAt } from '../store/json-bytes.ts';
 import { UnreadableValue } from '../store/unreadable.ts';
@@ -48,6 +48,9 @@ export function readStoredObject(storage: ResourceDefinition, value: Buffer): St
   }
 }
 
+/** Decodes a built-in object that this server has encoded. */
+export const readOwnObject = (value: Buffer): StoredObject => ({ object: parseObject(value), unknown: [] });
+
 /**
  * Reports whether a value is a built-in object as Keelson writes it today, which can be served without decoding. The
  * JSON of a kube-apiserver never is: it ends with a line break.
@@ -56,7 +59,7 @@ export const isCurrentForm = (storage: ResourceDefinition, value: Buffer): boole
   hasCurrentLayout(storage, value) && skipValue(value, 0) === value.length;
 
 /** Like `isCurrentForm`, for a value that is known to be complete JSON. */
-function hasCurrentLayout(storage: ResourceDefinition, value: Buffer): boolean {
+export function hasCurrentLayout(storage: ResourceDefinition, value: Buffer): boolean {
   if (!storage.builtIn || !startsWithAt(value, headOf(storage), 0) || value.at(-1) !== CLOSE_OBJECT) return false;
   if (storage.kind !== 'CustomResourceDefinition') return true;
   const spec = findProperty(value, 0, 'spec');
@@ -74,8 +77,6 @@ function headOf(storage: ResourceDefinition): string {
   }
   return head;
 }
-
-const FROM_STORE = { objectOf: (value: Json): Json => value, learns: true } as const;
 
 function parseObject(value: Buffer): KubeObject {
   const text = value.toString('utf8');

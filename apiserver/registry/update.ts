@@ -21,6 +21,7 @@ import {
   staleConflict,
   takeNamespace,
 } from './object-meta.ts';
+import type { CachedValue } from './object-reads.ts';
 import { recordManagers } from './record-managers.ts';
 import { lossOnRewrite } from './rewrite.ts';
 import { applyAllDefaults, asRead, isInStorageVersion, rememberWritten } from './stored-form.ts';
@@ -122,7 +123,7 @@ function undefinedWhenTaken(error: unknown): undefined {
 }
 
 /** The state that an update is computed from. */
-type BaseState = StoredValue & { readonly isCached?: boolean };
+type BaseState = CachedValue & { readonly isCached?: boolean };
 
 function tryUpdate(
   parts: RegistryParts,
@@ -147,7 +148,7 @@ async function writeChanged(
   const { strategy } = definition;
   const base = await parts.reads.decodeForWrite(definition, stored);
   const old = base.object;
-  const changed = await change(copyObject(old));
+  const changed = await change(draftOf(target, old));
   const next = options.ownsObject === true ? changed : copyObject(changed);
   takeNamespace(definition, next, namespace);
   const key = parts.reads.keyOf(definition, namespace, name);
@@ -189,9 +190,10 @@ async function writeChanged(
     throw loss;
   }
   const ttlSeconds = strategy.ttlSeconds?.(next) ?? 0;
-  const { result, bytes } = await writeFitting(target, next, (value) =>
-    parts.caches.storeOf(target.definition).update(key, value, stored.revision, ttlSeconds, storeCallOf(target)),
-  );
+  const { result, bytes } = await writeFitting(target, next, (value) => {
+    parts.caches.expect(definition, key, value, next);
+    return parts.caches.storeOf(definition).update(key, value, stored.revision, ttlSeconds, storeCallOf(target));
+  });
   if (!result.done) {
     await undo();
     return result;
@@ -199,6 +201,19 @@ async function writeChanged(
   metaOf(next).resourceVersion = String(result.revision);
   rememberWritten(definition, next, bytes, result.revision);
   return { done: true, object: next };
+}
+
+/**
+ * Returns a copy of the object for `change`. A status update may share the spec, which is most of an object: nothing
+ * but the defaults, which the spec has already, modifies it in place afterwards.
+ */
+function draftOf({ definition, subresource, options }: WriteTarget, old: KubeObject): KubeObject {
+  const { spec } = old;
+  const mayShare = options.leavesSpec === true && subresource === 'status' && definition.builtIn;
+  if (!mayShare || spec === undefined) return copyObject(old);
+  const draft = copyObject({ ...old, spec: null });
+  draft['spec'] = spec;
+  return draft;
 }
 
 /** Runs admission, the strategy and validation. Modifies `next`. */

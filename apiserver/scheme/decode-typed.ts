@@ -5,7 +5,7 @@ import { memberPath } from './json-source.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { readMoment } from './moment.ts';
 import { formatQuantity, parseQuantity, QUANTITY_FORM } from './quantity.ts';
-import { type Schema, shapeOf } from './schema.ts';
+import { propertiesOf, type Schema, shapeOf } from './schema.ts';
 import { fillUnset } from './unset.ts';
 
 /** A value of the wrong type. The message is that of Go's JSON decoder. */
@@ -112,11 +112,11 @@ class Walk {
   }
 
   #properties(value: JsonObject, schema: Schema, owner: string, known: JsonObject): JsonObject {
-    const properties = schema.properties as Readonly<Record<string, Schema>>;
+    const properties = propertiesOf(schema);
     for (const name of Object.keys(value)) {
       const inner = value[name] as Json;
       if (known !== NOTHING && inner === ownOf(known, name)) continue;
-      const property = Object.hasOwn(properties, name) ? properties[name] : undefined;
+      const property = properties?.get(name);
       if (property === undefined) {
         delete value[name];
         if (this.#faults.length < SCHEME_LIMITS.maxReportedFaults)

@@ -84,7 +84,10 @@ export function copyJson<T extends Json>(value: T): T {
   if (typeof value !== 'object' || value === null) return value;
   if (isArray(value)) return value.map((item) => copyJson(item)) as T;
   const copy: JsonObject = {};
-  for (const name in value) setOwn(copy, name, copyJson(value[name] as Json));
+  for (const name in value) {
+    const inner = value[name] as Json;
+    setOwn(copy, name, typeof inner === 'object' ? copyJson(inner) : inner);
+  }
   copyNotes(value, copy);
   return copy as T;
 }

@@ -129,3 +129,13 @@ export interface ProtoField {
 export function shapeOf(schema: Schema): Schema {
   return schema.lazy === undefined ? schema : schema.lazy();
 }
+
+const tables = new WeakMap<Schema, ReadonlyMap<string, Schema>>();
+
+/** Returns the properties of a shape as a Map, in which names that a client chose are looked up safely and quickly. */
+export function propertiesOf(schema: Schema): ReadonlyMap<string, Schema> | undefined {
+  let table = tables.get(schema);
+  if (table === undefined && schema.properties !== undefined)
+    tables.set(schema, (table = new Map(Object.entries(schema.properties))));
+  return table;
+}

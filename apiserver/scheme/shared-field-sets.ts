@@ -66,6 +66,9 @@ function freeze(set: JsonObject): JsonObject {
 const MARK = `fields:${randomUUID()}:`;
 const FIELDS = '"fieldsV1":{';
 
+/** The options of `parseWithFieldSets` for a stored object. */
+export const FROM_STORE = { objectOf: (value: Json): Json => value, learns: true } as const;
+
 /**
  * Runs `parse` on the text of an object without its field sets, and inserts shared ones into the result. `learns`: the
  * text comes from the store, so unknown sets are cached unchanged. Errors: those of `parse`.
@@ -82,11 +85,13 @@ export function parseWithFieldSets<T>(
   let copied = 0;
   for (let at = first; at >= 0; at = text.indexOf(FIELDS, at)) {
     const start = at + FIELDS.length - 1;
-    const end = endOfObject(text, start);
+    const recognized = recentAt(text, start);
+    const end = recognized === undefined ? endOfObject(text, start) : start + recognized.length;
     if (end < 0) break;
     at = end;
-    const set = knownSet(text.slice(start, end), learns);
+    const set = knownSet(recognized ?? text.slice(start, end), learns);
     if (set === undefined) continue;
+    if (recognized === undefined) recent = [texts.get(set) as string, ...recent.slice(0, RECENT_SETS - 1)];
     short += `${text.slice(copied, start)}"${MARK}${sets.length}"`;
     copied = end;
     sets.push(set);
@@ -101,6 +106,18 @@ export function parseWithFieldSets<T>(
   }
   // Outside of metadata.managedFields a text that looks like a set may be anything.
   return restore(objectOf(parsed), sets) ? parsed : parse(text);
+}
+
+/** The texts of the sets that were read last, the latest first. Comparing with them is faster than scanning a set. */
+let recent: string[] = [];
+const RECENT_SETS = 16;
+
+function recentAt(text: string, start: number): string | undefined {
+  const i = recent.findIndex(
+    (one) => text[start + one.length - 1] === '}' && text.slice(start, start + one.length) === one,
+  );
+  if (i > 0) recent.unshift(...recent.splice(i, 1));
+  return i < 0 ? undefined : recent[0];
 }
 
 function knownSet(text: string, learns: boolean): JsonObject | undefined {

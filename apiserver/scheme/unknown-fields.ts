@@ -1,6 +1,6 @@
-import { isArray, isObject, type Json, type JsonObject, ownOf } from './json.ts';
+import { isArray, isObject, type Json, type JsonObject } from './json.ts';
 import { SCHEME_LIMITS } from './limits.ts';
-import { type Schema, shapeOf } from './schema.ts';
+import { propertiesOf, type Schema, shapeOf } from './schema.ts';
 
 /**
  * Fields that Kubernetes has removed and that older servers stored even when they were unset: protobuf numbers by JSON
@@ -31,27 +31,32 @@ export function unknownFields(value: Json | undefined, schema: Schema): string[]
   return found;
 }
 
-function collect(value: JsonObject | Json[], place: Schema, path: (string | number)[], found: string[]): void {
+type Step = string | number;
+
+function collect(value: JsonObject | Json[], place: Schema, path: Step[], found: string[]): void {
   if (place.proto?.type === 'raw-json') return;
   const schema = shapeOf(place);
-  const visit = (step: string | number, inner: Json | undefined, of: Schema): void => {
-    if (typeof inner !== 'object' || inner === null) return;
-    path.push(step);
-    collect(inner, of, path, found);
-    path.pop();
-  };
   if (isArray(value)) {
     // Without `items`, the list is the plural form of a union in JSONSchemaProps.
-    for (let i = 0; i < value.length; i++) visit(i, value[i], schema.items ?? schema);
+    for (let i = 0; i < value.length; i++) visit(i, value[i], schema.items ?? schema, path, found);
     return;
   }
-  const { properties, additionalProperties: values } = schema;
+  const properties = propertiesOf(schema);
+  const values = schema.additionalProperties;
   for (const name in value) {
-    const property = properties === undefined ? values : ownOf(properties, name);
-    if (typeof property === 'object') visit(name, value[name], property);
-    else if (properties !== undefined && !isUnset(schema, name, value[name]) && hasSpace(found))
+    const inner = value[name];
+    const property = properties === undefined ? values : properties.get(name);
+    if (typeof property === 'object') visit(name, inner, property, path, found);
+    else if (properties !== undefined && !isUnset(schema, name, inner) && hasSpace(found))
       found.push(fieldPath([...path, name]));
   }
+}
+
+function visit(step: Step, inner: Json | undefined, of: Schema, path: Step[], found: string[]): void {
+  if (typeof inner !== 'object' || inner === null) return;
+  path.push(step);
+  collect(inner, of, path, found);
+  path.pop();
 }
 
 function isUnset(schema: Schema, name: string, value: Json | undefined): boolean {
@@ -63,5 +68,5 @@ function isUnset(schema: Schema, name: string, value: Json | undefined): boolean
 /** Reports whether another unknown field may be added to a report. */
 export const hasSpace = (found: readonly string[]): boolean => found.length < SCHEME_LIMITS.maxReportedFaults;
 
-const fieldPath = (path: readonly (string | number)[]): string =>
+const fieldPath = (path: readonly Step[]): string =>
   path.map((step, i) => (typeof step === 'number' ? `[${step}]` : i === 0 ? step : `.${step}`)).join('');

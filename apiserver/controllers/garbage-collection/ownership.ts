@@ -28,7 +28,8 @@ export interface Ownership {
 }
 
 const NONE: readonly never[] = [];
-const INTERESTING = ['"ownerReferences":[', '"deletionTimestamp":"', '"finalizers":['].map((text) => Buffer.from(text));
+/** The ends of `ownerReferences`, `deletionTimestamp` and `finalizers`: a search is fast if its first byte is rare. */
+const INTERESTING = ['References":[', 'letionTimestamp":"', 'zers":['].map((text) => Buffer.from(text));
 
 /** Reads the metadata of an object in its served form; the rest is not decoded, and most objects are not decoded at all. */
 export function ownershipOf(served: Buffer): Ownership {

@@ -1,11 +1,11 @@
 import type { ApiClient } from '../../client/api-client.ts';
 import { assignOwn, type KubeObject } from '../../scheme/json.ts';
-import type { ObjectCalls } from '../object-calls.ts';
+import type { LocalCalls } from '../object-calls.ts';
 import type { Feeds } from './feeds.ts';
 import type { Edit, HostCalls } from './protocol.ts';
 
 /** Returns the answers to the requests of the controllers' thread. They use the serving thread's own client. */
-export function hostCalls(calls: ObjectCalls, { client, feeds }: { client: ApiClient; feeds: Feeds }): HostCalls {
+export function hostCalls(calls: LocalCalls, { client, feeds }: { client: ApiClient; feeds: Feeds }): HostCalls {
   return {
     follow: ({ feed, resource }) => feeds.follow(feed, resource),
     waitFor: ({ feed, revision, timeoutMs }) => feeds.cacheOf(feed).waitFor(revision, timeoutMs),
@@ -16,7 +16,7 @@ export function hostCalls(calls: ObjectCalls, { client, feeds }: { client: ApiCl
     remove: (call) => calls.remove(call),
     async edit(call) {
       try {
-        const written = await calls.update(call, (draft) => applyEdit(draft, call.edit));
+        const written = await calls.replace(call, (stored) => edited(stored, call.edit));
         return { isWritten: true, object: withoutManagers(written) };
       } catch (error) {
         if (error instanceof OtherVersion) return { isWritten: false, object: withoutManagers(error.stored) };
@@ -42,12 +42,14 @@ class OtherVersion extends Error {
 }
 
 /** Errors: OtherVersion. */
-function applyEdit(draft: KubeObject, edit: Edit | undefined): void {
-  const { resourceVersion, managedFields } = draft.metadata ?? {};
-  if (edit === undefined || edit.resourceVersion !== resourceVersion) throw new OtherVersion(draft);
-  assignOwn(draft, edit.replaced);
-  for (const field of edit.removed) delete draft[field];
-  if (managedFields !== undefined && draft.metadata !== undefined) draft.metadata.managedFields = managedFields;
+function edited(stored: KubeObject, edit: Edit | undefined): KubeObject {
+  const { resourceVersion, managedFields } = stored.metadata ?? {};
+  if (edit === undefined || edit.resourceVersion !== resourceVersion) throw new OtherVersion(stored);
+  const next = { ...stored };
+  assignOwn(next, edit.replaced);
+  for (const field of edit.removed) delete next[field];
+  if (managedFields !== undefined && next.metadata !== undefined) next.metadata.managedFields = managedFields;
+  return next;
 }
 
 function withoutManagers(object: KubeObject): KubeObject {

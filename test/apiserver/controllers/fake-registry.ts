@@ -2,7 +2,7 @@ import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import type { ManagedKind } from '../../../apiserver/apply/managed-kind.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../../apiserver/cache/types.ts';
 import { EventRecorder } from '../../../apiserver/controllers/events.ts';
-import { localCalls, type ObjectCalls } from '../../../apiserver/controllers/object-calls.ts';
+import { type LocalCalls, localCalls } from '../../../apiserver/controllers/object-calls.ts';
 import { localCaches, type SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
 import { crdStrategy } from '../../../apiserver/crd/strategy.ts';
 import { alreadyExists, notFound } from '../../../apiserver/errors.ts';
@@ -100,6 +100,7 @@ export class FakeCache implements ResourceCache {
       resourceVersion: this.revision,
       bytes: encodeServed({ kind: '', apiVersion: '', ...object }),
       labels: {},
+      isOwn: false,
       bodyStart: 0,
       object: () => object,
       remember: (_, read) => read(cached),
@@ -200,7 +201,7 @@ export function fakeCluster(): {
   readonly clock: Clock;
   readonly random: Random;
   readonly caches: SharedCaches;
-  readonly calls: ObjectCalls;
+  readonly calls: LocalCalls;
   readonly events: EventRecorder;
   definition(group: string, plural: string): ResourceDefinition;
 } {

@@ -22,6 +22,11 @@ describe('field sets are shared', () => {
     assert.ok(Object.isFrozen(setsOf(one)[0]));
   });
 
+  it('also when one begins like another that was just read', () => {
+    const sets = [{ 'f:g': {} }, { 'f:g': {}, 'f:h': {} }, { 'f:g': { 'f:h': {} } }, {}];
+    for (const set of [...sets, ...sets.toReversed()]) assert.deepEqual(setsOf(read(text('x', set))), [set]);
+  });
+
   it('and written as they were read', () => {
     const whole = text('x', { 'f:b': { 'v:"é"': {} } });
     assert.equal(writeWithFieldSets(read(whole)), whole);
