@@ -61,6 +61,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     port,
     tls,
     logger,
+    clock: options.storeClock ?? options.clock,
     stop: () => core.stop(),
   });
   const ready = core.start(socket.port, options.presence?.(socket.port));

@@ -14,6 +14,7 @@ export const HTTP_LIMITS = {
   requestTimeoutMs: 60_000,
   /** The idle time after which an HTTP/1.1 connection is closed. */
   keepAliveTimeoutMs: 90_000,
+  /** How long a connection may take until its TLS handshake begins, and again until that is complete. */
   tlsHandshakeTimeoutMs: 10_000,
   /** The idle time before TCP keepalive probes. */
   tcpKeepAliveMs: 30_000,

@@ -4,17 +4,18 @@ import {
   type IncomingMessage,
   type ServerResponse,
 } from 'node:http';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { takesOnly } from '../../http2/upgrade-offers.ts';
-import type { Logger } from '../../io/interfaces.ts';
+import type { Clock, Logger } from '../../io/interfaces.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { clientIdentity } from './client-certificate.ts';
 import { Connections } from './connections.ts';
 import { H2Server } from './h2-server.ts';
+import { HandshakeQueue } from './handshake-queue.ts';
 import { Http1Response } from './http1-response.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import { bodyReader } from './read-body.ts';
@@ -30,6 +31,8 @@ export interface ServeOptions {
   /** If absent, the server uses plain HTTP/1.1, for tests or behind a proxy. */
   readonly tls?: ServingTls;
   readonly logger: Logger;
+  /** Paces the TLS handshakes. It must follow real time. */
+  readonly clock: Clock;
   /** How long HTTP/1.1 request headers may take; default HTTP_LIMITS.headersTimeoutMs. */
   readonly headersTimeoutMs?: number;
   /** How long close() keeps serving before it drains. Default: 0. */
@@ -70,7 +73,7 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
   const h2 = new H2Server(options);
   const http1 = http1Server(options, connections);
   const secure = options.tls === undefined ? undefined : tlsServer(options.tls, { connections, h2, http1, protocols });
-  const server: Server = secure ?? http1;
+  const server: Server = secure === undefined ? http1 : frontOf(secure, options.clock);
   server.on('connection', (socket: Socket) => {
     socket.setKeepAlive(true, HTTP_LIMITS.tcpKeepAliveMs);
     socket.setNoDelay(true);
@@ -130,6 +133,12 @@ function http1Server(options: ServeOptions, connections: Connections): HttpServe
   const onUpgrade = (socket: Socket): void => connections.count(socket, socket);
   acceptUpgrades(server, { ...options, toApiRequest: apiRequest, onUpgrade });
   return server;
+}
+
+/** Returns the server that listens for a TLS server, and passes connections on at a pace that leaves time for requests. */
+function frontOf(secure: TlsServer, clock: Clock): Server {
+  const queue = new HandshakeQueue(clock, (socket) => secure.emit('connection', socket));
+  return createServer((socket) => queue.add(socket)).on('close', () => secure.emit('close'));
 }
 
 function tlsServer(

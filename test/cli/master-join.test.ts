@@ -21,6 +21,7 @@ import { compareCredentials } from '../../cli/run/compare-credentials.ts';
 import { type RunningMember, runMember } from '../../cli/run/member.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { eventually } from '../kit/process.ts';
@@ -72,6 +73,7 @@ describe('obtaining the credentials', () => {
     });
     let wasSent = false;
     const server = await serveApi({
+      clock: nodeClock,
       handler: async (request) => {
         wasSent ||= request.headers.authorization !== undefined;
         return routes(request) ?? textReply(404, '');

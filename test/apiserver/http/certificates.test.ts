@@ -9,6 +9,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { bytesReply } from '../../../apiserver/handlers/reply.ts';
 import { type ApiServer, serveApi } from '../../../apiserver/http/serve.ts';
 import type { ServingTls } from '../../../apiserver/http/serving-tls.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
 import { Authority, type Identity, inSeconds, pemOf } from '../../kit/authority.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 
@@ -27,6 +28,7 @@ describe('client certificates of an API server', { skip, timeout: 30_000 }, () =
     const { cert, key } = await pemOf(await authority.issue('api', { commonName: 'api', names: ['IP:127.0.0.1'] }));
     tls = { cert: String(cert), key: String(key), clientCa: await readFile(authority.ca, 'utf8') };
     server = await serveApi({
+      clock: nodeClock,
       handler: async ({ clientCertificate, badCertificate, certificateFault = '' }) => {
         faults.add(certificateFault);
         return bytesReply(200, 'text/plain', badCertificate ? 'bad' : (clientCertificate?.commonName ?? 'nobody'));

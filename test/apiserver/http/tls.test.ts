@@ -9,6 +9,7 @@ import type { ApiRequest } from '../../../apiserver/handlers/api-request.ts';
 import { bytesReply, type Reply } from '../../../apiserver/handlers/reply.ts';
 import { type ApiServer, serveApi } from '../../../apiserver/http/serve.ts';
 import { createCa, issueClient, issueServing } from '../../../apiserver/pki/certificate.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
 
 const quiet = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const fingerprintOf = (pem: string): string => createHash('sha256').update(new X509Certificate(pem).raw).digest('hex');
@@ -40,6 +41,7 @@ describe('TLS', { timeout: 15_000 }, () => {
 
   before(async () => {
     server = await serveApi({
+      clock: nodeClock,
       handler,
       host: '127.0.0.1',
       port: 0,

@@ -193,7 +193,14 @@ export async function startApi(
     tokenIssuer: { issuer: '', jwksUri: undefined, keys: [] },
     logger: quiet,
   });
-  const server = await serveApi({ handler, host: '127.0.0.1', port: 0, logger: quiet, stop: () => stopping.abort() });
+  const server = await serveApi({
+    clock: nodeClock,
+    handler,
+    host: '127.0.0.1',
+    port: 0,
+    logger: quiet,
+    stop: () => stopping.abort(),
+  });
   const url = `http://127.0.0.1:${server.port}`;
   return {
     url,

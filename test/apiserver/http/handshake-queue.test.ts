@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import type { Socket } from 'node:net';
+import { PassThrough } from 'node:stream';
+import { describe, it } from 'node:test';
+import { setImmediate as settled } from 'node:timers/promises';
+import { HandshakeQueue } from '../../../apiserver/http/handshake-queue.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+
+/** A queue whose handshakes take a millisecond each, and whose turns and deadlines the test ends. */
+function newQueue() {
+  let nowMs = 0;
+  const turns: (() => void)[] = [];
+  const deadlines = new Set<() => void>();
+  const clock: Clock = {
+    nowMs: () => nowMs,
+    wallMs: () => nowMs,
+    turn: () => new Promise((resolve) => turns.push(resolve)),
+    after: (_, fire) => {
+      deadlines.add(fire);
+      return () => deadlines.delete(fire);
+    },
+  };
+  const begun: string[] = [];
+  const queue = new HandshakeQueue(clock, (socket) => {
+    nowMs++;
+    begun.push(String(socket.read()));
+  });
+  const connect = (greeting?: string): PassThrough => {
+    const socket = new PassThrough();
+    queue.add(socket as unknown as Socket);
+    if (greeting !== undefined) socket.write(greeting);
+    return socket;
+  };
+  const turn = async (): Promise<void> => {
+    await settled();
+    turns.shift()?.();
+    await settled();
+  };
+  return { begun, deadlines, connect, turn };
+}
+
+describe('the queue of TLS handshakes', () => {
+  it('begins a few in each turn, in order and with their first bytes', async () => {
+    const { begun, deadlines, connect, turn } = newQueue();
+    const greetings = Array.from({ length: 100 }, (_, i) => `hello ${i}`);
+    for (const greeting of greetings) connect(greeting);
+    await turn();
+    assert.deepEqual(begun, greetings.slice(0, 5));
+    for (let i = 0; i < 19; i++) await turn();
+    assert.deepEqual(begun, greetings);
+    assert.equal(deadlines.size, 0);
+  });
+
+  it('passes over connections that are silent, have ended or have failed', async () => {
+    const { begun, deadlines, connect, turn } = newQueue();
+    const [silent, ended, failed] = [connect(), connect(), connect('failed')];
+    connect('hello');
+    ended.end();
+    await settled();
+    failed.destroy(new Error('reset'));
+    await turn();
+    assert.deepEqual(begun, ['hello']);
+    assert.deepEqual([silent.destroyed, ended.destroyed, deadlines.size], [false, true, 1]);
+    for (const fire of deadlines) fire();
+    assert.ok(silent.destroyed);
+  });
+});
