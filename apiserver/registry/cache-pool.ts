@@ -105,7 +105,7 @@ export class CachePool {
     return cache?.isSynchronized ? cache : undefined;
   }
 
-  /** Tells the resource's cache, if it runs, that `object` is about to be written as `stored`. */
+  /** Records that `object` is about to be written as `stored`, if the resource's cache has been started. */
   expect(definition: ResourceDefinition, key: string, stored: Buffer, object: KubeObject): void {
     const pooled = this.#pooled.get(placeOf(definition));
     if (pooled?.cached === definition) pooled.writes.expect(key, stored, object);
