@@ -2,7 +2,7 @@ import { sameJson } from '../patch/json-patch.ts';
 import { emptyAt } from '../scheme/empty-lists.ts';
 import { isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
-import { type FieldSet, fieldSet, insert, isEmpty, NO_FIELDS, nodeFor } from './field-set.ts';
+import { type FieldSet, fieldSet, insert, isEmpty } from './field-set.ts';
 import {
   type Form,
   fieldSchema,
@@ -15,6 +15,7 @@ import {
   listKeys,
 } from './parts.ts';
 import { fieldElement, type PathElement } from './path-element.ts';
+import { wholeSet } from './whole-set.ts';
 
 /** The differences between two states of an object. */
 export interface Comparison {
@@ -35,23 +36,6 @@ export function compare(schema: Schema, before: JsonObject, after: JsonObject): 
 
 export const isSame = ({ removed, modified, added }: Comparison): boolean =>
   isEmpty(removed) && isEmpty(modified) && isEmpty(added);
-
-/** Returns the set below a field that is in one state only: everything in it, and the field itself. */
-function wholeSet(schema: Schema, value: Json): FieldSet {
-  const form = formOf(value) ?? formBySchema(schema);
-  if (isAtomic(schema, form) || isBare(value)) return NO_FIELDS;
-  const set = nodeFor(isObject(value) ? 'f:' : 'k:', true);
-  if (isObject(value)) {
-    for (const name in value) {
-      const inner = value[name];
-      if (inner !== undefined) set[fieldElement(name)] = wholeSet(fieldSchema(schema, name) ?? {}, inner);
-    }
-  } else {
-    for (const [element, items] of itemsOf(schema, listKeys(schema) ?? [], value))
-      set[element] = items.length === 1 ? wholeSet(itemSchema(schema), items[0] as Json) : NO_FIELDS;
-  }
-  return set;
-}
 
 const MAX_SHORTCUT_DEPTH = 8;
 

@@ -5,8 +5,11 @@ import { type FieldSet, isSameSet, sorted } from './field-set.ts';
 /** How many sets are compared with a new one, for how many managers, and the largest set that is remembered. */
 const LIMITS = { sets: 4, managers: 256, characters: 32 * 1024 } as const;
 
-/** Each manager's most recent sets. A program's writes usually have the same fields. */
-const recent = new Map<string, FieldSet[]>();
+/**
+ * Each manager's most recent sets. A program's writes usually have the same fields. They are compared as they were
+ * built, because subsets that both have from `wholeSet` are then identical.
+ */
+const recent = new Map<string, readonly { readonly built: FieldSet; readonly stored: JsonObject }[]>();
 
 /**
  * Returns the stored form of a set: sorted, and shared by all objects with an equal one. `manager` identifies the set's
@@ -15,11 +18,11 @@ const recent = new Map<string, FieldSet[]>();
 export function storedSet(fields: FieldSet, manager: string): JsonObject {
   if (Object.isFrozen(fields)) return shareFieldSet(sorted(fields) as JsonObject);
   const known = recent.get(manager) ?? [];
-  const equal = known.find((set) => isSameSet(set, fields));
-  if (equal !== undefined) return shareFieldSet(equal as JsonObject);
+  const equal = known.find(({ built }) => isSameSet(built, fields));
+  if (equal !== undefined) return equal.stored;
   const stored = shareFieldSet(sorted(fields) as JsonObject);
   if (manager.length + fieldSetCharacters(stored) > LIMITS.characters) return stored;
   if (recent.size >= LIMITS.managers) recent.clear();
-  recent.set(manager, [stored as FieldSet, ...known.slice(0, LIMITS.sets - 1)]);
+  recent.set(manager, [{ built: fields, stored }, ...known.slice(0, LIMITS.sets - 1)]);
   return stored;
 }
