@@ -21,7 +21,7 @@ export class HandshakeQueue {
     this.#begin = begin;
   }
 
-  /** Takes a new connection, and closes it if its handshake does not begin in time. */
+  /** Takes a new connection, and closes it if the queue is full or its handshake does not begin in time. */
   add(socket: Socket): void {
     const close = (): void => void socket.destroy();
     const cancel = this.#clock.after(HTTP_LIMITS.tlsHandshakeTimeoutMs, close);
@@ -31,7 +31,7 @@ export class HandshakeQueue {
       this.#waiting.delete(socket);
     });
     socket.once('readable', () => {
-      if (socket.readableLength === 0) return close();
+      if (socket.readableLength === 0 || this.#waiting.size >= HTTP_LIMITS.maxWaitingHandshakes) return close();
       this.#waiting.set(socket, cancel);
       if (!this.#isRunning) void this.#run();
     });

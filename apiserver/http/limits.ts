@@ -16,6 +16,8 @@ export const HTTP_LIMITS = {
   keepAliveTimeoutMs: 90_000,
   /** How long a connection may take until its TLS handshake begins, and again until that is complete. */
   tlsHandshakeTimeoutMs: 10_000,
+  /** Connections that wait for their handshake; further ones are closed. They could not begin within the timeout. */
+  maxWaitingHandshakes: 10_000,
   /** The idle time before TCP keepalive probes. */
   tcpKeepAliveMs: 30_000,
   /**

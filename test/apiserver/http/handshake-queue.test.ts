@@ -4,6 +4,7 @@ import { PassThrough } from 'node:stream';
 import { describe, it } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 import { HandshakeQueue } from '../../../apiserver/http/handshake-queue.ts';
+import { HTTP_LIMITS } from '../../../apiserver/http/limits.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 
 /** A queue whose handshakes take a millisecond each, and whose turns and deadlines the test ends. */
@@ -49,6 +50,18 @@ describe('the queue of TLS handshakes', () => {
     for (let i = 0; i < 19; i++) await turn();
     assert.deepEqual(begun, greetings);
     assert.equal(deadlines.size, 0);
+  });
+
+  it('closes a connection at once while the queue is full, and accepts others when it has room again', async () => {
+    const { connect, turn } = newQueue();
+    const sockets = Array.from({ length: HTTP_LIMITS.maxWaitingHandshakes + 1 }, () => connect('hello'));
+    await turn();
+    const later = connect('later');
+    await settled();
+    assert.deepEqual(
+      [...sockets, later].flatMap((socket, i) => (socket.destroyed ? [i] : [])),
+      [HTTP_LIMITS.maxWaitingHandshakes],
+    );
   });
 
   it('passes over connections that are silent, have ended or have failed', async () => {
