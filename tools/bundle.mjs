@@ -26,6 +26,12 @@ const urlOfPackage=(name)=>require('node:url').pathToFileURL(require.resolve(nam
 /** The globals that a bundle takes from its caller, so that a test's fake timers do not reach it (embed/real-time.ts). */
 const TIME_GLOBALS = 'setTimeout,setInterval,setImmediate,clearTimeout,clearInterval,clearImmediate,performance,Date';
 
+/**
+ * The start of a bundle's function. Strict mode is that of the modules. Node defines `Buffer` and `process` with getters,
+ * which every use would call.
+ */
+const PROLOGUE = `'use strict';const{${TIME_GLOBALS}}=globals,{Buffer,process}=globalThis;var exports=module.exports={};`;
+
 /** Edits of files of packages. The build fails when an edit matches no file, or a replacement finds nothing. */
 const PACKAGE_EDITS = [
   // These files are loaded eagerly, for features that Keelson does not use.
@@ -90,7 +96,7 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
   // One such warning is a use of `import.meta` that was not replaced, and would be undefined at run time.
   if (warnings.length > 0) throw new Error(`tools/bundle.mjs: esbuild reported warnings for ${name}`);
   const [{ text }] = outputFiles;
-  const code = `(function(module,require,directory,{${TIME_GLOBALS}}){var exports=module.exports={};${URL_HELPERS}${text}\n})`;
+  const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${text}\n})`;
   const digest = createHash('sha256').update(code).digest('hex');
   writeFileSync(join(directory, `${name}.cjs`), `//${digest}\n${code}`);
   return {
