@@ -1,5 +1,8 @@
-/** Matches the common case: a time already in its served form, on a day that every month has. */
-const ANSWERED = /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/;
+/** These match the common case: a time already in its served form, on a day that every year has. */
+const DAY = String.raw`(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])|(?:0[13-9]|1[0-2])-(?:29|30)|(?:0[13578]|1[02])-31`;
+const SECOND = String.raw`^\d{4}-(?:${DAY})T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d`;
+const SERVED_TIME = new RegExp(`${SECOND}Z$`);
+const SERVED_MICRO_TIME = new RegExp(String.raw`${SECOND}\.\d{6}Z$`);
 
 /** The parts of Go's layout, each with the text that it matches. */
 type Layout = readonly (readonly [part: string, text: RegExp])[];
@@ -28,7 +31,7 @@ export function readMoment(
   value: string,
   { isMicro }: { readonly isMicro: boolean },
 ): { readonly text: string } | { readonly fault: string } {
-  if (!isMicro && ANSWERED.test(value)) return { text: value };
+  if ((isMicro ? SERVED_MICRO_TIME : SERVED_TIME).test(value)) return { text: value };
   const layout = isMicro ? MICRO_TIME : TIME;
   const failed = (why: string): { readonly fault: string } => ({
     fault: `parsing time ${JSON.stringify(value)}${why}`,

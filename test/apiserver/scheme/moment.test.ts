@@ -23,3 +23,19 @@ for (const [value, part] of [
     const fault = `parsing time "${value}": ${part} out of range`;
     assert.deepEqual(readMoment(value, { isMicro: false }), { fault });
   });
+
+it('accepts the same days in the served form as with an offset', () => {
+  const twoDigits = Array.from({ length: 33 }, (_, i) => String(i).padStart(2, '0'));
+  const dates = ['2024', '2026'].flatMap((year) =>
+    twoDigits.flatMap((month) => twoDigits.map((day) => `${year}-${month}-${day}`)),
+  );
+  for (const isMicro of [false, true]) {
+    const accepted = (zone: string): readonly string[] =>
+      dates.flatMap((date) => {
+        const result = readMoment(`${date}T23:59:59${isMicro ? '.000001' : ''}${zone}`, { isMicro });
+        return 'text' in result ? [result.text] : [];
+      });
+    assert.equal(accepted('Z').length, 366 + 365);
+    assert.deepEqual(accepted('Z'), accepted('+00:00'));
+  }
+});
