@@ -38,8 +38,10 @@ const NOTHING = Buffer.alloc(0);
 const CANCEL = Buffer.from([0, 0, 0, ErrorCode.CANCEL]);
 /** The first entry of HPACK's dynamic table. */
 const FIRST_DYNAMIC = 62;
+/** Go's clients begin with X25519. A machine's OpenSSL may prefer P-384, which costs a server four times as much. */
+const KEY_EXCHANGE = { ecdhCurve: 'X25519:P-256' };
 /** Shared, because a context costs more than a handshake. It trusts nothing, so no time is spent on signatures of CAs. */
-const WITHOUT_CERTIFICATE = createSecureContext({ ca: [] });
+const WITHOUT_CERTIFICATE = createSecureContext({ ca: [], ...KEY_EXCHANGE });
 
 /**
  * The requests of a load generator to an API server, over TLS; responses are drained without parsing. The fields that
@@ -69,7 +71,7 @@ export class ApiConnection extends FrameConnection {
   static open(target: ApiTarget): Promise<ApiConnection> {
     return new Promise((resolve, reject) => {
       const { host, port, cert, key } = target;
-      const identity = cert === undefined ? { secureContext: WITHOUT_CERTIFICATE } : { cert, key };
+      const identity = cert === undefined ? { secureContext: WITHOUT_CERTIFICATE } : { cert, key, ...KEY_EXCHANGE };
       const socket = connect({ host, port, ...identity, ALPNProtocols: ['h2'], rejectUnauthorized: false });
       socket.once('error', reject);
       socket.once('secureConnect', () => {
