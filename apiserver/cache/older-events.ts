@@ -13,6 +13,8 @@ export class OlderEvents {
   readonly #read: Read;
   readonly #clock: Clock;
   #reading: Promise<unknown> | undefined;
+  /** The callers that the kept events do not satisfy. */
+  readonly #waiting = new Set<{ readonly after: number; readonly upTo: number }>();
   #kept: { readonly after: number; readonly upTo: number; readonly events: EventLog } | undefined;
   /** The events after this revision, and so those after earlier ones, were not available. */
   #unavailable = -1;
@@ -28,21 +30,24 @@ export class OlderEvents {
    * also of one that another caller started.
    */
   async between(after: number, upTo: number): Promise<EventLog | undefined> {
-    for (;;) {
-      if (after <= this.#unavailable) return undefined;
-      // A read of older events does not delay the callers for which the kept ones are enough.
-      if (this.#kept?.upTo === upTo && this.#kept.after <= after) {
-        this.#keepLonger();
-        return this.#kept.events;
+    const caller = { after, upTo };
+    this.#waiting.add(caller);
+    try {
+      for (;;) {
+        if (after <= this.#unavailable) return undefined;
+        // A read of older events does not delay the callers for which the kept ones are enough.
+        if (this.#kept?.upTo === upTo && this.#kept.after <= after) {
+          this.#keepLonger();
+          return this.#kept.events;
+        }
+        this.#reading ??= this.#load(upTo).finally(() => {
+          this.#reading = undefined;
+        });
+        await this.#reading;
       }
-      if (this.#reading === undefined) break;
-      await this.#reading;
+    } finally {
+      this.#waiting.delete(caller);
     }
-    const reading = this.#load(after, upTo).finally(() => {
-      this.#reading = undefined;
-    });
-    this.#reading = reading;
-    return reading;
   }
 
   forget(): void {
@@ -51,17 +56,21 @@ export class OlderEvents {
     this.#unavailable = -1;
   }
 
-  /** Reads only the events that precede the kept ones. */
-  async #load(after: number, upTo: number): Promise<EventLog | undefined> {
+  /**
+   * Reads the events that precede the kept ones. The store scans up to its current revision for each read, so one read
+   * serves all waiting callers. Once one has failed, each further read decides for half of them.
+   */
+  async #load(upTo: number): Promise<void> {
     const later = this.#kept?.upTo === upTo ? this.#kept : { after: upTo, events: [] };
+    const starts = [...this.#waiting]
+      .filter((caller) => caller.upTo === upTo && caller.after > this.#unavailable && caller.after < later.after)
+      .map((caller) => caller.after)
+      .sort((a, b) => a - b);
+    const after = starts[this.#unavailable < 0 ? 0 : starts.length >> 1] ?? later.after;
     const events = (await this.#read(after, later.after))?.concat(later.events);
     this.#keepLonger();
-    if (events === undefined || events.length > CACHE_LIMITS.maxStoreHistoryEvents) {
-      this.#unavailable = after;
-      return undefined;
-    }
-    this.#kept = { after, upTo, events };
-    return events;
+    if (events === undefined || events.length > CACHE_LIMITS.maxStoreHistoryEvents) this.#unavailable = after;
+    else this.#kept = { after, upTo, events };
   }
 
   #keepLonger(): void {
