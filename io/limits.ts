@@ -11,6 +11,8 @@ export const IO_LIMITS = {
   writeStallMs: 30_000,
   /** TCP keep-alive probes start after this idle time, to detect a vanished peer. */
   keepAliveMs: 10_000,
+  /** Connections that may wait to be accepted. The kernel lowers this to net.core.somaxconn, which Go's servers use. */
+  listenBacklog: 65_535,
   /** The timeout of a TLS handshake, including the checks of the peer (etcd's value since GHSA-6vch). */
   handshakeTimeoutMs: 10_000,
   /** Maximum concurrent handshakes per listener. Beyond it, the oldest is aborted. */

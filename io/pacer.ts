@@ -52,3 +52,17 @@ export class Pacer {
     }
   }
 }
+
+/**
+ * Spends one slice on turns of the event loop, for work that advances only one step in each. Paused loops wait
+ * meanwhile, so that the turns are short. It ends early when `continues` returns false after a turn.
+ */
+export function runShortTurns(clock: Clock, continues: () => boolean): Promise<void> {
+  const turns = (lastTurns.get(clock) ?? Promise.resolve()).then(async () => {
+    await clock.turn();
+    const endMs = clock.nowMs() + LONGEST_SLICE_MS;
+    while (continues() && clock.nowMs() < endMs) await clock.turn();
+  });
+  lastTurns.set(clock, turns);
+  return turns;
+}

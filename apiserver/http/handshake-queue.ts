@@ -4,15 +4,23 @@ import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { HTTP_LIMITS } from './limits.ts';
 
+interface Waiting {
+  readonly socket: Socket;
+  cancelDeadline: () => void;
+}
+
 /**
- * Begins TLS handshakes in slices. Each takes a millisecond or two, and when a master dies, thousands of clients greet
+ * Begins TLS handshakes in slices. Each takes about a millisecond, and when a master dies, thousands of clients greet
  * the next one at once. A connection joins the queue with its first bytes, so silent ones delay nobody.
+ *
+ * The newest connection goes first. A health check then does not wait behind thousands of clients, and no time is spent
+ * on a client that is about to give up: client-go waits ten seconds for its handshake.
  */
 export class HandshakeQueue {
   readonly #begin: (socket: Socket) => void;
   readonly #clock: Clock;
-  /** In the order of arrival, each with the function that cancels its deadline. */
-  readonly #waiting = new Map<Socket, () => void>();
+  /** In the order of arrival. */
+  readonly #waiting: Waiting[] = [];
   #isRunning = false;
 
   /** `begin` gets a socket with its first bytes still unread. */
@@ -24,15 +32,18 @@ export class HandshakeQueue {
   /** Takes a new connection, and closes it if the queue is full or its handshake does not begin in time. */
   add(socket: Socket): void {
     const close = (): void => void socket.destroy();
-    const cancel = this.#clock.after(HTTP_LIMITS.tlsHandshakeTimeoutMs, close);
+    const waiting = { socket, cancelDeadline: this.#clock.after(HTTP_LIMITS.tlsHandshakeTimeoutMs, close) };
     socket.on('error', close);
     socket.once('close', () => {
-      cancel();
-      this.#waiting.delete(socket);
+      waiting.cancelDeadline();
+      const index = this.#waiting.indexOf(waiting);
+      if (index >= 0) this.#waiting.splice(index, 1);
     });
     socket.once('readable', () => {
-      if (socket.readableLength === 0 || this.#waiting.size >= HTTP_LIMITS.maxWaitingHandshakes) return close();
-      this.#waiting.set(socket, cancel);
+      if (socket.readableLength === 0 || this.#waiting.length >= HTTP_LIMITS.maxWaitingHandshakes) return close();
+      waiting.cancelDeadline();
+      waiting.cancelDeadline = this.#clock.after(HTTP_LIMITS.handshakeWaitMs, close);
+      this.#waiting.push(waiting);
       if (!this.#isRunning) void this.#run();
     });
   }
@@ -42,10 +53,9 @@ export class HandshakeQueue {
     const pacer = new Pacer(this.#clock);
     // The connections that become readable in this turn share the first slice.
     await pacer.pause();
-    for (const [socket, cancel] of this.#waiting) {
-      this.#waiting.delete(socket);
-      cancel();
-      if (!socket.destroyed) this.#begin(socket);
+    for (let next = this.#waiting.pop(); next !== undefined; next = this.#waiting.pop()) {
+      next.cancelDeadline();
+      if (!next.socket.destroyed) this.#begin(next.socket);
       // TLS processes the bytes in the next tick.
       await new Promise(nextTick);
       if (pacer.isDue()) await pacer.pause();

@@ -14,9 +14,11 @@ export const HTTP_LIMITS = {
   requestTimeoutMs: 60_000,
   /** The idle time after which an HTTP/1.1 connection is closed. */
   keepAliveTimeoutMs: 90_000,
-  /** How long a connection may take until its TLS handshake begins, and again until that is complete. */
+  /** How long a client may take to send its first bytes, and again to complete its TLS handshake. */
   tlsHandshakeTimeoutMs: 10_000,
-  /** Connections that wait for their handshake; further ones are closed. They could not begin within the timeout. */
+  /** How long a connection may wait for its handshake to begin. Source: apiserver ReadHeaderTimeout. */
+  handshakeWaitMs: 32_000,
+  /** Connections that wait for their handshake; further ones are closed. */
   maxWaitingHandshakes: 10_000,
   /** The idle time before TCP keepalive probes. */
   tcpKeepAliveMs: 30_000,

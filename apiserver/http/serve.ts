@@ -10,8 +10,10 @@ import { createServer as createTlsServer, type TLSSocket, type Server as TlsServ
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { takesOnly } from '../../http2/upgrade-offers.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
+import { IO_LIMITS } from '../../io/limits.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
+import { acceptInBursts } from './accept-bursts.ts';
 import { clientIdentity } from './client-certificate.ts';
 import { Connections } from './connections.ts';
 import { H2Server } from './h2-server.ts';
@@ -31,7 +33,7 @@ export interface ServeOptions {
   /** If absent, the server uses plain HTTP/1.1, for tests or behind a proxy. */
   readonly tls?: ServingTls;
   readonly logger: Logger;
-  /** Paces the TLS handshakes. It must follow real time. */
+  /** Paces new connections and their TLS handshakes. It must follow real time. */
   readonly clock: Clock;
   /** How long HTTP/1.1 request headers may take; default HTTP_LIMITS.headersTimeoutMs. */
   readonly headersTimeoutMs?: number;
@@ -80,6 +82,7 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
     if (options.tls === undefined) connections.add(socket);
     else connections.handshake(socket);
   });
+  acceptInBursts(server, options.clock);
   await listening(server, options);
   const { port } = server.address() as AddressInfo;
   let closing: Promise<void> | undefined;
@@ -107,7 +110,7 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
 function listening(server: Server, { host, port }: ServeOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen({ host, port, backlog: 1024 }, () => {
+    server.listen({ host, port, backlog: IO_LIMITS.listenBacklog }, () => {
       server.off('error', reject);
       server.on('error', () => undefined); // A failed accept affects only that client.
       resolve();

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { IO_LIMITS } from '../../io/limits.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import type { Backend, Servers } from './servers.ts';
 
@@ -29,7 +30,7 @@ export async function startBalancer(
     new Relay(client, servers.candidates()).start();
   });
   server.maxConnections = BALANCE_LIMITS.maxConnections;
-  await once(server.listen({ host, port, backlog: 1024 }), 'listening');
+  await once(server.listen({ host, port, backlog: IO_LIMITS.listenBacklog }), 'listening');
   server.on('error', () => undefined); // A failed accept affects only that client.
   return {
     url: `https://${host.includes(':') ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,

@@ -11,13 +11,13 @@ import type { Clock } from '../../../io/interfaces.ts';
 function newQueue() {
   let nowMs = 0;
   const turns: (() => void)[] = [];
-  const deadlines = new Set<() => void>();
+  const deadlines = new Map<() => void, number>();
   const clock: Clock = {
     nowMs: () => nowMs,
     wallMs: () => nowMs,
     turn: () => new Promise((resolve) => turns.push(resolve)),
-    after: (_, fire) => {
-      deadlines.add(fire);
+    after: (delayMs, fire) => {
+      deadlines.set(fire, delayMs);
       return () => deadlines.delete(fire);
     },
   };
@@ -41,14 +41,16 @@ function newQueue() {
 }
 
 describe('the queue of TLS handshakes', () => {
-  it('begins a few in each turn, in order and with their first bytes', async () => {
+  it('begins a few in each turn, the newest first and with their first bytes', async () => {
     const { begun, deadlines, connect, turn } = newQueue();
     const greetings = Array.from({ length: 100 }, (_, i) => `hello ${i}`);
     for (const greeting of greetings) connect(greeting);
     await turn();
+    greetings.reverse();
     assert.deepEqual(begun, greetings.slice(0, 5));
-    for (let i = 0; i < 19; i++) await turn();
-    assert.deepEqual(begun, greetings);
+    connect('health check');
+    for (let i = 0; i < 20; i++) await turn();
+    assert.deepEqual(begun, greetings.toSpliced(5, 0, 'health check'));
     assert.equal(deadlines.size, 0);
   });
 
@@ -64,6 +66,15 @@ describe('the queue of TLS handshakes', () => {
     );
   });
 
+  it('lets a client that has greeted wait longer than a silent one', async () => {
+    const { deadlines, connect } = newQueue();
+    const sockets = [connect(), connect('hello')];
+    await settled();
+    assert.deepEqual([...deadlines.values()], [10_000, 32_000]);
+    for (const fire of deadlines.keys()) fire();
+    assert.ok(sockets.every((socket) => socket.destroyed));
+  });
+
   it('passes over connections that are silent, have ended or have failed', async () => {
     const { begun, deadlines, connect, turn } = newQueue();
     const [silent, ended, failed] = [connect(), connect(), connect('failed')];
@@ -74,7 +85,7 @@ describe('the queue of TLS handshakes', () => {
     await turn();
     assert.deepEqual(begun, ['hello']);
     assert.deepEqual([silent.destroyed, ended.destroyed, deadlines.size], [false, true, 1]);
-    for (const fire of deadlines) fire();
+    for (const fire of deadlines.keys()) fire();
     assert.ok(silent.destroyed);
   });
 });
