@@ -96,7 +96,7 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
   // One such warning is a use of `import.meta` that was not replaced, and would be undefined at run time.
   if (warnings.length > 0) throw new Error(`tools/bundle.mjs: esbuild reported warnings for ${name}`);
   const [{ text }] = outputFiles;
-  const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${text}\n})`;
+  const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${toAscii(text)}\n})`;
   const digest = createHash('sha256').update(code).digest('hex');
   writeFileSync(join(directory, `${name}.cjs`), `//${digest}\n${code}`);
   return {
@@ -106,6 +106,10 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
       .map((path) => resolve(directory, path)),
   };
 }
+
+/** cli/bundle.ts reads one byte per character, and esbuild does not escape those in regular expressions. */
+const toAscii = (code) =>
+  code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /** Reports whether a path relative to dist/bundle is outside dist/. */
 const isOfPackage = (path) => path.startsWith('../../');

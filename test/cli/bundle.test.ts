@@ -40,6 +40,13 @@ function run(script: string, args: readonly string[], env: Readonly<Record<strin
   });
 }
 
+test('the bundles mean the same when they are read as one byte per character', async () => {
+  for (const name of ['program', 'member-program', 'apiserver-program', 'workloads-program']) {
+    const code = await readFile(join(ROOT, 'dist', 'bundle', `${name}.cjs`), 'latin1');
+    assert.equal(code.match(/.{0,20}[\u0080-\u00ff].{0,20}/)?.[0], undefined, name);
+  }
+});
+
 test('every bundled package has its license in the notices', async () => {
   const read = (name: string): Promise<string> => readFile(join(ROOT, 'dist', 'bundle', name), 'utf8');
   const [code, notices] = await Promise.all([read('program.cjs'), read('THIRD-PARTY-NOTICES.txt')]);
