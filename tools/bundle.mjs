@@ -107,7 +107,7 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
   };
 }
 
-/** cli/bundle.ts reads one byte per character, and esbuild does not escape those in regular expressions. */
+/** cli/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions. */
 const toAscii = (code) =>
   code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 

@@ -58,7 +58,7 @@ export class OlderEvents {
 
   /**
    * Reads the events that precede the kept ones. The store scans up to its current revision for each read, so one read
-   * serves all waiting callers. Once one has failed, each further read decides for half of them.
+   * serves all waiting callers. If its events are unavailable, each further read decides for half of them.
    */
   async #load(upTo: number): Promise<void> {
     const later = this.#kept?.upTo === upTo ? this.#kept : { after: upTo, events: [] };

@@ -13,8 +13,8 @@ interface Waiting {
  * Begins TLS handshakes in slices. Each takes about a millisecond, and when a master dies, thousands of clients greet
  * the next one at once. A connection joins the queue with its first bytes, so silent ones delay nobody.
  *
- * The newest connection goes first. A health check then does not wait behind thousands of clients, and no time is spent
- * on a client that is about to give up: client-go waits ten seconds for its handshake.
+ * The newest connection goes first. A health check then waits only for later arrivals, and clients that may have given
+ * up come last: client-go waits ten seconds for its handshake.
  */
 export class HandshakeQueue {
   readonly #begin: (socket: Socket) => void;

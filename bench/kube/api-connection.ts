@@ -38,7 +38,7 @@ const NOTHING = Buffer.alloc(0);
 const CANCEL = Buffer.from([0, 0, 0, ErrorCode.CANCEL]);
 /** The first entry of HPACK's dynamic table. */
 const FIRST_DYNAMIC = 62;
-/** Go's clients begin with X25519. A machine's OpenSSL may prefer P-384, which costs a server four times as much. */
+/** Go's clients send an X25519 key. A machine's OpenSSL may prefer P-384, which costs a server 4 times as much. */
 const KEY_EXCHANGE = { ecdhCurve: 'X25519:P-256' };
 /** Shared, because a context costs more than a handshake. It trusts nothing, so no time is spent on signatures of CAs. */
 const WITHOUT_CERTIFICATE = createSecureContext({ ca: [], ...KEY_EXCHANGE });
