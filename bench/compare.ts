@@ -22,7 +22,7 @@ export interface CompareOptions extends Plan {
 }
 
 /** The duration of a load on a freshly started store. */
-const FRESH_SECONDS = 10;
+export const FRESH_SECONDS = 10;
 
 /** How long a profiled run lasts, and how long the members run the load before it. */
 interface ProfiledRun {

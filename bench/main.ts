@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { benchBackup } from './backup/main.ts';
+import { benchBaseline } from './baseline/main.ts';
 import { benchCluster } from './cluster/main.ts';
 import { benchEnvelope } from './envelope/main.ts';
 import { TOOL_VARIABLE } from './etcd-tool.ts';
@@ -100,6 +101,7 @@ try {
   // The API servers and whole clusters have command lines of their own.
   if (arguments_[0]?.startsWith('kube')) process.exitCode = await benchKube(arguments_);
   else if (arguments_[0] === 'backup') process.exitCode = await benchBackup(arguments_);
+  else if (arguments_[0] === 'baseline') process.exitCode = await benchBaseline(arguments_);
   else if (arguments_[0] === 'cluster') process.exitCode = await benchCluster(arguments_);
   else if (arguments_[0] === 'envelope') process.exitCode = await benchEnvelope(arguments_);
   else if (arguments_[0] === 'failover') process.exitCode = await benchFailover(arguments_);

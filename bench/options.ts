@@ -13,6 +13,7 @@ const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, t
   npm run bench -- range --against none --save none    Keelson alone, nothing written
   npm run bench -- kube                                the API servers: see npm run bench -- kube --help
   npm run bench -- envelope                            a master at full size: see npm run bench -- envelope --help
+  npm run bench -- baseline CHECKOUT                   this build beside another: see npm run bench -- baseline --help
   npm run bench -- put --profile profiles              write a profile and a flame graph of each member to that folder
 
   --rounds N      number of rounds (5)             --seconds S   duration of each run (4)
@@ -120,7 +121,8 @@ function parsed(args: readonly string[]) {
   }
 }
 
-function positive(name: string, text: string): number {
+/** Returns the value of a flag. Errors: UsageError. */
+export function positive(name: string, text: string): number {
   const value = Number(text);
   if (!(value > 0)) throw new UsageError(`--${name} must be a number above 0, not "${text}"`);
   return value;

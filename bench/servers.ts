@@ -30,6 +30,8 @@ export function sidesAgainst(against: 'etcd' | 'none'): readonly Side['name'][] 
 
 export interface KeelsonOptions {
   readonly members: number;
+  /** The command line of another build of Keelson, which takes etcd's place. */
+  readonly baseline?: string;
 }
 
 /** The environment in which the sides run. */
@@ -88,7 +90,7 @@ export async function withSides<T>(
   try {
     const sides: Side[] = [];
     for (const name of options.sides) {
-      const start = name === 'keelson' ? startOurs : startEtcd;
+      const start = name === 'keelson' ? startOurs : startTheirs;
       sides.push(await started(() => start(join(folder.path, name), options)));
     }
     return await use(sides, { folder: folder.path, withProfiled });
@@ -116,8 +118,10 @@ function hookArgs(profileFolder: string): readonly string[] {
   return ['--inspect-port=0', '--import', hook.href];
 }
 
-/** Starts the same number of etcd members, with the same flags. */
-async function startEtcd(folder: string, { members }: KeelsonOptions): Promise<Side> {
+/** Starts the same number of members of the other side, with the same flags. */
+async function startTheirs(folder: string, { members, baseline }: KeelsonOptions): Promise<Side> {
+  if (baseline !== undefined)
+    return sideOf('etcd', await startKeelson(folder, members, QUOTA, { program: baseline, env: PROCESS_SETTINGS }));
   installClients();
   return sideOf('etcd', await startRealEtcd(folder, members, { args: QUOTA }));
 }

@@ -1,8 +1,7 @@
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { installClients } from '../clients.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
+import { DEFAULT_SCALE, measure, type Scale, schedule } from './measure.ts';
 import {
   type ClusterRow,
   type ClusterRun,
@@ -11,8 +10,8 @@ import {
   saveClusters,
   schedulingTable,
 } from './report.ts';
-import { registerNodes, SCHEDULING, type SchedulingLoad, type SchedulingRun, targetOf, warmUp } from './scheduling.ts';
-import { type ClusterSide, deploy, ENVTEST, OURS } from './sides.ts';
+import { SCHEDULING, type SchedulingRun } from './scheduling.ts';
+import { clustersOf, ENVTEST } from './sides.ts';
 
 const HELP = `keelson bench cluster: how soon a new cluster is ready and runs three Pods, what it uses, and how many Pods a second it gives to nodes
 
@@ -25,8 +24,8 @@ const HELP = `keelson bench cluster: how soon a new cluster is ready and runs th
 
 const OPTIONS = {
   rounds: { type: 'string', default: '5' },
-  nodes: { type: 'string', default: '1000' },
-  pods: { type: 'string', default: '3000' },
+  nodes: { type: 'string', default: String(DEFAULT_SCALE.nodes) },
+  pods: { type: 'string', default: String(DEFAULT_SCALE.pods) },
   against: { type: 'string', default: 'envtest' },
   save: { type: 'string', default: 'docs/benchmarks' },
   help: { type: 'boolean', default: false },
@@ -40,7 +39,7 @@ export async function benchCluster(args: readonly string[]): Promise<number> {
     return values.help ? 0 : 2;
   }
   installClients();
-  const sides = values.against === 'none' ? OURS : [...OURS, ENVTEST];
+  const sides = values.against === 'none' ? clustersOf() : [...clustersOf(), ENVTEST];
   const runs = new Map(sides.map((side) => [side, [] as ClusterRun[]]));
   for (let round = 1; round <= Number(values.rounds); round++) {
     for (const [side, list] of runs) {
@@ -62,16 +61,11 @@ export async function benchCluster(args: readonly string[]): Promise<number> {
   return 0;
 }
 
-interface Scale {
-  readonly nodes: number;
-  readonly pods: number;
-}
-
 /**
  * Measures scheduling. Each run has its own cluster; with one member, the machine's cores are free for the work itself.
  */
 async function measureScheduling(rounds: number, scale: Scale): Promise<readonly SchedulingRow[]> {
-  const sides = OURS.filter(({ name }) => name !== 'up');
+  const sides = clustersOf().filter(({ name }) => name !== 'up');
   const rows = sides.flatMap((side) => SCHEDULING.map((load) => ({ side, load, runs: [] as SchedulingRun[] })));
   for (let round = 1; round <= rounds; round++) {
     for (const { side, load, runs } of rows) {
@@ -83,40 +77,4 @@ async function measureScheduling(rounds: number, scale: Scale): Promise<readonly
     }
   }
   return rows.map(({ side, load, runs }) => ({ cluster: side.text, load: load.text, runs }));
-}
-
-async function schedule(side: ClusterSide, load: SchedulingLoad, { nodes, pods }: Scale): Promise<SchedulingRun> {
-  const folder = await temporaryFolder();
-  try {
-    const { kubeconfig = '', usage, stop } = await side.start(join(folder.path, side.name), 0);
-    try {
-      const target = targetOf(kubeconfig);
-      await registerNodes(target, nodes);
-      await warmUp(target, usage);
-      return await load.run({ target, usage, namespace: 'measured', pods });
-    } finally {
-      await stop();
-    }
-  } finally {
-    await folder.remove();
-  }
-}
-
-async function measure(side: ClusterSide): Promise<ClusterRun> {
-  const folder = await temporaryFolder();
-  try {
-    const startedMs = performance.now();
-    const cluster = await side.start(join(folder.path, side.name));
-    try {
-      const readyMs = performance.now() - startedMs;
-      const { cpuSeconds, residentBytes } = cluster.usage();
-      const { callMs = null } = cluster;
-      const deployMs = cluster.kubeconfig === undefined ? null : await deploy(cluster.kubeconfig);
-      return { readyMs, callMs, cpuSeconds, residentBytes, deployMs };
-    } finally {
-      await cluster.stop();
-    }
-  } finally {
-    await folder.remove();
-  }
 }

@@ -22,17 +22,22 @@ export interface ClusterSide {
   readonly start: (folder: string, nodes?: number) => Promise<RunningCluster>;
 }
 
-export const OURS: readonly ClusterSide[] = [
-  { name: 'embedded', text: '`startCluster()` in a new Node process', start: (_, nodes) => startEmbedded(nodes) },
+/** Returns the kinds of cluster of the build with this command line. */
+export const clustersOf = (program = KEELSON): readonly ClusterSide[] => [
+  {
+    name: 'embedded',
+    text: '`startCluster()` in a new Node process',
+    start: (_, nodes) => startEmbedded(program, nodes),
+  },
   {
     name: 'up-1',
     text: '`keelson up --members 1`',
-    start: (folder, nodes) => startUp(folder, ['--members', '1'], nodes),
+    start: (folder, nodes) => startUp(folder, ['--members', '1'], { program, nodes }),
   },
   {
     name: 'up',
     text: '`npm start`: three members, three API servers',
-    start: (folder, nodes) => startUp(folder, [], nodes),
+    start: (folder, nodes) => startUp(folder, [], { program, nodes }),
   },
 ];
 
@@ -53,26 +58,29 @@ export const ENVTEST: ClusterSide = {
   },
 };
 
-/** The package's entry point is next to the command line's. */
-const PACKAGE = pathToFileURL(join(KEELSON, '..', '..', 'embed', 'index.js')).href;
 const READY_MS = 120_000;
 
-async function startEmbedded(nodes?: number): Promise<RunningCluster> {
-  const program = `
-    const { startCluster } = await import(${JSON.stringify(PACKAGE)});
+async function startEmbedded(program: string, nodes?: number): Promise<RunningCluster> {
+  const entry = pathToFileURL(join(program, '..', '..', 'embed', 'index.js')).href;
+  const script = `
+    const { startCluster } = await import(${JSON.stringify(entry)});
     const calledMs = performance.now();
     const cluster = await startCluster(${JSON.stringify({ nodes })});
     process.on('SIGTERM', () => cluster.stop().then(() => process.exit(0)));
     console.log('ready ' + (performance.now() - calledMs) + ' ' + cluster.kubeconfig);`;
-  const node = start(process.execPath, ['--input-type=module', '--eval', program]);
+  const node = start(process.execPath, ['--input-type=module', '--eval', script]);
   await node.waitFor(/^ready .*\n/m, READY_MS);
   const [, callMs, kubeconfig] = /^ready (\S+) (.*)$/m.exec(node.output()) ?? [];
   return { usage: () => usageOf([node.pid]), kubeconfig, callMs: Number(callMs), stop: () => node.stop() };
 }
 
-async function startUp(folder: string, args: readonly string[], nodes?: number): Promise<RunningCluster> {
+async function startUp(
+  folder: string,
+  args: readonly string[],
+  { program, nodes }: { readonly program: string; readonly nodes: number | undefined },
+): Promise<RunningCluster> {
   const chosen = nodes === undefined ? [] : ['--nodes', String(nodes)];
-  const cluster = await Cluster.start(join(folder, 'data'), [...args, ...chosen]);
+  const cluster = await Cluster.start(join(folder, 'data'), [...args, ...chosen], program);
   const { members, apiservers, kubeconfig } = cluster.endpoints;
   const pids = new Set([cluster.up.pid, ...members.map(({ pid }) => pid), ...apiservers.map(({ pid }) => pid)]);
   return { usage: () => usageOf([...pids]), kubeconfig, stop: () => cluster.stop() };

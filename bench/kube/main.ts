@@ -1,12 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
 import { disturbanceText, inRounds, type Plan } from '../rounds.ts';
-import { stolenCpuSeconds } from '../usage.ts';
 import { ApiConnection } from './api-connection.ts';
+import { DEFAULT_SCALE, measure, measureStart, prepare } from './measure.ts';
 import { type ApiComparison, type ApiRun, loadTable, type StartRun, startTable } from './report.ts';
 import { saveKube } from './save.ts';
 import { Side, type SideName } from './servers.ts';
@@ -35,17 +34,17 @@ Both sides: TLS, HTTP/2, a static token of system:masters, --authorization-mode=
 const OPTIONS = {
   rounds: { type: 'string', default: '5' },
   'extra-rounds': { type: 'string', default: '5' },
-  seconds: { type: 'string', default: '4' },
+  seconds: { type: 'string', default: String(DEFAULT_SCALE.seconds) },
   'warm-up': { type: 'string', default: '6' },
   members: { type: 'string', default: '1' },
   against: { type: 'string', default: 'kubernetes' },
-  connections: { type: 'string', default: '8' },
-  clients: { type: 'string', default: '64' },
-  objects: { type: 'string', default: '10000' },
-  nodes: { type: 'string', default: '5000' },
-  crds: { type: 'string', default: '1000' },
-  watchers: { type: 'string', default: '1000' },
-  updates: { type: 'string', default: '200' },
+  connections: { type: 'string', default: String(DEFAULT_SCALE.connections) },
+  clients: { type: 'string', default: String(DEFAULT_SCALE.clients) },
+  objects: { type: 'string', default: String(DEFAULT_SCALE.objects) },
+  nodes: { type: 'string', default: String(DEFAULT_SCALE.nodes) },
+  crds: { type: 'string', default: String(DEFAULT_SCALE.crds) },
+  watchers: { type: 'string', default: String(DEFAULT_SCALE.watchers) },
+  updates: { type: 'string', default: String(DEFAULT_SCALE.updates) },
   save: { type: 'string', default: 'docs/benchmarks' },
   json: { type: 'string' },
   profile: { type: 'string' },
@@ -53,9 +52,6 @@ const OPTIONS = {
 } as const;
 
 const START = 'kube-start';
-/** The time for which a server is left alone before its memory is measured. */
-const IDLE_MS = 3_000;
-const SAMPLE_MS = 20;
 
 /** Runs the API server benchmark and returns the exit code. `args` starts at the workload. */
 export async function benchKube(args: readonly string[]): Promise<number> {
@@ -135,11 +131,7 @@ async function measureStarts(sides: readonly Side[], rounds: number): Promise<Re
   const runs: Record<SideName, StartRun[]> = { keelson: [], kubernetes: [] };
   for (let round = 1; round <= rounds; round++) {
     for (const side of sides) {
-      await side.stopApi();
-      const readyMs = await side.startApi();
-      const { cpuSeconds } = side.apiUsage();
-      await delay(IDLE_MS);
-      const { residentBytes: idleBytes } = side.apiUsage();
+      const { readyMs, cpuSeconds, idleBytes } = await measureStart(side);
       runs[side.name].push({ readyMs, cpuSeconds, idleBytes });
       print(
         `${START} round ${round} ${side.name}: ${Math.round(readyMs)} ms, ${cpuSeconds} s of CPU, ${Math.round(idleBytes / 1024 / 1024)} MiB`,
@@ -155,11 +147,7 @@ async function compare(
   scale: Scale,
   { warmUpSeconds, ...plan }: Plan & { readonly warmUpSeconds: number },
 ): Promise<ApiComparison> {
-  for (const side of sides) {
-    await workload.prepare(side, scale);
-    const endMs = performance.now() + 1000 * warmUpSeconds;
-    while (performance.now() < endMs) await workload.run(side, { ...scale, seconds: Math.min(2, warmUpSeconds) });
-  }
+  for (const side of sides) await prepare(side, workload, { ...scale, seconds: warmUpSeconds });
   const bySide = await inRounds(sides, plan, async (side, round) => {
     const run = await measure(side, workload, scale);
     const cpu = ((1e6 * run.apiCpuSeconds) / Math.max(1, run.operations)).toFixed(1);
@@ -171,30 +159,6 @@ async function compare(
   const runs: Record<SideName, readonly ApiRun[]> = { keelson: [], kubernetes: [] };
   for (const [side, ofSide] of bySide) runs[side.name] = ofSide;
   return { workload: workload.name, runs };
-}
-
-async function measure(side: Side, workload: ApiWorkload, scale: Scale): Promise<ApiRun> {
-  const before = { api: side.apiUsage(), store: side.storeUsage(), stolen: stolenCpuSeconds() };
-  let peakBytes = before.api.residentBytes;
-  const timer = setInterval(() => {
-    peakBytes = Math.max(peakBytes, side.apiUsage().residentBytes);
-  }, SAMPLE_MS);
-  try {
-    const result = await workload.run(side, scale);
-    if (result.operations === 0) throw new Error(`nothing was answered in ${scale.seconds} s by ${side.name}`);
-    const after = { api: side.apiUsage(), store: side.storeUsage() };
-    return {
-      ...result,
-      apiCpuSeconds: after.api.cpuSeconds - before.api.cpuSeconds,
-      storeCpuSeconds: after.store.cpuSeconds - before.store.cpuSeconds,
-      otherCpuSeconds: stolenCpuSeconds() - before.stolen,
-      beforeBytes: before.api.residentBytes,
-      peakBytes: Math.max(peakBytes, after.api.residentBytes),
-      afterBytes: after.api.residentBytes,
-    };
-  } finally {
-    clearInterval(timer);
-  }
 }
 
 function print(line: string): void {

@@ -17,6 +17,8 @@ export interface SideOptions {
   readonly members: number;
   /** Where Keelson's API server leaves a profile of its CPU (V8's format) when it stops; undefined: nowhere. */
   readonly profileFolder?: string | undefined;
+  /** The command line of another build of Keelson. */
+  readonly program?: string;
 }
 
 /**
@@ -42,8 +44,10 @@ export class Side {
   static async start(name: SideName, folder: string, options: SideOptions): Promise<Side> {
     await mkdir(folder, { recursive: true });
     if (name === 'kubernetes') installClients();
-    const stores = { keelson: startKeelson, kubernetes: startRealEtcd };
-    const store = await stores[name](join(folder, 'store'), options.members);
+    const [data, { members, program }] = [join(folder, 'store'), options];
+    const store = await (name === 'keelson'
+      ? startKeelson(data, members, [], { program })
+      : startRealEtcd(data, members));
     return new Side(name, store, folder, options);
   }
 
@@ -89,9 +93,9 @@ export class Side {
   }
 
   #startOurs(common: readonly string[]): Running {
-    const { profileFolder } = this.#options;
+    const { profileFolder, program = KEELSON } = this.#options;
     const nodeArgs = profileFolder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileFolder}`];
-    return start(process.execPath, [...nodeArgs, KEELSON, 'apiserver', ...common]);
+    return start(process.execPath, [...nodeArgs, program, 'apiserver', ...common]);
   }
 
   async #startTheirs(common: readonly string[]): Promise<Running> {

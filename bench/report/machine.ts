@@ -36,15 +36,15 @@ export function stampOf(args: readonly string[]): Stamp {
   const quoted = args.map((arg) => (/^[\w./:=-]+$/.test(arg) ? arg : `'${arg}'`));
   return {
     date: new Date().toISOString().slice(0, 10),
-    commit: commit(),
+    commit: commitIn('.'),
     command: ['npm run bench', ...(quoted.length === 0 ? [] : ['--', ...quoted])].join(' '),
   };
 }
 
 /** Returns the commit that is checked out, with a plus when the sources differ from it; empty outside a checkout. */
-function commit(): string {
+export function commitIn(checkout: string): string {
   const git = (...args: readonly string[]): string => {
-    const { status, stdout } = spawnSync('git', args, { encoding: 'utf8' });
+    const { status, stdout } = spawnSync('git', args, { cwd: checkout, encoding: 'utf8' });
     return status === 0 ? stdout.trim() : '';
   };
   const isChanged = git('status', '--porcelain', '--untracked-files=no', '--', '*.ts') !== '';

@@ -51,19 +51,21 @@ export class Cluster {
   readonly dataDir: string;
   #up: Running;
   #endpoints: Endpoints;
-  readonly #arguments: readonly string[];
+  readonly #spawn: () => Running;
 
-  private constructor(dataDir: string, up: Running, endpoints: Endpoints, args: readonly string[]) {
+  private constructor(dataDir: string, up: Running, endpoints: Endpoints, spawn: () => Running) {
     this.dataDir = dataDir;
     this.#up = up;
     this.#endpoints = endpoints;
-    this.#arguments = args;
+    this.#spawn = spawn;
   }
 
-  static async start(dataDir: string, args: readonly string[] = []): Promise<Cluster> {
-    const up = spawnUp(dataDir, args);
+  static async start(dataDir: string, args: readonly string[] = [], program = KEELSON): Promise<Cluster> {
+    const spawn = (): Running =>
+      start(process.execPath, [program, 'up', '--data-dir', dataDir, '--port', '0', ...args]);
+    const up = spawn();
     try {
-      return new Cluster(dataDir, up, await readyEndpoints(dataDir, up), args);
+      return new Cluster(dataDir, up, await readyEndpoints(dataDir, up), spawn);
     } catch (error) {
       await up.stop();
       throw error;
@@ -120,7 +122,7 @@ export class Cluster {
     this.#up.child.kill('SIGKILL');
     for (const { pid } of [...endpoints.members, ...endpoints.apiservers]) killIfAlive(pid);
     await this.#up.stop('SIGKILL');
-    this.#up = spawnUp(this.dataDir, this.#arguments);
+    this.#up = this.#spawn();
     this.#endpoints = await readyEndpoints(this.dataDir, this.#up);
   }
 
@@ -135,10 +137,6 @@ function killIfAlive(pid: number): void {
   } catch {
     // already exited
   }
-}
-
-function spawnUp(dataDir: string, args: readonly string[]): Running {
-  return start(process.execPath, [KEELSON, 'up', '--data-dir', dataDir, '--port', '0', ...args]);
 }
 
 /** endpoints.json is written when everything is ready; a file that lists dead processes is from the previous run. */

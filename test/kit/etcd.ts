@@ -26,16 +26,23 @@ export function startRealEtcd(
   );
 }
 
-/** Starts Keelson members without API servers, on their own ports. `nodeArgs` are passed to Node. */
+interface KeelsonOptions {
+  /** Passed to Node. */
+  readonly nodeArgs?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  /** The command line of another build. */
+  readonly program?: string | undefined;
+}
+
+/** Starts Keelson members without API servers, on their own ports. */
 export function startKeelson(
   folder: string,
   members: number,
   args: readonly string[] = [],
-  options: { readonly nodeArgs?: readonly string[]; readonly env?: Readonly<Record<string, string>> } = {},
+  { nodeArgs = [], env = {}, program = KEELSON }: KeelsonOptions = {},
 ): Promise<Store> {
-  const { nodeArgs = [], env = {} } = options;
   return startMembers(folder, members, (common) =>
-    start(process.execPath, [...nodeArgs, KEELSON, 'member', ...common, '--log-level', 'error', ...args], { env }),
+    start(process.execPath, [...nodeArgs, program, 'member', ...common, '--log-level', 'error', ...args], { env }),
   );
 }
 

@@ -1,0 +1,55 @@
+import { join } from 'node:path';
+import { temporaryFolder } from '../../test/kit/cluster.ts';
+import type { ClusterRun } from './report.ts';
+import { registerNodes, type SchedulingLoad, type SchedulingRun, targetOf, warmUp } from './scheduling.ts';
+import { type ClusterSide, deploy } from './sides.ts';
+
+/** The size of a run that measures the scheduler. */
+export interface Scale {
+  readonly nodes: number;
+  readonly pods: number;
+}
+
+export const DEFAULT_SCALE: Scale = { nodes: 1_000, pods: 3_000 };
+
+/** Runs a load of the scheduler on a new cluster. */
+export async function schedule(
+  side: ClusterSide,
+  load: SchedulingLoad,
+  { nodes, pods }: Scale,
+): Promise<SchedulingRun> {
+  const folder = await temporaryFolder();
+  try {
+    const { kubeconfig = '', usage, stop } = await side.start(join(folder.path, side.name), 0);
+    try {
+      const target = targetOf(kubeconfig);
+      await registerNodes(target, nodes);
+      await warmUp(target, usage);
+      return await load.run({ target, usage, namespace: 'measured', pods });
+    } finally {
+      await stop();
+    }
+  } finally {
+    await folder.remove();
+  }
+}
+
+/** Starts a new cluster, and returns the cost of its start and the time that a Deployment takes. */
+export async function measure(side: ClusterSide): Promise<ClusterRun> {
+  const folder = await temporaryFolder();
+  try {
+    const startedMs = performance.now();
+    const cluster = await side.start(join(folder.path, side.name));
+    try {
+      const readyMs = performance.now() - startedMs;
+      const { cpuSeconds, residentBytes } = cluster.usage();
+      const { callMs = null } = cluster;
+      const deployMs = cluster.kubeconfig === undefined ? null : await deploy(cluster.kubeconfig);
+      return { readyMs, callMs, cpuSeconds, residentBytes, deployMs };
+    } finally {
+      await cluster.stop();
+    }
+  } finally {
+    await folder.remove();
+  }
+}
