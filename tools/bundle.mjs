@@ -96,7 +96,7 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
   // One such warning is a use of `import.meta` that was not replaced, and would be undefined at run time.
   if (warnings.length > 0) throw new Error(`tools/bundle.mjs: esbuild reported warnings for ${name}`);
   const [{ text }] = outputFiles;
-  const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${toAscii(text)}\n})`;
+  const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${toAscii(withSharedClasses(text))}\n})`;
   const digest = createHash('sha256').update(code).digest('hex');
   writeFileSync(join(directory, `${name}.cjs`), `//${digest}\n${code}`);
   return {
@@ -106,6 +106,13 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
       .map((path) => resolve(directory, path)),
   };
 }
+
+/**
+ * On Node 20, every result of `{ ...a, b }` gets a hidden class of its own. A literal that begins by spreading null has
+ * the same value, and shares its class (docs/decisions/hidden-classes.md). test/cli/bundle.test.ts checks that no
+ * string is affected.
+ */
+const withSharedClasses = (code) => code.replaceAll('{...', '{...null,...');
 
 /** cli/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions. */
 const toAscii = (code) =>
