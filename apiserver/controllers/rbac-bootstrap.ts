@@ -1,3 +1,4 @@
+import { same } from '../api/meta/rules.ts';
 import type { ClusterRole } from '../api/rbac/cluster-role.ts';
 import type { ClusterRoleBinding } from '../api/rbac/cluster-role-binding.ts';
 import type { PolicyRule, Subject } from '../api/rbac/rbac-shapes.ts';
@@ -9,7 +10,6 @@ import { uncovered } from '../authz/rules.ts';
 import type { CachedObject } from '../cache/types.ts';
 import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../client/calls.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { copyJson } from '../scheme/defaults.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { builtIn, type ControllerServices, editing } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
@@ -54,8 +54,9 @@ const cachedOf = (
 ): CachedObject | undefined => registry.cache(definition).get(metadata.namespace ?? '', metadata.name ?? '');
 
 function isIncomplete(services: ControllerServices, wanted: Wanted): boolean {
-  const cached = cachedOf(services, wanted)?.object();
-  return cached === undefined || complete(copyJson(cached) as RbacObject, wanted.object);
+  const cached = cachedOf(services, wanted)?.object() as RbacObject | undefined;
+  // `complete` replaces fields of the object and its metadata, and changes nothing below them.
+  return cached === undefined || complete({ ...cached, metadata: { ...cached.metadata } }, wanted.object);
 }
 
 /** Returns the default policy, once the caches of its kinds are ready. */
@@ -141,6 +142,7 @@ function addRules(current: ClusterRole, wanted: ClusterRole): boolean {
     current.aggregationRule = wanted.aggregationRule;
     return true;
   }
+  if (same(current.rules, wanted.rules)) return false;
   const missing = uncovered(rulesIn(current), rulesIn(wanted));
   if (missing.length === 0) return false;
   current.rules = [...(current.rules ?? []), ...(missing as PolicyRule[])];
