@@ -4,6 +4,7 @@ import { objectPath } from '../store/keys.ts';
 import { unreadableObject } from '../store/unreadable.ts';
 import { Entry } from './entry.ts';
 import { Indexes } from './indexes.ts';
+import { Packer } from './packer.ts';
 import { ObjectsByPath } from './sorted-objects.ts';
 import type { Change, Place, UnreadableEntry } from './store-source.ts';
 import type { CacheEvent } from './types.ts';
@@ -16,6 +17,7 @@ export class CachedState {
   readonly objects = new ObjectsByPath<Entry>();
   readonly unreadable = new Map<string, UnreadableEntry>();
   readonly indexes: Indexes;
+  readonly #packer = new Packer();
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -52,7 +54,8 @@ export class CachedState {
     this.unreadable.delete(path);
     const previous = this.objects.get(path);
     const event = entry === undefined ? previous && deletion(previous, revision) : write(entry, previous);
-    if (entry !== undefined) this.objects.set(entry);
+    if (previous !== undefined) this.#packer.remove(previous);
+    if (entry !== undefined) this.#set(entry);
     else this.objects.delete(path);
     if (event !== undefined) this.indexes.apply(event);
     return event;
@@ -76,13 +79,18 @@ export class CachedState {
       const isNew = entry instanceof Entry && previous?.bytes.equals(entry.bytes) !== true;
       if (isNew) differences.push(write(entry, previous));
       const kept = isNew ? entry : previous;
-      if (kept !== undefined) state.objects.set(kept);
+      if (kept !== undefined) state.#set(kept);
     });
     if (this.objects.size > 0) differences.sort((a, b) => a.resourceVersion - b.resourceVersion);
     await pacer.each(this.objects.scan(''), (old) => {
       if (state.objects.get(old.path) === undefined) differences.push(deletion(old, revision));
     });
     return { state, differences };
+  }
+
+  #set(entry: Entry): void {
+    this.objects.set(entry);
+    this.#packer.add(entry);
   }
 }
 

@@ -2,7 +2,8 @@ import { readJson } from '../scheme/exact-json.ts';
 import { isArray, type Json, type KubeObject } from '../scheme/json.ts';
 import { FROM_STORE, parseWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { objectPath } from '../store/keys.ts';
-import { bodyStart, labelsIn, replaceResourceVersion } from '../store/served-bytes.ts';
+import { bodyStart, isPartial, labelsIn, replaceResourceVersion } from '../store/served-bytes.ts';
+import { applyDelta } from './delta.ts';
 import type { CachedObject } from './types.ts';
 
 /** A list, because an object has few selected fields and a Map for each object would be several times as large. */
@@ -21,8 +22,12 @@ export class Entry implements CachedObject {
   readonly name: string;
   readonly path: string;
   readonly resourceVersion: number;
-  readonly bytes: Buffer;
+  readonly sizeBytes: number;
+  readonly isComplete: boolean;
   isOwn = false;
+  /** The object's bytes or, once it is packed, those of its model. */
+  #bytes: Buffer;
+  #delta: string | undefined;
   #bodyStart = 0;
   #labels: Readonly<Record<string, string>> | undefined;
   #decoded: WeakRef<KubeObject> | undefined;
@@ -33,7 +38,25 @@ export class Entry implements CachedObject {
     this.name = place.name;
     this.path = objectPath(place.namespace, place.name);
     this.resourceVersion = resourceVersion;
-    this.bytes = bytes;
+    this.sizeBytes = bytes.length;
+    this.isComplete = !isPartial(bytes);
+    this.#bytes = bytes;
+  }
+
+  get bytes(): Buffer {
+    return this.#delta === undefined ? this.#bytes : applyDelta(this.#bytes, this.#delta, this.sizeBytes);
+  }
+
+  get isPacked(): boolean {
+    return this.#delta !== undefined;
+  }
+
+  /** Replaces the bytes with their differences from `model`. */
+  pack(model: Buffer, delta: string): void {
+    // The size of a list is computed from this offset.
+    this.#bodyStart = this.bodyStart;
+    this.#bytes = model;
+    this.#delta = delta;
   }
 
   get labels(): Readonly<Record<string, string>> {

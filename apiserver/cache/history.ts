@@ -37,7 +37,7 @@ export class History {
   push(event: CacheEvent, nowMs: number): void {
     this.#events.push(event);
     this.#times.push(nowMs);
-    this.#bytes += event.object.bytes.length;
+    this.#bytes += event.object.sizeBytes;
     this.#trim(nowMs);
   }
 
@@ -57,7 +57,7 @@ export class History {
       const dropped = this.#events[this.#head] as CacheEvent;
       this.#isFull = tooMany;
       this.#start = dropped.resourceVersion;
-      this.#bytes -= dropped.object.bytes.length;
+      this.#bytes -= dropped.object.sizeBytes;
       this.#head++;
     }
     if (this.#head > 1024 && this.#head > this.#events.length / 8) {

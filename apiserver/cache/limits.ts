@@ -49,6 +49,14 @@ export const CACHE_LIMITS = {
   largeObjects: 5_000,
   /** An index that no list has used for this long is dropped. */
   idleIndexMs: 3_600_000,
+  /** The objects that were written last stay whole up to this size, so a smaller cache packs nothing. */
+  wholeBytes: 128 * 1024 * 1024,
+  /** Packing a smaller object would save little. */
+  minPackedBytes: 1024,
+  /** An object stays whole if its differences from a sibling exceed this share of its size. */
+  maxDeltaShare: 0.25,
+  /** Number of families whose model is remembered. When it is reached, all get new models. */
+  models: 2_048,
   /** A longer response of the store is applied in parts of about this many changes. A revision is never split. */
   changesPerStep: 64,
 } as const;

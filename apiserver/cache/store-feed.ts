@@ -14,6 +14,7 @@ import { pagesUnder } from '../store/pages.ts';
 import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import { Entry } from './entry.ts';
 import { CACHE_LIMITS } from './limits.ts';
+import { Packer } from './packer.ts';
 import { Preview } from './preview.ts';
 import { compareHistory, type KnownState, type LastWrite } from './same-history.ts';
 import { knowsProgress, newestUnder } from './store-progress.ts';
@@ -209,11 +210,15 @@ export class StoreFeed {
     let revision = 0;
     let last: KeyValue | undefined;
     const pacer = new Pacer(this.#clock);
+    // Packing only afterwards would need the memory for all whole objects once.
+    const packer = new Packer();
     for await (const page of pagesUnder(kv, prefix, {}, call)) {
       revision = page.revision;
       const read = await eachWithConversions(page.values, (value) => this.#entryOf(value), pacer);
       entries.push(...read);
-      this.preview.add(read.filter((entry) => entry instanceof Entry));
+      const readable = read.filter((entry) => entry instanceof Entry);
+      this.preview.add(readable);
+      await pacer.each(readable, (entry) => packer.add(entry));
       for (const value of page.values) if (value.modRevision > (last?.modRevision ?? 0)) last = value;
     }
     // A copy, because the value is a view of a whole page.

@@ -11,8 +11,14 @@ export interface CachedObject {
   /** `<namespace>/<name>`, or the name alone. Lists are in the order of paths. */
   readonly path: string;
   readonly resourceVersion: number;
-  /** Starts with `{"kind":…,"apiVersion":…,"metadata":{` so that list writers can cut kind and apiVersion off. */
+  /**
+   * Starts with `{"kind":…,"apiVersion":…,"metadata":{` so that list writers can cut kind and apiVersion off. A packed
+   * object (packer.ts) returns a new buffer each time.
+   */
   readonly bytes: Buffer;
+  readonly sizeBytes: number;
+  /** The bytes have all fields of the stored value, so an update may start from them. */
+  readonly isComplete: boolean;
   readonly labels: Readonly<Record<string, string>>;
   /** The offset after kind and apiVersion. */
   readonly bodyStart: number;

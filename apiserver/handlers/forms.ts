@@ -37,6 +37,8 @@ export interface ObjectForm {
   /** Returns the bytes before, between and after the items of a list. */
   listHead(meta: ListMeta): string;
   item(object: CachedObject): Item;
+  /** Returns the size of an item, if that is known without the object's bytes. */
+  readonly itemSize?: ((object: CachedObject) => number) | undefined;
   /** Whether items are built on request, at some cost, rather than taken from the objects. */
   readonly makesItems: boolean;
   readonly listTail: string;
@@ -82,6 +84,8 @@ function plainForm(definition: ResourceDefinition): ObjectForm {
   const apiVersion = apiVersionOf(definition);
   const isCached = isCachedVersion(definition);
   const bytesOf = (object: CachedObject): Buffer => (isCached ? object.bytes : bytesInVersion(definition, object));
+  const cachedSize = (object: CachedObject): number =>
+    definition.builtIn ? OPEN.length + object.sizeBytes - object.bodyStart : object.sizeBytes;
   return {
     key: `plain ${definition.kind}.${apiVersion}`,
     object: bytesOf,
@@ -97,11 +101,12 @@ function plainForm(definition: ResourceDefinition): ObjectForm {
       return {
         before: OPEN,
         bytes,
-        start: bytes === object.bytes ? object.bodyStart : bodyStart(bytes),
+        start: isCached ? object.bodyStart : bodyStart(bytes),
         end: bytes.length,
         after: NOTHING,
       };
     },
+    itemSize: isCached ? cachedSize : undefined,
     makesItems: false,
     listTail: ']}\n',
     bookmark: (resourceVersion, annotations) => bookmarkOf(definition.kind, apiVersion, resourceVersion, annotations),
@@ -114,7 +119,8 @@ function partialForm(definition: ResourceDefinition, metaVersion: string): Objec
   const closing = Buffer.from('}');
   const makesItems = definition.internalAnnotations !== undefined;
   const item = (object: CachedObject): Item => {
-    if (!makesItems) return { before: opening, bytes: object.bytes, ...metadataSpan(object.bytes), after: closing };
+    const { bytes } = object;
+    if (!makesItems) return { before: opening, bytes, ...metadataSpan(bytes), after: closing };
     const metadata = Buffer.from(writeJson(partialMetadata(definition, object.object())));
     return { ...wholeItem(metadata), before: opening, after: closing };
   };

@@ -14,6 +14,7 @@ interface List {
   readonly tail: Buffer;
   readonly count: number;
   readonly itemAt: (index: number) => Item;
+  readonly sizeAt?: (index: number) => number | undefined;
 }
 
 const COMMA = Buffer.from(',');
@@ -36,6 +37,7 @@ export async function listReply(
     tail: Buffer.from(isNull ? form.listTail.slice(1) : form.listTail),
     count: objects.length,
     itemAt: (index) => made[index] ?? form.item(objects[index] as CachedObject),
+    sizeAt: (index) => form.itemSize?.(objects[index] as CachedObject),
   };
   const document = (): Buffer => Buffer.concat([...listChunks(list)].flat());
   if (layout.mediaType === PROTOBUF) {
@@ -56,15 +58,16 @@ export async function listReply(
   return { type: 'chunks', status: 200, headers, chunks: listChunks(sent), sizeBytes, pacer, document };
 }
 
-async function sizeOf({ head, separator, tail, count, itemAt }: List, pacer: Pacer): Promise<number> {
+async function sizeOf({ head, separator, tail, count, itemAt, sizeAt }: List, pacer: Pacer): Promise<number> {
   let sizeBytes = head.length + tail.length + Math.max(0, count - 1) * separator.length;
   for (let index = 0; index < count; index++) {
     if (pacer.isDue()) await pacer.pause();
-    const { before, start, end, after } = itemAt(index);
-    sizeBytes += before.length + end - start + after.length;
+    sizeBytes += sizeAt?.(index) ?? sizeOfItem(itemAt(index));
   }
   return sizeBytes;
 }
+
+const sizeOfItem = ({ before, start, end, after }: Item): number => before.length + end - start + after.length;
 
 /** Indents a list that has items, one item at a time. */
 async function indentedList({ head, tail, count, itemAt }: List, pacer: Pacer): Promise<List> {

@@ -12,7 +12,7 @@ import type { CachePool } from './cache-pool.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 import { groupResource } from './object-meta.ts';
-import { decodeStored, isComplete, servedBytes } from './stored-form.ts';
+import { decodeStored, servedBytes } from './stored-form.ts';
 import type { StoredObject } from './stored-object.ts';
 
 export interface ObjectPage {
@@ -142,7 +142,7 @@ export class ObjectReads {
   cached(definition: ResourceDefinition, namespace: string, name: string): CachedValue | undefined {
     const place = definition.scope === 'Namespaced' ? namespace : '';
     const object = this.#caches.warm(definition)?.get(place, name);
-    if (object === undefined || !isComplete(object.bytes)) return undefined;
+    if (object === undefined || !object.isComplete) return undefined;
     const key = this.keyOf(definition, namespace, name);
     return { key, value: object.bytes, revision: object.resourceVersion, isStale: false, isOwn: object.isOwn };
   }

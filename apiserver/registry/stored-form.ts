@@ -6,7 +6,13 @@ import type { KubeObject } from '../scheme/json.ts';
 import { prune } from '../scheme/prune.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
 import { findProperty } from '../store/json-bytes.ts';
-import { encodeServed, encodeStored, replaceApiVersion, spliceResourceVersion } from '../store/served-bytes.ts';
+import {
+  encodeServed,
+  encodeStored,
+  markPartial,
+  replaceApiVersion,
+  spliceResourceVersion,
+} from '../store/served-bytes.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { metaOf } from './object-meta.ts';
 import { isCurrentForm, readOwnObject, readStoredObject, type StoredObject } from './stored-object.ts';
@@ -21,9 +27,6 @@ export const storedApiVersion = (definition: ResourceDefinition): string =>
 const cachedApiVersion = (definition: ResourceDefinition): string =>
   definition.converter === undefined ? storedApiVersion(definition) : apiVersionOf(definition);
 
-/** Served bytes that lack fields of the stored value. */
-const partial = new WeakSet<Buffer>();
-
 /**
  * Converts stored bytes to served bytes in the storage version. A built-in object in Keelson's own form is only
  * spliced. A custom resource is pruned and defaulted again, because its schema may have changed since it was written.
@@ -33,12 +36,9 @@ export function servedBytes(storage: ResourceDefinition, value: Buffer, revision
   if (isCurrentForm(storage, value)) return spliceResourceVersion(value, revision);
   const { object, unknown } = readInVersion(storage, storage, value);
   const served = spliceResourceVersion(encodeStored(object), revision);
-  if (unknown.length > 0) partial.add(served);
+  if (unknown.length > 0) markPartial(served);
   return served;
 }
-
-/** Reports whether a result of `servedBytes` has all fields of the stored value, so that an update may start from it. */
-export const isComplete = (served: Buffer): boolean => !partial.has(served);
 
 function readInVersion(
   definition: ResourceDefinition,

@@ -44,6 +44,12 @@ export function spliceResourceVersion(stored: Buffer, revision: number): Buffer 
   return served;
 }
 
+const partial = new WeakSet<Buffer>();
+
+/** Records that served bytes lack fields of the stored value. */
+export const markPartial = (served: Buffer): void => void partial.add(served);
+export const isPartial = (served: Buffer): boolean => partial.has(served);
+
 /** Replaces the resourceVersion in served bytes (a DELETED event carries the deletion's). */
 export function replaceResourceVersion(served: Buffer, revision: number): Buffer {
   const at = metadataStart(served) + 1 + VERSION_FIELD.length;

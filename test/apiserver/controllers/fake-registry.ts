@@ -93,12 +93,15 @@ export class FakeCache implements ResourceCache {
   }
 
   #cached(namespace: string, name: string, object: KubeObject): CachedObject {
+    const bytes = encodeServed({ kind: '', apiVersion: '', ...object });
     const cached: CachedObject = {
       namespace,
       name,
       path: `${namespace}/${name}`,
       resourceVersion: this.revision,
-      bytes: encodeServed({ kind: '', apiVersion: '', ...object }),
+      bytes,
+      sizeBytes: bytes.length,
+      isComplete: true,
       labels: {},
       isOwn: false,
       bodyStart: 0,

@@ -1,0 +1,48 @@
+import { Line } from '../../base/line.ts';
+import { DeltaEncoder, MAX_DELTA_BYTES } from './delta.ts';
+import type { Entry } from './entry.ts';
+import { CACHE_LIMITS } from './limits.ts';
+
+/**
+ * Shrinks a large cache. The objects that were written last stay whole. Each older one is packed: it keeps only its
+ * differences from a sibling, such as another Pod of its ReplicaSet.
+ */
+export class Packer {
+  readonly #recent = new Line<Entry>();
+  #recentBytes = 0;
+  /** By the path of the siblings without its last word. */
+  readonly #encoders = new Map<string, DeltaEncoder>();
+
+  /** Takes an object that has entered the cache. */
+  add(entry: Entry): void {
+    const { sizeBytes } = entry;
+    if (entry.isPacked || sizeBytes < CACHE_LIMITS.minPackedBytes || sizeBytes > MAX_DELTA_BYTES) return;
+    this.#recent.add(entry);
+    this.#recentBytes += sizeBytes;
+    while (this.#recentBytes > CACHE_LIMITS.wholeBytes) {
+      const oldest = this.#recent.take() as Entry;
+      this.#recentBytes -= oldest.sizeBytes;
+      this.#pack(oldest);
+    }
+  }
+
+  /** Forgets an object that was replaced or deleted. */
+  remove(entry: Entry): void {
+    if (this.#recent.delete(entry)) this.#recentBytes -= entry.sizeBytes;
+  }
+
+  /** An object that resembles no earlier one stays whole, and becomes the model of its siblings. */
+  #pack(entry: Entry): void {
+    const { namespace, name, bytes } = entry;
+    const family = `${namespace}/${name.slice(0, name.lastIndexOf('-') + 1)}`;
+    const encoder = this.#encoders.get(family);
+    const maxBytes = bytes.length * CACHE_LIMITS.maxDeltaShare;
+    // A packed object keeps its model in memory, also when that has been deleted.
+    const delta = encoder && encoder.model.length <= bytes.length + maxBytes ? encoder.encode(bytes) : undefined;
+    if (encoder !== undefined && delta !== undefined && delta.length <= maxBytes) entry.pack(encoder.model, delta);
+    else {
+      if (this.#encoders.size >= CACHE_LIMITS.models) this.#encoders.clear();
+      this.#encoders.set(family, new DeltaEncoder(bytes));
+    }
+  }
+}
