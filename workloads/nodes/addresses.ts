@@ -41,8 +41,9 @@ export class Addresses {
   readonly #taken = new Set<number>();
   #last = 0;
 
-  /** Returns the Pod's existing number or the next free one, or 0 if none is left. */
-  of({ metadata: { uid = '' }, status }: Pod): number {
+  /** Returns the Pod's existing number or the next free one, or 0 if none is left or it has the node's address. */
+  of({ metadata: { uid = '' }, spec, status }: Pod): number {
+    if (spec.hostNetwork === true) return 0;
     const known = this.#byPod.get(uid);
     if (known !== undefined) return known;
     const written = Number(status.podIP?.split('.').at(-1) ?? 0);
