@@ -10,7 +10,7 @@ import type { ControllerRecord } from './record.ts';
 export interface Extension {
   /** Whether it runs simulated nodes, whose Pods cannot serve webhooks or aggregated APIs. */
   readonly simulatesNodes?: boolean;
-  /** Called each time the server becomes the leader. */
+  /** Called once for each time that the server leads. A standby may call it long before. */
   controllers(client: ApiClient): readonly ExtensionController[];
   /** Called once, before the server serves any kind. */
   kinds(client: ApiClient): readonly ComputedKind[];

@@ -1,7 +1,7 @@
 import { selects } from '../api/meta/label-selector.ts';
 import type { LabelSelector } from '../scheme/meta-v1.ts';
 import type { Shape } from '../scheme/shapes.ts';
-import type { Change, EncodedObject, Informers, Stored } from './informer.ts';
+import type { Change, EncodedObject, Informer, Informers, Stored } from './informer.ts';
 
 /** Identifies the object that a controller reconciles. */
 export interface Key {
@@ -23,8 +23,15 @@ export function textKey(text: string): Key {
 /** Changes that wake a controller. */
 export interface Source {
   ready(): Promise<void>;
+  /**
+   * Builds state that takes long in a large cluster, and keeps it current until the returned function is called. That
+   * happens directly before `start`, with no change in between. A standby prepares its sources before it leads.
+   */
+  prepare?(): (() => void) | undefined;
   /** Adds the existing keys and those of later changes. Returns a function that stops the watch. */
   start(add: (key: Key) => void): () => void;
+  /** Yields the existing keys that `start` has left out, a few at a time. Changes are processed in between. */
+  sweep?(): Iterable<readonly Key[]>;
 }
 
 /** Creates a source of keys. Returns undefined if the kind is not served here. */
@@ -43,6 +50,40 @@ export const related = <T extends Stored>(shape: Shape<T>, keysOf: KeysOf<T>): W
 /** Like `related`, but skips the objects that exist at the start, for a controller whose `each` adds all its keys. */
 export const changesOf = <T extends Stored>(shape: Shape<T>, keysOf: KeysOf<T>): Watch =>
   watchOf(shape, keysOf, { addsExisting: false });
+
+/** Like `related`, for a kind with very many objects. The controller starts before all existing ones are visited. */
+export function relatedInSlices<T extends Stored>(shape: Shape<T>, keysOf: KeysOf<T>): Watch {
+  return (caches) => {
+    const [cache, changes] = [caches.of(shape), changesOf(shape, keysOf)(caches)];
+    if (cache === undefined || changes === undefined) return undefined;
+    const currentKeys = ({ namespace, name }: Key): readonly Key[] => {
+      const now = cache.get(namespace, name);
+      return now === undefined ? [] : [...keysOf(now, caches, { now, before: undefined })];
+    };
+    return {
+      ...changes,
+      *sweep() {
+        const objects = cache.cache.listReadable();
+        for (let i = 0; i < objects.length; i += SWEEP_STEP)
+          yield objects.slice(i, i + SWEEP_STEP).flatMap(currentKeys);
+      },
+    };
+  };
+}
+
+const SWEEP_STEP = 256;
+
+/** Adds a `prepare` step on the objects of a kind to a watch of that kind. */
+export function prepared<T extends Stored>(
+  watch: Watch,
+  shape: Shape<T>,
+  prepare: (objects: Informer<T>) => (() => void) | undefined,
+): Watch {
+  return (caches) => {
+    const [cache, source] = [caches.of(shape), watch(caches)];
+    return cache && source && { ...source, prepare: () => prepare(cache) };
+  };
+}
 
 type KeysOf<T> = (object: T, caches: Informers, change: Change<T>) => Iterable<Key>;
 
@@ -138,7 +179,7 @@ export function ownedBy<O extends Stored, D extends Stored>(
   selectorOf: (owner: O) => LabelSelector | undefined | null = () => undefined,
 ): Watch {
   const gvk = owner.groupVersionKinds?.[0];
-  return changesOf(dependent, ({ metadata }, caches) => {
+  const changes = changesOf(dependent, ({ metadata }, caches) => {
     const namespace = metadata.namespace ?? '';
     const reference = metadata.ownerReferences?.find(({ controller }) => controller === true);
     if (reference !== undefined) {
@@ -148,4 +189,6 @@ export function ownedBy<O extends Stored, D extends Stored>(
     const candidates = caches.of(owner)?.list(namespace) ?? [];
     return candidates.filter((one) => selects(selectorOf(one), metadata.labels)).map(keyOf);
   });
+  // The first lookup builds the index.
+  return prepared(changes, dependent, (dependents) => void dependents.controlledBy(''));
 }

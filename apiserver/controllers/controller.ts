@@ -11,6 +11,8 @@ import type { QueueMetrics } from './queue-metrics.ts';
  */
 export interface Controller {
   readonly name: string;
+  /** Builds and follows the state that the next `start` needs, without writing. Returns a function that discards it. */
+  readonly standBy?: (() => () => void) | undefined;
   start(): Promise<() => Promise<void>>;
 }
 

@@ -1,25 +1,11 @@
-import type { Random } from '../../base/random.ts';
-import type { Clock } from '../../io/interfaces.ts';
-import { isConflict, isNotFound } from '../client/calls.ts';
-import type { Index, Stored } from '../client/informer.ts';
-import type { ControllerRecord, CreateOptions, EventFacts, EventSubject, New, Tools } from '../client/record.ts';
-import { type Key, keyText, textKey } from '../client/watches.ts';
-import { notFound } from '../errors.ts';
-import type { KubeObject } from '../scheme/json.ts';
-import type { Shape } from '../scheme/shapes.ts';
+import { Pacer } from '../../io/pacer.ts';
+import { isConflict } from '../client/calls.ts';
+import type { ControllerRecord } from '../client/record.ts';
+import { type Key, keyText, type Source, textKey } from '../client/watches.ts';
 import type { Controller, ControllerServices } from './controller.ts';
-import type { EventRecorder } from './events.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
-import type { LocalCalls, ObjectCalls, ObjectWrite, Writer } from './object-calls.ts';
-import type { ObjectSource, SharedCache, SharedCaches } from './shared-cache.ts';
+import type { LocalCalls } from './object-calls.ts';
 import { WorkQueue } from './work-queue.ts';
-
-/** The services that a controller record runs with, on any thread. */
-export interface RunnerServices extends Omit<ControllerServices, 'registry' | 'catalog'> {
-  readonly caches: SharedCaches;
-  readonly calls: ObjectCalls;
-  readonly events: Pick<EventRecorder, 'record'>;
-}
+import { type RunnerServices, Workbench } from './workbench.ts';
 
 /** The services of controllers on the serving thread. */
 export interface RecordServices extends ControllerServices, RunnerServices {
@@ -28,38 +14,88 @@ export interface RecordServices extends ControllerServices, RunnerServices {
 
 /** Turns a record into a runnable controller. It stays idle if a kind that it watches is not served. */
 export function controllerOf(record: ControllerRecord, services: RunnerServices): Controller {
+  let standby: Promise<Prepared | undefined> | undefined;
+  const takeStandby = (): typeof standby => {
+    const taken = standby;
+    standby = undefined;
+    return taken;
+  };
   return {
     name: record.name,
-    async start() {
-      const sources = record.watches.map((watch) => watch(services.caches)).filter((source) => source !== undefined);
-      if (sources.length < record.watches.length) return async () => {};
-      await Promise.all(sources.map((source) => source.ready()));
-      const queue: WorkQueue = new WorkQueue((text) => reconcileOnce(record, text, { services, queue }), {
-        counts: services.queues?.of(record.name),
-        clock: services.clock,
-        ...(record.concurrency === undefined ? {} : { concurrency: record.concurrency }),
-        onFailure: (key, error) => {
-          // Conflicts are a normal result of concurrent writers.
-          if (!isConflict(error)) services.onError(`the controller ${record.name}, ${key}`, error);
-        },
-      });
-      record.begin?.();
-      const { gatherMs } = record;
-      let existing: Set<string> | undefined = new Set();
-      const add = (key: Key): void => {
-        if (gatherMs !== undefined) queue.addAfter(keyText(key), gatherMs);
-        else if (existing !== undefined) existing.add(keyText(key));
-        else queue.add(keyText(key));
-      };
-      const stops = sources.map((source) => source.start(add));
-      const keys = existing;
-      existing = undefined;
-      queue.addExisting(keys);
-      return async () => {
-        for (const stop of stops) stop();
-        await queue.close();
-      };
+    standBy() {
+      // `start` repeats a preparation that has failed.
+      standby ??= prepare(record, services).catch(() => undefined);
+      return () => void takeStandby()?.then((prepared) => prepared?.end());
     },
+    async start() {
+      const prepared = (await takeStandby()) ?? (await prepare(record, services));
+      if (prepared === undefined) return async () => {};
+      prepared.end();
+      return run(record, prepared.sources, services);
+    },
+  };
+}
+
+/** Sources whose state follows the caches until `end` is called. */
+interface Prepared {
+  readonly sources: readonly Source[];
+  end(): void;
+}
+
+/** Returns undefined if a watched kind is not served. */
+async function prepare(record: ControllerRecord, { caches }: RunnerServices): Promise<Prepared | undefined> {
+  const sources = record.watches.map((watch) => watch(caches)).filter((source) => source !== undefined);
+  if (sources.length < record.watches.length) return undefined;
+  await Promise.all(sources.map((source) => source.ready()));
+  const stops = sources.map((source) => source.prepare?.());
+  const end = (): void => {
+    for (const stop of stops) stop?.();
+  };
+  return { sources, end };
+}
+
+/** Starts the sources and their queue. Returns a function that stops them. */
+function run(record: ControllerRecord, sources: readonly Source[], services: RunnerServices): () => Promise<void> {
+  const { name, gatherMs, concurrency } = record;
+  const queue: WorkQueue = new WorkQueue((text) => reconcileOnce(record, text, { services, queue }), {
+    counts: services.queues?.of(name),
+    clock: services.clock,
+    ...(concurrency === undefined ? {} : { concurrency }),
+    onFailure: (key, error) => {
+      // Conflicts are a normal result of concurrent writers.
+      if (!isConflict(error)) services.onError(`the controller ${name}, ${key}`, error);
+    },
+  });
+  record.begin?.();
+  let initial: Key[] | undefined = [];
+  const add = (key: Key): void => {
+    if (gatherMs !== undefined) queue.addAfter(keyText(key), gatherMs);
+    else if (initial !== undefined) initial.push(key);
+    else queue.add(keyText(key));
+  };
+  const addExisting = (keys: readonly Key[]): void => {
+    if (gatherMs === undefined) queue.addExisting(keys.map(keyText));
+    else for (const key of keys) add(key);
+  };
+  const stops = sources.map((source) => source.start(add));
+  const keys = initial;
+  initial = undefined;
+  addExisting(keys);
+  let isStopped = false;
+  const sweep = async (): Promise<void> => {
+    const pacer = new Pacer(services.clock);
+    for (const source of sources)
+      for (const found of source.sweep?.() ?? []) {
+        addExisting(found);
+        if (pacer.isDue()) await pacer.pause();
+        if (isStopped) return;
+      }
+  };
+  sweep().catch((error: unknown) => services.onError(`the controller ${name}`, error));
+  return async () => {
+    isStopped = true;
+    for (const stop of stops) stop();
+    await queue.close();
   };
 }
 
@@ -73,150 +109,5 @@ async function reconcileOnce(
     await record.reconcile(textKey(text), bench);
   } finally {
     await bench.settle();
-  }
-}
-
-/** The tools of one call. It remembers its writes, so that the caches can catch up before the next call. */
-class Workbench implements Tools {
-  readonly again: (delayMs: number) => void;
-  readonly #record: ControllerRecord;
-  readonly #services: RunnerServices;
-  /** The revision that each cache must reach. Infinity means the store's current one. */
-  readonly #written = new Map<ObjectSource, number>();
-
-  constructor(record: ControllerRecord, services: RunnerServices, again: (delayMs: number) => void) {
-    this.#record = record;
-    this.#services = services;
-    this.again = again;
-  }
-
-  get clock(): Clock {
-    return this.#services.clock;
-  }
-  get random(): Random {
-    return this.#services.random;
-  }
-
-  get<T extends Stored>(shape: Shape<T>, namespace: string, name: string): T | undefined {
-    const informer = this.#cache(shape);
-    informer.cache.checkReadable(namespace, name);
-    return informer.get(namespace, name);
-  }
-
-  list<T extends Stored>(shape: Shape<T>, namespace?: string): readonly T[] {
-    return this.#complete(shape, namespace).list(namespace);
-  }
-
-  controlledBy<T extends Stored>(shape: Shape<T>, owner: Stored): readonly T[] {
-    return this.#complete(shape, owner.metadata.namespace).controlledBy(owner.metadata.uid ?? '');
-  }
-
-  indexed<T extends Stored>(shape: Shape<T>, index: Index<T>, value: string): readonly T[] {
-    return this.#complete(shape).indexed(index, value);
-  }
-
-  orphans<T extends Stored>(shape: Shape<T>, namespace: string): readonly T[] {
-    return this.#complete(shape, namespace).orphans(namespace);
-  }
-
-  /** A controller must not act on a list from which an unreadable object is missing. Errors: ApiError 500. */
-  #complete<T extends Stored>(shape: Shape<T>, namespace = ''): SharedCache<T> {
-    const informer = this.#cache(shape);
-    informer.cache.checkReadable(namespace);
-    return informer;
-  }
-
-  async fresh(...shapes: readonly Shape<Stored>[]): Promise<void> {
-    await Promise.all(shapes.map((shape) => this.#cache(shape).cache.waitFresh()));
-  }
-
-  async live<T extends Stored>(shape: Shape<T>, namespace: string, name: string): Promise<T | undefined> {
-    const { resource } = this.#cache(shape);
-    return (await this.#services.calls.live({ resource, namespace, name })) as T | undefined;
-  }
-
-  async create<T extends Stored>(
-    shape: Shape<T>,
-    object: New<T>,
-    { inActiveNamespace }: CreateOptions = {},
-  ): Promise<T> {
-    const { resource } = this.#cache(shape);
-    const call = { resource, object: object as unknown as KubeObject, writer: this.#writer, inActiveNamespace };
-    return this.#wrote(shape, await this.#services.calls.create(call));
-  }
-
-  async update<T extends Stored>(
-    shape: Shape<T>,
-    seen: Stored,
-    change: (draft: T) => void,
-    options: { readonly subresource?: string } = {},
-  ): Promise<T> {
-    const write = { ...this.#writeTo(shape, seen), ...options };
-    return this.#wrote(shape, await this.#services.calls.update(write, (draft) => change(draft as unknown as T)));
-  }
-
-  async apply<T extends Stored>(
-    shape: Shape<T>,
-    seen: Stored,
-    patch: Omit<New<T>, 'metadata'>,
-    options: { readonly manager: string; readonly subresource?: string },
-  ): Promise<T> {
-    const write = { ...this.#writeTo(shape, seen), ...options, patch: patch as unknown as KubeObject };
-    return this.#wrote(shape, await this.#services.calls.apply(write));
-  }
-
-  async remove<T extends Stored>(
-    shape: Shape<T>,
-    object: Stored,
-    options: Parameters<Tools['remove']>[2] = {},
-  ): Promise<void> {
-    const write = { ...this.#writeTo(shape, object), ...options };
-    try {
-      const version = await this.#services.calls.remove(write);
-      this.#expect(shape, version === undefined ? Number.POSITIVE_INFINITY : Number(version));
-    } catch (error) {
-      // A conflict means that another object has the name now, so the intended one is gone.
-      if (!isNotFound(error) && !isConflict(error)) throw error;
-    }
-  }
-
-  event(about: EventSubject, facts: EventFacts): void {
-    this.#services.events.record(about, this.#record.component ?? this.#record.name, facts);
-  }
-
-  /** Waits until the caches contain the writes. */
-  async settle(): Promise<void> {
-    await Promise.all(
-      [...this.#written].map(([cache, revision]) =>
-        revision === Number.POSITIVE_INFINITY
-          ? cache.waitFresh()
-          : cache.waitFor(revision, CONTROLLER_LIMITS.ownWritesMs),
-      ),
-    );
-  }
-
-  get #writer(): Writer {
-    const { component, fieldManager } = this.#record;
-    return { component, fieldManager };
-  }
-
-  #writeTo<T extends Stored>(shape: Shape<T>, { metadata: { namespace = '', name = '', uid } }: Stored): ObjectWrite {
-    return { resource: this.#cache(shape).resource, namespace, name, uid, writer: this.#writer };
-  }
-
-  #cache<T extends Stored>(shape: Shape<T>): SharedCache<T> {
-    const cache = this.#services.caches.of(shape);
-    if (cache === undefined) throw notFound({ group: '', resource: shape.name ?? '' }, '');
-    return cache;
-  }
-
-  #wrote<T extends Stored>(shape: Shape<T>, object: KubeObject): T {
-    this.#expect(shape, Number(object.metadata?.resourceVersion ?? 0));
-    return object as unknown as T;
-  }
-
-  #expect<T extends Stored>(shape: Shape<T>, revision: number): void {
-    const { cache } = this.#cache(shape);
-    this.#written.set(cache, Math.max(this.#written.get(cache) ?? 0, revision));
   }
 }

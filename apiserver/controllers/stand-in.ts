@@ -3,7 +3,8 @@ import type { ExtensionController } from '../client/api-client.ts';
 import type { EncodedObject } from '../client/informer.ts';
 import type { Controller } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
-import { controllerOf, type RunnerServices } from './runner.ts';
+import { controllerOf } from './runner.ts';
+import type { RunnerServices } from './workbench.ts';
 
 const NAMESPACE = 'kube-system';
 
@@ -21,6 +22,7 @@ export function standIn(
 ): Controller {
   return {
     name: controller.name,
+    standBy: controller.standBy,
     async start() {
       const cache = services.caches.of(leaseShape)?.cache;
       if (cache === undefined) return controller.start();

@@ -1,3 +1,4 @@
+import { Line } from '../../base/line.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
@@ -13,9 +14,9 @@ export class WorkQueue {
   readonly #onFailure: (key: string, error: unknown) => void;
   readonly #concurrency: number;
   readonly #counts: QueueCounts | undefined;
-  readonly #waiting = new Line();
+  readonly #waiting = new Line<string>();
   /** The keys that existed at the start. They take turns with the others, so that a change need not wait for all. */
-  readonly #existing = new Line();
+  readonly #existing = new Line<string>();
   readonly #active = new Set<string>();
   /** Active keys that were added again. */
   readonly #repeated = new Set<string>();
@@ -49,19 +50,20 @@ export class WorkQueue {
 
   add(key: string): void {
     if (this.#closed) return;
-    if (!this.#existing.keys.delete(key) && !this.#waiting.keys.has(key) && !this.#repeated.has(key))
-      this.#counts?.added(key);
-    (this.#active.has(key) ? this.#repeated : this.#waiting.keys).add(key);
+    if (!this.#existing.delete(key) && !this.#waiting.has(key) && !this.#repeated.has(key)) this.#counts?.added(key);
+    (this.#active.has(key) ? this.#repeated : this.#waiting).add(key);
     if (!this.#isPaused) this.#pump();
   }
 
-  /** Adds the keys of existing objects to a new queue. */
+  /** Adds the keys of existing objects, unless a change has added them already. */
   addExisting(keys: Iterable<string>): void {
+    if (this.#closed) return;
     for (const key of keys) {
+      if (this.#active.has(key) || this.#waiting.has(key) || this.#existing.has(key)) continue;
       this.#counts?.added(key);
-      this.#existing.keys.add(key);
+      this.#existing.add(key);
     }
-    this.#pump();
+    if (!this.#isPaused) this.#pump();
   }
 
   /** Adds the key after a while, or earlier when it is due earlier already. */
@@ -83,7 +85,7 @@ export class WorkQueue {
   /** Stops accepting keys, and resolves when the work in progress has finished. */
   async close(): Promise<void> {
     this.#closed = true;
-    for (const keys of [this.#waiting.keys, this.#existing.keys, this.#repeated]) keys.clear();
+    for (const keys of [this.#waiting, this.#existing, this.#repeated]) keys.clear();
     this.#counts?.cleared();
     for (const { cancel } of this.#timers.values()) cancel();
     this.#timers.clear();
@@ -103,7 +105,7 @@ export class WorkQueue {
   }
 
   #continue(): void {
-    if (this.#isPaused || this.#waiting.keys.size + this.#existing.keys.size === 0) {
+    if (this.#isPaused || this.#waiting.size + this.#existing.size === 0) {
       this.#streak = 0;
       return;
     }
@@ -134,21 +136,8 @@ export class WorkQueue {
     }
     this.#active.delete(key);
     this.#counts?.ended(key, hasFailed);
-    if (this.#repeated.delete(key)) this.#waiting.keys.add(key);
+    if (this.#repeated.delete(key)) this.#waiting.add(key);
     if (!this.#closed) this.#continue();
     else if (this.#active.size === 0) for (const resolve of this.#idle.splice(0)) resolve();
-  }
-}
-
-/** Distinct keys in the order in which they were added. */
-class Line {
-  readonly keys = new Set<string>();
-  /** A new iterator would pass the places of all removed keys again. This one never reaches the end. */
-  readonly #front = this.keys.values();
-
-  take(): string | undefined {
-    const key = this.keys.size === 0 ? undefined : this.#front.next().value;
-    if (key !== undefined) this.keys.delete(key);
-    return key;
   }
 }

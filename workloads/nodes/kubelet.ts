@@ -50,17 +50,27 @@ export class Kubelet {
   observe(pod: Pod, { isGone, nowMs }: { readonly isGone: boolean; readonly nowMs: number }): boolean {
     const { metadata, status } = pod;
     if (isGone || status.phase !== 'Pending') this.#acceptedMs.delete(metadata.uid);
-    if (isGone || hasEnded(pod)) {
-      this.#startedMs.delete(metadata.uid);
-      this.#deletedMs.delete(metadata.uid);
-      this.#commands.release(metadata.uid ?? '');
-      this.#addresses.release(metadata.uid ?? '');
-      return this.#allocations.release(pod);
-    }
+    if (isGone || hasEnded(pod)) return this.release(pod);
     if (!status.startTime) this.#arrive(pod, nowMs);
-    if (status.podIP) this.#addresses.of(pod);
-    if (status.startTime && !this.#allocations.has(pod)) this.#allocations.set(asAllocated(pod));
+    this.adopt(pod);
     return false;
+  }
+
+  /** Takes over the address and the resources in a Pod's status, unless the Pod has some here. */
+  adopt(pod: Pod): void {
+    if (hasEnded(pod)) return;
+    if (pod.status.podIP) this.#addresses.of(pod);
+    if (pod.status.startTime && !this.#allocations.has(pod)) this.#allocations.set(asAllocated(pod));
+  }
+
+  /** Forgets a Pod. Returns true if that frees resources. */
+  release(pod: Pod): boolean {
+    const { uid = '' } = pod.metadata;
+    this.#startedMs.delete(uid);
+    this.#deletedMs.delete(uid);
+    this.#commands.release(uid);
+    this.#addresses.release(uid);
+    return this.#allocations.release(pod);
   }
 
   /** Accepts or rejects a new Pod, and advances the status of an accepted one. */

@@ -5,9 +5,19 @@ import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { secret as secretShape } from '../../apiserver/api/core/secret.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
 import { isNotFound, unless } from '../../apiserver/client/calls.ts';
-import type { Change } from '../../apiserver/client/informer.ts';
+import type { Change, Informer } from '../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
-import { ALL, type Key, keyOf, related, relatedByName, type Watch } from '../../apiserver/client/watches.ts';
+import {
+  ALL,
+  changesOf,
+  type Key,
+  keyOf,
+  prepared,
+  related,
+  relatedByName,
+  relatedInSlices,
+  type Watch,
+} from '../../apiserver/client/watches.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { Kubelet } from './kubelet.ts';
@@ -59,9 +69,13 @@ class PodRunner {
     const needingSources = (namespace: string): readonly Key[] => this.#waiting.of(sourcesIn(namespace));
     return [
       // The kubelets learn of all existing Pods before the first one is reconciled.
-      related(podShape, (pod, _, change) => this.#observe(pod, change)),
+      prepared(
+        changesOf(podShape, (pod, _, change) => this.#observe(pod, change)),
+        podShape,
+        (pods) => this.#adopt(pods),
+      ),
       () => ({ ready: async () => {}, start: (add) => this.#start(add) }),
-      related(podShape, (pod, _, { now }) =>
+      relatedInSlices(podShape, (pod, _, { now }) =>
         pod === now && this.#kubelets.has(pod.spec.nodeName) ? [keyOf(pod)] : [],
       ),
       related(nodeShape, ({ metadata: { name = '' } }, _, { now, before }) => [
@@ -78,6 +92,15 @@ class PodRunner {
     this.#wake = add;
     if (this.#file !== undefined) add(ALL);
     return () => undefined;
+  }
+
+  /** Follows the addresses and resources that the kubelets of another server assign. */
+  #adopt(pods: Informer<Pod>): () => void {
+    for (const pod of pods.list()) this.#kubelets.get(pod.spec.nodeName)?.adopt(pod);
+    return pods.listen(({ now, before }) => {
+      if (before !== undefined) this.#kubelets.get(before.spec.nodeName)?.release(before);
+      if (now !== undefined) this.#kubelets.get(now.spec.nodeName)?.adopt(now);
+    });
   }
 
   /** Returns the Pods that may now fit their node. */

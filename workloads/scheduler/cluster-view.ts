@@ -101,6 +101,12 @@ export class ClusterView {
   #row: readonly NodeInfo[] | undefined;
   #turn = 0;
 
+  /** Adds the existing nodes and Pods. */
+  load(nodes: readonly Node[], pods: readonly Pod[]): void {
+    for (const node of nodes) this.#setNode(node.metadata.name ?? '', node);
+    for (const pod of pods) this.#setPod(pod);
+  }
+
   /**
    * Follows the caches, and calls `onChance` when an unschedulable Pod may fit: because capacity `isFreed`, or because
    * its neighbours have changed. Returns a function that stops it.
@@ -108,8 +114,6 @@ export class ClusterView {
   follow(caches: Informers, onChance: (change: { readonly isFreed: boolean }) => void): () => void {
     const [nodes, pods] = [caches.of(nodeShape), caches.of(podShape)];
     if (nodes === undefined || pods === undefined) return () => undefined;
-    for (const node of nodes.list()) this.#setNode(node.metadata.name ?? '', node);
-    for (const pod of pods.list()) this.#setPod(pod);
     const stops = [
       nodes.listen(({ now, before }) => {
         const name = (now ?? before)?.metadata.name ?? '';

@@ -16,7 +16,7 @@ import { csiStorageCapacity } from '../../apiserver/api/storage/csi-storage-capa
 import { storageClass as classShape } from '../../apiserver/api/storage/storage-class.ts';
 import { volumeAttachment } from '../../apiserver/api/storage/volume-attachment.ts';
 import { isConflict, isNotFound, timestamp } from '../../apiserver/client/calls.ts';
-import type { Stored } from '../../apiserver/client/informer.ts';
+import type { Index, Stored } from '../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
 import { ifServed, type Key, keyText, related, type Watch } from '../../apiserver/client/watches.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
@@ -137,19 +137,26 @@ function followCluster(
   return (caches) => {
     const [pods, nodes] = [caches.of(podShape), caches.of(nodeShape)];
     if (pods === undefined || nodes === undefined) return undefined;
+    const view = new ClusterView();
+    const waiting = (): readonly Pod[] => pods.indexed(byWaiting, '');
     return {
       // A cache's initial state produces no events, so a view that started earlier would have no nodes.
       ready: async () => {
         await Promise.all([pods.cache.ready(), nodes.cache.ready()]);
       },
+      prepare: () => {
+        view.load(nodes.list(), pods.list());
+        waiting(); // The first lookup builds the index.
+        return view.follow(caches, () => undefined);
+      },
       start: (add: (key: Key) => void) => {
-        const [view, queue] = [new ClusterView(), new SchedulingQueue(clock, add)];
+        const queue = new SchedulingQueue(clock, add);
         use({ view, queue });
         const stopView = view.follow(caches, (change) => queue.wakeSoon(change));
         const stopQueue = pods.listen(({ now }) => {
           if (now !== undefined && awaitsNode(now)) queue.push([now]);
         });
-        queue.push(pods.list().filter(awaitsNode).sort(byCreation));
+        queue.push(waiting().toSorted(byCreation));
         return () => {
           stopQueue();
           stopView();
@@ -159,6 +166,8 @@ function followCluster(
     };
   };
 }
+
+const byWaiting: Index<Pod> = (pod) => (awaitsNode(pod) ? '' : undefined);
 
 const byCreation = (a: Pod, b: Pod): number =>
   Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? '');

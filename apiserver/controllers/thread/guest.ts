@@ -4,12 +4,14 @@ import type { Clock } from '../../../io/interfaces.ts';
 import type { ApiClient, Credentials, Extension } from '../../client/api-client.ts';
 import type { EventSubject } from '../../client/record.ts';
 import { readJson, writeJson } from '../../scheme/exact-json.ts';
+import type { Controller } from '../controller.ts';
 import type { ResourceName } from '../object-calls.ts';
 import { QueueMetrics } from '../queue-metrics.ts';
 import { startControllers, untilDone } from '../run.ts';
-import type { RunnerServices } from '../runner.ts';
 import { SharedCaches } from '../shared-cache.ts';
 import { extensionController } from '../stand-in.ts';
+import type { RunnerServices } from '../workbench.ts';
+import { THREAD_LIMITS } from './limits.ts';
 import { Mirror } from './mirror.ts';
 import {
   type CallHost,
@@ -54,6 +56,10 @@ class Guest {
   /** Resolves when the mirrors have been loaded. */
   #client: Promise<ApiClient> | undefined;
   #resign = async (): Promise<void> => undefined;
+  /** Whether the last message about the leadership was `lead`. */
+  #isLeading = false;
+  /** The controllers that are prepared for the next time that the server leads. */
+  #standby: { readonly controllers: readonly Controller[]; readonly discard: () => void } | undefined;
 
   constructor(port: Port<HostBatch, GuestBatch>, { extension, clock, random }: GuestOptions) {
     this.#port = port;
@@ -106,7 +112,7 @@ class Guest {
         return void this.#catalog.set(message.resource, message.kind);
       case 'start':
         this.#client = this.#load().then(() => this.#clientWith(message.credentials));
-        return;
+        return void this.#standBy();
       case 'lead':
         return void this.#lead();
       case 'resign':
@@ -122,7 +128,28 @@ class Guest {
     await Promise.allSettled(wanted.map((resource) => this.#mirror(resource).ready()));
   }
 
+  #standBy(): void {
+    const prepare = (client: ApiClient): void => {
+      if (this.#isLeading || this.#standby !== undefined) return;
+      const controllers = this.#controllers(client);
+      const stops = controllers.map((controller) => controller.standBy?.());
+      const discard = (): void => {
+        for (const stop of stops) stop?.();
+      };
+      this.#standby = { controllers, discard };
+    };
+    this.#client?.then(prepare).catch((error: unknown) => this.#services.onError('preparing the controllers', error));
+  }
+
+  #controllers(client: ApiClient): readonly Controller[] {
+    return this.#extension.controllers(client).map((one) => extensionController(one, this.#services));
+  }
+
   #lead(): void {
+    const standby = this.#standby;
+    this.#standby = undefined;
+    this.#isLeading = true;
+    let prepared = standby?.controllers;
     const { clock, onError } = this.#services;
     const resigning = new AbortController();
     const { signal } = resigning;
@@ -130,15 +157,19 @@ class Guest {
     let starting: Promise<void> | undefined;
     void this.#client?.then((client) => {
       const start = async (): Promise<void> => {
-        const controllers = this.#extension.controllers(client);
-        stop = await startControllers(controllers.map((one) => extensionController(one, this.#services)));
+        const controllers = prepared ?? this.#controllers(client);
+        prepared = undefined;
+        stop = await startControllers(controllers);
       };
       starting = untilDone(start, { clock, signal, onFailure: (error) => onError('starting the controllers', error) });
     });
     this.#resign = async () => {
+      this.#isLeading = false;
       resigning.abort();
       await starting;
       await stop?.();
+      standby?.discard();
+      clock.after(THREAD_LIMITS.standbyMs, () => this.#standBy());
     };
   }
 

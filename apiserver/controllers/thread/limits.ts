@@ -15,13 +15,19 @@ export const THREAD_LIMITS = {
   /** A thread that acknowledges no batch during this many consecutive checks is restarted. */
   silentChecks: 12,
   checkMs: 10_000,
-  /** Number of the controllers' messages that the serving thread starts to process before it serves other work. */
-  messagesPerTurn: 64,
+  /**
+   * Number of the controllers' messages that the serving thread starts to process before it serves other work. Within
+   * these bounds it is one for each millisecond of the previous turn, so that busy clients do not starve the controllers.
+   */
+  minMessagesPerTurn: 16,
+  maxMessagesPerTurn: 64,
   /** The delay before a thread is restarted. It doubles unless the thread has run for the longest delay. */
   firstRestartMs: 100,
   longestRestartMs: 30_000,
   /** Controllers that have not stopped after this time are cut off, and their own thread is terminated. */
   resignMs: 10_000,
+  /** A former leader prepares its controllers again after this time, so that the work does not delay a shutdown. */
+  standbyMs: 1_000,
   /** A scrape waits this long for the thread's metrics, and then reports the previous ones. */
   metricsMs: 500,
   /** A mirror waits this long for a revision before it has the watch cache ask the store for progress. */

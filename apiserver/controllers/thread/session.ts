@@ -131,10 +131,14 @@ export class Session {
 
   async #read(): Promise<void> {
     this.#isReading = true;
-    while (this.#inbox.length > 0) {
-      for (const text of this.#inbox.splice(0, THREAD_LIMITS.messagesPerTurn))
-        this.#handle(readJson(text) as unknown as GuestMessage);
-      await this.#services.clock.turn();
+    const { clock } = this.#services;
+    const { minMessagesPerTurn, maxMessagesPerTurn } = THREAD_LIMITS;
+    for (let turnMs = 0; this.#inbox.length > 0; ) {
+      const startMs = clock.nowMs();
+      const count = Math.min(Math.max(minMessagesPerTurn, Math.floor(turnMs)), maxMessagesPerTurn);
+      for (const text of this.#inbox.splice(0, count)) this.#handle(readJson(text) as unknown as GuestMessage);
+      await clock.turn();
+      turnMs = clock.nowMs() - startMs;
     }
     this.#isReading = false;
   }

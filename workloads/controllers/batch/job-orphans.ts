@@ -1,7 +1,7 @@
 import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { keyOf, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
 import { isTracked, stopTracking } from './job-tracking.ts';
 
 /**
@@ -12,7 +12,7 @@ export const jobOrphansController = defineController({
   name: 'job-orphan-pod',
   component: 'job-controller',
   watches: [
-    related(podShape, (pod, caches) =>
+    relatedInSlices(podShape, (pod, caches) =>
       isAbandoned(pod, (namespace, name) => caches.of(jobShape)?.get(namespace, name)) ? [keyOf(pod)] : [],
     ),
     related(jobShape, ({ metadata }, caches, { now }) =>

@@ -1,7 +1,7 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { forEachBounded } from '../../../apiserver/client/calls.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { ALL, related } from '../../../apiserver/client/watches.ts';
+import { ALL, relatedInSlices } from '../../../apiserver/client/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { hasEnded } from './pod-state.ts';
 
@@ -16,7 +16,7 @@ export function endedPodsController(limit: number = WORKLOAD_LIMITS.endedPods): 
     gatherMs: WORKLOAD_LIMITS.endedPodsCheckMs,
     begin: () => kept.clear(),
     watches: [
-      related(podShape, (_, __, { now, before }) => {
+      relatedInSlices(podShape, (_, __, { now, before }) => {
         kept.delete(before?.metadata.uid);
         if (isKept(now)) kept.add(now?.metadata.uid);
         return kept.size > limit ? [ALL] : [];

@@ -3,7 +3,7 @@ import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import type { Informers } from '../../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, keyText, related } from '../../../apiserver/client/watches.ts';
+import { keyOf, keyText, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
 import { tolerates } from '../../scheduler/node-match.ts';
 import { collectOrphan, failAndRemove, isOutOfService } from './pod-collection.ts';
 import { evictPod } from './pod-control.ts';
@@ -22,7 +22,7 @@ export function taintEvictionController(): ControllerRecord {
     name: 'taint-eviction',
     component: 'taint-eviction-controller',
     watches: [
-      related(podShape, (pod, caches, { now, before }) => {
+      relatedInSlices(podShape, (pod, caches, { now, before }) => {
         if (now === undefined) for (const times of [seenMs, lostMs]) times.delete(keyText(keyOf(pod)));
         return now !== undefined && isNews(now, before) && !isSafe(now, caches) ? [keyOf(pod)] : [];
       }),

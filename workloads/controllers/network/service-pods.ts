@@ -18,8 +18,9 @@ export const selectsPod = ({ spec }: Service, { metadata }: Pod): boolean =>
 
 /** Pods wake the Services that select them. Only changes that affect endpoints count. */
 export const podsOfServices: Watch = changesOf(podShape, (pod, caches, { now, before }) => {
-  if (now !== undefined && before !== undefined && factsOf(now) === factsOf(before)) return [];
   const services = caches.of(serviceShape)?.list(pod.metadata.namespace ?? '') ?? [];
+  if (services.length === 0 || (now !== undefined && before !== undefined && factsOf(now) === factsOf(before)))
+    return [];
   return services.filter((service) => selectsPod(service, pod)).map(keyOf);
 });
 

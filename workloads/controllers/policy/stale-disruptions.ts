@@ -2,7 +2,7 @@ import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
 import { isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import { defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { keyOf, relatedInSlices } from '../../../apiserver/client/watches.ts';
 import { isActive, podCondition } from '../core/pod-state.ts';
 
 const STALE_MS = 120_000;
@@ -14,7 +14,7 @@ const STALE_MS = 120_000;
 export const staleDisruptionController = defineController({
   name: 'stale-pod-disruption',
   component: 'controllermanager',
-  watches: [related(podShape, (pod) => (staleAtMs(pod) === undefined ? [] : [keyOf(pod)]))],
+  watches: [relatedInSlices(podShape, (pod) => (staleAtMs(pod) === undefined ? [] : [keyOf(pod)]))],
   async reconcile({ namespace, name }, tools) {
     const pod = tools.get(podShape, namespace, name);
     const [dueMs, nowMs] = [pod && staleAtMs(pod), tools.clock.wallMs()];

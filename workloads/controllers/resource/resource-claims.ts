@@ -3,7 +3,7 @@ import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resour
 import { resourceClaimTemplate } from '../../../apiserver/api/resource/resource-claim-template.ts';
 import { isNotFound, unless } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { changesOf, each, keyOf, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
 import { messageOf } from '../core/pod-control.ts';
 import { hasEnded } from '../core/pod-state.ts';
 import { ALLOCATED_FINALIZER, type PodResourceClaim, removeConsumers, resourceClaimsOf } from './pod-claims.ts';
@@ -25,7 +25,7 @@ export const claimTemplateController = defineController({
   name: 'resourceclaim-template',
   component: COMPONENT,
   watches: [
-    related(podShape, (pod) => (awaitsClaims(pod) ? [keyOf(pod)] : [])),
+    relatedInSlices(podShape, (pod) => (awaitsClaims(pod) ? [keyOf(pod)] : [])),
     related(resourceClaimTemplate, ({ metadata }, caches) =>
       (caches.of(podShape)?.list(metadata.namespace) ?? []).filter(awaitsClaims).map(keyOf),
     ),
@@ -85,7 +85,7 @@ export const claimReleaseController = defineController({
   component: COMPONENT,
   watches: [
     each(resourceClaim),
-    related(podShape, (pod, _, { now }) =>
+    changesOf(podShape, (pod, _, { now }) =>
       now === undefined || isDone(now)
         ? resourceClaimsOf(pod).flatMap(({ name }) => (name === undefined ? [] : { ...keyOf(pod), name }))
         : [],

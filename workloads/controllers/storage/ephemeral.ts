@@ -4,14 +4,14 @@ import {
 } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { keyOf, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
 
 /** Creates the claims of ephemeral volumes. Source: pkg/controller/volume/ephemeral. */
 export const ephemeralVolumeController = defineController({
   name: 'ephemeral-volume',
   component: 'ephemeral-volume-controller',
   watches: [
-    related(podShape, (pod) => (pod.spec.volumes?.some(({ ephemeral }) => ephemeral) ? [keyOf(pod)] : [])),
+    relatedInSlices(podShape, (pod) => (pod.spec.volumes?.some(({ ephemeral }) => ephemeral) ? [keyOf(pod)] : [])),
     related(claimShape, ({ metadata }, _, { now }) => {
       const owner = metadata.ownerReferences?.find(({ kind, controller }) => kind === 'Pod' && controller === true);
       return now === undefined && owner !== undefined

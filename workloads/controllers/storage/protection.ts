@@ -7,7 +7,7 @@ import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
 import { volumeAttributesClass } from '../../../apiserver/api/storage/volume-attributes-class.ts';
 import type { Stored } from '../../../apiserver/client/informer.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, type Key, related } from '../../../apiserver/client/watches.ts';
+import { changesOf, each, type Key, related } from '../../../apiserver/client/watches.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { claimsOf } from './pod-claims.ts';
 
@@ -24,7 +24,7 @@ export const claimProtectionController = defineController({
   component: 'pvc-protection-controller',
   watches: [
     each(persistentVolumeClaim),
-    related(pod, (object) =>
+    changesOf(pod, (object) =>
       claimsOf(object).map(({ name }): Key => ({ namespace: object.metadata.namespace ?? '', name })),
     ),
   ],
