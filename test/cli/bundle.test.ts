@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { transform } from 'esbuild';
 import { freePorts } from '../../io/node/free-ports.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
@@ -130,4 +131,13 @@ test('a program that ends soon after it had a cluster keeps the compiled code, t
   assert.equal(await run(script, []), 'exit code 0');
   const kept = (await readdir(caches())).filter((name) => name.startsWith('program-embed-'));
   assert.equal(kept.length, 1);
+});
+
+test('the rewriting of spreads changes only code, and leaves it valid', TIMEOUT, async () => {
+  for (const name of ['program', 'member-program', 'apiserver-program', 'workloads-program']) {
+    // Formatted code has a space after a brace, but strings and regular expressions stay as they are.
+    const { code } = await transform(await readFile(join(ROOT, 'dist', 'bundle', `${name}.cjs`), 'latin1'));
+    assert.ok(code.includes('{ ...null, ...'), name);
+    assert.equal(/\{\.\.\.null,.*/.exec(code)?.[0], undefined, name);
+  }
 });
