@@ -9,7 +9,6 @@ import type { Change, Informer } from '../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
 import {
   ALL,
-  changesOf,
   type Key,
   keyOf,
   prepared,
@@ -67,17 +66,14 @@ class PodRunner {
 
   watches(): readonly Watch[] {
     const needingSources = (namespace: string): readonly Key[] => this.#waiting.of(sourcesIn(namespace));
+    const podChanges = relatedInSlices(podShape, (pod, _, change) => [
+      ...this.#observe(pod, change),
+      ...(pod === change.now && this.#kubelets.has(pod.spec.nodeName) ? [keyOf(pod)] : []),
+    ]);
     return [
       // The kubelets learn of all existing Pods before the first one is reconciled.
-      prepared(
-        changesOf(podShape, (pod, _, change) => this.#observe(pod, change)),
-        podShape,
-        (pods) => this.#adopt(pods),
-      ),
+      prepared(podChanges, podShape, (pods) => this.#adopt(pods)),
       () => ({ ready: async () => {}, start: (add) => this.#start(add) }),
-      relatedInSlices(podShape, (pod, _, { now }) =>
-        pod === now && this.#kubelets.has(pod.spec.nodeName) ? [keyOf(pod)] : [],
-      ),
       related(nodeShape, ({ metadata: { name = '' } }, _, { now, before }) => [
         ...(isOff(now) ? [] : this.#waiting.of(powerOf(name))),
         ...(same(now?.status.allocatable, before?.status.allocatable) ? [] : this.#waiting.of(resourcesOf(name))),

@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import type { Node } from '../../../apiserver/api/core/node.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { Service } from '../../../apiserver/api/core/service.ts';
-import type { Informers } from '../../../apiserver/client/informer.ts';
 import { ClusterView } from '../../../workloads/scheduler/cluster-view.ts';
 import { refusalOf, requirementsOf } from '../../../workloads/scheduler/filters.ts';
 import { bestOf } from '../../../workloads/scheduler/scores.ts';
@@ -41,12 +40,8 @@ function choose(incoming: Pod, on: Record<'a' | 'b', readonly Pod[]>): string {
       spec: { ...one.spec, nodeName },
     })),
   );
-  const of = ({ name }: { name: string }) => ({
-    list: () => (name.endsWith('.Node') ? nodes : pods),
-    listen: () => () => undefined,
-  });
   const view = new ClusterView();
-  view.follow({ of } as unknown as Informers, () => undefined);
+  view.load(nodes, pods);
   const labelsOf = (): undefined => undefined;
   const volumes = { bound: [], delayed: [], exclusive: [] };
   const requirements = requirementsOf(view, incoming, { labelsOf, volumes, devices: { claims: [] } as never });
