@@ -96,7 +96,9 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
   // One such warning is a use of `import.meta` that was not replaced, and would be undefined at run time.
   if (warnings.length > 0) throw new Error(`tools/bundle.mjs: esbuild reported warnings for ${name}`);
   const [{ text }] = outputFiles;
-  const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${toAscii(withSharedClasses(text))}\n})`;
+  // A member's request rates showed no gain.
+  const body = name === 'member-program' ? text : withSharedClasses(text);
+  const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${toAscii(body)}\n})`;
   const digest = createHash('sha256').update(code).digest('hex');
   writeFileSync(join(directory, `${name}.cjs`), `//${digest}\n${code}`);
   return {

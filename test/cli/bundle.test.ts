@@ -134,7 +134,7 @@ test('a program that ends soon after it had a cluster keeps the compiled code, t
 });
 
 test('the rewriting of spreads changes only code, and leaves it valid', TIMEOUT, async () => {
-  for (const name of ['program', 'member-program', 'apiserver-program', 'workloads-program']) {
+  for (const name of ['program', 'apiserver-program', 'workloads-program']) {
     // Formatted code has a space after a brace, but strings and regular expressions stay as they are.
     const { code } = await transform(await readFile(join(ROOT, 'dist', 'bundle', `${name}.cjs`), 'latin1'));
     assert.ok(code.includes('{ ...null, ...'), name);
