@@ -22,6 +22,7 @@ export interface Program {
 }
 
 export type ProgramName = 'program' | 'member-program' | 'apiserver-program';
+type BundleName = ProgramName | 'workloads-program' | 'embed-program';
 
 /** The globals and built-in modules that a bundle uses in place of those of the process. */
 export interface Surroundings {
@@ -32,7 +33,7 @@ export interface Surroundings {
 const DIRECTORY = fileURLToPath(new URL('../bundle/', import.meta.url));
 const CACHES = `${DIRECTORY}caches/`;
 /** Commands that start often enough for a cache of their own; the others share one. */
-const COMMANDS: readonly (string | undefined)[] = ['server', 'up', 'embed'];
+const COMMANDS: readonly (string | undefined)[] = ['server', 'up'];
 /** Time after which a process is assumed to have run all of its startup code. */
 const SETTLED_MS = 2000;
 /** Each Node version and each set of V8 flags needs its own cache. */
@@ -56,12 +57,12 @@ export function loadBuiltIns(): void {
  * `started` resolves when a short-lived process has run its startup code.
  */
 export async function openBundle<T = Program>(
-  name: ProgramName | 'workloads-program',
+  name: BundleName,
   command: string | undefined,
   { started, surroundings }: { readonly started?: Promise<void>; readonly surroundings?: Surroundings } = {},
 ): Promise<T | undefined> {
   const path = `${DIRECTORY}${name}.cjs`;
-  const head = wantsModules(command) ? undefined : headOf(path);
+  const head = wantsModules(name) ? undefined : headOf(path);
   if (head === undefined) return undefined;
   const cachePath = `${CACHES}${name}-${cacheName(head, command)}`;
   const files = Promise.all([readWhole(path), readCache(cachePath)]);
@@ -88,10 +89,10 @@ function release(...buffers: readonly (Buffer | undefined)[]): void {
   structuredClone(transfer, { transfer });
 }
 
-function wantsModules(command: string | undefined): boolean {
+function wantsModules(name: BundleName): boolean {
   if (process.env['KEELSON_NO_BUNDLE'] !== undefined) return true;
   // In a program that embeds a cluster, the debugger is meant for that program.
-  if (command === 'embed') return false;
+  if (name === 'embed-program') return false;
   return process.execArgv.some((flag) => /^--(?:cpu-prof|heap-prof|prof|inspect)/.test(flag));
 }
 

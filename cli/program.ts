@@ -46,7 +46,7 @@ Examples:
     upCommand(exit),
     downCommand(),
     memberCommand(),
-    apiServerCommand(exit),
+    apiServerCommand(exit, async (given) => (await import('./run/apiserver-process.ts')).runApiServerProcess(given)),
     serverCommand(exit),
     balanceCommand(exit),
     consoleCommand(exit),

@@ -2,7 +2,7 @@ import { openBundle } from '../cli/bundle.ts';
 import type { Cluster, ClusterOptions } from './keelson.d.ts';
 import { realTime } from './real-time.ts';
 
-type Program = typeof import('./program.ts');
+type Program = typeof import('./start-cluster.ts');
 
 let program: Promise<Program> | undefined;
 let started = (): void => {};
@@ -20,5 +20,5 @@ export async function startCluster(options?: ClusterOptions): Promise<Cluster> {
 
 async function load(): Promise<Program> {
   const options = { started: firstStart, surroundings: realTime() };
-  return (await openBundle<Program>('program', 'embed', options)) ?? (await import('./program.ts'));
+  return (await openBundle<Program>('embed-program', undefined, options)) ?? (await import('./start-cluster.ts'));
 }

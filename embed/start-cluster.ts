@@ -13,6 +13,7 @@ import { type ClusterKeys, keysIn } from '../cli/run/apiserver.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
 import { type ApiClient, apiClient } from './api-client.ts';
+import { machinesWithFaults } from './faults/masters.ts';
 import type {
   Cluster,
   ClusterOptions,
@@ -169,7 +170,6 @@ class EmbeddedCluster implements Cluster {
       }),
     );
     if (this.#options.faults === true) {
-      const { machinesWithFaults } = await import('./faults/masters.ts');
       const made = machinesWithFaults(machines, { network, servers: this.#servers, directory: path });
       [this.#machines, this.#injector] = [made.machines, made.injector];
     } else this.#machines = machines.map((machine) => new EmbeddedMachine(machine));

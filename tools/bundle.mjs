@@ -6,9 +6,10 @@ import { join, relative, resolve } from 'node:path';
 import { build, stop } from 'esbuild';
 import { licenseNotices } from './licenses.mjs';
 
-/** The bundles and their entry modules. `program` has all commands and the package's exports, each loaded on demand. */
+/** The bundles and their entry modules. `program` has all commands, each loaded on demand. */
 const PROGRAMS = [
-  { name: 'program', entry: 'embed/program.js' },
+  { name: 'program', entry: 'cli/program.js' },
+  { name: 'embed-program', entry: 'embed/start-cluster.js' },
   { name: 'member-program', entry: 'cli/member-program.js' },
   { name: 'apiserver-program', entry: 'cli/apiserver-program.js' },
   { name: 'workloads-program', entry: 'cli/workloads-program.js' },

@@ -13,14 +13,16 @@ type Config = Readonly<Record<string, unknown>>;
  * namespaces, contexts, other clusters. A file that is not YAML is replaced.
  */
 export function keptKubeconfig(old: string, fresh: string): string {
-  // Skip the slow YAML library in the common case of an unmodified file.
-  if (old === fresh) return old;
+  // Skip the slow YAML library in the common cases: an unmodified file, and a server on another port.
+  if (withoutServer(old) === withoutServer(fresh)) return fresh;
   const document = yaml().parseDocument(old);
   if (document.errors.length > 0 || !yaml().isMap(document.contents)) return fresh;
   const ours = yaml().parse(fresh) as Config;
   const changes = [put(document, 'clusters', ours), put(document, 'users', ours), putContext(document, ours)];
   return changes.includes(true) ? document.toString({ lineWidth: 0 }) : old;
 }
+
+const withoutServer = (text: string): string => text.replace(/(?<=^ {6}server: )\S+$/m, '');
 
 const itemsOf = (config: Config, list: string): readonly Named[] => {
   const items = config[list];

@@ -385,21 +385,19 @@ function place<T, P extends Presence>(
   const merge = options.merge;
   const isWritten =
     isStruct && !options.optional ? !options.omitZero : (options.required && !options.omitted) || options.written;
-  const schema: Schema = {
-    ...base,
-    ...(base.name !== undefined ? { definition: base } : {}),
-    description,
-    proto,
-    ...(isWritten ? { unset: options.optional ? null : zero } : {}),
-    ...(options.default !== undefined ? { default: options.default } : {}),
-    ...(options.enum ? { enum: options.enum } : {}),
-    ...(options.listType ? { listType: options.listType } : {}),
-    ...(options.listMapKeys ? { listMapKeys: options.listMapKeys } : {}),
-    ...(options.mapType ? { mapType: options.mapType } : {}),
-    ...(merge === undefined ? {} : { patchStrategy: options.retainKeys ? 'merge,retainKeys' : 'merge' }),
-    ...(merge === undefined && options.retainKeys ? { patchStrategy: 'retainKeys' } : {}),
-    ...(options.replaced ? { patchStrategy: 'replace' } : {}),
-    ...(typeof merge === 'string' ? { patchMergeKey: merge } : {}),
-  };
+  const schema: { -readonly [Name in keyof Schema]: Schema[Name] } = { ...base };
+  if (base.name !== undefined) schema.definition = base;
+  schema.description = description;
+  schema.proto = proto;
+  if (isWritten) schema.unset = options.optional ? null : zero;
+  if (options.default !== undefined) schema.default = options.default;
+  if (options.enum) schema.enum = options.enum;
+  if (options.listType) schema.listType = options.listType;
+  if (options.listMapKeys) schema.listMapKeys = options.listMapKeys;
+  if (options.mapType) schema.mapType = options.mapType;
+  if (options.replaced) schema.patchStrategy = 'replace';
+  else if (merge !== undefined) schema.patchStrategy = options.retainKeys ? 'merge,retainKeys' : 'merge';
+  else if (options.retainKeys) schema.patchStrategy = 'retainKeys';
+  if (typeof merge === 'string') schema.patchMergeKey = merge;
   return { schema: Object.freeze(schema), required: options.required ?? false };
 }

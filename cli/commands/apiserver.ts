@@ -1,15 +1,12 @@
 import { Command } from 'commander';
-import type { KvClient } from '../../client/kv-client.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from '../flags/apiserver-flags.ts';
 import { grouped } from '../flags/apiserver-groups.ts';
 import { ARCHIVE_READER_FLAGS } from '../flags/backup-flags.ts';
-import { FlagReader } from '../flags/flag.ts';
-import { checkApiServer } from '../run/preflight.ts';
-import { supervisedInterceptor } from '../up/fault-child.ts';
+import type { Given } from '../flags/flag.ts';
 
-/** `keelson apiserver`: one stateless API server. */
-export function apiServerCommand(exit: (code: number) => void): Command {
+/** `keelson apiserver`: one stateless API server. The caller provides `run`, and so decides when the server is loaded. */
+export function apiServerCommand(exit: (code: number) => void, run: (given: Given) => Promise<number>): Command {
   const command = new Command('apiserver')
     .summary("run an API server (takes kube-apiserver's flags)")
     .description(
@@ -28,47 +25,5 @@ Examples:
     --secure-port 6443 --client-ca-file ca.crt --tls-cert-file apiserver.crt --tls-private-key-file apiserver.key
   kubectl --kubeconfig keelson-pki/admin.kubeconfig get namespaces`,
   );
-  return command.allowExcessArguments(false).action(async () => {
-    const { apiServerSettings, storeSettings } = await import('../flags/apiserver-options.ts');
-    const settings = apiServerSettings(given);
-    const store = storeSettings(given);
-    const { archiveSettings } = await import('../flags/backup-options.ts');
-    const archive = archiveSettings(new FlagReader(ARCHIVE_READER_FLAGS, given), process.env);
-    const [{ createLogger }, { connectKvClient }, { runApiServer }, { runUntilStopped }, { reread }] =
-      await Promise.all([
-        import('../log.ts'),
-        import('../../client/grpc-client.ts'),
-        import('../run/apiserver.ts'),
-        import('../run/shutdown.ts'),
-        import('../run/reread.ts'),
-      ]);
-    await checkApiServer(settings);
-    const logger = createLogger(
-      { level: settings.logLevel, format: 'json', outputs: ['stderr'] },
-      { apiserver: `${settings.bindAddress}:${settings.port}` },
-    );
-    // The client reads this object for each new connection.
-    const tls = { ...store.tls };
-    const connect = (endpoints: readonly string[]): KvClient =>
-      connectKvClient({ ...store, endpoints, ...(store.tls === undefined ? {} : { tls }) });
-    const kv = connect(store.endpoints);
-    const storeServers = store.endpoints.map((endpoint) => () => connect([endpoint]));
-    const what = 'certificates for the store';
-    const stopRereading = reread(
-      () => storeSettings(given).tls,
-      (changed) => Object.assign(tls, changed),
-      { logger, what },
-    );
-    const server = await runApiServer(settings, kv, logger, {
-      interceptor: await supervisedInterceptor(),
-      storeServers,
-      archive,
-    });
-    const stop = async (): Promise<void> => {
-      stopRereading();
-      await server.close();
-      await kv.close();
-    };
-    exit(await runUntilStopped(stop, { logger, delayMs: settings.tuning.shutdownDelayMs }));
-  });
+  return command.allowExcessArguments(false).action(async () => exit(await run(given)));
 }

@@ -4,9 +4,11 @@ import { parseGoFlags } from '../flags/go-flags.ts';
 import { MEMBER_FLAGS } from '../flags/member-flags.ts';
 import { type MemberOptions, memberOptions } from '../flags/member-options.ts';
 import { memberSettings, type Notice, withPlaces } from '../flags/member-sources.ts';
+import { createLogger, logNotices } from '../log.ts';
+import { runMember } from '../run/member.ts';
 import { checkMember } from '../run/preflight.ts';
-import { IN_NEW_CLUSTER, SUPERVISED } from '../run/shutdown.ts';
-import { supervisedMember } from '../up/fault-child.ts';
+import { IN_NEW_CLUSTER, runUntilStopped, SUPERVISED } from '../run/shutdown.ts';
+import { supervisedMember } from '../up/supervised-member.ts';
 import { EXIT, UsageError } from '../usage-error.ts';
 import { VERSION } from '../version.ts';
 import { memberHelp } from './member-help.ts';
@@ -30,11 +32,6 @@ export async function runMemberCommand(
   }
   const sources = memberSettings(MEMBER_FLAGS, given, process.env);
   const options = withPlaces(sources, () => memberOptions(sources.settings));
-  const [{ createLogger, logNotices }, { runMember }, { runUntilStopped }] = await Promise.all([
-    import('../log.ts'),
-    import('../run/member.ts'),
-    import('../run/shutdown.ts'),
-  ]);
   await checkMember(options);
   const logger = createLogger(options.log, { member: options.config.name });
   // `keelson up` serves its members' clients with and without TLS on purpose.

@@ -22,10 +22,10 @@ const GROUPS: readonly (readonly [title: string, names: RegExp])[] = [
 
 /** Returns the flags with their headings, sorted by heading. */
 export function grouped(flags: readonly Flag[]): readonly Flag[] {
-  const titleOf = ({ name }: Flag): string => GROUPS.find(([, names]) => names.test(name))?.[0] ?? 'Other';
+  const titles = flags.map(({ name }) => GROUPS.find(([, names]) => names.test(name))?.[0]);
   return GROUPS.flatMap(([title]) =>
     flags
-      .filter((flag) => titleOf(flag) === title)
+      .filter((_, i) => titles[i] === title)
       .map((flag) => (isForCompatibility(flag) ? flag : { ...flag, group: title })),
   );
 }

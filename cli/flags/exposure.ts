@@ -1,4 +1,4 @@
-import { BlockList, isIP } from 'node:net';
+import { BlockList, isIPv4, isIPv6 } from 'node:net';
 import type { FlagReader } from './flag.ts';
 import type { Notice } from './member-file.ts';
 
@@ -10,8 +10,9 @@ const hostOf = (url: string): string => new URL(url).hostname.replace(/^\[|\]$/g
 
 /** Reports whether only this machine can connect to an IP address or host name. */
 export function isLoopback(host: string): boolean {
-  const family = isIP(host);
-  return family === 0 ? host === 'localhost' : LOOPBACK.check(host, family === 6 ? 'ipv6' : 'ipv4');
+  // Node takes milliseconds to compile its pattern of IPv6 addresses.
+  if (host.includes(':')) return isIPv6(host) && LOOPBACK.check(host, 'ipv6');
+  return host === 'localhost' || (isIPv4(host) && LOOPBACK.check(host, 'ipv4'));
 }
 
 const isLocal = (url: string): boolean => url.startsWith('unix:') || isLoopback(hostOf(url));

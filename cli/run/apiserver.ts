@@ -17,9 +17,11 @@ import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeRandom } from '../../io/node/random.ts';
+import { workloads } from '../../workloads/workloads.ts';
 import type { ApiServerSettings } from '../flags/apiserver-options.ts';
 import type { ArchiveSettings } from '../flags/backup-options.ts';
 import type { Logger } from '../log.ts';
+import { openPastArchive } from '../past/archive.ts';
 import { UsageError } from '../usage-error.ts';
 import { openAudit } from './audit.ts';
 import { warnOfDates } from './certificate-dates.ts';
@@ -97,10 +99,10 @@ export async function runApiServer(
   const signing = settings.serviceAccountSigningKey ?? pki.serviceAccountKeyPem;
   const verifying = verifyingKeys(settings, signing);
   const audit = settings.audit === undefined ? {} : { audit: await openAudit(settings.audit, logger) };
-  const archive = archived && (await import('../past/archive.ts')).openPastArchive(archived);
-  const workloads = hasWorkloads(settings) ? await import('../../workloads/workloads.ts') : undefined;
+  const archive = archived && openPastArchive(archived);
   // Tests that advance the clock rely on a Job's documented second.
-  const extension = workloads?.workloads(isEmbedded ? { ...settings, entryPointMs: 1_000 } : settings);
+  const simulated = isEmbedded ? { ...settings, entryPointMs: 1_000 } : settings;
+  const extension = hasWorkloads(settings) ? workloads(simulated) : undefined;
   const memory = isEmbedded ? undefined : servingMemory(logger);
   const others =
     isEmbedded && settings.overrides.stores.length === 0 ? undefined : connectOtherStores(settings, await kv, logger);

@@ -22,6 +22,7 @@ import { MemberRemovedError } from '../../member/start/removed.ts';
 import { type EtcdServer, type EtcdServerOptions, serveEtcd } from '../../rpc/server.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
+import { startArchiver } from '../backup/archiver.ts';
 import type { MemberOptions } from '../flags/member-options.ts';
 import type { TlsChoice } from '../flags/tls-options.ts';
 import type { Logger } from '../log.ts';
@@ -67,8 +68,6 @@ export async function runMember(
   });
   const logFact = factLog(logger);
   const polling = pollingOfThisThread(options.busyPollMs);
-  // Loaded first, so that the archiver sees the first entry that the member applies.
-  const backup = options.backup && { settings: options.backup, ...(await import('../backup/archiver.ts')) };
   const member = await startIt(options, {
     clock: nodeClock,
     random: nodeRandom,
@@ -94,7 +93,8 @@ export async function runMember(
     expectMessage: () => polling.expect(),
     ...io,
   });
-  const archiver = backup?.startArchiver(member, backup.settings, { registry, logger });
+  // Nothing is awaited before this, so the archiver sees the first entry that the member applies.
+  const archiver = options.backup && startArchiver(member, options.backup, { registry, logger });
   const kv = localClient(member);
   exportMemberMetrics(registry, member);
   exportPollingMetric(registry, polling);

@@ -51,6 +51,9 @@ export const IN_NEW_CLUSTER = 'in-new-cluster';
 /** Set for the processes of `keelson up --allow-faults`. It has no effect without their IPC channel. */
 export const TAKES_FAULTS = 'KEELSON_TAKES_FAULTS';
 
+/** Reports whether this process has a supervisor that may inject faults. */
+export const takesFaults = (): boolean => process.env[TAKES_FAULTS] === '1' && process.send !== undefined;
+
 function asked(): Promise<Ending> {
   return new Promise((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT'] as const)

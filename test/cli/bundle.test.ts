@@ -10,6 +10,8 @@ import { transform } from 'esbuild';
 import { freePorts } from '../../io/node/free-ports.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
+const SERVERS = ['member-program', 'apiserver-program', 'workloads-program', 'embed-program'];
+const BUNDLES = ['program', ...SERVERS];
 const TIMEOUT = { timeout: 60_000 };
 /** A package with only the bundles and their launcher, so that everything there runs from the bundles. */
 let folder = '';
@@ -26,8 +28,7 @@ before(async () => {
     ),
   ])
     await cp(join(ROOT, file), join(folder, file));
-  for (const file of ['program', 'member-program', 'apiserver-program', 'workloads-program'])
-    await cp(join(ROOT, `dist/bundle/${file}.cjs`), join(folder, `dist/bundle/${file}.cjs`));
+  for (const file of BUNDLES) await cp(join(ROOT, `dist/bundle/${file}.cjs`), join(folder, `dist/bundle/${file}.cjs`));
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
 });
 after(() => rm(folder, { recursive: true, force: true }));
@@ -42,7 +43,7 @@ function run(script: string, args: readonly string[], env: Readonly<Record<strin
 }
 
 test('the bundles mean the same when they are read as one byte per character', async () => {
-  for (const name of ['program', 'member-program', 'apiserver-program', 'workloads-program']) {
+  for (const name of BUNDLES) {
     const code = await readFile(join(ROOT, 'dist', 'bundle', `${name}.cjs`), 'latin1');
     assert.equal(code.match(/.{0,20}[\u0080-\u00ff].{0,20}/)?.[0], undefined, name);
   }
@@ -129,12 +130,12 @@ test('a program that ends soon after it had a cluster keeps the compiled code, t
     `import { startCluster } from './dist/embed/index.js';\nawait (await startCluster()).stop();\nprocess.exit(0);\n`,
   );
   assert.equal(await run(script, []), 'exit code 0');
-  const kept = (await readdir(caches())).filter((name) => name.startsWith('program-embed-'));
+  const kept = (await readdir(caches())).filter((name) => name.startsWith('embed-program-'));
   assert.equal(kept.length, 1);
 });
 
 test('the rewriting of spreads changes only code, and leaves it valid', TIMEOUT, async () => {
-  for (const name of ['program', 'apiserver-program', 'workloads-program']) {
+  for (const name of BUNDLES.filter((one) => one !== 'member-program')) {
     // Formatted code has a space after a brace, but strings and regular expressions stay as they are.
     const { code } = await transform(await readFile(join(ROOT, 'dist', 'bundle', `${name}.cjs`), 'latin1'));
     assert.ok(code.includes('{ ...null, ...'), name);

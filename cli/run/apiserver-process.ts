@@ -1,0 +1,48 @@
+import { apiInterceptor } from '../../chaos/inject/api-interceptor.ts';
+import { linkToSupervisor } from '../../chaos/inject/child-channel.ts';
+import { connectKvClient } from '../../client/grpc-client.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { apiServerSettings, storeSettings } from '../flags/apiserver-options.ts';
+import { ARCHIVE_READER_FLAGS } from '../flags/backup-flags.ts';
+import { archiveSettings } from '../flags/backup-options.ts';
+import { FlagReader, type Given } from '../flags/flag.ts';
+import { createLogger } from '../log.ts';
+import { runApiServer } from './apiserver.ts';
+import { checkApiServer } from './preflight.ts';
+import { reread } from './reread.ts';
+import { runUntilStopped, takesFaults } from './shutdown.ts';
+
+/** Runs an API server on a remote store until it is asked to stop, and returns the exit code. Errors: UsageError. */
+export async function runApiServerProcess(given: Given): Promise<number> {
+  const settings = apiServerSettings(given);
+  const store = storeSettings(given);
+  const archive = archiveSettings(new FlagReader(ARCHIVE_READER_FLAGS, given), process.env);
+  await checkApiServer(settings);
+  const logger = createLogger(
+    { level: settings.logLevel, format: 'json', outputs: ['stderr'] },
+    { apiserver: `${settings.bindAddress}:${settings.port}` },
+  );
+  // The client reads this object for each new connection.
+  const tls = { ...store.tls };
+  const connect = (endpoints: readonly string[]): KvClient =>
+    connectKvClient({ ...store, endpoints, ...(store.tls === undefined ? {} : { tls }) });
+  const kv = connect(store.endpoints);
+  const storeServers = store.endpoints.map((endpoint) => () => connect([endpoint]));
+  const what = 'certificates for the store';
+  const stopRereading = reread(
+    () => storeSettings(given).tls,
+    (changed) => Object.assign(tls, changed),
+    { logger, what },
+  );
+  const server = await runApiServer(settings, kv, logger, {
+    interceptor: takesFaults() ? apiInterceptor(linkToSupervisor()) : undefined,
+    storeServers,
+    archive,
+  });
+  const stop = async (): Promise<void> => {
+    stopRereading();
+    await server.close();
+    await kv.close();
+  };
+  return runUntilStopped(stop, { logger, delayMs: settings.tuning.shutdownDelayMs });
+}
