@@ -29,7 +29,7 @@ export class HandshakeQueue {
     this.#begin = begin;
   }
 
-  /** Takes a new connection, and closes it if the queue is full or its handshake does not begin in time. */
+  /** Takes a new connection, and closes it if its handshake does not begin in time. A full queue closes its oldest. */
   add(socket: Socket): void {
     const close = (): void => void socket.destroy();
     const waiting = { socket, cancelDeadline: this.#clock.after(HTTP_LIMITS.tlsHandshakeTimeoutMs, close) };
@@ -40,7 +40,8 @@ export class HandshakeQueue {
       if (index >= 0) this.#waiting.splice(index, 1);
     });
     socket.once('readable', () => {
-      if (socket.readableLength === 0 || this.#waiting.length >= HTTP_LIMITS.maxWaitingHandshakes) return close();
+      if (socket.readableLength === 0) return close();
+      if (this.#waiting.length >= HTTP_LIMITS.maxWaitingHandshakes) this.#waiting.shift()?.socket.destroy();
       waiting.cancelDeadline();
       waiting.cancelDeadline = this.#clock.after(HTTP_LIMITS.handshakeWaitMs, close);
       this.#waiting.push(waiting);

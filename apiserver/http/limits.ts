@@ -18,7 +18,7 @@ export const HTTP_LIMITS = {
   tlsHandshakeTimeoutMs: 10_000,
   /** How long a connection may wait for its handshake to begin. Source: apiserver ReadHeaderTimeout. */
   handshakeWaitMs: 32_000,
-  /** Connections that wait for their handshake; further ones are closed. */
+  /** Connections that wait for their handshake. A further one displaces the oldest. */
   maxWaitingHandshakes: 10_000,
   /** The idle time before TCP keepalive probes. */
   tcpKeepAliveMs: 30_000,

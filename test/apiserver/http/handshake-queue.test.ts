@@ -54,7 +54,7 @@ describe('the queue of TLS handshakes', () => {
     assert.equal(deadlines.size, 0);
   });
 
-  it('closes a connection at once while the queue is full, and accepts others when it has room again', async () => {
+  it('closes the oldest connection when the queue is full, and no other when it has room again', async () => {
     const { connect, turn } = newQueue();
     const sockets = Array.from({ length: HTTP_LIMITS.maxWaitingHandshakes + 1 }, () => connect('hello'));
     await turn();
@@ -62,7 +62,7 @@ describe('the queue of TLS handshakes', () => {
     await settled();
     assert.deepEqual(
       [...sockets, later].flatMap((socket, i) => (socket.destroyed ? [i] : [])),
-      [HTTP_LIMITS.maxWaitingHandshakes],
+      [0],
     );
   });
 
