@@ -1,3 +1,4 @@
+import { StoreError } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { EventLog } from './event-index.ts';
 import { CACHE_LIMITS } from './limits.ts';
@@ -67,7 +68,15 @@ export class OlderEvents {
       .map((caller) => caller.after)
       .sort((a, b) => a - b);
     const after = starts[this.#unavailable < 0 ? 0 : starts.length >> 1] ?? later.after;
-    const events = (await this.#read(after, later.after))?.concat(later.events);
+    const read = await this.#read(after, later.after).catch((error: unknown) => {
+      // Otherwise the oldest watcher would cause the same timeout for all others each time that they retry.
+      if (error instanceof StoreError && error.code === 'DEADLINE_EXCEEDED') {
+        this.#unavailable = after;
+        this.#keepLonger();
+      }
+      throw error;
+    });
+    const events = read?.concat(later.events);
     this.#keepLonger();
     if (events === undefined || events.length > CACHE_LIMITS.maxStoreHistoryEvents) this.#unavailable = after;
     else this.#kept = { after, upTo, events };

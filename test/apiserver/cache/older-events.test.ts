@@ -4,6 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { Entry } from '../../../apiserver/cache/entry.ts';
 import { OlderEvents } from '../../../apiserver/cache/older-events.ts';
 import type { CacheEvent } from '../../../apiserver/cache/types.ts';
+import { StoreError } from '../../../base/store-error.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 
 const object = new Entry({ namespace: '', name: 'x' }, 1, Buffer.from('{}'));
@@ -66,4 +67,15 @@ it('a read of older events does not delay a watcher that needs only the kept one
   await older.between(5, 9);
   void older.between(1, 9);
   assert.deepEqual(await Promise.race([older.between(6, 9), turn('still waiting')]), []);
+});
+
+it('a watcher whose read timed out must list again, so that the others can resume', async () => {
+  const read = async (after: number): Promise<CacheEvent[]> => {
+    if (after < 5) throw new StoreError('DEADLINE_EXCEEDED');
+    return [event(9)];
+  };
+  const older = new OlderEvents(read, new ManualClock(0));
+  const resume = () => [1, 8].map((after) => older.between(after, 9));
+  await Promise.all(resume().map((one) => assert.rejects(one, { code: 'DEADLINE_EXCEEDED' })));
+  assert.deepEqual(await Promise.all(resume()), [undefined, [event(9)]]);
 });
