@@ -30,8 +30,11 @@ export interface Source {
   prepare?(): (() => void) | undefined;
   /** Adds the existing keys and those of later changes. Returns a function that stops the watch. */
   start(add: (key: Key) => void): () => void;
-  /** Yields the existing keys that `start` has left out, a few at a time. Changes are processed in between. */
-  sweep?(): Iterable<readonly Key[]>;
+  /**
+   * Yields the existing keys that `start` has left out, a few at a time. Changes are processed in between. An object
+   * that causes an error is reported and skipped.
+   */
+  sweep?(onError: (error: unknown) => void): Iterable<readonly Key[]>;
 }
 
 /** Creates a source of keys. Returns undefined if the kind is not served here. */
@@ -56,16 +59,21 @@ export function relatedInSlices<T extends Stored>(shape: Shape<T>, keysOf: KeysO
   return (caches) => {
     const [cache, changes] = [caches.of(shape), changesOf(shape, keysOf)(caches)];
     if (cache === undefined || changes === undefined) return undefined;
-    const currentKeys = ({ namespace, name }: Key): readonly Key[] => {
-      const now = cache.get(namespace, name);
-      return now === undefined ? [] : [...keysOf(now, caches, { now, before: undefined })];
+    const currentKeys = ({ namespace, name }: Key, onError: (error: unknown) => void): readonly Key[] => {
+      try {
+        const now = cache.get(namespace, name);
+        return now === undefined ? [] : [...keysOf(now, caches, { now, before: undefined })];
+      } catch (error) {
+        onError(error);
+        return [];
+      }
     };
     return {
       ...changes,
-      *sweep() {
+      *sweep(onError) {
         const objects = cache.cache.listReadable();
         for (let i = 0; i < objects.length; i += SWEEP_STEP)
-          yield objects.slice(i, i + SWEEP_STEP).flatMap(currentKeys);
+          yield objects.slice(i, i + SWEEP_STEP).flatMap((key) => currentKeys(key, onError));
       },
     };
   };

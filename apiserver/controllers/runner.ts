@@ -82,16 +82,17 @@ function run(record: ControllerRecord, sources: readonly Source[], services: Run
   initial = undefined;
   addExisting(keys);
   let isStopped = false;
+  const onError = (error: unknown): void => services.onError(`the controller ${name}`, error);
   const sweep = async (): Promise<void> => {
     const pacer = new Pacer(services.clock);
     for (const source of sources)
-      for (const found of source.sweep?.() ?? []) {
+      for (const found of source.sweep?.(onError) ?? []) {
         addExisting(found);
         if (pacer.isDue()) await pacer.pause();
         if (isStopped) return;
       }
   };
-  sweep().catch((error: unknown) => services.onError(`the controller ${name}`, error));
+  sweep().catch(onError);
   return async () => {
     isStopped = true;
     for (const stop of stops) stop();

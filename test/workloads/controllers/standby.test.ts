@@ -43,12 +43,12 @@ async function standby(t: TestContext, recordOf: (clock: Clock) => ControllerRec
     },
     remove: (name: string): void => pods.remove('default', name),
     get: (name: string): Pod => pods.get('default', name)?.object() as Pod,
-    async lead(): Promise<void> {
+    async lead({ failures = 0 } = {}): Promise<void> {
       await clock.advance(2_000);
       assert.deepEqual(registry.writes, []);
       t.after(await controller.start());
       await clock.advance(2_000);
-      assert.deepEqual(errors, []);
+      assert.equal(errors.length, failures, errors.join());
     },
   };
 }
@@ -104,4 +104,16 @@ test('a controller works before its sweep has ended, and the sweep reaches every
   for (let i = 0; i < 1_000; i++) put(`pod-${i}`, '1');
   await lead();
   assert.deepEqual([reconciled.size, visited.has('pod-999')], [999, false]);
+});
+
+test('a sweep reports an object that causes an error, and continues', async (t) => {
+  const reconciled: string[] = [];
+  const { put, lead } = await standby(t, () => ({
+    name: 'sweeping',
+    watches: [relatedInSlices(podShape, (pod) => (pod.metadata.name === 'b' ? assert.fail('planted') : [keyOf(pod)]))],
+    reconcile: async ({ name }) => void reconciled.push(name),
+  }));
+  for (const name of ['a', 'b', 'c']) put(name, '1');
+  await lead({ failures: 1 });
+  assert.deepEqual(reconciled, ['a', 'c']);
 });
