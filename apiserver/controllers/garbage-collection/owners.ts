@@ -72,7 +72,7 @@ export class Owners {
   isSeen(owner: OwnerReference, dependent: string): boolean {
     const place = this.#placeOf(owner, dependent);
     const cached = place && this.#resources.cacheOf(place.definition)?.get(place.namespace, owner.name);
-    return cached !== undefined && servedUid(cached.bytes) === owner.uid;
+    return cached?.remember('metadata.uid', ({ bytes }) => servedUid(bytes)) === owner.uid;
   }
 
   /** Returns the state of a reference's target. Errors: UnknownKind; ApiError of the store. */

@@ -29,12 +29,13 @@ export interface Ownership {
 
 const NONE: readonly never[] = [];
 /** The ends of `ownerReferences`, `deletionTimestamp` and `finalizers`: a search is fast if its first byte is rare. */
-const INTERESTING = ['References":[', 'letionTimestamp":"', 'zers":['].map((text) => Buffer.from(text));
+const OWNERS = Buffer.from('References":[');
+const DELETION = ['letionTimestamp":"', 'zers":['].map((text) => Buffer.from(text));
 
-/** Reads the metadata of an object in its served form; the rest is not decoded, and most objects are not decoded at all. */
+/** Reads the metadata of an object in its served form. Of most objects, only the owner references are decoded. */
 export function ownershipOf(served: Buffer): Ownership {
-  if (!INTERESTING.some((field) => served.includes(field)))
-    return { uid: servedUid(served), owners: NONE, deletion: undefined, finalizers: NONE };
+  if (!DELETION.some((field) => served.includes(field)))
+    return { uid: servedUid(served), owners: servedOwners(served), deletion: undefined, finalizers: NONE };
   const metadata = JSON.parse(metadataWithoutManagers(served)) as JsonObject;
   const finalizers = textsOf(metadata['finalizers']);
   return {
@@ -49,6 +50,12 @@ export function ownershipOf(served: Buffer): Ownership {
 export function servedUid(served: Buffer): string {
   const span = findProperty(served, metadataStart(served), 'uid');
   return span === undefined ? '' : served.toString('latin1', span.start + 1, span.end - 1);
+}
+
+function servedOwners(served: Buffer): readonly OwnerReference[] {
+  const span = served.includes(OWNERS) ? findProperty(served, metadataStart(served), 'ownerReferences') : undefined;
+  if (span === undefined) return NONE;
+  return ownersOf({ ownerReferences: JSON.parse(served.toString('utf8', span.start, span.end)) as Json });
 }
 
 function deletionBy(finalizers: readonly string[]): NonNullable<Ownership['deletion']> {
