@@ -131,14 +131,13 @@ function strategyOf<T>(shape: Shape<T>, facts: KindFacts<T>): Strategy {
   const of = facts as KindFacts<KubeObject>;
   const hasStatus = of.subresources?.some(({ name }) => name === 'status') === true;
   const { generationOf, warnings, defaults, validate = () => [] } = of;
-  const round = resourceListRounding(shape);
   const setDefaults = (object: KubeObject): void => {
     defaults?.(object);
-    round?.(object);
+    resourceListRounding(shape)?.(object);
   };
   return {
     ...of.strategy,
-    ...(defaults === undefined && round === undefined ? {} : { defaults: setDefaults }),
+    defaults: setDefaults,
     ...(warnings === undefined ? {} : { warnings }),
     ...(generationOf === undefined ? {} : { generationOf: (object) => generationOf(object) as Json }),
     ...(of.firstGeneration === undefined ? {} : { firstGeneration: of.firstGeneration }),

@@ -142,3 +142,14 @@ test('the rewriting of spreads changes only code, and leaves it valid', TIMEOUT,
     assert.equal(/\{\.\.\.null,.*/.exec(code)?.[0], undefined, name);
   }
 });
+
+test("a server's bundle wraps almost none of Keelson's modules for loading on demand", async () => {
+  const wrappedIn = async (name: string): Promise<readonly string[]> =>
+    (await readFile(join(ROOT, 'dist', 'bundle', `${name}.cjs`), 'latin1')).match(/(?<=__esm\(\{"\.\.\/)\w[^"]+/g) ??
+    [];
+  assert.ok((await wrappedIn('program')).length > 100, 'the pattern finds wrappers');
+  for (const name of SERVERS) {
+    const wrapped = await wrappedIn(name);
+    assert.ok(wrapped.length < 10, `an import() in ${name} reaches ${wrapped.join(', ')}`);
+  }
+});

@@ -28,6 +28,12 @@ describe('a kubeconfig that is written again', () => {
     return readFile(path, 'utf8');
   };
 
+  it('follows a server to another port, also if the user has added a line', async () => {
+    const at = (server: string): string => kubeconfig(server, ca.certificatePem, client);
+    for (const added of ['', 'preferences: {}\n'])
+      assert.equal(await written(at(here) + added, moved), at(moved) + added);
+  });
+
   it('is left unchanged while it is still valid', async () => {
     const config = fresh();
     config.contexts[0].context.namespace = 'x';
