@@ -49,11 +49,18 @@ export interface Tools {
   /** Reads the object from the store. */
   live<T extends Stored>(shape: Shape<T>, namespace: string, name: string): Promise<T | undefined>;
   /** An object without a name gets one from `metadata.generateName`. Errors: ApiError. */
+  create<T extends Stored>(shape: Shape<T>, object: New<T>, options: CreateOptions & Brief): Promise<Written>;
   create<T extends Stored>(shape: Shape<T>, object: New<T>, options?: CreateOptions): Promise<T>;
   /**
    * `change` modifies the stored object, which may be newer than `seen`, and is called again after a conflict. Errors:
    * ApiError; 404 when the name now belongs to another object.
    */
+  update<T extends Stored>(
+    shape: Shape<T>,
+    seen: Stored,
+    change: (draft: T) => void,
+    options: { readonly subresource?: string } & Brief,
+  ): Promise<Written>;
   update<T extends Stored>(
     shape: Shape<T>,
     seen: Stored,
@@ -85,6 +92,16 @@ export interface Tools {
 
 /** A new object: the server adds kind, version, identity and defaults. */
 export type New<T extends Stored> = { readonly metadata: T['metadata'] } & { readonly [K in keyof T]?: Partial<T[K]> };
+
+/** Asks for a `Written` instead of the whole object, which is then not copied to the controllers' thread. */
+export interface Brief {
+  readonly isBrief: true;
+}
+
+/** Identifies the version of an object that a write has stored. */
+export interface Written {
+  readonly metadata: Pick<ObjectMeta, 'name' | 'resourceVersion' | 'generation'>;
+}
 
 export interface CreateOptions {
   /**

@@ -32,6 +32,7 @@ export interface ObjectWrite extends ObjectName {
   readonly uid: string | undefined;
   readonly writer: Writer;
   readonly subresource?: string | undefined;
+  readonly isBrief?: boolean | undefined;
 }
 
 /** The requests behind `Tools`, which documents them. All arguments except `change` are plain data. */
@@ -42,6 +43,7 @@ export interface ObjectCalls {
     readonly object: KubeObject;
     readonly writer: Writer;
     readonly inActiveNamespace: Namespace | undefined;
+    readonly isBrief?: boolean | undefined;
   }): Promise<KubeObject>;
   update(write: ObjectWrite, change: (draft: KubeObject) => void): Promise<KubeObject>;
   apply(write: ObjectWrite & { readonly patch: KubeObject; readonly manager: string }): Promise<KubeObject>;

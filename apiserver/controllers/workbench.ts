@@ -2,7 +2,7 @@ import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { isConflict, isNotFound } from '../client/calls.ts';
 import type { Index, Stored } from '../client/informer.ts';
-import type { ControllerRecord, CreateOptions, EventFacts, EventSubject, New, Tools } from '../client/record.ts';
+import type { Brief, ControllerRecord, CreateOptions, EventFacts, EventSubject, New, Tools } from '../client/record.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { Shape } from '../scheme/shapes.ts';
@@ -81,10 +81,16 @@ export class Workbench implements Tools {
   async create<T extends Stored>(
     shape: Shape<T>,
     object: New<T>,
-    { inActiveNamespace }: CreateOptions = {},
+    { inActiveNamespace, isBrief }: CreateOptions & Partial<Brief> = {},
   ): Promise<T> {
     const { resource } = this.#cache(shape);
-    const call = { resource, object: object as unknown as KubeObject, writer: this.#writer, inActiveNamespace };
+    const call = {
+      resource,
+      object: object as unknown as KubeObject,
+      writer: this.#writer,
+      inActiveNamespace,
+      isBrief,
+    };
     return this.#wrote(shape, await this.#services.calls.create(call));
   }
 
@@ -92,7 +98,7 @@ export class Workbench implements Tools {
     shape: Shape<T>,
     seen: Stored,
     change: (draft: T) => void,
-    options: { readonly subresource?: string } = {},
+    options: { readonly subresource?: string } & Partial<Brief> = {},
   ): Promise<T> {
     const write = { ...this.#writeTo(shape, seen), ...options };
     return this.#wrote(shape, await this.#services.calls.update(write, (draft) => change(draft as unknown as T)));

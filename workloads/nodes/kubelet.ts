@@ -4,7 +4,7 @@ import { type Pod, type PodStatus, pod as podShape } from '../../apiserver/api/c
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
-import type { Tools } from '../../apiserver/client/record.ts';
+import type { Tools, Written } from '../../apiserver/client/record.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { Addresses, hostIpOf, podIpOf } from './addresses.ts';
 import { Allocations, type Rejection } from './allocations.ts';
@@ -101,7 +101,7 @@ export class Kubelet {
     }
     if (same(status, pod.status)) return;
     // A newer spec gets a pass of its own, which checks that it fits.
-    const isCurrent = ({ metadata }: Pod): boolean => metadata.generation === pod.metadata.generation;
+    const isCurrent = ({ metadata }: Written): boolean => metadata.generation === pod.metadata.generation;
     if (!isCurrent(await changeStatus(tools, pod, (one) => (isCurrent(one) ? momentOf(one).status : one.status))))
       return;
     for (const event of [...(isChanged ? resizeEvents(pod, shortage) : []), ...containerEvents(pod, status)])
@@ -201,9 +201,9 @@ async function reject(tools: Tools, pod: Pod, { reason, message }: Rejection): P
  * Updates the status, computing `next` from the stored Pod. Other writers add conditions, such as those of readiness
  * gates, and a terminal state that they wrote is kept.
  */
-function changeStatus(tools: Tools, pod: Pod, next: (stored: Pod) => PodStatus): Promise<Pod> {
+function changeStatus(tools: Tools, pod: Pod, next: (stored: Pod) => PodStatus): Promise<Written> {
   const change = (draft: Pod): void => {
     if (!hasEnded(draft)) draft.status = next(draft);
   };
-  return tools.update<Pod>(podShape, pod, change, { subresource: 'status' });
+  return tools.update<Pod>(podShape, pod, change, { subresource: 'status', isBrief: true });
 }

@@ -218,7 +218,7 @@ async function bind(
         setPodCondition(draft.status, { type: 'PodScheduled', status: 'True' }, now);
         delete draft.status.nominatedNodeName;
       },
-      { subresource: 'binding' },
+      { subresource: 'binding', isBrief: true },
     );
   } catch (error) {
     view.release(pod);

@@ -11,13 +11,13 @@ export function hostCalls(calls: LocalCalls, { client, feeds }: { client: ApiCli
     waitFor: ({ feed, revision, timeoutMs }) => feeds.cacheOf(feed).waitFor(revision, timeoutMs),
     waitFresh: ({ feed }) => feeds.cacheOf(feed).waitFresh(),
     live: (call) => calls.live(call).then((object) => object && withoutManagers(object)),
-    create: (call) => calls.create(call).then(withoutManagers),
+    create: (call) => calls.create(call).then(call.isBrief ? brief : withoutManagers),
     apply: (call) => calls.apply(call).then(withoutManagers),
     remove: (call) => calls.remove(call),
     async edit(call) {
       try {
         const written = await calls.replace(call, (stored) => edited(stored, call.edit));
-        return { isWritten: true, object: withoutManagers(written) };
+        return { isWritten: true, object: call.isBrief ? brief(written) : withoutManagers(written) };
       } catch (error) {
         if (error instanceof OtherVersion) return { isWritten: false, object: withoutManagers(error.stored) };
         throw error;
@@ -50,6 +50,10 @@ function edited(stored: KubeObject, edit: Edit | undefined): KubeObject {
   for (const field of edit.removed) delete next[field];
   if (managedFields !== undefined && next.metadata !== undefined) next.metadata.managedFields = managedFields;
   return next;
+}
+
+function brief({ metadata: { name = '', resourceVersion = '', generation } = {} }: KubeObject): KubeObject {
+  return { metadata: { name, resourceVersion, ...(generation === undefined ? {} : { generation }) } };
 }
 
 function withoutManagers(object: KubeObject): KubeObject {

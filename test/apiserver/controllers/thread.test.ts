@@ -3,10 +3,11 @@ import { after, before, describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { type ConfigMap, configMap } from '../../../apiserver/api/core/config-map.ts';
+import { namespace } from '../../../apiserver/api/core/namespace.ts';
 import type { ApiClient } from '../../../apiserver/client/api-client.ts';
 import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { atStart } from '../../../apiserver/client/watches.ts';
+import { atStart, prepared } from '../../../apiserver/client/watches.ts';
 import { THREAD_LIMITS } from '../../../apiserver/controllers/thread/limits.ts';
 import { Outbox } from '../../../apiserver/controllers/thread/outbox.ts';
 import type { HostBatch } from '../../../apiserver/controllers/thread/protocol.ts';
@@ -14,7 +15,12 @@ import type { Thread } from '../../../apiserver/controllers/thread/session.ts';
 import { shareValues } from '../../../apiserver/controllers/thread/shared-values.ts';
 import { at, type Json } from '../../../apiserver/scheme/json.ts';
 import { machineClock } from '../../../cli/run/machine.ts';
-import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
+import {
+  decodeKeyValue,
+  EMPTY_DELETE_RANGE_REQUEST,
+  EMPTY_PUT_REQUEST,
+  EMPTY_RANGE_REQUEST,
+} from '../../../proto/gen/etcd.ts';
 import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
@@ -36,12 +42,14 @@ describe('controllers on another thread', () => {
   const errors: string[] = [];
   let server: WholeServer;
   let run: Run;
+  let preparations = 0;
 
   function spawnThread(): Thread {
     const controllers = (client: ApiClient) => {
       const crash = (): void => thread.exit(new Error('crashed'));
       const reconcile = async (_: unknown, tools: Tools): Promise<void> => void runs.push({ client, tools, crash });
-      return [{ record: defineController({ name: 'probe', component: 'probe', watches: [atStart], reconcile }) }];
+      const watches = [prepared(atStart, namespace, () => void preparations++)];
+      return [{ record: defineController({ name: 'probe', component: 'probe', watches, reconcile }) }];
     };
     const thread = sharedThread({ controllers });
     return thread;
@@ -79,6 +87,28 @@ describe('controllers on another thread', () => {
     assert.deepEqual([body.data, body.binaryData], [{ n: '6' }, undefined]);
     const managers = body.metadata.managedFields.map(({ manager }: { manager: string }) => manager);
     assert.deepEqual(managers.sort(), ['author', 'kube-controller-manager']);
+  });
+
+  it('get only the version of a brief write, also after a conflict', async () => {
+    const object = { metadata: { namespace: 'default', generateName: 'brief-' }, data: { text: '' } };
+    const created = await run.tools.create(configMap, object, { isBrief: true });
+    const read = async () => (await server.send('GET', `${MAPS}/${created.metadata.name}`)).body;
+    const seen = await read();
+    assert.deepEqual(created, {
+      metadata: { name: seen.metadata.name, resourceVersion: seen.metadata.resourceVersion },
+    });
+    const append = (draft: ConfigMap): void => {
+      draft.data = { text: `${draft.data?.['text']}x` };
+    };
+    const written = await Promise.all(
+      [1, 2, 3].map(() => run.tools.update(configMap, seen, append, { isBrief: true })),
+    );
+    const { data, metadata } = await read();
+    assert.deepEqual(data, { text: 'xxx' });
+    assert.deepEqual(
+      written.filter((one) => one.metadata.resourceVersion === metadata.resourceVersion),
+      [{ metadata: { name: metadata.name, resourceVersion: metadata.resourceVersion } }],
+    );
   });
 
   it('get the errors of the API', async () => {
@@ -144,6 +174,22 @@ describe('controllers on another thread', () => {
     assert.match(metrics, /^keelson_controller_thread_restarts_total 1$/m);
     assert.match(metrics, /^workqueue_depth\{name="crd-lifecycle"\}/m);
     assert.equal(metrics.match(/^# TYPE workqueue_depth gauge$/gm)?.length, 1);
+  });
+
+  it('are prepared again when the server loses the leadership, and run when it is back', async () => {
+    const key = '/keelson/registry/controllers';
+    const [held = assert.fail('no leader')] = (await kv.range({ ...EMPTY_RANGE_REQUEST, key })).kvs;
+    const [before, { ID: lease }] = [preparations, await kv.leaseGrant({ ID: 0n, TTL: 600 })];
+    await kv.put({ ...EMPTY_PUT_REQUEST, key, value: Buffer.from('another'), lease });
+    await kv.leaseRevoke({ ID: decodeKeyValue(held).lease });
+    await eventually('the controller is prepared', async () => preparations > before || undefined, WAIT);
+    await server.send('POST', MAPS, { metadata: { name: 'meanwhile' } });
+    assert.equal(runs.length, 2);
+    await kv.leaseRevoke({ ID: lease });
+    const next = await eventually('the controller runs again', async () => runs[2], WAIT);
+    await next.tools.fresh(configMap);
+    assert.ok(next.tools.get(configMap, 'default', 'meanwhile'));
+    assert.equal(preparations, before + 1);
   });
 });
 

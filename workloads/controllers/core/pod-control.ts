@@ -38,12 +38,11 @@ export function podOf<O extends Stored>(
  * Creates a Pod and records an event on its owner. Errors: ApiError, also recorded as an event unless the namespace is
  * terminating.
  */
-export async function createPod(tools: Tools, owner: Stored, pod: New<Pod>): Promise<Pod> {
+export async function createPod(tools: Tools, owner: Stored, pod: New<Pod>): Promise<void> {
   try {
-    const created = await tools.create(podShape, pod);
+    const created = await tools.create(podShape, pod, { isBrief: true });
     const message = `Created pod: ${created.metadata.name}`;
     tools.event(owner, { type: 'Normal', reason: 'SuccessfulCreate', message });
-    return created;
   } catch (error) {
     if (!isLeavingNamespace(error))
       tools.event(owner, { type: 'Warning', reason: 'FailedCreate', message: `Error creating: ${messageOf(error)}` });
