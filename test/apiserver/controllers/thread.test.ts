@@ -179,7 +179,7 @@ describe('controllers on another thread', () => {
   it('are prepared again when the server loses the leadership, and run when it is back', async () => {
     const key = '/keelson/registry/controllers';
     const [held = assert.fail('no leader')] = (await kv.range({ ...EMPTY_RANGE_REQUEST, key })).kvs;
-    const [before, { ID: lease }] = [preparations, await kv.leaseGrant({ ID: 0n, TTL: 600 })];
+    const [before, { ID: lease }] = [preparations, await kv.leaseGrant({ TTL: 600 })];
     await kv.put({ ...EMPTY_PUT_REQUEST, key, value: Buffer.from('another'), lease });
     await kv.leaseRevoke({ ID: decodeKeyValue(held).lease });
     await eventually('the controller is prepared', async () => preparations > before || undefined, WAIT);
