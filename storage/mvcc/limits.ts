@@ -9,9 +9,6 @@ export const MVCC_LIMITS = {
   ownSlabBytes: 128 * 1024,
   /** Tolerated ratio of dead to live bytes. Above it, the emptiest slabs are evacuated. */
   maxDeadShare: 0.2,
-  /** Above this many dead bytes, a slab is also evacuated if at most `sparseShare` of it is live, which costs little. */
-  sparseDeadBytes: 32 * 1024 * 1024,
-  sparseShare: 0.5,
   /** Upper bound on the number of a restored slab, far above that of any real store. */
   maxSlabs: 16 * 1024 * 1024,
   /** Maximum slabs evacuated at once, which bounds the pause. The rest wait for a later write. */

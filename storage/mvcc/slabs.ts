@@ -149,7 +149,7 @@ export class Slabs {
     slab.liveBytes -= length;
     this.#liveBytes -= length;
     if (slab.liveBytes === 0 && slab !== this.#current) this.#drop(slab);
-    if (this.#deadBytes > this.#reclaimAt) this.#reclaim();
+    if (this.#usedBytes - this.#liveBytes > this.#reclaimAt) this.#reclaim();
   }
 
   /** Asserts that the byte counts are correct and that no two owners overlap. */
@@ -213,25 +213,19 @@ export class Slabs {
 
   #reclaim(): void {
     const tolerated = LIMITS.minSlabBytes + Math.floor(this.#liveBytes * LIMITS.maxDeadShare);
-    const ignored = Math.min(tolerated, LIMITS.sparseDeadBytes);
-    for (let i = 0; i < LIMITS.maxEvacuations && this.#deadBytes > ignored; i++) {
-      const victim = this.#emptiest(this.#deadBytes > tolerated ? 1 : LIMITS.sparseShare);
+    for (let i = 0; i < LIMITS.maxEvacuations && this.#usedBytes - this.#liveBytes > tolerated; i++) {
+      const victim = this.#emptiest();
       if (victim === undefined) break;
       this.#evacuate(victim);
     }
     // Raise the threshold, so that this does not run on every release.
-    const stepBytes = ignored < tolerated ? LIMITS.maxSlabBytes : LIMITS.minSlabBytes;
-    this.#reclaimAt = Math.max(ignored, this.#deadBytes) + stepBytes;
+    const dead = this.#usedBytes - this.#liveBytes;
+    this.#reclaimAt = Math.max(tolerated, dead) + LIMITS.minSlabBytes;
   }
 
-  get #deadBytes(): number {
-    return this.#usedBytes - this.#liveBytes;
-  }
-
-  /** Returns the slab with the lowest share of live bytes, if that is below `maxShare`. */
-  #emptiest(maxShare: number): Slab | undefined {
+  #emptiest(): Slab | undefined {
     let emptiest: Slab | undefined;
-    let share = maxShare;
+    let share = 1;
     for (const slab of this.#slabs) {
       if (slab === undefined || slab === this.#current || slab.liveBytes >= slab.used * share) continue;
       emptiest = slab;

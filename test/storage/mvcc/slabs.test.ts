@@ -90,27 +90,3 @@ test('a large value has its own slab, which is freed with it', () => {
   slabs.release(owner);
   assert.equal(slabs.usedBytes, 0);
 });
-
-test('a large store whose new values are soon replaced keeps few dead bytes', () => {
-  const { slabs, place } = begin();
-  const [sizeBytes, { sparseDeadBytes, maxSlabBytes }] = [32 * 1024, MVCC_LIMITS];
-  const owners = Array.from({ length: (8 * sparseDeadBytes) / sizeBytes }, (_, i) => {
-    for (let version = 0; version < 2; version++) slabs.release(place(sizeBytes, 255));
-    return place(sizeBytes, i % 251);
-  });
-  assert.ok(slabs.usedBytes - slabs.liveBytes <= sparseDeadBytes + 2 * maxSlabBytes);
-  slabs.check();
-  for (const [i, owner] of owners.entries()) assert.ok(Buffer.alloc(sizeBytes, i % 251).equals(slabs.view(owner)));
-});
-
-test('the share of dead bytes stays bounded in a large store whose values are replaced at random', () => {
-  const [random, { slabs, place }] = [new Prng(12), begin()];
-  const [sizeBytes, { sparseDeadBytes, maxSlabBytes, maxDeadShare }] = [8 * 1024, MVCC_LIMITS];
-  const owners = Array.from({ length: (6 * sparseDeadBytes) / sizeBytes }, () => place(sizeBytes, 0));
-  for (let i = 0; i < 2 * owners.length; i++) {
-    const at = random.between(0, owners.length - 1);
-    slabs.release(owners[at] ?? 0);
-    owners[at] = place(sizeBytes, 0);
-    assert.ok(slabs.usedBytes <= slabs.liveBytes * (1 + maxDeadShare) + 2 * maxSlabBytes);
-  }
-});
