@@ -39,7 +39,7 @@ export const GROUPS: Readonly<Record<string, Group>> = {
   fresh: { names: namesOf(STORE_LOADS.filter(({ isFresh }) => isFresh === true)), run: freshStores },
   growth: { names: GROWTH_PARTS, run: growingStores },
   kube: { names: ['kube-start', ...namesOf(API_WORKLOADS)], run: apiServers },
-  cluster: { names: ['cluster-start', 'cluster-scheduling'], run: clusters },
+  cluster: { names: ['cluster-start', 'cluster-instant-pods', 'cluster-scheduling'], run: clusters },
 };
 
 function warmStores({ names, baseline, seconds, warmUpSeconds }: Options, pairs: Pairs): Promise<void> {
@@ -108,6 +108,10 @@ async function clusters({ names, baseline }: Options, pairs: Pairs): Promise<voi
         const run = await cluster.measure(side);
         return { ...startOf(run), 'ms until 3/3 ready': run.deployMs ?? 0 };
       });
+    if (names.includes('cluster-instant-pods'))
+      await pairs.take(`cluster-instant-pods ${name}`, sides, async (side) => ({
+        'ms until 3/3 ready': (await cluster.measure(side, 'instant')).deployMs ?? 0,
+      }));
     for (const load of names.includes('cluster-scheduling') && name !== 'up' ? SCHEDULING : [])
       await pairs.take(`cluster-scheduling ${name} ${load.name}`, sides, async (side) => ({
         [RATE]: (await cluster.schedule(side, load, cluster.DEFAULT_SCALE)).podsPerSecond,

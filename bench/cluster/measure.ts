@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import type { ClusterRun } from './report.ts';
 import { registerNodes, type SchedulingLoad, type SchedulingRun, targetOf, warmUp } from './scheduling.ts';
-import { type ClusterSide, deploy } from './sides.ts';
+import { type ClusterSide, deploy, type PodStart } from './sides.ts';
 
 /** The size of a run that measures the scheduler. */
 export interface Scale {
@@ -35,7 +35,7 @@ export async function schedule(
 }
 
 /** Starts a new cluster, and returns the cost of its start and the time that a Deployment takes. */
-export async function measure(side: ClusterSide): Promise<ClusterRun> {
+export async function measure(side: ClusterSide, podStart: PodStart = 'default'): Promise<ClusterRun> {
   const folder = await temporaryFolder();
   try {
     const startedMs = performance.now();
@@ -44,7 +44,7 @@ export async function measure(side: ClusterSide): Promise<ClusterRun> {
       const readyMs = performance.now() - startedMs;
       const { cpuSeconds, residentBytes } = cluster.usage();
       const { callMs = null } = cluster;
-      const deployMs = cluster.kubeconfig === undefined ? null : await deploy(cluster.kubeconfig);
+      const deployMs = cluster.kubeconfig === undefined ? null : await deploy(cluster.kubeconfig, podStart);
       return { readyMs, callMs, cpuSeconds, residentBytes, deployMs };
     } finally {
       await cluster.stop();

@@ -86,15 +86,32 @@ async function startUp(
   return { usage: () => usageOf([...pids]), kubeconfig, stop: () => cluster.stop() };
 }
 
+const INSTANT_DEPLOYMENT = JSON.stringify({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'web' },
+  spec: {
+    replicas: 3,
+    selector: { matchLabels: { app: 'web' } },
+    template: {
+      metadata: { labels: { app: 'web' }, annotations: { 'simulation.keelson/start-seconds': '0' } },
+      spec: { containers: [{ name: 'nginx', image: 'nginx' }] },
+    },
+  },
+});
+
+/** Whether simulated Pods take their default time to start, or none. */
+export type PodStart = 'default' | 'instant';
+
 /** Returns the milliseconds from creating a Deployment of three Pods until a second command sees them ready. */
-export async function deploy(kubeconfig: string): Promise<number> {
-  const startedMs = performance.now();
-  for (const args of [
-    ['create', 'deployment', 'web', '--image=nginx', '--replicas=3'],
-    ['wait', 'deployment/web', '--for=jsonpath={.status.readyReplicas}=3', '--timeout=60s'],
-  ]) {
-    const { code, stderr } = await run(client('KUBECTL'), ['--kubeconfig', kubeconfig, ...args]);
+export async function deploy(kubeconfig: string, podStart: PodStart): Promise<number> {
+  const kubectl = async (args: readonly string[], input = ''): Promise<void> => {
+    const { code, stderr } = await run(client('KUBECTL'), ['--kubeconfig', kubeconfig, ...args], { input });
     if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr}`);
-  }
+  };
+  const startedMs = performance.now();
+  if (podStart === 'instant') await kubectl(['create', '--validate=false', '-f', '-'], INSTANT_DEPLOYMENT);
+  else await kubectl(['create', 'deployment', 'web', '--image=nginx', '--replicas=3']);
+  await kubectl(['wait', 'deployment/web', '--for=jsonpath={.status.readyReplicas}=3', '--timeout=60s']);
   return performance.now() - startedMs;
 }
