@@ -23,7 +23,8 @@ export class Transcript {
   readonly store: Store;
   readonly #etcdctl: string;
   readonly #running = new Set<Running>();
-  readonly #names = new Map<bigint, string>();
+  /** The possible values of each id that has appeared. */
+  readonly #ids: (readonly bigint[])[] = [];
 
   constructor(store: Store, etcdctl: string) {
     this.store = store;
@@ -85,17 +86,23 @@ export class Transcript {
       result =
         typeof replacement === 'string' ? result.replace(pattern, replacement) : result.replace(pattern, replacement);
     }
-    return result.replace(/(?<![\w.])(?:[0-9a-f]{14,16}|-?\d{17,20})(?![\w.])/g, (id) => this.#nameOf(id));
+    return result.replace(ID, (id) => this.#nameOf(id));
   }
 
-  /** Ids of clusters, members and leases are named in the order in which they come up, decimal or hexadecimal. */
+  /** Names ids in the order in which they appear. An id without letters can be decimal or hexadecimal. */
   #nameOf(id: string): string {
-    const value = BigInt.asUintN(64, /^-?\d{17,20}$/.test(id) ? BigInt(id) : BigInt(`0x${id}`));
-    const name = this.#names.get(value) ?? `#${this.#names.size + 1}`;
-    this.#names.set(value, name);
-    return name;
+    const readings = [...(/^-?\d+$/.test(id) ? [id] : []), ...(/^\w{1,16}$/.test(id) ? [`0x${id}`] : [])];
+    const values = readings.map((reading) => BigInt.asUintN(64, BigInt(reading)));
+    const index = this.#ids.findIndex((known) => known.some((value) => values.includes(value)));
+    return `#${index < 0 ? this.#ids.push(values) : index + 1}`;
   }
 }
+
+/**
+ * The id of a cluster, member or lease. etcdctl often omits leading zeros, and the first four hexadecimal digits of a
+ * lease's id come from its member's id. A 32-bit hash has at most ten digits.
+ */
+const ID = /(?<![\w.])(?:[0-9a-f]{11,16}|-?\d{11,20})(?![\w.])/g;
 
 const ENVIRONMENT = { ETCDCTL_API: '3', GRPC_GO_LOG_SEVERITY_LEVEL: '' };
 
@@ -144,7 +151,7 @@ const OWN_NUMBERS: readonly Rule[] = [
 /** A message without its field 1, which is the header with the ids of a cluster and a member; in hexadecimal. */
 function withoutHeader(message: Buffer): string {
   const length = message[1] ?? 0;
-  return `${(message[0] === 0x0a && length < 0x80 ? message.subarray(2 + length) : message).toString('hex')}\n`;
+  return `0x${(message[0] === 0x0a && length < 0x80 ? message.subarray(2 + length) : message).toString('hex')}\n`;
 }
 
 /** Lines in their order; the rows of a JSON list of members in the order of names. */
@@ -164,7 +171,7 @@ function sortedMembers(line: string): string {
 
 /** Sorting by id would give an arbitrary order. */
 function byNames(a: string, b: string): number {
-  const key = (line: string): string => line.replace(/\b[0-9a-f]{14,16}\b/g, '').replace(/\s+/g, ' ');
+  const key = (line: string): string => line.replace(ID, '').replace(/\s+/g, ' ');
   return key(a) < key(b) ? -1 : 1;
 }
 
