@@ -1,14 +1,4 @@
-import {
-  closeSync,
-  fstatSync,
-  mkdirSync,
-  openSync,
-  read,
-  readdirSync,
-  readSync,
-  renameSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout } from 'node:timers';
 import { fileURLToPath } from 'node:url';
@@ -42,13 +32,6 @@ const MAX_CACHES = 32;
 const CHECKSUM_BYTES = 4;
 /** The first bytes of a bundle: `//` and the digest of the rest. */
 const HEAD_BYTES = 18;
-/** The built-in Node modules that every server needs and that are slowest to load. */
-const BUILT_IN = ['node:crypto', 'node:https', 'node:zlib', 'node:dns/promises', 'node:child_process'];
-
-export function loadBuiltIns(): void {
-  const require = createRequire(import.meta.url);
-  for (const module of BUILT_IN) require(module);
-}
 
 /**
  * Loads the program from a single file with V8's code cache from an earlier run, which halves the startup time. Returns
@@ -56,37 +39,33 @@ export function loadBuiltIns(): void {
  * original files. The cache is stored next to the bundle; an unwritable, unreadable or foreign cache only costs time.
  * `started` resolves when a short-lived process has run its startup code.
  */
-export async function openBundle<T = Program>(
+export function openBundle<T = Program>(
   name: BundleName,
   command: string | undefined,
   { started, surroundings }: { readonly started?: Promise<void>; readonly surroundings?: Surroundings } = {},
-): Promise<T | undefined> {
+): T | undefined {
   const path = `${DIRECTORY}${name}.cjs`;
-  const head = wantsModules(name) ? undefined : headOf(path);
-  if (head === undefined) return undefined;
-  const cachePath = `${CACHES}${name}-${cacheName(head, command)}`;
-  const files = Promise.all([readWhole(path), readCache(cachePath)]);
+  if (wantsModules(name) || !existsSync(path)) return undefined;
+  const script = compile(path, COMMANDS.includes(command) ? `${name}-${command}` : name, started);
   const require = createRequire(path);
-  // Load them while other threads read the files.
-  const isServer = name === 'program' ? COMMANDS.includes(command) : name !== 'workloads-program';
-  if (isServer) loadBuiltIns();
-  const [bytes, cached] = await files;
-  const script = new Script(bytes.toString('latin1'), {
-    filename: path,
-    ...(cached !== undefined && { cachedData: cached }),
-  });
-  release(bytes, cached);
-  if (cached === undefined || script.cachedDataRejected === true) keepCode(script, cachePath, started);
   const module: { exports: T | undefined } = { exports: undefined };
   const load = Object.assign((id: string): unknown => surroundings?.modules.get(id) ?? require(id), require);
   script.runInThisContext()(module, load, DIRECTORY, surroundings?.globals ?? globalThis);
   return module.exports;
 }
 
-/** Frees the buffers' memory at the next minor collection. An idle process may never reach a full one. */
-function release(...buffers: readonly (Buffer | undefined)[]): void {
-  const transfer = buffers.flatMap((one) => (one === undefined ? [] : [one.buffer as ArrayBuffer]));
-  structuredClone(transfer, { transfer });
+/**
+ * Reads synchronously, so that the next minor collection frees the buffers. An idle process may never reach a full
+ * one.
+ */
+function compile(path: string, cacheName: string, started: Promise<void> | undefined): Script {
+  const source = readFileSync(path, 'latin1');
+  // The name includes the bundle's digest, because V8 checks only the length of the source.
+  const cachePath = `${CACHES}${cacheName}-${source.slice(2, HEAD_BYTES)}-${cachedDataVersionTag().toString(16)}`;
+  const cachedData = readCache(cachePath);
+  const script = new Script(source, { filename: path, ...(cachedData !== undefined && { cachedData }) });
+  if (cachedData === undefined || script.cachedDataRejected === true) keepCode(script, cachePath, started);
+  return script;
 }
 
 function wantsModules(name: BundleName): boolean {
@@ -96,47 +75,15 @@ function wantsModules(name: BundleName): boolean {
   return process.execArgv.some((flag) => /^--(?:cpu-prof|heap-prof|prof|inspect)/.test(flag));
 }
 
-/** Returns the first bytes of the bundle, or undefined if the build has none. */
-function headOf(path: string): string | undefined {
+function readCache(path: string): Buffer | undefined {
   try {
-    const file = openSync(path, 'r');
-    const head = Buffer.alloc(HEAD_BYTES);
-    readSync(file, head, 0, HEAD_BYTES, 0);
-    closeSync(file);
-    return head.toString('latin1');
-  } catch {
-    return undefined;
-  }
-}
-
-/** Returns the cache's file name. It includes the bundle's digest, because V8 checks only the source's length. */
-function cacheName(head: string, command: string | undefined): string {
-  const whose = COMMANDS.includes(command) ? `${command}-` : '';
-  return `${whose}${head.slice(2)}-${cachedDataVersionTag().toString(16)}`;
-}
-
-async function readCache(path: string): Promise<Buffer | undefined> {
-  try {
-    const file = await readWhole(path);
+    const file = readFileSync(path);
     const end = file.length - CHECKSUM_BYTES;
     const code = file.subarray(0, end);
     return crc32(code) === file.readUInt32LE(end) ? code : undefined;
   } catch {
     return undefined;
   }
-}
-
-/** Reads the file with one system call, so that all the work happens on another thread. Errors: system errors. */
-function readWhole(path: string): Promise<Buffer> {
-  const file = openSync(path, 'r');
-  const { size } = fstatSync(file);
-  return new Promise((resolve, reject) => {
-    read(file, Buffer.allocUnsafeSlow(size), 0, size, 0, (error, length, bytes) => {
-      closeSync(file);
-      if (error === null && length === size) resolve(bytes);
-      else reject(error ?? new Error(`${path} is truncated`));
-    });
-  });
 }
 
 /** Saves the code cache, unless the process exits before it has run its startup code. */

@@ -1,5 +1,6 @@
+import { createRequire } from 'node:module';
 import { clearHeapFlag, setCollector } from '../io/node/collector.ts';
-import { loadBuiltIns, openBundle, type Program, type ProgramName } from './bundle.ts';
+import { openBundle, type Program, type ProgramName } from './bundle.ts';
 
 /**
  * Runs the command line, from the bundle if there is one, and returns the exit code. Invoked as `etcd`, the program
@@ -13,7 +14,7 @@ export async function launch(given: readonly string[], calledAs = 'keelson'): Pr
   if (name === 'member-program') loadBuiltIns();
   // A restore, like a member, passes many buffers through a small heap.
   if (name === 'member-program' || args[0] === 'backup') setCollector();
-  const program = (await openBundle(name, args[0])) ?? (await MODULES[name]());
+  const program = openBundle(name, args[0]) ?? (await MODULES[name]());
   return program.main(args, calledAs);
 }
 
@@ -22,6 +23,12 @@ const MODULES: Readonly<Record<ProgramName, () => Promise<Program>>> = {
   'apiserver-program': () => import('./apiserver-program.ts'),
   program: () => import('./program.ts'),
 };
+
+/** Loads the slowest of the Node modules that a member needs. */
+function loadBuiltIns(): void {
+  const require = createRequire(import.meta.url);
+  for (const name of ['crypto', 'https', 'zlib', 'dns/promises', 'child_process']) require(`node:${name}`);
+}
 
 function programFor(command: string | undefined): ProgramName {
   return command === 'member' || command === 'apiserver' ? `${command}-program` : 'program';

@@ -2,5 +2,5 @@
 import { openBundle } from './bundle.ts';
 
 const program =
-  (await openBundle<{ main(): void }>('workloads-program', undefined)) ?? (await import('./workloads-program.ts'));
+  openBundle<{ main(): void }>('workloads-program', undefined) ?? (await import('./workloads-program.ts'));
 program.main();

@@ -20,5 +20,5 @@ export async function startCluster(options?: ClusterOptions): Promise<Cluster> {
 
 async function load(): Promise<Program> {
   const options = { started: firstStart, surroundings: realTime() };
-  return (await openBundle<Program>('embed-program', undefined, options)) ?? (await import('./start-cluster.ts'));
+  return openBundle<Program>('embed-program', undefined, options) ?? (await import('./start-cluster.ts'));
 }

@@ -8,6 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { transform } from 'esbuild';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { startKeelson } from '../kit/etcd.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const SERVERS = ['member-program', 'apiserver-program', 'workloads-program', 'embed-program'];
@@ -152,4 +153,13 @@ test("a server's bundle wraps almost none of Keelson's modules for loading on de
     const wrapped = await wrappedIn(name);
     assert.ok(wrapped.length < 10, `an import() in ${name} reaches ${wrapped.join(', ')}`);
   }
+});
+
+test('a member detaches no buffer, which would slow down every access to a typed array', TIMEOUT, async () => {
+  const [flag, detached] = ['--trace-protector-invalidation', /ArrayBufferDetaching/];
+  const control = 'const buffer = new ArrayBuffer(1); structuredClone(buffer, { transfer: [buffer] })';
+  assert.match(await run(flag, ['-e', control]), detached, 'V8 reports a detached buffer');
+  const store = await startKeelson(join(folder, 'traced'), 1, [], { program: main(), nodeArgs: [flag] });
+  await store.stop();
+  assert.doesNotMatch(store.processes.map((member) => member.output()).join(''), detached);
 });
