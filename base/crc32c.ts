@@ -13,22 +13,23 @@ const TABLES = buildTables();
  * optimized.
  */
 export function crc32c(bytes: Uint8Array, previous = 0): number {
+  const tables = TABLES; // Otherwise a bundle loads it again in each iteration.
   let crc = ~previous;
   let i = 0;
   for (const end = bytes.length - 7; i < end; i += 8) {
     crc ^= (bytes[i] as number) | ((bytes[i + 1] as number) << 8);
     crc ^= ((bytes[i + 2] as number) << 16) | ((bytes[i + 3] as number) << 24);
     crc =
-      (TABLES[1792 + (crc & 0xff)] as number) ^
-      (TABLES[1536 + ((crc >>> 8) & 0xff)] as number) ^
-      (TABLES[1280 + ((crc >>> 16) & 0xff)] as number) ^
-      (TABLES[1024 + (crc >>> 24)] as number) ^
-      (TABLES[768 + (bytes[i + 4] as number)] as number) ^
-      (TABLES[512 + (bytes[i + 5] as number)] as number) ^
-      (TABLES[256 + (bytes[i + 6] as number)] as number) ^
-      (TABLES[bytes[i + 7] as number] as number);
+      (tables[1792 + (crc & 0xff)] as number) ^
+      (tables[1536 + ((crc >>> 8) & 0xff)] as number) ^
+      (tables[1280 + ((crc >>> 16) & 0xff)] as number) ^
+      (tables[1024 + (crc >>> 24)] as number) ^
+      (tables[768 + (bytes[i + 4] as number)] as number) ^
+      (tables[512 + (bytes[i + 5] as number)] as number) ^
+      (tables[256 + (bytes[i + 6] as number)] as number) ^
+      (tables[bytes[i + 7] as number] as number);
   }
-  for (; i < bytes.length; i++) crc = (crc >>> 8) ^ (TABLES[(crc ^ (bytes[i] as number)) & 0xff] as number);
+  for (; i < bytes.length; i++) crc = (crc >>> 8) ^ (tables[(crc ^ (bytes[i] as number)) & 0xff] as number);
   return ~crc >>> 0;
 }
 
