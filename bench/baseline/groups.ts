@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { KEELSON, temporaryFolder } from '../../test/kit/cluster.ts';
 import { installClients } from '../clients.ts';
@@ -97,9 +96,6 @@ async function apiServers({ names, baseline, seconds, warmUpSeconds }: Options, 
 
 async function clusters({ names, baseline }: Options, pairs: Pairs): Promise<void> {
   installClients();
-  // A code cache has the functions that its first process ran, so those of earlier runs could favor one build.
-  for (const program of [KEELSON, baseline])
-    await rm(join(dirname(program), '..', 'bundle', 'caches'), { recursive: true, force: true });
   for (const { name } of clustersOf()) {
     const sides = [...clustersOf(), ...clustersOf(baseline)].filter((side) => side.name === name);
     for (const side of sides) await writeCodeCaches(side);

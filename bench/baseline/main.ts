@@ -1,3 +1,6 @@
+import { rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { KEELSON } from '../../test/kit/cluster.ts';
 import { commitIn, machineText, stampOf, thisMachine } from '../report/machine.ts';
 import { GROUPS } from './groups.ts';
 import { help, optionsOf } from './options.ts';
@@ -18,10 +21,16 @@ export async function benchBaseline(args: readonly string[]): Promise<number> {
     for (let pass = 0; pass < options.passes; pass++)
       for (const group of Object.values(GROUPS)) {
         const names = group.names.filter((name) => options.names.includes(name));
-        if (names.length > 0) await group.run({ ...options, names }, pairs);
+        if (names.length === 0) continue;
+        await Promise.all([KEELSON, options.baseline].map(removeCodeCaches));
+        await group.run({ ...options, names }, pairs);
       }
   } finally {
     process.stdout.write(`${pairs.report().table}\n`);
   }
   return pairs.report().worse === 0 ? 0 : 1;
 }
+
+/** A code cache has the functions that its first process ran, so those of earlier runs could favor one build. */
+const removeCodeCaches = (program: string): Promise<void> =>
+  rm(join(dirname(program), '..', 'bundle', 'caches'), { recursive: true, force: true });
