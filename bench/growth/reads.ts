@@ -5,7 +5,8 @@ import { ALL, call, keyOf, VALUE_BYTES } from './fill.ts';
 import { type GrowthRow, type Stage, type Taken, take } from './row.ts';
 
 const RANGE = '/etcdserverpb.KV/Range';
-const COUNT_SECONDS = 0.5;
+/** The minimum duration of a run. In a much shorter one, a single pause would decide the result. */
+const SECONDS = 0.5;
 const PAGES = [500, 10_000];
 const MAX_ROUNDS = 3;
 
@@ -35,24 +36,27 @@ async function countMs(urls: readonly string[], keys: number): Promise<number> {
     if (count !== keys) throw new RangeError(`${count} keys were counted where ${keys} are`);
   });
   connection.close();
-  const load = { urls, path: RANGE, message: () => message, connections: 1, clients: 1, seconds: COUNT_SECONDS };
+  const load = { urls, path: RANGE, message: () => message, connections: 1, clients: 1, seconds: SECONDS };
   return (await runLoad(load)).p50Ms;
 }
 
-/** Reads all keys with their values in pages of `pageKeys`, one after the other; microseconds for one key. */
+/** Repeatedly reads all keys with their values in pages of `pageKeys`. Returns the microseconds per key. */
 async function pagingUsPerKey(urls: readonly string[], keys: number, pageKeys: number): Promise<number> {
   const [connection] = await openAll(urls, 1);
   if (connection === undefined) throw new RangeError('paging needs a URL');
   const startedMs = performance.now();
-  let bytes = 0;
-  for (let from = 0; from < keys; from += pageKeys) {
-    const page = { ...EMPTY_RANGE_REQUEST, key: keyOf(from), rangeEnd: ALL.rangeEnd, limit: pageKeys };
-    await call(connection, RANGE, encodeRangeRequest({ ...page, serializable: true }), (response) => {
-      bytes += response.length;
-    });
-  }
+  let [bytes, keysRead] = [0, 0];
+  do {
+    for (let from = 0; from < keys; from += pageKeys) {
+      const page = { ...EMPTY_RANGE_REQUEST, key: keyOf(from), rangeEnd: ALL.rangeEnd, limit: pageKeys };
+      await call(connection, RANGE, encodeRangeRequest({ ...page, serializable: true }), (response) => {
+        bytes += response.length;
+      });
+    }
+    keysRead += keys;
+  } while (performance.now() - startedMs < 1000 * SECONDS);
   const elapsedMs = performance.now() - startedMs;
   connection.close();
-  if (bytes < keys * VALUE_BYTES) throw new RangeError(`${bytes} bytes came for ${keys} keys`);
-  return (1000 * elapsedMs) / keys;
+  if (bytes < keysRead * VALUE_BYTES) throw new RangeError(`received only ${bytes} bytes for ${keysRead} keys`);
+  return (1000 * elapsedMs) / keysRead;
 }
