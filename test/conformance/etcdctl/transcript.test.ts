@@ -19,7 +19,7 @@ test('an id has one name in every notation, also with leading zeros or without l
   ]) {
     const hex = id.toString(16);
     const notations = [hex, hex.padStart(16, '0'), id, BigInt.asIntN(64, id)];
-    assert.equal(recorded(`door/${notations.join(' ')} ${id + 5n}`), 'door/#1 #1 #1 #1 #2');
+    assert.equal(recorded(`lock/${notations.join(' ')} ${id + 5n}`), 'lock/#1 #1 #1 #1 #2');
   }
 });
 
