@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout } from 'node:timers';
 import { fileURLToPath } from 'node:url';
@@ -35,7 +35,7 @@ const HEAD_BYTES = 18;
 
 /**
  * Loads the program from a single file with V8's code cache from an earlier run, which halves the startup time. Returns
- * undefined if the build has no bundle, if KEELSON_NO_BUNDLE is set, or under a profiler or debugger, which need the
+ * undefined if no bundle can be read, if KEELSON_NO_BUNDLE is set, or under a profiler or debugger, which need the
  * original files. The cache is stored next to the bundle; an unwritable, unreadable or foreign cache only costs time.
  * `started` resolves when a short-lived process has run its startup code.
  */
@@ -45,8 +45,9 @@ export function openBundle<T = Program>(
   { started, surroundings }: { readonly started?: Promise<void>; readonly surroundings?: Surroundings } = {},
 ): T | undefined {
   const path = `${DIRECTORY}${name}.cjs`;
-  if (wantsModules(name) || !existsSync(path)) return undefined;
-  const script = compile(path, COMMANDS.includes(command) ? `${name}-${command}` : name, started);
+  const source = wantsModules(name) ? undefined : readSource(path);
+  if (source === undefined) return undefined;
+  const script = compile(source, path, COMMANDS.includes(command) ? `${name}-${command}` : name, started);
   const require = createRequire(path);
   const module: { exports: T | undefined } = { exports: undefined };
   const load = Object.assign((id: string): unknown => surroundings?.modules.get(id) ?? require(id), require);
@@ -58,8 +59,7 @@ export function openBundle<T = Program>(
  * Reads synchronously, so that the next minor collection frees the buffers. An idle process may never reach a full
  * one.
  */
-function compile(path: string, cacheName: string, started: Promise<void> | undefined): Script {
-  const source = readFileSync(path, 'latin1');
+function compile(source: string, path: string, cacheName: string, started: Promise<void> | undefined): Script {
   // The name includes the bundle's digest, because V8 checks only the length of the source.
   const cachePath = `${CACHES}${cacheName}-${source.slice(2, HEAD_BYTES)}-${cachedDataVersionTag().toString(16)}`;
   const cachedData = readCache(cachePath);
@@ -73,6 +73,14 @@ function wantsModules(name: BundleName): boolean {
   // In a program that embeds a cluster, the debugger is meant for that program.
   if (name === 'embed-program') return false;
   return process.execArgv.some((flag) => /^--(?:cpu-prof|heap-prof|prof|inspect)/.test(flag));
+}
+
+function readSource(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    return undefined;
+  }
 }
 
 function readCache(path: string): Buffer | undefined {

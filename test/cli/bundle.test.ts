@@ -163,3 +163,16 @@ test('a member detaches no buffer, which would slow down every access to a typed
   await store.stop();
   assert.doesNotMatch(store.processes.map((member) => member.output()).join(''), detached);
 });
+
+test('a bundle that cannot be read counts as missing', TIMEOUT, async () => {
+  const dist = join(folder, 'unreadable');
+  // Permissions would not stop root, but nobody can read a directory as a file.
+  await mkdir(join(dist, 'bundle', 'program.cjs'), { recursive: true });
+  await cp(join(ROOT, 'dist', 'cli', 'bundle.js'), join(dist, 'cli', 'bundle.js'));
+  const script = join(dist, 'open.mjs');
+  await writeFile(
+    script,
+    `import { openBundle } from './cli/bundle.js';\nconsole.log(typeof openBundle('program'));\n`,
+  );
+  assert.equal(await run(script, []), 'undefined\nexit code 0');
+});
