@@ -1,12 +1,35 @@
-/** Reads the structure of ASN.1 data in DER. Source: ITU-T X.690. */
+/**
+ * Reads the structure of ASN.1 data in DER that an operator provided or a trusted CA signed. Clients' data is read by
+ * apiserver/pki/strict-der.ts. Source: ITU-T X.690.
+ */
 
-/** Malformed DER. The message is the one that Go's encoding/asn1 gives clients for truncated data. */
+/** Malformed or unsupported ASN.1 data. */
 export class DerError extends Error {
   override readonly name = 'DerError';
-  constructor() {
-    super('asn1: syntax error: data truncated');
+  constructor(message = 'asn1: syntax error: data truncated') {
+    super(message);
   }
 }
+
+/** The first bytes of the elements that X.509 uses. */
+export const Tag = {
+  BOOLEAN: 0x01,
+  INTEGER: 0x02,
+  BIT_STRING: 0x03,
+  OCTET_STRING: 0x04,
+  OBJECT_IDENTIFIER: 0x06,
+  UTF8_STRING: 0x0c,
+  NUMERIC_STRING: 0x12,
+  PRINTABLE_STRING: 0x13,
+  T61_STRING: 0x14,
+  IA5_STRING: 0x16,
+  UTC_TIME: 0x17,
+  GENERALIZED_TIME: 0x18,
+  BMP_STRING: 0x1e,
+  SEQUENCE: 0x30,
+  SET: 0x31,
+  EXPLICIT_0: 0xa0,
+} as const;
 
 /** One element. `content` and `whole` are views of the input. */
 export interface DerElement {
@@ -22,6 +45,7 @@ export function derElement(bytes: Uint8Array, start = 0): DerElement {
   const [tag, first] = [bytes[start], bytes[start + 1]];
   // 0x80 is an indefinite length, which DER forbids.
   if (tag === undefined || first === undefined || first === 0x80) throw new DerError();
+  if ((tag & 0x1f) === 0x1f) throw new DerError('asn1: structure error: tag of more than one byte');
   const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
   if (lengthBytes > MAX_LENGTH_BYTES) throw new DerError();
   const from = start + 2 + lengthBytes;

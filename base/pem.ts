@@ -1,4 +1,26 @@
-const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/g;
+const MARKER = /-----(BEGIN|END) ([^-\r\n]{1,64})-----(?=([ \t]*\r?\n|[ \t]*$)|)/g;
+
+/** The text between two matching markers. */
+export interface PemSection {
+  readonly label: string;
+  readonly content: string;
+  /** Whether each marker is a whole line. */
+  readonly hasOwnLines: boolean;
+}
+
+/** Returns the sections of a PEM text in order, in linear time. A marker without its partner is ignored. */
+export function pemSections(text: string): readonly PemSection[] {
+  const sections: PemSection[] = [];
+  let open: { readonly label: string; readonly end: number; readonly isLine: boolean } | undefined;
+  for (const match of text.matchAll(MARKER)) {
+    const [marker, kind, label = '', lineEnd] = match;
+    const isLine = lineEnd !== undefined && (match.index === 0 || text[match.index - 1] === '\n');
+    if (kind === 'END' && open?.label === label)
+      sections.push({ label, content: text.slice(open.end, match.index), hasOwnLines: open.isLine && isLine });
+    open = kind === 'BEGIN' ? { label, end: match.index + marker.length, isLine } : undefined;
+  }
+  return sections;
+}
 
 /** One block of a PEM file. */
 export interface PemBlock {
@@ -10,7 +32,7 @@ export interface PemBlock {
 
 /** Returns the blocks of a PEM text in order, ignoring the text between them. Source: RFC 7468. */
 export function pemBlocks(text: string): readonly PemBlock[] {
-  return [...text.matchAll(BLOCK)].map(([, label = '', content = '']) => {
+  return pemSections(text).map(({ label, content }) => {
     const lines = content.split('\n').map((line) => line.trim());
     return { label, pem: `-----BEGIN ${label}-----\n${lines.join('\n').trim()}\n-----END ${label}-----\n` };
   });

@@ -113,9 +113,9 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
 /**
  * On Node 20, every result of `{ ...a, b }` gets a hidden class of its own. A literal that begins by spreading null has
  * the same value, and shares its class (docs/decisions/hidden-classes.md). test/cli/bundle.test.ts checks that no
- * string is affected.
+ * string is affected. `{...rest}=` is a pattern, not a literal.
  */
-const withSharedClasses = (code) => code.replaceAll('{...', '{...null,...');
+const withSharedClasses = (code) => code.replaceAll(/\{\.\.\.(?![\w$]+\}=)/g, '{...null,...');
 
 /** cli/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions. */
 const toAscii = (code) =>

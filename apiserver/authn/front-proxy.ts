@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { clientChains, type Validity } from '../pki/client-chain.ts';
+import { certificatesIn } from '../pki/root-ca.ts';
 import type { UserInfo } from '../request.ts';
 import { extraIn, headerValues } from './header-text.ts';
 import { withAuthenticatedGroup } from './users.ts';
@@ -33,7 +34,7 @@ export interface ProxiedRequest {
 export function frontProxyUser(
   settings: RequestHeaders,
 ): (request: ProxiedRequest, nowMs: number) => UserInfo | undefined {
-  const authorities = (settings.clientCaPem.match(PEM) ?? []).map((pem) => new X509Certificate(pem));
+  const authorities = certificatesIn(settings.clientCaPem);
   const verified = new WeakMap<readonly Uint8Array[], readonly Validity[]>();
   const validitiesOf = (chain: readonly Uint8Array[]): readonly Validity[] => {
     let found = verified.get(chain);
@@ -50,8 +51,6 @@ export function frontProxyUser(
       ? userIn(headerValues(rawHeaders), settings)
       : undefined;
 }
-
-const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** If there are several common names, the last one is used, as in Go. */
 const isAllowed = (certificate: X509Certificate, names: readonly string[]): boolean =>

@@ -1,7 +1,7 @@
-import { X509Certificate } from 'node:crypto';
 import { validateClientConfig } from '../api/admissionregistration/webhook-rules.ts';
 import type { CustomResourceConversion, CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../errors.ts';
+import { decodePem, parseCertificate } from '../pki/pem-field.ts';
 import { dns1035Label } from '../scheme/names.ts';
 import { isTrue } from './conditions.ts';
 
@@ -50,19 +50,10 @@ function webhookErrors(
 export function caBundleProblem(conversion: CustomResourceConversion | undefined): string | undefined {
   const bundle = conversion?.webhook?.clientConfig?.caBundle ?? '';
   if (bundle === '') return undefined;
-  const text = Buffer.from(bundle, 'base64').toString('latin1');
-  const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
-  if (blocks.some(isCertificate)) return undefined;
+  const blocks = decodePem(Buffer.from(bundle, 'base64')).filter(({ label }) => label === 'CERTIFICATE');
+  if (blocks.some(({ bytes }) => parseCertificate(bytes) !== undefined)) return undefined;
   const why = blocks.length > 0 ? 'failed to parse certificate' : 'unable to parse bytes as PEM block';
   return `unable to load root certificates: ${why}`;
-}
-
-function isCertificate(pem: string): boolean {
-  try {
-    return new X509Certificate(pem).raw.length > 0;
-  } catch {
-    return false;
-  }
 }
 
 const reviewVersionsOf = (conversion: CustomResourceConversion | undefined): readonly string[] =>

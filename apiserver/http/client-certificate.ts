@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { type DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import type { Credentials } from '../authn/authenticator.ts';
+import { hasPlainSubject } from '../pki/subject.ts';
 
 export interface ClientIdentity {
   readonly certificate: Credentials['clientCertificate'];
@@ -37,7 +38,7 @@ export function clientIdentity(socket: Socket, nowMs: number = Date.now()): Clie
   return { ...BAD, fault: faultOf(shown.certificate?.commonName, 'CERT_HAS_EXPIRED') };
 }
 
-/** `code` is OpenSSL's name of the error. */
+/** `code` names the error, usually as OpenSSL does. */
 const faultOf = (commonName = '', code: string): string =>
   `the client certificate of ${JSON.stringify(commonName)} is not good: ${code}`;
 
@@ -53,6 +54,7 @@ function identify(socket: Socket): Shown {
   if (!socket.authorized) {
     return { ...BAD, chain, fault: faultOf(commonName, String(socket.authorizationError)) };
   }
+  if (!hasPlainSubject(certificate.raw)) return { ...BAD, fault: faultOf(commonName, 'MALFORMED_SUBJECT') };
   return {
     bad: false,
     chain,

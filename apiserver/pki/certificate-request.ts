@@ -1,160 +1,90 @@
-import { createPublicKey, verify, X509Certificate } from 'node:crypto';
-import { type DerElement, DerError, derChildren, derElement } from '../../base/der.ts';
+import { type KeyObject, verify } from 'node:crypto';
+import { DerError, Tag } from '../../base/der.ts';
+import { type AlternativeName, parseAlternativeNames } from './alternative-names.ts';
+import { parsePublicKey } from './client-keys.ts';
+import { decodePem } from './pem-field.ts';
+import { bytesOf, type Element, fieldsOf, itemsOf, parseDer, typeOf } from './strict-der.ts';
+import { parseSubject, type Subject } from './subject.ts';
 
 /**
- * Reads certificate signing requests (PKCS#10, RFC 2986) and certificates in PEM. Messages are those of Go's
- * crypto/x509 where clients see them.
+ * The checked values of a certificate signing request. Admission, the approver and the signer all use these, and the
+ * certificate is encoded from them, so it cannot say more than was approved.
  */
-
-/** One PEM block. */
-interface Block {
-  readonly type: string;
-  readonly headers: boolean;
-  readonly bytes: Buffer;
-}
-
-const BLOCK =
-  /-----BEGIN ([^-\r\n]+)-----\r?\n((?:[^:\r\n]+:[^\r\n]*\r?\n)*)\r?\n?([A-Za-z0-9+/=\s]*?)-----END \1-----/g;
-
-const blocksOf = (pem: Uint8Array): readonly Block[] =>
-  [...Buffer.from(pem).toString('latin1').matchAll(BLOCK)].map(([, type = '', headers = '', body = '']) => ({
-    type,
-    headers: headers !== '',
-    bytes: Buffer.from(body, 'base64'),
-  }));
-
-/** The fields of a request that this server reads. */
 export interface CertificateRequest {
-  /** The organizations of the subject: groups, when the certificate is used by a client. */
-  readonly organizations: readonly string[];
-  /** The name of the user, when the certificate is used by a client. */
-  readonly commonName: string;
-  /** The number of requested alternative names of each kind. */
-  readonly alternativeNames: Readonly<Record<AlternativeName, number>>;
-  /** The parts as encoded in the request, to be copied into the certificate. */
-  readonly der: {
-    readonly subject: Buffer;
-    readonly publicKey: Buffer;
-    /** Undefined if no alternative names are requested. */
-    readonly alternativeNames: Buffer | undefined;
-  };
+  readonly subject: Required<Subject>;
+  readonly publicKey: KeyObject;
+  readonly alternativeNames: readonly AlternativeName[];
 }
 
-export type AlternativeName = 'email' | 'dns' | 'uri' | 'ip';
-
-/** Returns the request if its signature is valid, and an error message otherwise. */
-export function parseCertificateRequest(pem: Uint8Array): CertificateRequest | { readonly problem: string } {
-  const block = blocksOf(pem)[0];
-  if (block?.type !== 'CERTIFICATE REQUEST') return { problem: 'PEM block type must be CERTIFICATE REQUEST' };
+/**
+ * Returns the request if it is well formed and its signature is valid, and an error message otherwise. Source: RFC
+ * 2986; Go's crypto/x509.
+ */
+export function parseCertificateRequest(pem: Buffer): CertificateRequest | { readonly problem: string } {
+  const [block] = decodePem(pem);
+  if (block?.label !== 'CERTIFICATE REQUEST') return { problem: 'PEM block type must be CERTIFICATE REQUEST' };
+  // PEM readers differ in which damaged blocks they skip, so an approver might read another request than the signer.
+  if (pem.toString('latin1').match(/BEGIN (NEW )?CERTIFICATE REQUEST/g)?.length !== 1)
+    return { problem: 'must contain only one CERTIFICATE REQUEST PEM block' };
   try {
-    const [info, algorithm, signature] = derChildren(derElement(block.bytes));
-    if (info === undefined || algorithm === undefined || signature === undefined) throw new DerError();
-    const [, subject, publicKey, ...attributes] = derChildren(info);
-    if (subject === undefined || publicKey === undefined) throw new DerError();
-    const problem = signatureProblem({ info, algorithm, signature, publicKey });
+    const [info, algorithm, signature] = fieldsOf(parseDer(block.bytes), [Tag.SEQUENCE, Tag.SEQUENCE, Tag.BIT_STRING]);
+    const [, subject, key, attributes] = fieldsOf(info, [Tag.INTEGER, Tag.SEQUENCE, Tag.SEQUENCE, Tag.EXPLICIT_0]);
+    const publicKey = parsePublicKey(key);
+    const problem = signatureProblem(publicKey, { info, algorithm, signature });
     if (problem !== undefined) return { problem };
-    const names = alternativeNamesOf(attributes);
-    return {
-      organizations: valuesOf(subject, ORGANIZATION),
-      commonName: valuesOf(subject, COMMON_NAME).at(-1) ?? '',
-      alternativeNames: countNames(names),
-      der: {
-        subject: Buffer.from(subject.whole),
-        publicKey: Buffer.from(publicKey.whole),
-        alternativeNames: names && Buffer.from(names),
-      },
-    };
+    const names = extensionsOf(attributes).get(ALTERNATIVE_NAMES);
+    return { subject: parseSubject(subject), publicKey, alternativeNames: names ? parseAlternativeNames(names) : [] };
   } catch (error) {
     if (error instanceof DerError) return { problem: error.message };
     throw error;
   }
 }
 
-const hexOf = (element: DerElement | undefined): string => Buffer.from(element?.content ?? []).toString('hex');
-
-/** Object identifiers, as hexadecimal digits of their content. */
-const ORGANIZATION = '55040a';
-const COMMON_NAME = '550403';
+// Object identifiers, as the hexadecimal digits of their content.
 const EXTENSION_REQUEST = '2a864886f70d01090e';
 const ALTERNATIVE_NAMES = '551d11';
-const HASHES: Readonly<Record<string, string | null>> = {
-  '2a864886f70d01010b': 'sha256', // RSA
-  '2a864886f70d01010c': 'sha384',
-  '2a864886f70d01010d': 'sha512',
-  '2a8648ce3d040302': 'sha256', // ECDSA
-  '2a8648ce3d040303': 'sha384',
-  '2a8648ce3d040304': 'sha512',
-  '2b6570': null, // Ed25519 has a hash of its own.
-};
 
-/** Tags of a GeneralName. Source: RFC 5280 §4.2.1.6. */
-const NAME_TAGS: Readonly<Record<number, AlternativeName>> = { 129: 'email', 130: 'dns', 134: 'uri', 135: 'ip' };
+const RSA = { keyType: 'rsa', failure: 'crypto/rsa: verification error' };
+const ECDSA = { keyType: 'ec', failure: 'x509: ECDSA verification failure' };
+const SIGNATURES = new Map([
+  ['2a864886f70d01010b', { ...RSA, hash: 'sha256' }],
+  ['2a864886f70d01010c', { ...RSA, hash: 'sha384' }],
+  ['2a864886f70d01010d', { ...RSA, hash: 'sha512' }],
+  ['2a8648ce3d040302', { ...ECDSA, hash: 'sha256' }],
+  ['2a8648ce3d040303', { ...ECDSA, hash: 'sha384' }],
+  ['2a8648ce3d040304', { ...ECDSA, hash: 'sha512' }],
+  ['2b6570', { keyType: 'ed25519', failure: 'x509: Ed25519 verification failure', hash: null }],
+]);
 
-/** Returns the value of the subjectAltName extension, if the request has one. */
-function alternativeNamesOf(attributes: readonly DerElement[]): Uint8Array | undefined {
-  for (const attribute of attributes.flatMap(derChildren)) {
-    const [type, values] = derChildren(attribute);
-    if (values === undefined || hexOf(type) !== EXTENSION_REQUEST) continue;
-    for (const extension of derChildren(values).flatMap(derChildren)) {
-      const parts = derChildren(extension);
-      if (hexOf(parts[0]) === ALTERNATIVE_NAMES) return parts.at(-1)?.content;
-    }
-  }
-  return undefined;
-}
-
-function countNames(names: Uint8Array | undefined): CertificateRequest['alternativeNames'] {
-  const counts = { email: 0, dns: 0, uri: 0, ip: 0 };
-  for (const { tag } of names === undefined ? [] : derChildren(derElement(names))) {
-    const kind = NAME_TAGS[tag];
-    if (kind !== undefined) counts[kind]++;
-  }
-  return counts;
-}
-
-interface Signed {
-  readonly info: DerElement;
-  readonly algorithm: DerElement;
-  readonly signature: DerElement;
-  readonly publicKey: DerElement;
-}
-
-function signatureProblem({ info, algorithm, signature, publicKey }: Signed): string | undefined {
-  const hash = HASHES[hexOf(derChildren(algorithm)[0])];
-  if (hash === undefined) return 'x509: cannot verify signature: algorithm unimplemented';
+function signatureProblem(
+  key: KeyObject,
+  { info, algorithm, signature }: Readonly<Record<'info' | 'algorithm' | 'signature', Element>>,
+): string | undefined {
+  const method = SIGNATURES.get(typeOf(algorithm));
+  if (method === undefined) return 'x509: cannot verify signature: algorithm unimplemented';
+  if (method.keyType !== key.asymmetricKeyType) return 'x509: signature algorithm does not match the public key';
   try {
-    const key = createPublicKey({ key: Buffer.from(publicKey.whole), format: 'der', type: 'spki' });
-    // The first byte of a bit string counts its unused bits.
-    if (verify(hash, info.whole, key, signature.content.subarray(1))) return undefined;
-    return key.asymmetricKeyType === 'rsa' ? 'crypto/rsa: verification error' : 'x509: ECDSA verification failure';
+    return verify(method.hash, info.whole, key, bytesOf(signature)) ? undefined : method.failure;
   } catch {
-    return 'x509: unsupported public key algorithm';
+    return method.failure;
   }
 }
 
-/** Returns the values of one attribute of a name. */
-const valuesOf = (name: DerElement, attribute: string): readonly string[] =>
-  derChildren(name)
-    .flatMap(derChildren)
-    .map(derChildren)
-    .filter(([type]) => hexOf(type) === attribute)
-    .map(([, value]) => (value === undefined ? '' : textOf(value)));
-
-const BMP_STRING = 0x1e;
-const textOf = ({ tag, content }: DerElement): string =>
-  tag === BMP_STRING ? Buffer.from(content).swap16().toString('utf16le') : Buffer.from(content).toString('utf8');
-
-/** Returns the error in a certificate chain, if any. */
-export function certificatesProblem(pem: Uint8Array): string | undefined {
-  const blocks = blocksOf(pem);
-  for (const { type, headers, bytes } of blocks) {
-    if (type !== 'CERTIFICATE') return `only CERTIFICATE PEM blocks are allowed, found ${JSON.stringify(type)}`;
-    if (headers) return 'no PEM block headers are permitted';
-    try {
-      new X509Certificate(bytes);
-    } catch {
-      return 'x509: malformed certificate';
+/** Returns the values of the requested extensions by type. Errors: DerError. */
+function extensionsOf(attributes: Element): ReadonlyMap<string, Buffer> {
+  const found = new Map<string, Buffer>();
+  for (const attribute of attributes.children.filter((one) => typeOf(one) === EXTENSION_REQUEST)) {
+    // Go and OpenSSL read only the first value of this attribute.
+    const [list] = fieldsOf(attribute, [Tag.OBJECT_IDENTIFIER, Tag.SET])[1].children;
+    for (const extension of list === undefined ? [] : itemsOf(list, Tag.SEQUENCE)) {
+      const value =
+        extension.children.length === 2
+          ? fieldsOf(extension, [Tag.OBJECT_IDENTIFIER, Tag.OCTET_STRING])[1]
+          : fieldsOf(extension, [Tag.OBJECT_IDENTIFIER, Tag.BOOLEAN, Tag.OCTET_STRING])[2];
+      if (found.has(typeOf(extension)))
+        throw new DerError('x509: certificate request contains duplicate requested extensions');
+      found.set(typeOf(extension), value.content);
     }
   }
-  return blocks.length === 0 ? 'must contain at least one CERTIFICATE PEM block' : undefined;
+  return found;
 }

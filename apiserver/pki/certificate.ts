@@ -8,7 +8,7 @@ import {
   X509Certificate,
 } from 'node:crypto';
 import { isIPv4, isIPv6 } from 'node:net';
-import { derChildren, derElement } from '../../base/der.ts';
+import { type AlternativeName, encodeAlternativeNames } from './alternative-names.ts';
 import {
   bitString,
   boolean,
@@ -17,17 +17,10 @@ import {
   objectIdentifier,
   octetString,
   sequence,
-  set,
   time,
   unsignedInteger,
-  utf8String,
 } from './der.ts';
-
-/** The subject of a certificate. */
-export interface Subject {
-  readonly commonName?: string;
-  readonly organizations?: readonly string[];
-}
+import { encodedSubjectOf, encodeSubject, type Subject } from './subject.ts';
 
 /** A key with its certificate, PEM. */
 export interface KeyPair {
@@ -43,8 +36,6 @@ export const LEAF_VALIDITY_MS = 365 * DAY_MS;
 const BACKDATE_MS = 5 * 60_000;
 
 const OID = {
-  commonName: '2.5.4.3',
-  organization: '2.5.4.10',
   ecdsaWithSha256: '1.2.840.10045.4.3.2',
   sha256WithRsa: '1.2.840.113549.1.1.11',
   subjectKeyIdentifier: '2.5.29.14',
@@ -60,7 +51,7 @@ const OID = {
 /** Creates a CA with an ECDSA P-256 key, valid for ten years from `nowMs`. */
 export function createCa(commonName: string, nowMs: number): KeyPair {
   const { publicKey, privateKey } = newKey();
-  const name = nameOf({ commonName });
+  const name = encodeSubject({ commonName });
   const certificate = signed(
     {
       issuer: name,
@@ -118,7 +109,7 @@ export function selfSigned(
   { nowMs, validityYears }: { readonly nowMs: number; readonly validityYears: number },
 ): KeyPair {
   const { publicKey, privateKey } = newKey();
-  const name = nameOf({ organizations: ['etcd'] });
+  const name = encodeSubject({ organizations: ['etcd'] });
   const certificate = signed(
     {
       issuer: name,
@@ -145,7 +136,7 @@ function issue(ca: KeyPair, subject: Subject, usage: string, more: readonly Buff
   const certificate = signed(
     {
       issuer: subjectDer(caCertificate),
-      subject: nameOf(subject),
+      subject: encodeSubject(subject),
       publicKey,
       notBeforeMs: nowMs - BACKDATE_MS,
       notAfterMs: Math.min(nowMs + LEAF_VALIDITY_MS, Date.parse(caCertificate.validTo)),
@@ -179,11 +170,11 @@ function parsed(pair: KeyPair): ParsedPair {
   return fresh;
 }
 
-/** A certificate for a key that the requester holds. Its names are copied from the request. */
+/** A certificate for a key that the requester holds. */
 export interface Requested {
-  readonly subject: Buffer;
+  readonly subject: Subject;
   readonly publicKey: KeyObject;
-  readonly alternativeNames: Buffer | undefined;
+  readonly alternativeNames: readonly AlternativeName[];
   /** The bits of the extension keyUsage, the first one on the left; and object identifiers for extKeyUsage. */
   readonly keyUsage: number;
   readonly extendedUsages: readonly string[];
@@ -195,9 +186,13 @@ export interface Requested {
 export function signRequested(ca: KeyPair, requested: Requested): string {
   const { key, certificate: caCertificate } = parsed(ca);
   const { keyUsage, extendedUsages, alternativeNames: names } = requested;
+  const subject = encodeSubject(requested.subject);
+  // RFC 5280 §4.2.1.6.
+  const areNamesCritical = subject.equals(sequence());
   const certificate = signed(
     {
       ...requested,
+      subject,
       issuer: subjectDer(caCertificate),
       extensions: [
         ...(keyUsage === 0 ? [] : [extension(OID.keyUsage, usageBits(keyUsage), true)]),
@@ -206,7 +201,7 @@ export function signRequested(ca: KeyPair, requested: Requested): string {
           : [extension(OID.extendedKeyUsage, sequence(...extendedUsages.map(objectIdentifier)))]),
         extension(OID.basicConstraints, sequence(), true),
         extension(OID.authorityKeyIdentifier, sequence(implicit(0, keyIdentifier(caCertificate.publicKey)))),
-        ...(names === undefined ? [] : [extension(OID.subjectAltName, names)]),
+        ...(names.length === 0 ? [] : [extension(OID.subjectAltName, encodeAlternativeNames(names), areNamesCritical)]),
       ],
     },
     key,
@@ -259,24 +254,15 @@ function serialNumber(): Buffer {
 const newKey = (): { publicKey: KeyObject; privateKey: KeyObject } =>
   generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
 
-function nameOf(subject: Subject): Buffer {
-  const part = (oid: string, value: string): Buffer => set(sequence(objectIdentifier(oid), utf8String(value)));
-  return sequence(
-    ...(subject.organizations ?? []).map((organization) => part(OID.organization, organization)),
-    ...(subject.commonName === undefined ? [] : [part(OID.commonName, subject.commonName)]),
-  );
-}
-
 const extension = (oid: string, value: Buffer, critical = false): Buffer =>
   sequence(objectIdentifier(oid), ...(critical ? [boolean(true)] : []), octetString(value));
 
-function alternativeNames(hosts: readonly string[]): Buffer {
-  return sequence(
-    ...hosts.map((host) =>
-      isAddress(host) ? implicit(7, addressBytes(host)) : implicit(2, Buffer.from(host, 'ascii')),
+const alternativeNames = (hosts: readonly string[]): Buffer =>
+  encodeAlternativeNames(
+    hosts.map((host) =>
+      isAddress(host) ? { kind: 'ip', value: addressBytes(host) } : { kind: 'dns', value: Buffer.from(host, 'ascii') },
     ),
   );
-}
 
 /** Node 20's first IPv6 check takes milliseconds, so rule out most hosts cheaply first. */
 const isAddress = (host: string): boolean => isIPv4(host) || host === '::1' || (host.includes(':') && isIPv6(host));
@@ -305,13 +291,7 @@ function keyIdentifier(key: KeyObject): Buffer {
 }
 
 /** Returns the subject of a certificate as it is encoded there: an issuer name must repeat it byte for byte. */
-function subjectDer(certificate: X509Certificate): Buffer {
-  const [body] = derChildren(derElement(certificate.raw));
-  const fields = body === undefined ? [] : derChildren(body);
-  const hasVersion = fields[0]?.tag === 0xa0 ? 1 : 0;
-  const subject = fields[hasVersion + 4]; // serial, signature, issuer, validity, subject
-  return Buffer.from(subject?.whole ?? []);
-}
+const subjectDer = ({ raw }: X509Certificate): Buffer => Buffer.from(encodedSubjectOf(raw).whole);
 
 const keyPem = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString();
 

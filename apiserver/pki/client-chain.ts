@@ -35,14 +35,23 @@ export function clientChains(
     if (i === 0 && roots.some(({ raw }) => raw.equals(certificate.raw))) chains.push(below);
     for (const root of roots) if (isIssuedBy(certificate, root)) chains.push([...below, root]);
   }
-  return chains.filter(isGood).map((chain) => ({
-    fromMs: Math.max(...chain.map(({ validFrom }) => Date.parse(validFrom))),
-    untilMs: Math.min(...chain.map(({ validTo }) => Date.parse(validTo))),
-  }));
+  return chains
+    .filter((chain) => isSigned(chain) && isGood(chain))
+    .map((chain) => ({
+      fromMs: Math.max(...chain.map(({ validFrom }) => Date.parse(validFrom))),
+      untilMs: Math.min(...chain.map(({ validTo }) => Date.parse(validTo))),
+    }));
 }
 
 const isIssuedBy = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
   certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+
+/** Checked first, so that `partsOf` reads only what a trusted CA has signed. */
+const isSigned = (chain: readonly X509Certificate[]): boolean =>
+  chain.every((certificate, i) => {
+    const issuer = chain[i + 1];
+    return issuer === undefined || isIssuedBy(certificate, issuer);
+  });
 
 function isGood(chain: readonly X509Certificate[]): boolean {
   let hasNames = false;
@@ -52,7 +61,7 @@ function isGood(chain: readonly X509Certificate[]): boolean {
     // Node calls the extended key usages `keyUsage`.
     const usages: readonly string[] | undefined = certificate.keyUsage;
     if (usages !== undefined && !usages.some((usage) => CLIENT_USAGES.includes(usage))) return false;
-    if (issuer !== undefined && (WEAK_SIGNATURES.includes(signature) || !isIssuedBy(certificate, issuer))) return false;
+    if (issuer !== undefined && WEAK_SIGNATURES.includes(signature)) return false;
     for (const [id, { isCritical }] of extensions) if (isCritical && !UNDERSTOOD.includes(id)) return false;
     // An X.509 version 1 root has no extension to mark it as a CA.
     const isCa = certificate.ca || (issuer === undefined && extensions.size === 0);

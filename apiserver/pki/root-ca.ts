@@ -27,7 +27,8 @@ export function hasIssuerOf(bundlePem: string, chainPem: string): boolean {
   }
 }
 
-const certificatesIn = (text: string): readonly X509Certificate[] =>
+/** Returns the certificates of a PEM text. Throws if one is malformed. */
+export const certificatesIn = (text: string): readonly X509Certificate[] =>
   pemBlocks(text)
     .filter(({ label }) => label === 'CERTIFICATE')
     .map(({ pem }) => new X509Certificate(pem));

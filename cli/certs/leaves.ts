@@ -1,14 +1,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
-import {
-  issueClient,
-  issueServing,
-  type KeyPair,
-  LEAF_VALIDITY_MS,
-  type Subject,
-} from '../../apiserver/pki/certificate.ts';
+import { issueClient, issueServing, type KeyPair, LEAF_VALIDITY_MS } from '../../apiserver/pki/certificate.ts';
 import { writePrivate } from '../../apiserver/pki/store.ts';
+import type { Subject } from '../../apiserver/pki/subject.ts';
 
 /** A certificate that Keelson issues and renews. Paths omit the extensions `.crt` and `.key`. */
 export interface Leaf {

@@ -62,7 +62,7 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     if (request.operation !== 'CREATE' || spec?.signerName !== CLIENT_SIGNER) return;
     const parsed = parseCertificateRequest(Buffer.from(spec.request ?? '', 'base64'));
     if ('problem' in parsed) throw refused(request, `failed to parse CSR: ${parsed.problem}`);
-    if (parsed.organizations.includes('system:masters'))
+    if (parsed.subject.organizations.includes('system:masters'))
       throw refused(request, `use of ${CLIENT_SIGNER} signer with system:masters group is not allowed`);
   },
 };

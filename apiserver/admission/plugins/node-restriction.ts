@@ -84,5 +84,5 @@ function restrictCertificateRequest({ node, request }: NodeWrite): string | unde
   const parsed = parseCertificateRequest(Buffer.from(spec.request ?? '', 'base64'));
   if ('problem' in parsed) return `unable to parse csr: ${parsed.problem}`;
   const name = `system:node:${node}`;
-  return parsed.commonName === name ? undefined : `can only create a node CSR with CN=${name}`;
+  return parsed.subject.commonName === name ? undefined : `can only create a node CSR with CN=${name}`;
 }

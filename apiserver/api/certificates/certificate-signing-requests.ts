@@ -6,7 +6,8 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../errors.ts';
-import { certificatesProblem, parseCertificateRequest } from '../../pki/certificate-request.ts';
+import { parseCertificateRequest } from '../../pki/certificate-request.ts';
+import { certificatesProblem } from '../../pki/pem-field.ts';
 import { humanDuration } from '../../printers/duration.ts';
 import { groupBy, repeats } from '../../scheme/lists.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';

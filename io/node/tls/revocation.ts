@@ -1,4 +1,5 @@
-import { type DerElement, DerError, derChildren, derElement } from '../../../base/der.ts';
+import { type DerElement, DerError, derChildren, derElement, Tag } from '../../../base/der.ts';
+import { pemSections } from '../../../base/pem.ts';
 import { pemText } from '../../../base/user-text.ts';
 
 /**
@@ -21,11 +22,9 @@ export function serialOf(hex: string): string {
   return hex.toLowerCase().replace(/^0+/, '');
 }
 
-const Tag = { INTEGER: 0x02, UTC_TIME: 0x17, GENERALIZED_TIME: 0x18, SEQUENCE: 0x30 } as const;
-
 function derOf(file: Buffer): Buffer {
-  const block = /-----BEGIN X509 CRL-----([A-Za-z0-9+/=\s]+)-----END X509 CRL-----/.exec(pemText(file));
-  return block?.[1] === undefined ? file : Buffer.from(block[1], 'base64');
+  const block = pemSections(pemText(file)).find(({ label }) => label === 'X509 CRL');
+  return block === undefined ? file : Buffer.from(block.content, 'base64');
 }
 
 /**

@@ -55,7 +55,7 @@ async function approvalOf(
     });
     return decision === 'allow';
   };
-  if (spec.username === request.commonName && (await may('selfnodeclient')))
+  if (spec.username === request.subject.commonName && (await may('selfnodeclient')))
     return 'Auto approving self kubelet client certificate after SubjectAccessReview.';
   return (await may('nodeclient')) ? 'Auto approving kubelet client certificate after SubjectAccessReview.' : undefined;
 }

@@ -2,6 +2,7 @@ import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
 } from '../../../apiserver/api/certificates/certificate-signing-request.ts';
+import type { AlternativeName } from '../../../apiserver/pki/alternative-names.ts';
 import type { CertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
 
 /** The names of Kubernetes' built-in signers. */
@@ -29,22 +30,20 @@ export const condition = (type: string, reason: string, message: string): Certif
  * pkg/apis/certificates/helpers.go.
  */
 export function kubeletClientProblem(request: CertificateRequest, usages: readonly string[]): string | undefined {
-  const { dns, email, ip, uri } = request.alternativeNames;
   if (!isOfNodes(request)) return 'subject organization is not system:nodes';
-  if (dns > 0) return 'DNS subjectAltNames are not allowed';
-  if (email > 0) return 'Email subjectAltNames are not allowed';
-  if (ip > 0) return 'IP subjectAltNames are not allowed';
-  if (uri > 0) return 'URI subjectAltNames are not allowed';
+  if (asksFor(request, 'dns')) return 'DNS subjectAltNames are not allowed';
+  if (asksFor(request, 'email')) return 'Email subjectAltNames are not allowed';
+  if (asksFor(request, 'ip')) return 'IP subjectAltNames are not allowed';
+  if (asksFor(request, 'uri')) return 'URI subjectAltNames are not allowed';
   return nameProblem(request) ?? usageProblem(usages, 'client auth');
 }
 
 /** Returns why a request is not a valid kubelet serving certificate request. */
 export function kubeletServingProblem(request: CertificateRequest, usages: readonly string[]): string | undefined {
-  const { dns, email, ip, uri } = request.alternativeNames;
   if (!isOfNodes(request)) return 'subject organization is not system:nodes';
-  if (dns + ip === 0) return 'DNS or IP subjectAltName is required';
-  if (email > 0) return 'Email subjectAltNames are not allowed';
-  if (uri > 0) return 'URI subjectAltNames are not allowed';
+  if (!asksFor(request, 'dns') && !asksFor(request, 'ip')) return 'DNS or IP subjectAltName is required';
+  if (asksFor(request, 'email')) return 'Email subjectAltNames are not allowed';
+  if (asksFor(request, 'uri')) return 'URI subjectAltNames are not allowed';
   return usageProblem(usages, 'server auth') ?? nameProblem(request);
 }
 
@@ -55,10 +54,13 @@ export function clientProblem(_: CertificateRequest, usages: readonly string[]):
   return usages.includes('client auth') ? undefined : 'missing required usage for client certificate: client auth';
 }
 
-const isOfNodes = ({ organizations }: CertificateRequest): boolean =>
+const asksFor = ({ alternativeNames }: CertificateRequest, wanted: AlternativeName['kind']): boolean =>
+  alternativeNames.some(({ kind }) => kind === wanted);
+
+const isOfNodes = ({ subject: { organizations } }: CertificateRequest): boolean =>
   organizations.length === 1 && organizations[0] === 'system:nodes';
 
-const nameProblem = ({ commonName }: CertificateRequest): string | undefined =>
+const nameProblem = ({ subject: { commonName } }: CertificateRequest): string | undefined =>
   commonName.startsWith('system:node:') ? undefined : 'subject common name does not begin with system:node:';
 
 /** Keys that are not RSA encipher no others, so that usage may be missing. */

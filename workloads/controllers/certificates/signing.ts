@@ -1,4 +1,4 @@
-import { createPublicKey, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import {
   type CertificateSigningRequest,
   type CertificateSigningRequestCondition,
@@ -68,13 +68,10 @@ function signedOf(
   const problem = 'problem' in request ? request.problem : rule(request, usages);
   if ('problem' in request || problem !== undefined)
     return condition('Failed', 'SignerValidationFailure', problem ?? '');
-  const { subject, publicKey, alternativeNames } = request.der;
   const ttlMs = Math.min(LEAF_VALIDITY_MS, Math.max(SHORTEST_MS, (spec.expirationSeconds ?? Infinity) * 1000));
   const endMs = nowMs + ttlMs - (ttlMs < SHORT_MS ? 0 : BACKDATE_MS);
   const certificate = signRequested(ca, {
-    subject,
-    publicKey: createPublicKey({ key: publicKey, format: 'der', type: 'spki' }),
-    alternativeNames,
+    ...request,
     ...usagesOf(usages),
     notBeforeMs: nowMs - BACKDATE_MS,
     notAfterMs: Math.min(endMs, Date.parse(new X509Certificate(ca.certificatePem).validTo)),
