@@ -54,7 +54,7 @@ export interface RequestContext {
   readonly signal: CancelSignal;
   /** Adds a `Warning: 299 - "text"` header; duplicates are dropped. */
   warn(text: string): void;
-  /** Set for a controller inside this server, which needs no authorization. Never set for an HTTP request. */
+  /** Set for a controller inside this server. Never set for an HTTP request. */
   readonly isInternal?: true;
   /** Absent if the request is not audited. */
   readonly audit?: AuditTrail | undefined;

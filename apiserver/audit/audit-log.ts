@@ -1,5 +1,6 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { Logger } from '../../io/interfaces.ts';
+import { internalError } from '../errors.ts';
 import { AuditMetrics } from './metrics.ts';
 import { AuditRecord, type RequestFacts } from './record.ts';
 import type { AuditRules } from './rules.ts';
@@ -42,6 +43,13 @@ export class AuditLog {
     const rule = this.#rules(facts.info, facts.user);
     this.metrics.level(rule.level);
     return new AuditRecord(rule, facts, this.#sink);
+  }
+
+  /** Records the arrival of a request. Errors: ApiError 500 in blocking-strict mode, if the event was not stored. */
+  async receive(record: AuditRecord): Promise<void> {
+    if (await record.reach('RequestReceived')) return;
+    this.metrics.rejected();
+    throw internalError('failed to store audit event');
   }
 
   close(): Promise<void> {

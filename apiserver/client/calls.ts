@@ -4,6 +4,9 @@ export const isNotFound = (error: unknown): boolean => error instanceof ApiError
 export const isConflict = (error: unknown): boolean => error instanceof ApiError && error.reason === 'Conflict';
 export const isAlreadyThere = (error: unknown): boolean =>
   error instanceof ApiError && error.reason === 'AlreadyExists';
+/** Reports whether a create failed because its namespace is being deleted. */
+export const isLeavingNamespace = (error: unknown): boolean =>
+  error instanceof ApiError && error.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true;
 
 /** Waits for `work`; an error that `passes` accepts is ignored. */
 export async function unless<T>(work: Promise<T>, passes: (error: unknown) => boolean): Promise<T | undefined> {

@@ -1,6 +1,5 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import type { Namespace } from '../api/core/namespace.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import type { Index, Stored } from './informer.ts';
@@ -11,11 +10,11 @@ export interface ControllerRecord {
   /** The name in `--controllers` and in the metrics. */
   readonly name: string;
   /**
-   * The source of its events, and the name of the service account that it writes as. Without one, it writes as the API
-   * server itself: its objects skip admission and are not decoded again like those of a client.
+   * The source of its events, which also selects the user that it writes as (`../controllers/identities.ts`). Default:
+   * the API server itself.
    */
   readonly component?: string;
-  /** The manager in managedFields for writes of a record without a component. Default: kube-apiserver. */
+  /** The manager in managedFields for its writes. Default: the name of the program that it replaces. */
   readonly fieldManager?: string;
   readonly watches: readonly Watch[];
   /** A changed key waits this long, so that changes that arrive together cause one call. */
@@ -49,8 +48,8 @@ export interface Tools {
   /** Reads the object from the store. */
   live<T extends Stored>(shape: Shape<T>, namespace: string, name: string): Promise<T | undefined>;
   /** An object without a name gets one from `metadata.generateName`. Errors: ApiError. */
-  create<T extends Stored>(shape: Shape<T>, object: New<T>, options: CreateOptions & Brief): Promise<Written>;
-  create<T extends Stored>(shape: Shape<T>, object: New<T>, options?: CreateOptions): Promise<T>;
+  create<T extends Stored>(shape: Shape<T>, object: New<T>, options: Brief): Promise<Written>;
+  create<T extends Stored>(shape: Shape<T>, object: New<T>): Promise<T>;
   /**
    * `change` modifies the stored object, which may be newer than `seen`, and is called again after a conflict. Errors:
    * ApiError; 404 when the name now belongs to another object.
@@ -83,6 +82,10 @@ export interface Tools {
       readonly propagationPolicy?: 'Orphan' | 'Background' | 'Foreground';
     },
   ): Promise<void>;
+  /** Assigns a Pod to a node through `pods/binding`. Errors: ApiError; 409 if it has a node or is being deleted. */
+  bind(pod: Stored, nodeName: string): Promise<void>;
+  /** Returns tools that write as another component, for work that Kubernetes gives to a separate controller. */
+  as(component: string): Tools;
   event(about: EventSubject, facts: EventFacts): void;
   /** Schedules another call of `reconcile` for this key. */
   again(delayMs: number): void;
@@ -101,14 +104,6 @@ export interface Brief {
 /** Identifies the version of an object that a write has stored. */
 export interface Written {
   readonly metadata: Pick<ObjectMeta, 'name' | 'resourceVersion' | 'generation'>;
-}
-
-export interface CreateOptions {
-  /**
-   * The object's namespace as the caller saw it. The create fails with 404 if that namespace is being deleted, however
-   * stale the copy is. Only a record without a component needs this: for the others, admission checks it.
-   */
-  readonly inActiveNamespace?: Namespace;
 }
 
 /** The content of an event. */

@@ -5,6 +5,7 @@ import { NodeIndex } from '../authz/node/node-index.ts';
 import { PolicyIndex } from '../authz/policy-index.ts';
 import { rbacAuthorizer } from '../authz/rbac.ts';
 import { type AuthorizationWebhookOptions, webhookAuthorizer } from '../authz/webhook.ts';
+import { isOwnController } from '../controllers/identities.ts';
 import { builtInsOf } from '../lookup.ts';
 import type { WebhookTarget } from '../webhooks/kubeconfig-file.ts';
 import { WebhookServer } from '../webhooks/webhook-server.ts';
@@ -59,12 +60,21 @@ export function buildAuthorization(
       if (authorizer === undefined) throw new Error(`the authorizer ${mode} can only be added by a restart`);
       return authorizer;
     }),
+    ...(chosen.includes('RBAC') ? [] : [onlyForControllers(authorizerOf.RBAC ?? alwaysAllow)]),
   ];
   const close = (): void => {
     for (const server of servers) server.close();
   };
   return { choose, policies, nodes, close };
 }
+
+/** Lets this server's own controllers use their roles when the mode RBAC is off. */
+const onlyForControllers = (roles: Authorizer): Authorizer => ({
+  name: 'controllers',
+  authorize: async (request) =>
+    isOwnController(request.user) ? roles.authorize(request) : { decision: 'no-opinion', reason: '' },
+  rulesFor: alwaysDeny.rulesFor,
+});
 
 function policyIndex({ catalog, registry }: Storage): PolicyIndex | undefined {
   const kinds = builtInsOf(catalog, 'rbac.authorization.k8s.io', [

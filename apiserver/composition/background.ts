@@ -4,10 +4,11 @@ import { SIMULATED_API_SERVER } from '../api/core/simulated-node.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { bootstrap } from '../controllers/bootstrap.ts';
 import { crdServing } from '../controllers/crd-serving.ts';
+import { BOOTSTRAP } from '../controllers/identities.ts';
 import { KubernetesService } from '../controllers/kubernetes-service.ts';
 import { Leadership, type Presence } from '../controllers/leadership.ts';
 import { startControllers, untilDone } from '../controllers/run.ts';
-import type { RecordServices } from '../controllers/runner.ts';
+import { type RecordServices, servicesOf } from '../controllers/runner.ts';
 import { ControllerThread } from '../controllers/thread/host.ts';
 import { THREAD_LIMITS } from '../controllers/thread/limits.ts';
 import { Placement } from '../controllers/thread/placement.ts';
@@ -81,7 +82,7 @@ export function startBackground(
     () =>
       new Promise((resolve) => {
         const attempt = (): Promise<void> =>
-          bootstrap(services, wanted).catch((error: unknown) => {
+          bootstrap(servicesOf(BOOTSTRAP, services), wanted).catch((error: unknown) => {
             if (isStoreFull(error)) resolve();
             throw error;
           });
@@ -94,9 +95,11 @@ export function startBackground(
     return ownService.close();
   });
   const service = once(() => defaults().then(() => (signal.aborted || hasLeft ? undefined : ownService.start())));
+  const roles = once(() => persist('reading the roles', async () => authorization.policies?.start()));
   // Create the default objects first, so that controllers process them together rather than one by one.
   const lead = async (): Promise<() => Promise<void>> => {
-    await defaults();
+    await Promise.all([defaults(), roles()]);
+    await persist('reading the roles of the controllers', async () => authorization.policies?.waitFresh());
     if (signal.aborted) return async () => undefined;
     void service();
     return startControllers(
@@ -106,7 +109,7 @@ export function startBackground(
   // Start as much as possible concurrently.
   const start = async (): Promise<void> => {
     await Promise.all([
-      persist('reading the roles', async () => authorization.policies?.start()),
+      roles(),
       persist('loading the node authorization graph', async () => authorization.nodes?.start()),
       persist('reading the custom resource definitions', async () => {
         await copyEarlierCrds(storage.store, (error) =>
@@ -163,7 +166,7 @@ function placementOf({ settings, storage, services, client, metrics }: Backgroun
 
 function kubernetesService({ settings, storage, services, network }: BackgroundParts, port: number): KubernetesService {
   const { endpoint } = settings;
-  return new KubernetesService(services, {
+  return new KubernetesService(servicesOf(BOOTSTRAP, services), {
     store: storage.store,
     clock: settings.storeClock ?? settings.clock,
     network,

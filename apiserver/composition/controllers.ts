@@ -1,6 +1,6 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { RemoteContent } from '../aggregation/remote-content.ts';
-import type { ClusterIps } from '../allocation/cluster-ips.ts';
+import { ClusterIps } from '../allocation/cluster-ips.ts';
 import type { NodePorts } from '../allocation/node-ports.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { apiAvailability } from '../controllers/api-availability.ts';
@@ -9,13 +9,13 @@ import type { Controller } from '../controllers/controller.ts';
 import { crdLifecycle } from '../controllers/crd-lifecycle.ts';
 import { flowControl } from '../controllers/flow-control.ts';
 import { garbageCollection } from '../controllers/garbage-collection/collector.ts';
+import { API_SERVER, identityOf } from '../controllers/identities.ts';
 import { namespaceDefaults } from '../controllers/namespace-defaults.ts';
-import { namespaceDeletion } from '../controllers/namespace-deletion.ts';
+import { NAMESPACE_CONTROLLER, namespaceDeletion } from '../controllers/namespace-deletion.ts';
 import { roleAggregation } from '../controllers/role-aggregation.ts';
-import { controllerOf, type RecordServices } from '../controllers/runner.ts';
+import { controllerOf, type RecordServices, servicesOf } from '../controllers/runner.ts';
 import { ServiceRepair, serviceRepair } from '../controllers/service-repair.ts';
 import { extensionController, standIn } from '../controllers/stand-in.ts';
-import { systemContext } from '../controllers/system-context.ts';
 import type { Aggregation } from './aggregation.ts';
 import type { ServerSettings } from './options.ts';
 
@@ -42,17 +42,19 @@ export function controllersOf(
     readonly placement: Controller | undefined;
   },
 ): readonly Controller[] {
+  const own = servicesOf(API_SERVER, services);
+  const repair = new ServiceRepair(own, { ...pools, ips: new ClusterIps(own.registry, own.random) });
   const always = [
     controllerOf(crdLifecycle(services), services),
     controllerOf(apiServiceRegistration(services.catalog), services),
     controllerOf(apiAvailability({ ...aggregation, simulatesNodes: extension?.simulatesNodes === true }), services),
     controllerOf(flowControl, services),
-    controllerOf(serviceRepair(new ServiceRepair(services, pools), services), services),
+    controllerOf(serviceRepair(repair, services), services),
   ];
-  const remoteContent = new RemoteContent(aggregation, systemContext('namespace-controller').user);
+  const remoteContent = new RemoteContent(aggregation, identityOf(NAMESPACE_CONTROLLER).user);
   const switchable = [
-    standIn(services, garbageCollection(services)),
-    controllerOf(namespaceDeletion(services, remoteContent), services),
+    standIn(services, garbageCollection(servicesOf('garbage-collector-controller', services))),
+    controllerOf(namespaceDeletion(servicesOf(NAMESPACE_CONTROLLER, services), remoteContent), services),
     standIn(services, controllerOf(namespaceDefaults(services, { rootCaPem, isRootCaFallback }), services)),
     controllerOf(roleAggregation, services),
   ];

@@ -20,6 +20,7 @@ import type { Authorizer } from '../authz/authorizer.ts';
 import { escalationCheck } from '../authz/escalation.ts';
 import { alwaysAllow, authorizerUnion } from '../authz/modes.ts';
 import { noPrivilegedContainers } from '../authz/privileged.ts';
+import { controllerRegistries } from '../controllers/controller-registry.ts';
 import { EventRecorder } from '../controllers/events.ts';
 import type { Presence } from '../controllers/leadership.ts';
 import { localClient } from '../controllers/local-client.ts';
@@ -114,14 +115,17 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     ...reviewHandlers(settings, { tokens: authentication.tokens, authorizer, lookup }),
     serviceClaims: serviceClaims({ ...pools, registry, families, onError }),
   });
+  const audit = settings.audit === undefined ? undefined : new AuditLog(settings.audit, { metrics, logger });
+  const registryOf = controllerRegistries({ registry, catalog, authorizer, audit, clock, random });
   const services: RecordServices = {
     registry,
+    registryOf,
     catalog,
     onError,
     queues: new QueueMetrics(metrics, clock),
     caches: localCaches(registry, catalog),
-    calls: localCalls({ registry, catalog, clock }),
-    events: new EventRecorder(registry, catalog, clock),
+    calls: localCalls({ registry, registryOf, catalog, clock }),
+    events: new EventRecorder(registryOf, catalog, clock),
     clock,
     random,
   };
@@ -165,7 +169,6 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     { settings, storage, services, client, authorization, aggregation, pools, network, fairness, metrics },
     stopping,
   );
-  const audit = settings.audit === undefined ? undefined : new AuditLog(settings.audit, { metrics, logger });
   const { storeClock = clock, archive, revisionSampleMs: intervalMs } = settings;
   if (intervalMs !== undefined) void keepSampling(store, { clock: storeClock, intervalMs, signal: stopping.signal });
   const past = { store, catalog, admission, authorizer, archive, pools: { ...pools, registry } };

@@ -93,7 +93,10 @@ export function crdLifecycle({
     return catalog.all().some((other) => other.builtIn && other.storagePath === storagePath);
   }
 
-  /** Deletes every object, and returns how many of them wait for finalizers. */
+  /**
+   * Deletes every object, and returns how many of them wait for finalizers. As in kube-apiserver, these deletions are no
+   * requests: the webhook of an operator that is being uninstalled must not block them.
+   */
   async function deleteObjects(crd: CustomResourceDefinition): Promise<number> {
     const stored = storageDefinitionOf(crd);
     if (stored === undefined) return 0;

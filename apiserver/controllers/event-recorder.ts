@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { isAlreadyThere, isNotFound, unless } from '../client/calls.ts';
+import { unless } from '../client/calls.ts';
+import { ApiError } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
@@ -56,5 +57,6 @@ export async function warnAbout({ catalog, registry, clock }: ControllerServices
     reportingComponent: component,
     reportingInstance: '',
   };
-  await unless(registry.create(events, home, event), (error) => isAlreadyThere(error) || isNotFound(error));
+  // A rejected event does not fail the work that it reports.
+  await unless(registry.create(events, home, event), (error) => error instanceof ApiError);
 }

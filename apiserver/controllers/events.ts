@@ -2,18 +2,17 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { EventFacts, EventSubject } from '../client/record.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import { timestamp } from '../registry/object-meta.ts';
-import type { Registry } from '../registry/registry.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import type { RegistryOf } from './controller-registry.ts';
 import { EventCorrelator, remember } from './event-correlation.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
-import { systemContext } from './system-context.ts';
 
 /**
  * Writes events asynchronously. A repeated event increments the count of the first one, and many similar ones are
  * combined. New events are dropped while the queue is full. Source: client-go tools/record.
  */
 export class EventRecorder {
-  readonly #registry: Registry;
+  readonly #registryOf: RegistryOf;
   readonly #catalog: Catalog;
   readonly #clock: Clock;
   readonly #correlator = new EventCorrelator();
@@ -23,8 +22,8 @@ export class EventRecorder {
   #running = 0;
   #serial = 0;
 
-  constructor(registry: Registry, catalog: Catalog, clock: Clock) {
-    this.#registry = registry;
+  constructor(registryOf: RegistryOf, catalog: Catalog, clock: Clock) {
+    this.#registryOf = registryOf;
     this.#catalog = catalog;
     this.#clock = clock;
   }
@@ -56,13 +55,10 @@ export class EventRecorder {
     if (events === undefined) return;
     const { metadata } = about;
     const home = metadata.namespace || 'default';
-    const context = systemContext(component);
+    const registry = this.#registryOf(component);
     const name = `${metadata.name}.${this.#stamp()}`;
     const create = (said: EventFacts): Promise<unknown> =>
-      this.#registry.create(events, home, this.#eventOf(about, { name, home, component, facts: said }), {
-        context,
-        ownsObject: true,
-      });
+      registry.create(events, home, this.#eventOf(about, { name, home, component, facts: said }), { ownsObject: true });
     if (facts.action !== undefined) {
       await create(facts);
       return;
@@ -77,8 +73,8 @@ export class EventRecorder {
     if (!this.#correlator.mayWrite(source, nowMs)) return;
     if (known !== undefined) {
       const change = { count: known.count, message: shortened(message), lastTimestamp: timestamp(nowMs) };
-      const updated = await this.#registry
-        .update(events, home, known.name, (event) => ({ ...event, ...change }), { context })
+      const updated = await registry
+        .update(events, home, known.name, (event) => ({ ...event, ...change }))
         .catch(() => undefined);
       if (updated !== undefined) return;
       remember(this.#written, key, { name, count: 1 });

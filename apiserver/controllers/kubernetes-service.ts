@@ -6,6 +6,7 @@ import { endpointsKind } from '../api/core/endpoints-kind.ts';
 import { endpointSlices } from '../api/discovery/endpoint-slice-kind.ts';
 import { formatCidr, formatIp } from '../api/meta/ip.ts';
 import { familyOf } from '../api/meta/ip-rules.ts';
+import { same } from '../api/meta/rules.ts';
 import type { ServiceCIDR } from '../api/networking/service-cidr.ts';
 import { serviceCidrs } from '../api/networking/service-cidr-kind.ts';
 import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../client/calls.ts';
@@ -165,12 +166,14 @@ export class KubernetesService {
     } as unknown as KubeObject);
   }
 
-  /** Creates the object, or updates it to this content. The registry skips the write if nothing changes. */
+  /** Creates the object, or updates it to this content. */
   async #write(definition: ResourceDefinition, wanted: KubeObject): Promise<void> {
     const change = (current: KubeObject | undefined): KubeObject => {
       const labels = { ...(current?.metadata?.['labels'] as object), ...(wanted.metadata?.['labels'] as object) };
       return { ...current, ...wanted, metadata: { ...current?.metadata, name: NAME, namespace: NAMESPACE, labels } };
     };
+    const found = await this.#find(definition, NAMESPACE);
+    if (same(found, change(found))) return;
     await this.#services.registry.update(definition, NAMESPACE, NAME, change, { allowCreate: true });
   }
 

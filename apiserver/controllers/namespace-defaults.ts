@@ -1,13 +1,12 @@
 import { type ConfigMap, configMap } from '../api/core/config-map.ts';
 import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
 import { serviceAccount } from '../api/core/service-account.ts';
-import { isAlreadyThere, isNotFound, unless } from '../client/calls.ts';
+import { forEachBounded, isAlreadyThere, isLeavingNamespace, isNotFound, unless } from '../client/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
 import { each, type Key, relatedByName } from '../client/watches.ts';
 import { hasIssuerOf } from '../pki/root-ca.ts';
 import type { ControllerServices } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
-import { isTerminating } from './namespace-stays.ts';
 
 const ACCOUNT_NAME = 'default';
 const ROOT_CA_NAME = 'kube-root-ca.crt';
@@ -28,6 +27,7 @@ export function namespaceDefaults(
   let rivals = new Rivals(onError);
   return defineController({
     name: 'namespace-defaults',
+    component: 'service-account-controller',
     watches: [
       each(namespaceShape),
       relatedByName(serviceAccount, namespaceOf(ACCOUNT_NAME)),
@@ -38,15 +38,20 @@ export function namespaceDefaults(
     },
     async reconcile({ name }, tools) {
       const namespace = tools.get(namespaceShape, '', name);
-      if (namespace === undefined || isTerminating(namespace)) {
+      if (namespace === undefined || namespace.metadata.deletionTimestamp !== undefined) {
         rivals.forget(name);
         return;
       }
-      await unless(ensureAccount(tools, namespace), isNotFound);
-      if (rootCaPem === undefined) return;
-      const published = tools.get(configMap, name, ROOT_CA_NAME)?.data?.['ca.crt'] ?? '';
-      if (isRootCaFallback && hasIssuerOf(published, rootCaPem)) return;
-      await unless(ensureRootCa(tools, { namespace, rootCaPem, rivals }), isNotFound);
+      const publish = async (): Promise<void> => {
+        if (rootCaPem === undefined) return;
+        const published = tools.get(configMap, name, ROOT_CA_NAME)?.data?.['ca.crt'] ?? '';
+        if (isRootCaFallback && hasIssuerOf(published, rootCaPem)) return;
+        await ensureRootCa(tools.as('root-ca-cert-publisher'), { namespace, rootCaPem, rivals });
+      };
+      // Admission may reject one of the two.
+      await forEachBounded([() => ensureAccount(tools, namespace), publish], 1, (ensure) =>
+        unless(ensure(), (error) => isNotFound(error) || isLeavingNamespace(error)),
+      );
     },
   });
 }
@@ -61,8 +66,7 @@ async function ensureAccount(tools: Tools, namespace: Namespace): Promise<void> 
   const { name: home = '' } = namespace.metadata;
   if (tools.get(serviceAccount, home, ACCOUNT_NAME) !== undefined) return;
   const metadata = { name: ACCOUNT_NAME, namespace: home };
-  const options = { inActiveNamespace: namespace };
-  await unless(tools.create(serviceAccount, { metadata }, options), isAlreadyThere);
+  await unless(tools.create(serviceAccount, { metadata }), isAlreadyThere);
 }
 
 async function ensureRootCa(
@@ -75,8 +79,7 @@ async function ensureRootCa(
   if (found === undefined) {
     const annotations = { 'kubernetes.io/description': ROOT_CA_TEXT };
     const metadata = { name: ROOT_CA_NAME, namespace: home, annotations };
-    const options = { inActiveNamespace: namespace };
-    await unless(tools.create(configMap, { metadata, data }, options), isAlreadyThere);
+    await unless(tools.create(configMap, { metadata, data }), isAlreadyThere);
     return;
   }
   if (found.data?.['ca.crt'] === rootCaPem || rivals.mayKeep(home, found.data)) return;

@@ -12,12 +12,16 @@ import { ownershipOf } from './garbage-collection/ownership.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import { conditionsOf, type Obstacles, type Remains } from './namespace-conditions.ts';
 
+/** The component that empties namespaces. */
+export const NAMESPACE_CONTROLLER = 'namespace-controller';
 const FINALIZER = 'kubernetes';
 /**
  * How soon a namespace whose content waits for finalizers is checked again. The removal of its objects also triggers a
  * check.
  */
 const CONTENT_RETRY_MS = 1_000;
+/** The same after a failure, such as a policy that denies a deletion. Each attempt repeats all failed requests. */
+const FAILURE_RETRY_MS = 5_000;
 
 /**
  * Empties namespaces that are being deleted, including custom and aggregated resources. Reports the obstacles in their
@@ -29,6 +33,7 @@ export function namespaceDeletion(
 ): ControllerRecord {
   return defineController({
     name: 'namespace-deletion',
+    component: NAMESPACE_CONTROLLER,
     watches: [each(namespaceShape)],
     async reconcile({ name }, tools) {
       const namespace = tools.get(namespaceShape, '', name);
@@ -40,7 +45,7 @@ export function namespaceDeletion(
       const isHeld = left.length > 0 || stale.length > 0;
       // A namespace that is removed promptly needs no conditions.
       if (isHeld || (namespace.status.conditions ?? []).length > 0) await report(tools, namespace, { left, stale });
-      if (isHeld) tools.again(CONTENT_RETRY_MS);
+      if (isHeld) tools.again(left.some(({ error }) => error !== undefined) ? FAILURE_RETRY_MS : CONTENT_RETRY_MS);
       else await finalize(tools, namespace);
     },
   });

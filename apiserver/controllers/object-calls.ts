@@ -1,4 +1,3 @@
-import type { Namespace } from '../api/core/namespace.ts';
 import { applyPatch } from '../apply/apply-patch.ts';
 import { isNotFound, unless } from '../client/calls.ts';
 import type { ControllerRecord } from '../client/record.ts';
@@ -10,8 +9,7 @@ import { apiVersionOf, conform } from '../scheme/decode.ts';
 import { isArray, isObject, type Json, type KubeObject, setOwn } from '../scheme/json.ts';
 import { isSharedFieldSet } from '../scheme/shared-field-sets.ts';
 import type { ControllerServices } from './controller.ts';
-import { whileItStays } from './namespace-stays.ts';
-import { systemContext } from './system-context.ts';
+import type { RegistryOf } from './controller-registry.ts';
 
 export type ResourceName = Pick<ResourceDefinition, 'group' | 'version' | 'plural'>;
 
@@ -23,7 +21,7 @@ export interface ObjectName {
 
 /** The identity that a controller writes with. See `ControllerRecord`. */
 export interface Writer {
-  readonly component: ControllerRecord['component'];
+  readonly component: string;
   readonly fieldManager: ControllerRecord['fieldManager'];
 }
 
@@ -42,11 +40,11 @@ export interface ObjectCalls {
     readonly resource: ResourceName;
     readonly object: KubeObject;
     readonly writer: Writer;
-    readonly inActiveNamespace: Namespace | undefined;
     readonly isBrief?: boolean | undefined;
   }): Promise<KubeObject>;
   update(write: ObjectWrite, change: (draft: KubeObject) => void): Promise<KubeObject>;
   apply(write: ObjectWrite & { readonly patch: KubeObject; readonly manager: string }): Promise<KubeObject>;
+  bind(write: ObjectWrite & { readonly nodeName: string }): Promise<void>;
   /** Returns the resourceVersion of an object that stays until it is finalized, and undefined for one that is gone. */
   remove(
     write: ObjectWrite & Pick<DeleteOptions, 'gracePeriodSeconds' | 'propagationPolicy'>,
@@ -67,17 +65,14 @@ export function localCalls({
   registry,
   catalog,
   clock,
-}: Pick<ControllerServices, 'registry' | 'catalog' | 'clock'>): LocalCalls {
+  registryOf,
+}: Pick<ControllerServices, 'registry' | 'catalog' | 'clock'> & { readonly registryOf: RegistryOf }): LocalCalls {
   const find = ({ group, version, plural }: ResourceName): ResourceDefinition => {
     const definition = catalog.lookup(group, version, plural);
     if (definition === undefined) throw noSuchPath();
     return definition;
   };
-  const live: ObjectCalls['live'] = async ({ resource, namespace, name }) =>
-    unless(registry.get(find(resource), namespace, name), isNotFound);
-  const liveNamespace = (name: string): Promise<KubeObject | undefined> =>
-    live({ resource: { group: '', version: 'v1', plural: 'namespaces' }, namespace: '', name });
-  /** `normalized` is applied to the result of `change` if that is treated like a client's request. */
+  /** `normalized` is applied to the result of `change`. */
   const writeChange = async (
     write: ObjectWrite,
     change: (stored: KubeObject) => KubeObject,
@@ -85,34 +80,21 @@ export function localCalls({
     leavesSpec = false,
   ): Promise<KubeObject> => {
     const definition = find(write.resource);
-    const isClient = write.writer.component !== undefined;
-    // The registry takes over the effect of such an endpoint on the object, as its own work.
-    const isTakenOver = definition.subresources.some(
-      ({ name, type }) => name === write.subresource && type === 'action',
-    );
     const changed = (current: KubeObject | undefined): KubeObject => {
       const stored = intended(write, current);
-      return isClient && !isTakenOver ? normalized(change(stored), definition, stored) : change(stored);
+      return normalized(change(stored), definition, stored);
     };
-    const options = { ...optionsOf(write), ownsObject: isTakenOver || isClient, leavesSpec };
-    return (await registry.update(definition, write.namespace, write.name, changed, options)).object;
+    const options = { ...optionsOf(write), leavesSpec };
+    const own = registryOf(write.writer.component);
+    return (await own.update(definition, write.namespace, write.name, changed, options)).object;
   };
   return {
-    live,
-    async create({ resource, object, writer, inActiveNamespace }) {
+    live: async ({ resource, namespace, name }) => unless(registry.get(find(resource), namespace, name), isNotFound),
+    async create({ resource, object, writer }) {
       const definition = find(resource);
-      const full = typed(object, definition);
-      const isClient = writer.component !== undefined;
-      return registry.create(
-        definition,
-        object.metadata?.namespace ?? '',
-        isClient ? decoded(full, definition) : full,
-        {
-          ...(inActiveNamespace && { namespacePrecondition: whileItStays(liveNamespace, inActiveNamespace) }),
-          ...optionsOf({ writer }),
-          ownsObject: isClient,
-        },
-      );
+      const full = decoded(typed(object, definition), definition);
+      const { namespace = '' } = object.metadata ?? {};
+      return registryOf(writer.component).create(definition, namespace, full, optionsOf({ writer }));
     },
     update(write, change) {
       const changed = (draft: KubeObject): KubeObject => {
@@ -131,14 +113,21 @@ export function localCalls({
         const applier = { manager: write.manager, time: timestamp(clock.wallMs()), force: true };
         return decoded(applyPatch(kind, intended(write, current), typed(write.patch, definition), applier), definition);
       };
-      const options = { ...optionsOf(write), isApplied: true, ownsObject: true };
-      return (await registry.update(definition, write.namespace, write.name, applied, options)).object;
+      const options = { ...optionsOf(write), isApplied: true };
+      const own = registryOf(write.writer.component);
+      return (await own.update(definition, write.namespace, write.name, applied, options)).object;
+    },
+    async bind({ resource, namespace, name, uid = '', writer, nodeName }) {
+      const target = { kind: 'Node', name: nodeName };
+      await registryOf(writer.component).createSubresource(
+        { definition: find(resource), namespace, name, subresource: 'binding' },
+        { kind: 'Binding', apiVersion: 'v1', metadata: { name, namespace, uid }, target },
+      );
     },
     async remove({ resource, namespace, name, uid = '', writer, subresource: _, ...options }) {
-      const { object, gone } = await registry.delete(find(resource), namespace, name, {
+      const { object, gone } = await registryOf(writer.component).delete(find(resource), namespace, name, {
         ...options,
         preconditions: { uid },
-        ...optionsOf({ writer }),
       });
       return gone ? undefined : (object.metadata?.resourceVersion ?? '');
     },
@@ -158,12 +147,10 @@ function intended({ resource, name, uid }: ObjectWrite, current: KubeObject | un
 }
 
 function optionsOf({
-  writer: { component, fieldManager },
+  writer: { fieldManager },
   subresource,
 }: Pick<ObjectWrite, 'writer' | 'subresource'>): WriteOptions & { readonly subresource?: string } {
-  const endpoint = subresource === undefined ? {} : { subresource };
-  if (component !== undefined) return { ...endpoint, context: systemContext(component) };
-  return fieldManager === undefined ? endpoint : { ...endpoint, fieldManager };
+  return { ownsObject: true, ...(subresource && { subresource }), ...(fieldManager && { fieldManager }) };
 }
 
 /**

@@ -9,6 +9,7 @@ import { CONTROLLER_LIMITS } from './limits.ts';
 /** Fills ClusterRoles that have an aggregationRule with the rules of the roles it selects. Source: KCM clusterroleaggregation. */
 export const roleAggregation = defineController({
   name: 'role-aggregation',
+  component: 'clusterrole-aggregation-controller',
   watches: [together(clusterRole)],
   // A new cluster gets dozens of roles at the same time, so aggregate them together.
   gatherMs: CONTROLLER_LIMITS.rolesTogetherMs,

@@ -3,6 +3,7 @@ import { isConflict } from '../client/calls.ts';
 import type { ControllerRecord } from '../client/record.ts';
 import { type Key, keyText, type Source, textKey } from '../client/watches.ts';
 import type { Controller, ControllerServices } from './controller.ts';
+import type { RegistryOf } from './controller-registry.ts';
 import type { LocalCalls } from './object-calls.ts';
 import { WorkQueue } from './work-queue.ts';
 import { type RunnerServices, Workbench } from './workbench.ts';
@@ -10,7 +11,14 @@ import { type RunnerServices, Workbench } from './workbench.ts';
 /** The services of controllers on the serving thread. */
 export interface RecordServices extends ControllerServices, RunnerServices {
   readonly calls: LocalCalls;
+  readonly registryOf: RegistryOf;
 }
+
+/** Returns the services for a controller that uses the registry directly, which then writes as `component`. */
+export const servicesOf = (component: string, services: RecordServices): RecordServices => ({
+  ...services,
+  registry: services.registryOf(component),
+});
 
 /** Turns a record into a runnable controller. It stays idle if a kind that it watches is not served. */
 export function controllerOf(record: ControllerRecord, services: RunnerServices): Controller {

@@ -1,20 +1,21 @@
 import type { Scale } from '../api/autoscaling/scale.ts';
 import type { Scales, ScaleTarget } from '../client/api-client.ts';
-import { ApiError, notFound } from '../errors.ts';
+import { ApiError, noSuchPath, notFound } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { View } from '../registry/subresource.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import type { ControllerServices } from './controller.ts';
-import { systemContext } from './system-context.ts';
+import type { RecordServices } from './runner.ts';
 
 /** Reads and writes the `scale` subresource through the registry. */
-export function localScales({ registry, catalog }: ControllerServices): Scales {
+export function localScales({ registry, catalog, registryOf }: RecordServices): Scales {
   const find = ({ kind, apiVersion = 'v1' }: ScaleTarget) => {
     const [version = '', group = ''] = apiVersion.split('/').reverse();
     const definition = catalog.lookupKind(group, version, kind);
     const scale = definition?.subresources.find(({ name }) => name === 'scale');
     if (definition === undefined || scale?.type !== 'view')
       throw new ApiError(404, 'NotFound', `no matches for kind "${kind}" in group "${group}"`);
+    // The reference comes from an object in a namespace, and must not lead out of it.
+    if (definition.scope !== 'Namespaced') throw noSuchPath();
     return { definition, view: scale.view };
   };
   return {
@@ -24,10 +25,8 @@ export function localScales({ registry, catalog }: ControllerServices): Scales {
     },
     async write(namespace, reference, { replicas, component }) {
       const { definition, view } = find(reference);
-      await registry.update(definition, namespace, reference.name, change(definition, view, reference.name, replicas), {
-        subresource: 'scale',
-        context: systemContext(component),
-      });
+      const scaled = change(definition, view, reference.name, replicas);
+      await registryOf(component).update(definition, namespace, reference.name, scaled, { subresource: 'scale' });
     },
   };
 }

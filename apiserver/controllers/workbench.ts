@@ -1,13 +1,15 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { pod as podShape } from '../api/core/pod.ts';
 import { isConflict, isNotFound } from '../client/calls.ts';
 import type { Index, Stored } from '../client/informer.ts';
-import type { Brief, ControllerRecord, CreateOptions, EventFacts, EventSubject, New, Tools } from '../client/record.ts';
+import type { Brief, ControllerRecord, EventFacts, EventSubject, New, Tools } from '../client/record.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import type { ControllerServices } from './controller.ts';
 import type { EventRecorder } from './events.ts';
+import { API_SERVER } from './identities.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import type { ObjectCalls, ObjectWrite, Writer } from './object-calls.ts';
 import type { ObjectSource, SharedCache, SharedCaches } from './shared-cache.ts';
@@ -25,7 +27,7 @@ export class Workbench implements Tools {
   readonly #record: ControllerRecord;
   readonly #services: RunnerServices;
   /** The revision that each cache must reach. Infinity means the store's current one. */
-  readonly #written = new Map<ObjectSource, number>();
+  #written = new Map<ObjectSource, number>();
 
   constructor(record: ControllerRecord, services: RunnerServices, again: (delayMs: number) => void) {
     this.#record = record;
@@ -78,17 +80,12 @@ export class Workbench implements Tools {
     return (await this.#services.calls.live({ resource, namespace, name })) as T | undefined;
   }
 
-  async create<T extends Stored>(
-    shape: Shape<T>,
-    object: New<T>,
-    { inActiveNamespace, isBrief }: CreateOptions & Partial<Brief> = {},
-  ): Promise<T> {
+  async create<T extends Stored>(shape: Shape<T>, object: New<T>, { isBrief }: Partial<Brief> = {}): Promise<T> {
     const { resource } = this.#cache(shape);
     const call = {
       resource,
       object: object as unknown as KubeObject,
       writer: this.#writer,
-      inActiveNamespace,
       isBrief,
     };
     return this.#wrote(shape, await this.#services.calls.create(call));
@@ -129,8 +126,19 @@ export class Workbench implements Tools {
     }
   }
 
+  async bind(pod: Stored, nodeName: string): Promise<void> {
+    await this.#services.calls.bind({ ...this.#writeTo(podShape, pod), nodeName });
+    this.#expect(podShape, Number.POSITIVE_INFINITY);
+  }
+
+  as(component: string): Tools {
+    const other = new Workbench({ ...this.#record, component }, this.#services, this.again);
+    other.#written = this.#written;
+    return other;
+  }
+
   event(about: EventSubject, facts: EventFacts): void {
-    this.#services.events.record(about, this.#record.component ?? this.#record.name, facts);
+    this.#services.events.record(about, this.#writer.component, facts);
   }
 
   /** Waits until the caches contain the writes. */
@@ -145,7 +153,7 @@ export class Workbench implements Tools {
   }
 
   get #writer(): Writer {
-    const { component, fieldManager } = this.#record;
+    const { component = API_SERVER, fieldManager } = this.#record;
     return { component, fieldManager };
   }
 

@@ -1,5 +1,5 @@
+import { authorize } from '../authz/authorize.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
-import { authorize } from '../filters/authorization.ts';
 import type { Exchange } from '../filters/exchange.ts';
 import type { Route } from '../filters/route.ts';
 import { readComputed } from '../handlers/computed.ts';

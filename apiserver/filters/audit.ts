@@ -2,7 +2,6 @@ import { isIP } from 'node:net';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { AUDIT_LIMITS } from '../audit/limits.ts';
 import { type AuditRecord, microTime } from '../audit/record.ts';
-import { internalError } from '../errors.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import type { UserInfo } from '../request.ts';
@@ -37,9 +36,8 @@ export const auditedRequests =
     if (audit === undefined) return next(exchange);
     const record = audit.begin(factsOf(exchange, exchange.user));
     exchange.audit = record;
-    if (await record.reach('RequestReceived')) return next(exchange);
-    audit.metrics.rejected();
-    throw internalError('failed to store audit event');
+    await audit.receive(record);
+    return next(exchange);
   };
 
 async function recorded(record: AuditRecord, exchange: Exchange, reply: Reply): Promise<Reply> {

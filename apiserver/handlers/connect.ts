@@ -1,8 +1,8 @@
 import { badRequest } from '../errors.ts';
+import { clusterOf } from '../registry/cluster.ts';
 import type { Connect, ConnectRequest } from '../registry/subresource.ts';
 import { textAt } from '../scheme/json.ts';
 import { encodePath } from '../scheme/url-path.ts';
-import { clusterOf } from './cluster.ts';
 import { optionsOf, queryOf } from './connect-options.ts';
 import { passedOn, sendOn, textOf } from './forward.ts';
 import type { Reply } from './reply.ts';

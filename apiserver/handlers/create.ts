@@ -1,11 +1,11 @@
 import { forbidden, noSuchPath } from '../errors.ts';
+import { clusterOf } from '../registry/cluster.ts';
 import { groupResource, nameOf } from '../registry/object-meta.ts';
 import type { WriteOptions } from '../registry/registry.ts';
 import { applyAllDefaults } from '../registry/stored-form.ts';
 import { applyFieldValidation, decodeBody, type WantedKind } from '../scheme/decode.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import { clusterOf } from './cluster.ts';
 import { negotiateBody } from './negotiation.ts';
 import { objectReply, writeForms } from './object-reply.ts';
 import type { Reply } from './reply.ts';

@@ -29,6 +29,8 @@ export function collectorGuard(catalog: Catalog, registry: Registry): AdmissionP
   return {
     name: 'UndeletedOwners',
     async validate({ context, definition, namespace, name, object, oldObject }) {
+      // This server's own collector follows undeletes.
+      if (context.isInternal) return;
       if (!context.userAgent.endsWith(COLLECTOR) && !context.user.name.endsWith(COLLECTOR)) return;
       // It also deletes an object that is already terminating, to change the propagation policy.
       if (oldObject?.metadata?.deletionTimestamp !== undefined) return;

@@ -39,10 +39,9 @@ export async function createObject(
   dropRepeatedOwners(object, options.context, 'before admission');
   applyAllDefaults(definition, object, options);
   await recordManagers(parts, target, object, undefined);
-  const admitted = await admitMutation(parts, target, { operation: 'CREATE', object });
+  const precondition = await admitMutation(parts, target, { operation: 'CREATE', object });
   dropRepeatedOwners(object, options.context, 'after admission');
   if (!definition.stored) return answerUnstored(parts, target, object);
-  const precondition = admitted ?? options.namespacePrecondition;
   const prefix = metaOf(object).generateName ?? '';
   const created =
     nameOf(object) === '' && prefix !== ''

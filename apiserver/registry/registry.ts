@@ -1,9 +1,8 @@
 import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { ResourceCache } from '../cache/types.ts';
-import type { RequestContext, UserInfo } from '../request.ts';
+import type { RequestContext } from '../request.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import type { ResourceDefinition } from './definition.ts';
-import type { NamespacePrecondition } from './namespace-precondition.ts';
 import type { Subresource } from './subresource.ts';
 
 export interface WriteOptions {
@@ -14,8 +13,6 @@ export interface WriteOptions {
    * The client's request, which goes through admission. Absent: the server itself writes, and no admission plugin runs.
    */
   readonly context?: RequestContext;
-  /** The precondition for the server's own creates. Client requests get theirs from admission. */
-  readonly namespacePrecondition?: NamespacePrecondition;
   /** The registry may change the object that it is given, as no other code keeps it. Default: it changes a copy. */
   readonly ownsObject?: boolean;
   /** The `change` of an update neither modifies the spec that it is given nor builds another one from parts of it. */
@@ -73,6 +70,4 @@ export interface Registry {
   managedKind(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind;
 }
 
-/** The user for the server's own operations. */
-export const SYSTEM_USER: UserInfo = { name: 'system:apiserver', uid: '', groups: ['system:masters'], extra: {} };
 export type { JsonObject };

@@ -27,6 +27,7 @@ export function serviceAddresses(): ControllerRecord {
   };
   return defineController({
     name: 'simulated-load-balancers',
+    component: 'service-controller',
     watches: [
       related(serviceShape, (service, _, { now, before }) => {
         for (const { ip } of before?.status.loadBalancer.ingress ?? []) taken.delete(ip);
@@ -50,6 +51,7 @@ export function serviceAddresses(): ControllerRecord {
 /** Gives all Ingresses one simulated address, as a single ingress controller would. */
 export const ingressAddresses = defineController({
   name: 'simulated-ingresses',
+  component: 'simulated-ingresses',
   watches: [each(ingressShape)],
   async reconcile({ namespace, name }, tools) {
     const ingress = tools.get(ingressShape, namespace, name);

@@ -28,6 +28,7 @@ export function nodeHeartbeat(nodes: readonly SimulatedNode[]): ControllerRecord
   const crewOf = new Map(crews.flatMap((crew) => crew.nodes.map(({ name }) => [name, crew.name])));
   return defineController({
     name: 'simulated-nodes',
+    component: 'kubelet',
     fieldManager: 'kubelet',
     concurrency: NODE_LIMITS.crewsAtOnce,
     watches: [
@@ -87,7 +88,7 @@ async function keepAlive(tools: Tools, simulated: SimulatedNode, count: number):
   const nowMs = tools.clock.wallMs();
   const node =
     tools.get(nodeShape, '', simulated.name) ??
-    (await unless(tools.create(nodeShape, nodeObject(simulated, nowMs)), isAlreadyThere));
+    (await unless(tools.as('simulated-nodes').create(nodeShape, nodeObject(simulated, nowMs)), isAlreadyThere));
   // A powered-off node sends no heartbeats. Its annotation wakes this controller when it is powered on.
   if (node === undefined || node.metadata.annotations?.[POWER] === 'off') return;
   await unless(renew(tools, node, nowMs), isNotFound);
@@ -125,11 +126,7 @@ async function renew(tools: Tools, { metadata: { name = '', uid = '' } }: Node, 
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid }];
   const spec = { holderIdentity: name, leaseDurationSeconds: NODE_LIMITS.leaseSeconds, renewTime };
   await unless(
-    tools.create<Lease>(
-      leaseShape,
-      { metadata: { name, namespace: LEASES, ownerReferences }, spec },
-      { inActiveNamespace: home },
-    ),
+    tools.create<Lease>(leaseShape, { metadata: { name, namespace: LEASES, ownerReferences }, spec }),
     isAlreadyThere,
   );
 }

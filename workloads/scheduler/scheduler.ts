@@ -1,10 +1,8 @@
 import { namespace as namespaceShape } from '../../apiserver/api/core/namespace.ts';
 import { node as nodeShape } from '../../apiserver/api/core/node.ts';
-import { topologyOf } from '../../apiserver/api/core/node-labels.ts';
 import { persistentVolume as volumeShape } from '../../apiserver/api/core/persistent-volume.ts';
 import { persistentVolumeClaim as claimShape } from '../../apiserver/api/core/persistent-volume-claim.ts';
 import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
-import { setPodCondition } from '../../apiserver/api/core/pod-conditions.ts';
 import { type Service, service as serviceShape } from '../../apiserver/api/core/service.ts';
 import { podDisruptionBudget as budgetShape } from '../../apiserver/api/policy/pod-disruption-budget.ts';
 import { deviceClass } from '../../apiserver/api/resource/device-class.ts';
@@ -15,12 +13,13 @@ import { csiNode } from '../../apiserver/api/storage/csi-node.ts';
 import { csiStorageCapacity } from '../../apiserver/api/storage/csi-storage-capacity.ts';
 import { storageClass as classShape } from '../../apiserver/api/storage/storage-class.ts';
 import { volumeAttachment } from '../../apiserver/api/storage/volume-attachment.ts';
-import { isConflict, isNotFound, timestamp } from '../../apiserver/client/calls.ts';
+import { isConflict, isNotFound } from '../../apiserver/client/calls.ts';
 import type { Index, Stored } from '../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
 import { ifServed, type Key, keyText, related, type Watch } from '../../apiserver/client/watches.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { hasEnded } from '../controllers/core/pod-state.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 import { ClusterView, type NodeInfo } from './cluster-view.ts';
 import { CLAIM_ELSEWHERE, claimedDevices } from './devices/claims.ts';
@@ -30,7 +29,7 @@ import { onlyNodeOf } from './node-match.ts';
 import { SchedulingQueue } from './queue.ts';
 import { bestOf } from './scores.ts';
 import type { NamespaceLabels } from './topology.ts';
-import { awaitsNode, postpone, refuse, SCHEDULER } from './unschedulable.ts';
+import { awaitsNode, postpone, refuse, reportBindingFailure, SCHEDULER } from './unschedulable.ts';
 import { bindOn, claimedVolumes } from './volumes.ts';
 
 /**
@@ -204,25 +203,18 @@ async function bind(
   const { node, name: nodeName } = nodeInfo;
   // Count the capacity as used now, before the binding is stored.
   view.place(pod, nodeName);
-  const now = timestamp(tools.clock.wallMs());
-  const topology = topologyOf(node?.metadata.labels);
   try {
     if (devices.claims.length > 0 && node !== undefined) await reserveDevices(tools, devices, { pod, node });
-    await tools.update<Pod>(
-      podShape,
-      pod,
-      (draft) => {
-        if (!awaitsNode(draft)) return;
-        draft.spec.nodeName = nodeName;
-        if (topology.length > 0) draft.metadata.labels = { ...draft.metadata.labels, ...Object.fromEntries(topology) };
-        setPodCondition(draft.status, { type: 'PodScheduled', status: 'True' }, now);
-        delete draft.status.nominatedNodeName;
-      },
-      { subresource: 'binding', isBrief: true },
-    );
+    await tools.bind(pod, nodeName);
   } catch (error) {
     view.release(pod);
-    if (!isNotFound(error) && !isConflict(error)) throw error;
+    // Another scheduler may have bound the Pod, and the view has then seen that already.
+    const current = tools.get(podShape, pod.metadata.namespace ?? '', pod.metadata.name ?? '');
+    if (current?.spec.nodeName && !hasEnded(current)) view.place(current, current.spec.nodeName);
+    if (!isNotFound(error) && !isConflict(error)) {
+      await reportBindingFailure(tools, pod, error);
+      throw error;
+    }
     // The cause may be a claim, and then no change of the Pod triggers another attempt.
     return tools.again(WORKLOAD_LIMITS.waitingPodsMs);
   }

@@ -3,7 +3,7 @@ import { setPodCondition } from '../../apiserver/api/core/pod-conditions.ts';
 import { podDisruptionBudget as budgetShape } from '../../apiserver/api/policy/pod-disruption-budget.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
 import type { Tools } from '../../apiserver/client/record.ts';
-import { evictPod } from '../controllers/core/pod-control.ts';
+import { evictPod, messageOf } from '../controllers/core/pod-control.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
 import type { ClusterView, NodeInfo } from './cluster-view.ts';
 import type { PodRequirements, Refusal } from './filters.ts';
@@ -76,14 +76,31 @@ export async function postpone(
   tools.event(pod, { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', message });
 }
 
+/** Reports the first of a series of failed bindings. Each report changes the Pod, which causes an attempt at once. */
+export async function reportBindingFailure(tools: Tools, pod: Pod, error: unknown): Promise<void> {
+  const reason = 'SchedulerError';
+  if (podCondition(pod, 'PodScheduled')?.reason === reason) return;
+  const message = `running Bind plugin "DefaultBinder": ${messageOf(error)}`;
+  const mark = (draft: Pod): void => {
+    if (awaitsNode(draft)) markUnschedulable(tools, draft, message, reason);
+  };
+  await tools.update(podShape, pod, mark, { subresource: 'status' });
+  tools.event(pod, { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', message });
+}
+
 function isReported(pod: Pod, message: string): boolean {
   const condition = podCondition(pod, 'PodScheduled');
   return condition?.message === message && condition.observedGeneration === pod.metadata.generation;
 }
 
-function markUnschedulable({ clock }: Tools, { metadata, status }: Pod, message: string): void {
+function markUnschedulable(
+  { clock }: Tools,
+  { metadata, status }: Pod,
+  message: string,
+  reason = 'Unschedulable',
+): void {
   const observedGeneration = metadata.generation;
-  const condition = { type: 'PodScheduled', observedGeneration, status: 'False', reason: 'Unschedulable', message };
+  const condition = { type: 'PodScheduled', observedGeneration, status: 'False', reason, message };
   setPodCondition(status, condition, timestamp(clock.wallMs()));
 }
 

@@ -137,7 +137,6 @@ async function refusal(
   what: Pick<AccessAttributes, 'verb' | 'subresource' | 'namespace' | 'name'>,
   { authorizer }: Needs,
 ): Promise<string | undefined> {
-  if (context.isInternal) return undefined;
   const version = context.info.version;
   const place = { group: GROUP, version, resource: 'resourceclaims', path: '' };
   const attributes: AccessAttributes = { user: context.user, resourceRequest: true, ...place, ...what };

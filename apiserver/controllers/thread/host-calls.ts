@@ -1,4 +1,5 @@
 import type { ApiClient } from '../../client/api-client.ts';
+import { ApiError } from '../../errors.ts';
 import { assignOwn, type KubeObject } from '../../scheme/json.ts';
 import type { LocalCalls } from '../object-calls.ts';
 import type { Feeds } from './feeds.ts';
@@ -13,6 +14,7 @@ export function hostCalls(calls: LocalCalls, { client, feeds }: { client: ApiCli
     live: (call) => calls.live(call).then((object) => object && withoutManagers(object)),
     create: (call) => calls.create(call).then(call.isBrief ? brief : withoutManagers),
     apply: (call) => calls.apply(call).then(withoutManagers),
+    bind: (call) => calls.bind(call),
     remove: (call) => calls.remove(call),
     async edit(call) {
       try {
@@ -31,12 +33,11 @@ export function hostCalls(calls: LocalCalls, { client, feeds }: { client: ApiCli
 }
 
 /** The stored object is not the version that an edit was computed from. */
-class OtherVersion extends Error {
-  override readonly name = 'OtherVersion';
+class OtherVersion extends ApiError {
   readonly stored: KubeObject;
 
   constructor(stored: KubeObject) {
-    super('the object has changed');
+    super(409, 'Conflict', 'the object has changed');
     this.stored = stored;
   }
 }

@@ -15,6 +15,7 @@ export function remoteCalls(call: CallHost, mirrored: (object: ObjectName) => Ku
     live: (object) => call('live', object),
     create: (creation) => call('create', creation),
     apply: (write) => call('apply', write),
+    bind: (write) => call('bind', write),
     remove: (write) => call('remove', write),
     async update(write, change) {
       const cached = mirrored(write);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { impersonate } from '../../../apiserver/authn/impersonation.ts';
+import { attributesOf } from '../../../apiserver/authz/authorize.ts';
 import type { Authorizer } from '../../../apiserver/authz/authorizer.ts';
 import { alwaysDeny } from '../../../apiserver/authz/modes.ts';
 import { ruleOf } from '../../../apiserver/authz/policy/rule.ts';
 import { ruleAllows } from '../../../apiserver/authz/rules.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
-import { attributesOf } from '../../../apiserver/filters/authorization.ts';
 import { parseRequest } from '../../../apiserver/filters/request-info.ts';
 import type { UserInfo } from '../../../apiserver/request.ts';
 

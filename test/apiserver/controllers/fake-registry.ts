@@ -1,6 +1,8 @@
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import type { ManagedKind } from '../../../apiserver/apply/managed-kind.ts';
+import { alwaysAllow } from '../../../apiserver/authz/modes.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../../apiserver/cache/types.ts';
+import { controllerRegistries, type RegistryOf } from '../../../apiserver/controllers/controller-registry.ts';
 import { EventRecorder } from '../../../apiserver/controllers/events.ts';
 import { type LocalCalls, localCalls } from '../../../apiserver/controllers/object-calls.ts';
 import { localCaches, type SharedCaches } from '../../../apiserver/controllers/shared-cache.ts';
@@ -10,6 +12,7 @@ import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
 import { managedKind } from '../../../apiserver/registry/managed-fields.ts';
 import type { DeleteOptions, Registry, WriteOptions } from '../../../apiserver/registry/registry.ts';
+import type { StoreRegistry } from '../../../apiserver/registry/store-registry.ts';
 import type { Subresource } from '../../../apiserver/registry/subresource.ts';
 import { applySchemaDefaults } from '../../../apiserver/scheme/decode.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
@@ -127,6 +130,18 @@ export class FakeRegistry implements Registry {
     return cache;
   }
 
+  async createSubresource(
+    ...[{ definition, namespace, name }, action, body, options]: Parameters<StoreRegistry['createSubresource']>
+  ): Promise<KubeObject> {
+    const parent = await this.get(definition, namespace, name);
+    return action.create(body, parent, {
+      ...options,
+      dryRun: false,
+      changeParent: async (change) =>
+        void (await this.update(definition, namespace, name, (current = parent) => change(current))),
+    });
+  }
+
   managedKind(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind {
     return managedKind(definition, subresource, () => undefined);
   }
@@ -204,6 +219,7 @@ export function fakeCluster(): {
   readonly clock: Clock;
   readonly random: Random;
   readonly caches: SharedCaches;
+  readonly registryOf: RegistryOf;
   readonly calls: LocalCalls;
   readonly events: EventRecorder;
   definition(group: string, plural: string): ResourceDefinition;
@@ -212,15 +228,25 @@ export function fakeCluster(): {
   catalog.replace([], builtInResources({ ...echoServices, customResourceDefinitions: crdStrategy }));
   const errors: string[] = [];
   const registry = new FakeRegistry();
-  return {
+  const [clock, random] = [machineClock, seededRandom()];
+  const registryOf = controllerRegistries({
     registry,
     catalog,
+    clock,
+    random,
+    authorizer: alwaysAllow,
+    audit: undefined,
+  });
+  return {
+    registry,
+    registryOf,
+    catalog,
     caches: localCaches(registry, catalog),
-    calls: localCalls({ registry, catalog, clock: machineClock }),
-    events: new EventRecorder(registry, catalog, machineClock),
+    calls: localCalls({ registry, registryOf, catalog, clock }),
+    events: new EventRecorder(registryOf, catalog, clock),
     errors,
-    clock: machineClock,
-    random: seededRandom(),
+    clock,
+    random,
     onError: (what, error) => errors.push(`${what}: ${String(error)}`),
     definition: (group, plural) => {
       const found = catalog.lookup(group, 'v1', plural);

@@ -49,7 +49,7 @@ describe('controllers on another thread', () => {
       const crash = (): void => thread.exit(new Error('crashed'));
       const reconcile = async (_: unknown, tools: Tools): Promise<void> => void runs.push({ client, tools, crash });
       const watches = [prepared(atStart, namespace, () => void preparations++)];
-      return [{ record: defineController({ name: 'probe', component: 'probe', watches, reconcile }) }];
+      return [{ record: defineController({ name: 'probe', watches, reconcile }) }];
     };
     const thread = sharedThread({ controllers });
     return thread;
@@ -86,7 +86,7 @@ describe('controllers on another thread', () => {
     const { body } = await server.send('GET', `${MAPS}/count`);
     assert.deepEqual([body.data, body.binaryData], [{ n: '6' }, undefined]);
     const managers = body.metadata.managedFields.map(({ manager }: { manager: string }) => manager);
-    assert.deepEqual(managers.sort(), ['author', 'kube-controller-manager']);
+    assert.deepEqual(managers.sort(), ['author', 'kube-apiserver']);
   });
 
   it('get only the version of a brief write, also after a conflict', async () => {

@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
+import { admissionChain } from '../../../apiserver/admission/chain.ts';
+import type { AdmissionRequest } from '../../../apiserver/admission/plugin.ts';
 import { configMaps } from '../../../apiserver/api/core/config-map.ts';
 import { namespaces } from '../../../apiserver/api/core/namespace.ts';
+import { alwaysAllow } from '../../../apiserver/authz/modes.ts';
+import { controllerRegistries } from '../../../apiserver/controllers/controller-registry.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import { namespacePrecondition } from '../../../apiserver/registry/namespace-precondition.ts';
 import { type KubeObject, textAt } from '../../../apiserver/scheme/json.ts';
+import { Prng } from '../../../base/prng.ts';
+import { machineClock } from '../../../cli/run/machine.ts';
 import { makeRegistry } from '../kit/api.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 
@@ -17,15 +23,15 @@ describe('a create is bound to its namespace as it was seen', { timeout: 20_000 
 
   beforeEach(async () => {
     kv = new MemoryKv();
-    made = makeRegistry(kv);
+    made = makeRegistry(kv, admissionChain([{ name: 'Stale', mutate: requireSeen }]));
     looks = 0;
     const object = { kind: 'Namespace', apiVersion: 'v1', metadata: { name: 'ns' } };
     seen = await made.registry.create(namespaces, '', object);
   });
   afterEach(() => made.caches.close());
 
-  const createStale = (name: string): Promise<KubeObject> => {
-    const precondition = namespacePrecondition(seen, {
+  async function requireSeen(request: AdmissionRequest): Promise<void> {
+    request.namespacePrecondition = namespacePrecondition(seen, {
       check: (namespace) => {
         if (textAt(namespace, 'status', 'phase') === 'Terminating')
           throw new ApiError(403, 'Forbidden', 'it is being terminated');
@@ -35,8 +41,11 @@ describe('a create is bound to its namespace as it was seen', { timeout: 20_000 
         return made.registry.get(namespaces, '', 'ns');
       },
     });
+  }
+  const createStale = (name: string): Promise<KubeObject> => {
     const object = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { name } };
-    return made.registry.create(configMaps, 'ns', object, { namespacePrecondition: precondition });
+    const parts = { ...made, authorizer: alwaysAllow, audit: undefined, clock: machineClock, random: new Prng(1) };
+    return controllerRegistries(parts)('test').create(configMaps, 'ns', object);
   };
   const isStored = (name: string): boolean => kv.value(`/registry/configmaps/ns/${name}`) !== undefined;
 

@@ -124,3 +124,37 @@ spec: {replicas: 2, selector: {app: few}, template: ${template('few')}}
     kinds: ['quota', 'deployments'],
   },
 ];
+
+/** Gives work to the controllers that the scenarios leave idle. */
+export const OTHER_WORK: Scenario = {
+  name: 'Other work',
+  steps: [
+    ['create', 'deployment', 'scaled', '--image=x'],
+    ['autoscale', 'deployment', 'scaled', '--min=2', '--max=2'],
+    ['create', 'clusterrole', 'berths', '--verb=get', '--resource=nodes'],
+    ['label', 'clusterrole', 'berths', 'rbac.authorization.k8s.io/aggregate-to-view=true'],
+    job('brief', 'completions: 0, ttlSecondsAfterFinished: 0'),
+    `
+---
+{apiVersion: v1, kind: Service, metadata: {name: outside}, spec: {ports: [{port: 80}]}}
+---
+{apiVersion: v1, kind: Endpoints, metadata: {name: outside}, subsets: [{addresses: [{ip: 192.0.2.1}], ports: [{port: 80}]}]}
+---
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/service-account-token
+metadata: {name: token, annotations: {kubernetes.io/service-account.name: default}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: scratch}
+spec:
+  containers: [{name: main, image: x}]
+  volumes:
+    - name: data
+      ephemeral: {volumeClaimTemplate: {spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}
+`,
+    ['taint', 'node', 'node-1', 'closed:NoExecute'],
+  ],
+  kinds: [],
+};

@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import type { Webhook } from '../../apiserver/kit/webhook.ts';
 import { Cluster, client, Kubectl, temporaryFolder, useControllerThread } from '../../kit/cluster.ts';
 import { eventually, type Running } from '../../kit/process.ts';
-import { SCENARIOS, type Scenario } from './compared-scenarios.ts';
+import { OTHER_WORK, SCENARIOS, type Scenario } from './compared-scenarios.ts';
 import { leaderOf, SKIP, startControllerManager, startScheduler } from './kit.ts';
+import { EXPECTED_WRITES, recordWrites, writesOf } from './recorded-writes.ts';
 
 useControllerThread();
 
@@ -17,6 +19,7 @@ describe('workloads with our own controllers and with the real ones', { skip: SK
   let folder: { readonly path: string; remove(): Promise<void> };
   const clusters: Cluster[] = [];
   const programs: Running[] = [];
+  const recorders: Webhook[] = [];
   const sides: Record<'own' | 'real', Kubectl | undefined> = { own: undefined, real: undefined };
 
   before(async () => {
@@ -36,10 +39,12 @@ describe('workloads with our own controllers and with the real ones', { skip: SK
     programs.push(await startScheduler(real, join(folder.path, 'scheduler'), options));
     for (const lease of ['kube-controller-manager', 'kube-scheduler'] as const)
       await leaderOf(sides.real as Kubectl, lease);
+    for (const kubectl of [sides.own, sides.real]) recorders.push(await recordWrites(kubectl as Kubectl));
   });
   after(async () => {
     await Promise.all(programs.map((program) => program.stop('SIGKILL')));
     await Promise.all(clusters.map((cluster) => cluster.stop()));
+    await Promise.all(recorders.map((recorder) => recorder.close()));
     await folder?.remove();
   });
 
@@ -58,6 +63,19 @@ describe('workloads with our own controllers and with the real ones', { skip: SK
         throw error;
       });
     });
+
+  it('A webhook sees the same users make the writes', async (t) => {
+    await Promise.all([play(sides.own, OTHER_WORK), play(sides.real, OTHER_WORK)]);
+    const missing = (): string[][] =>
+      recorders.map(writesOf).map((seen) => EXPECTED_WRITES.filter((write) => !seen.has(write)));
+    const options = { timeoutMs: 30_000, everyMs: 500, about: () => JSON.stringify(missing()) };
+    await eventually('both webhooks have seen all writes', () => missing().flat().length === 0 || undefined, options);
+    const [own = [], real = []] = recorders.map((recorder) => [...writesOf(recorder)].sort());
+    // Races decide some writes, such as which controller deletes an object first.
+    t.diagnostic(`both: ${own.filter((write) => real.includes(write)).length}`);
+    t.diagnostic(`only ours: ${own.filter((write) => !real.includes(write))}`);
+    t.diagnostic(`only the real ones: ${real.filter((write) => !own.includes(write))}`);
+  });
 });
 
 /** Runs a scenario and returns a function that reads its state. */

@@ -21,7 +21,7 @@ async function start(t: TestContext, groups: readonly Group[]) {
       const status = statusOf(i < ready ? 'True' : 'Unknown');
       await registry.create(nodes, '', { kind: 'Node', apiVersion: 'v1', metadata, spec: {}, status });
     }
-  const events = new EventRecorder(registry, catalog, clock);
+  const events = new EventRecorder(cluster.registryOf, catalog, clock);
   t.after(await controllerOf(nodeEvictionController(), { ...cluster, events, clock }).start());
   return {
     setReady: (name: string, status: string) =>

@@ -25,7 +25,7 @@ describe('a node that is silent', () => {
     const cluster = fakeCluster();
     const { registry, catalog } = cluster;
     const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));
-    const events = new EventRecorder(registry, catalog, clock);
+    const events = new EventRecorder(cluster.registryOf, catalog, clock);
     const services = {
       ...cluster,
       caches: localCaches(registry, catalog),
@@ -95,7 +95,7 @@ describe('a new node', () => {
     const cluster = fakeCluster();
     const { registry } = cluster;
     const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));
-    const events = new EventRecorder(registry, cluster.catalog, clock);
+    const events = new EventRecorder(cluster.registryOf, cluster.catalog, clock);
     const nodes = cluster.definition('', 'nodes');
     const add = (name: string): Promise<unknown> =>
       registry.create(nodes, '', { kind: 'Node', apiVersion: 'v1', metadata: { name, labels }, spec: {}, status: {} });

@@ -3,7 +3,7 @@ import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
 import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { selects } from '../../../apiserver/api/meta/label-selector.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import { forEachBounded, isLeavingNamespace, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import type { Stored } from '../../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { each, ownedBy } from '../../../apiserver/client/watches.ts';
@@ -12,7 +12,7 @@ import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
 import { podsToDelete } from '../core/deletion-order.ts';
-import { createPod, deletePod, isLeavingNamespace, messageOf, podOf, slowStart } from '../core/pod-control.ts';
+import { createPod, deletePod, messageOf, podOf, slowStart } from '../core/pod-control.ts';
 import { isActive, isAvailable, isReady, isTerminating, untilAvailableMs } from '../core/pod-state.ts';
 
 /** The fields that ReplicaSets and ReplicationControllers have in common. */

@@ -1,13 +1,13 @@
 import { type CronJob, type CronJobStatus, cronJob as cronJobShape } from '../../../apiserver/api/batch/cron-job.ts';
 import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { isAlreadyThere, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import { isAlreadyThere, isLeavingNamespace, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { each, ownedBy } from '../../../apiserver/client/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { controllerReference } from '../claim.ts';
-import { isLeavingNamespace, messageOf } from '../core/pod-control.ts';
+import { messageOf } from '../core/pod-control.ts';
 import { isFinished } from './job-end.ts';
 import { type Schedule, scheduleOf, timestampIn } from './schedule.ts';
 

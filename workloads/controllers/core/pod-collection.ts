@@ -29,6 +29,7 @@ export async function failAndRemove(tools: Tools, pod: Pod, why?: Disruption): P
     draft.status.observedGeneration = draft.metadata.generation;
     if (why !== undefined) markDisrupted(draft, why, timestamp(tools.clock.wallMs()));
   };
-  if (!hasEnded(pod)) await unless(tools.update(podShape, pod, fail, { subresource: 'status' }), isNotFound);
-  await tools.remove(podShape, pod, { gracePeriodSeconds: 0 });
+  const collector = tools.as('pod-garbage-collector');
+  if (!hasEnded(pod)) await unless(collector.update(podShape, pod, fail, { subresource: 'status' }), isNotFound);
+  await collector.remove(podShape, pod, { gracePeriodSeconds: 0 });
 }

@@ -1,10 +1,9 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
 import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
-import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import { forEachBounded, isLeavingNamespace, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import type { Stored } from '../../../apiserver/client/informer.ts';
 import type { New, Tools } from '../../../apiserver/client/record.ts';
-import { ApiError } from '../../../apiserver/errors.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
@@ -88,9 +87,5 @@ export async function slowStart<T>(items: readonly T[], work: (item: T) => Promi
   for (let done = 0, size = 1; done < items.length; done += size, size *= 2)
     await forEachBounded(items.slice(done, done + size), WORKLOAD_LIMITS.podConcurrency, work);
 }
-
-/** Reports whether a creation failed because its namespace is being deleted, which ends the owner soon. */
-export const isLeavingNamespace = (error: unknown): boolean =>
-  error instanceof ApiError && error.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true;
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -12,11 +12,10 @@ import {
 } from '../../../apiserver/api/discovery/endpoint-slice.ts';
 import { formatIp, type IpFamily, parseIp } from '../../../apiserver/api/meta/ip.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { unless } from '../../../apiserver/client/calls.ts';
+import { isLeavingNamespace, unless } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { keyOf, related } from '../../../apiserver/client/watches.ts';
 import { controllerReference } from '../claim.ts';
-import { isLeavingNamespace } from '../core/pod-control.ts';
 import { MANAGED_BY, SERVICE } from './endpoint-slices.ts';
 import { repackSubsets } from './repack-subsets.ts';
 import { TRIGGER_TIME } from './trigger-times.ts';

@@ -1,14 +1,21 @@
+import type { Clock } from '../../io/interfaces.ts';
 import { notFound } from '../errors.ts';
-import type { ResourceDefinition } from '../registry/definition.ts';
-import { metaOf, timestamp } from '../registry/object-meta.ts';
-import type { DeleteOptions } from '../registry/registry.ts';
-import type { Cluster } from '../registry/subresource.ts';
-import type { HandlerDeps } from './resource-call.ts';
+import type { Catalog } from './catalog.ts';
+import type { ResourceDefinition } from './definition.ts';
+import { metaOf, timestamp } from './object-meta.ts';
+import type { DeleteOptions, Registry } from './registry.ts';
+import type { Cluster } from './subresource.ts';
 
 type Resource = Parameters<Cluster['read']>[0];
 
+interface Parts {
+  readonly catalog: Catalog;
+  readonly registry: Registry;
+  readonly clock: Clock;
+}
+
 /** Returns the view of the cluster that subresources use. */
-export function clusterOf({ catalog, registry, clock }: Pick<HandlerDeps, 'catalog' | 'registry' | 'clock'>): Cluster {
+export function clusterOf({ catalog, registry, clock }: Parts): Cluster {
   const definitionOf = (resource: Resource): ResourceDefinition => {
     const found = catalog.lookup(resource.group, resource.version, resource.plural);
     if (found === undefined) throw notFound({ group: resource.group, resource: resource.plural }, '');
