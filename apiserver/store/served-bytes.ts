@@ -1,3 +1,4 @@
+import { writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { rawPathsOf, writeWithRawTexts } from '../scheme/raw-extension.ts';
 import { writeWithFieldSets } from '../scheme/shared-field-sets.ts';
@@ -29,7 +30,11 @@ export function encodeServed(object: KubeObject): Buffer {
 
 function encode(object: JsonObject): Buffer {
   const paths = rawPathsOf(object);
-  return Buffer.from(paths === undefined ? writeWithFieldSets(object) : writeWithRawTexts(object, paths));
+  const text = paths === undefined ? writeWithFieldSets(object) : writeWithRawTexts(object, paths);
+  if (!/^\d/.test(Object.keys(object)[0] ?? '')) return Buffer.from(text);
+  // JavaScript puts the keys that are integers first, and a custom object may have some.
+  const { kind, apiVersion, metadata, ...rest } = object;
+  return Buffer.from(`${writeJson({ kind, apiVersion, metadata }).slice(0, -1)},${writeJson(rest).slice(1)}`);
 }
 
 /** Converts stored bytes to served bytes. */

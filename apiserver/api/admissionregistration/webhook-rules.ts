@@ -165,8 +165,10 @@ function urlProblem(text: string, host: string): string | undefined {
     return 'first path segment in URL cannot contain colon';
   const port = /^(?:\[[^\]]*\]|[^:]*):(.*)$/.exec(host)?.[1];
   if (port !== undefined && !/^\d*$/.test(port)) return `invalid port ${JSON.stringify(`:${port}`)} after host`;
-  if (/[ <>"]/.test(host)) return `invalid character ${JSON.stringify(/[ <>"]/.exec(host)?.[0])} in host name`;
-  const broken = /%(?![0-9A-Fa-f]{2}).{0,2}/.exec(text)?.[0];
+  // The client's URL() would end the host at a backslash and decode escapes in it, and so call another host.
+  const [odd] = /[ <>"\\^`{|}]/.exec(host) ?? [];
+  if (odd !== undefined) return `invalid character ${JSON.stringify(odd)} in host name`;
+  const broken = (/%(?!25)[0-7][0-9A-Fa-f]/.exec(host) ?? /%(?![0-9A-Fa-f]{2}).{0,2}/.exec(text))?.[0];
   return broken === undefined ? undefined : `invalid URL escape ${JSON.stringify(broken)}`;
 }
 

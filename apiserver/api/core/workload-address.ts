@@ -38,7 +38,7 @@ export function proxiedPath({ path, query }: Pick<ConnectRequest, 'path' | 'quer
  * Go's net.IP IsGlobalUnicast.
  */
 export function isGlobalUnicast(ip: string): boolean {
-  if (isIP(ip) === 0) return false;
+  if (isIP(ip) === 0 || ip.includes('%')) return false;
   if (isIPv4(ip)) {
     const [first = 0, second = 0] = ip.split('.').map(Number);
     const isMulticast = first >= 224 && first < 240;
