@@ -33,8 +33,8 @@ export interface Informer<T extends Stored> {
   get(namespace: string, name: string): T | undefined;
   /** Returns the objects of one namespace or of all, ordered by namespace and name. */
   list(namespace?: string): readonly T[];
-  /** Returns the objects whose controlling owner has this uid. */
-  controlledBy(uid: string): readonly T[];
+  /** Returns the objects in the namespace of `owner` that it controls. */
+  controlledBy(owner: Stored): readonly T[];
   /** Returns the objects for which `index` returns `value`. */
   indexed(index: Index<T>, value: string): readonly T[];
   /** Calls `listener` after each change has been applied. Returns a function that unsubscribes. */

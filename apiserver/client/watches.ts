@@ -198,5 +198,5 @@ export function ownedBy<O extends Stored, D extends Stored>(
     return candidates.filter((one) => selects(selectorOf(one), metadata.labels)).map(keyOf);
   });
   // The first lookup builds the index.
-  return prepared(changes, dependent, (dependents) => void dependents.controlledBy(''));
+  return prepared(changes, dependent, (dependents) => void dependents.controlledBy({ metadata: {} }));
 }

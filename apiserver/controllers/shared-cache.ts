@@ -32,10 +32,19 @@ export class SharedCache<T extends Stored> implements Informer<T> {
           if (type !== 'DELETED') join(groups, index(as<T>(object)), object);
         }
       if (this.#listeners.size === 0) return;
+      // A controller that fails on one object must not cost it or the others any later change.
+      const failures: unknown[] = [];
       for (const { type, object, previous } of events) {
         const change = { now: type === 'DELETED' ? undefined : as<T>(object), before: previous && as<T>(previous) };
-        for (const listener of this.#listeners) listener(change);
+        for (const listener of this.#listeners) {
+          try {
+            listener(change);
+          } catch (error) {
+            failures.push(error);
+          }
+        }
       }
+      if (failures.length > 0) throw failures[0];
     });
   }
 
@@ -49,14 +58,13 @@ export class SharedCache<T extends Stored> implements Informer<T> {
     return this.cache.listReadable(namespace).map((object) => as<T>(object));
   }
 
-  /** Returns the objects whose controlling owner has this uid. */
-  controlledBy(uid: string): readonly T[] {
-    return this.indexed(byController, uid);
+  controlledBy({ metadata: { namespace = '', uid = '' } }: Stored): readonly T[] {
+    return this.indexed(byController, `${namespace}/${uid}`);
   }
 
   /** Returns the objects of a namespace that no controller owns. */
   orphans(namespace: string): readonly T[] {
-    return this.indexed(byController, orphansIn(namespace));
+    return this.indexed(byController, namespace);
   }
 
   indexed(index: Index<T>, value: string): readonly T[] {
@@ -92,11 +100,11 @@ function leave(groups: Map<string, Set<EncodedObject>>, value: string | undefine
 /** Built-in kinds are decoded by their shape before they are stored, so the cast is safe. */
 const as = <T>(object: EncodedObject): T => object.object() as unknown as T;
 
-/** No uid contains a slash. */
-const orphansIn = (namespace: string): string => `${namespace}/`;
-
-const byController: Index<Stored> = ({ metadata: { ownerReferences, namespace = '' } }) =>
-  ownerReferences?.find(({ controller }) => controller === true)?.uid ?? orphansIn(namespace);
+/** An object's author chooses the uid in a reference freely, so it counts only within the object's namespace. */
+const byController: Index<Stored> = ({ metadata: { ownerReferences, namespace = '' } }) => {
+  const owner = ownerReferences?.find(({ controller }) => controller === true);
+  return owner === undefined ? namespace : `${namespace}/${owner.uid}`;
+};
 
 /** Returns the objects of a kind, or undefined if it is not served. */
 type OpenKind = (

@@ -53,7 +53,7 @@ export class Workbench implements Tools {
   }
 
   controlledBy<T extends Stored>(shape: Shape<T>, owner: Stored): readonly T[] {
-    return this.#complete(shape, owner.metadata.namespace).controlledBy(owner.metadata.uid ?? '');
+    return this.#complete(shape, owner.metadata.namespace).controlledBy(owner);
   }
 
   indexed<T extends Stored>(shape: Shape<T>, index: Index<T>, value: string): readonly T[] {

@@ -6,9 +6,9 @@ import { makeRegistry } from '../kit/api.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 
 /** A stored object that the owner with this uid controls; '': that no owner does. */
-function stored(name: string, uid: string): Buffer {
+function stored(name: string, uid: string, namespace = 'ns'): Buffer {
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid, controller: true };
-  const metadata = { name, namespace: 'ns', ...(uid !== '' && { ownerReferences: [owner] }) };
+  const metadata = { name, namespace, ...(uid !== '' && { ownerReferences: [owner] }) };
   return Buffer.from(JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata }));
 }
 
@@ -26,7 +26,7 @@ it('knows the owners of objects that were there before it, also when its cache w
     if (isFilledFirst) await cache.ready();
     const shared = new SharedCache(configMaps, cache);
     const owned = (uid: string): readonly (string | undefined)[] =>
-      shared.controlledBy(uid).map(({ metadata }) => metadata.name);
+      shared.controlledBy({ metadata: { namespace: 'ns', uid } }).map(({ metadata }) => metadata.name);
     await cache.ready();
     assert.deepEqual(owned('u1'), ['old']);
     assert.equal(shared.orphans('ns').length, 1);
@@ -36,4 +36,30 @@ it('knows the owners of objects that were there before it, also when its cache w
     assert.deepEqual([owned('u1'), owned('u2')], [['new'], ['old']]);
     caches.close();
   }
+});
+
+it('keeps the objects of another namespace away from owners, whatever uid they name', async (t) => {
+  const kv = new MemoryKv();
+  for (const [i, uid] of ['u1', 'ns', 'ns/', 'ns/u1'].entries())
+    kv.put1(`/registry/configmaps/other/m${i}`, stored(`m${i}`, uid, 'other'));
+  const { registry, caches } = makeRegistry(kv);
+  t.after(() => caches.close());
+  const shared = new SharedCache(configMaps, registry.cache(configMaps));
+  await shared.cache.ready();
+  assert.equal(shared.list().length, 4);
+  assert.deepEqual([shared.controlledBy({ metadata: { namespace: 'ns', uid: 'u1' } }), shared.orphans('ns')], [[], []]);
+});
+
+it('notifies the other listeners when one fails', async (t) => {
+  const kv = new MemoryKv();
+  const { registry, caches } = makeRegistry(kv);
+  t.after(() => caches.close());
+  const shared = new SharedCache(configMaps, registry.cache(configMaps));
+  await shared.cache.ready();
+  const seen: unknown[] = [];
+  shared.listen(() => assert.fail('a faulty controller'));
+  shared.listen(({ now }) => seen.push(now?.metadata.name));
+  for (const name of ['a', 'b']) kv.put1(key(name), stored(name, ''));
+  await shared.cache.waitFresh();
+  assert.deepEqual(seen, ['a', 'b']);
 });

@@ -91,7 +91,7 @@ async function manage<T extends Replicated>(
 function relatedPods<T extends Replicated>(tools: Tools, shape: Shape<T>, set: T): readonly Pod[] {
   const owner = set.metadata.ownerReferences?.find(({ controller }) => controller === true);
   if (owner === undefined) return tools.controlledBy(pod, set);
-  const siblings = tools.controlledBy(shape, { metadata: { uid: owner.uid } });
+  const siblings = tools.controlledBy(shape, { metadata: { ...set.metadata, uid: owner.uid } });
   return siblings.flatMap((sibling) => tools.controlledBy(pod, sibling));
 }
 

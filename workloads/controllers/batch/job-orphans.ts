@@ -16,7 +16,7 @@ export const jobOrphansController = defineController({
       isAbandoned(pod, (namespace, name) => caches.of(jobShape)?.get(namespace, name)) ? [keyOf(pod)] : [],
     ),
     related(jobShape, ({ metadata }, caches, { now }) =>
-      now === undefined ? (caches.of(podShape)?.controlledBy(metadata.uid ?? '') ?? []).map(keyOf) : [],
+      now === undefined ? (caches.of(podShape)?.controlledBy({ metadata }) ?? []).map(keyOf) : [],
     ),
   ],
   async reconcile({ namespace, name }, tools) {
