@@ -21,7 +21,7 @@ export interface Cluster extends AsyncDisposable, Disposable {
   readonly etcdEndpoints: readonly string[];
   /** The certificate of the CA that signed the servers' certificates, as PEM. */
   readonly ca: string;
-  /** Writes a kubeconfig for another user, who authenticates with a client certificate, and returns its path. */
+  /** Writes a new kubeconfig for another user, who authenticates with a client certificate, and returns its path. */
   kubeconfigOf(user: ClusterUser): Promise<string>;
   /**
    * Applies manifests on the server: YAML or JSON text, or objects. When it resolves, every running API server serves

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -185,7 +186,8 @@ class EmbeddedCluster implements Cluster {
   async kubeconfigOf({ name, groups = [] }: ClusterUser): Promise<string> {
     const pki = this.#running();
     const client = issueClient(pki.ca, { commonName: name, organizations: groups }, Date.now());
-    const path = join(this.#directory.path, `kubeconfig-${encodeURIComponent(name)}`);
+    // The name only helps a reader: a file that was handed out, even by an earlier run, keeps its identity.
+    const path = join(this.#directory.path, `kubeconfig-${name.slice(0, 64).replace(/\W/g, '-')}-${randomUUID()}`);
     await writeKubeconfig(path, this.balancerUrl, pki.ca.certificatePem, client);
     return path;
   }

@@ -148,6 +148,18 @@ test('manifests of a folder are applied in an order that works, however their fi
   await assert.rejects(cluster.apply('just text'), /a manifest must be an object, not string/);
 });
 
+test('each kubeconfig of a user is a new file that keeps its identity', TIMEOUT, async (t) => {
+  const cluster = await started(t, { nodes: 0 });
+  const names = ['ada', 'ada', 'Ada', 'a/b', 'a:b', '/../kubeconfig', 'é'.repeat(60)];
+  const files = await Promise.all(names.map((name, i) => cluster.kubeconfigOf({ name, groups: [`crew-${i}`] })));
+  await cluster.kubeconfigOf({ name: 'ada', groups: ['system:masters'] });
+  assert.equal(new Set([cluster.kubeconfig, ...files].map((file) => file.toLowerCase())).size, names.length + 1);
+  for (const [i, file] of files.entries()) {
+    const { body } = await ask(file, 'GET', '/api/v1/secrets');
+    assert.equal(/User "(.*?)" cannot list/.exec(String(body['message']))?.[1], names[i]);
+  }
+});
+
 test('a user of a cluster has the permissions that roles grant', TIMEOUT, async (t) => {
   const cluster = await started(t, { nodes: 0 });
   const kubeconfig = await cluster.kubeconfigOf({ name: 'ada', groups: ['crew'] });
