@@ -17,6 +17,10 @@ export const IO_LIMITS = {
   handshakeTimeoutMs: 10_000,
   /** Maximum concurrent handshakes per listener. Beyond it, the oldest is aborted. */
   maxHandshakes: 1024,
+  /** How often a listener with authenticated clients checks whether their CAs are still trusted. */
+  trustCheckMs: 1000,
+  /** Maximum certificates that this check follows. A client with a longer chain has to reconnect. */
+  maxChainLength: 10,
   /** Connection attempts that check whether a process has exited, the timeout of each, and how long each stays open. */
   exitProbes: 3,
   exitProbeTimeoutMs: 1000,

@@ -104,6 +104,38 @@ suite('which clients TLS accepts', { skip }, () => {
     door.close();
   });
 
+  test('a connection ends when its CA is no longer trusted', TIMEOUT, async (t) => {
+    const trustedCaFile = join(folder.path, 'both.crt');
+    const ca = await readFile(authority.ca, 'utf8');
+    await writeFile(trustedCaFile, ca + (await readFile(stranger.ca, 'utf8')));
+    const reasons: string[] = [];
+    const source = new TlsSource({ ...settings, trustedCaFile });
+    const listener = createSecureServer(
+      { source, protocols: [], onRejected: ({ reason }) => reasons.push(reason) },
+      (socket) => void socket.write('hello'),
+    );
+    t.after(() => listener.close());
+    await once(listener.listen(0, '127.0.0.1'), 'listening');
+    const { port } = listener.address() as { port: number };
+    const open = async (who: Identity, issuers: string): Promise<Socket> => {
+      const { cert, key } = await pemOf(who);
+      const socket = connect({ port, host: '127.0.0.1', ca, key, cert: cert + issuers });
+      t.after(() => socket.destroy());
+      await once(
+        socket.on('error', () => undefined),
+        'data',
+      );
+      return socket;
+    };
+    const between = await authority.intermediate(folder.path, 'staying');
+    await open(alice, '');
+    await open(await between.issue('dora', { commonName: 'dora' }), await readFile(between.ca, 'utf8'));
+    const ending = await open(await stranger.issue('erin', { commonName: 'erin' }), ca);
+    await writeFile(trustedCaFile, ca);
+    await eventually('the end of the connection', () => ending.destroyed || undefined, { timeoutMs: 15_000 });
+    assert.deepEqual(reasons, ['the CA is no longer trusted']);
+  });
+
   test('a connection ends when its client certificate expires', TIMEOUT, async () => {
     const brief = await authority.issue('brief', { commonName: 'brief', notAfter: inSeconds(3) });
     const rejected: RejectedConnection[] = [];

@@ -13,6 +13,8 @@ export interface TlsMaterial {
   readonly server: SecureContextOptions;
   /** The context for outgoing connections. */
   readonly client: SecureContext;
+  /** The trusted CAs; empty without such a file. */
+  readonly caPem: string;
   /** Revoked serial numbers in the form of `serialOf`; undefined without a revocation list. */
   readonly revoked: ReadonlySet<string> | undefined;
   /** A digest of all files, for detecting changes. */
@@ -43,7 +45,8 @@ export function loadTlsMaterial(settings: TlsSettings): TlsMaterial {
   const digest = createHash('sha256');
   for (const part of [own.cert, own.key, shown.cert, shown.key, shared.ca ?? '', [...(revoked ?? [])].join()])
     digest.update(part).update('\0');
-  return { server, client: createSecureContext({ ...shared, ...shown }), revoked, digest: digest.digest('hex') };
+  const client = createSecureContext({ ...shared, ...shown });
+  return { server, client, caPem: shared.ca ?? '', revoked, digest: digest.digest('hex') };
 }
 
 type NamedFile = readonly [role: TlsFileRole, path: string];

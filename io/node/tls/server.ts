@@ -6,6 +6,7 @@ import { endWhenExpired } from './expiry.ts';
 import type { TlsMaterial } from './material.ts';
 import { type Resolver, refusalOf } from './refusal.ts';
 import type { TlsSource } from './source.ts';
+import { trackTrust } from './trust.ts';
 
 /** A rejected client and the reason. */
 export interface RejectedConnection {
@@ -37,6 +38,9 @@ export function createSecureServer(options: SecureServerOptions, accept: (socket
   const handshakes = new Map<string, Handshake>();
   let applied = '';
   let revoked: ReadonlySet<string> | undefined;
+  const endWhenUntrusted = trackTrust(source, (socket) =>
+    onRejected({ remote: keyOf(socket), serverName: serverNameOf(socket), reason: 'the CA is no longer trusted' }),
+  );
 
   // This server never listens. It only wraps plain sockets in TLS.
   const inner = createTlsServer({
@@ -65,10 +69,13 @@ export function createSecureServer(options: SecureServerOptions, accept: (socket
     const oldest = handshakes.size < maxHandshakes ? undefined : handshakes.keys().next().value;
     if (oldest !== undefined) end(oldest, 'too many handshakes at once');
     const timer = setTimeout(() => end(key, `no handshake within ${handshakeTimeoutMs} ms`), handshakeTimeoutMs);
-    handshakes.set(key, { raw, timer });
+    const handshake = { raw, timer, caPem: '' };
+    handshakes.set(key, handshake);
     // Defer this, because TLS reports its own reason just after it closes a connection.
     raw.once('close', () => setImmediate(end, key, 'the client closed the connection during the handshake'));
-    apply(await source.current());
+    const material = await source.current();
+    apply(material);
+    handshake.caPem = material.caPem;
     if (!raw.destroyed) inner.emit('connection', raw);
   };
 
@@ -88,6 +95,7 @@ export function createSecureServer(options: SecureServerOptions, accept: (socket
       const onEnd = (): void =>
         onRejected({ remote: key, serverName: serverNameOf(socket), reason: 'the certificate has expired' });
       endWhenExpired(socket, onEnd);
+      endWhenUntrusted(socket, handshake.caPem);
       accept(socket);
     }
   };
@@ -117,6 +125,8 @@ function trustPartialChains(server: Server): void {
 interface Handshake {
   readonly raw: Socket;
   readonly timer: NodeJS.Timeout;
+  /** The CAs that verify it. */
+  readonly caPem: string;
 }
 
 /** Returns the remote address and port, which identify a connection. */
