@@ -1,4 +1,4 @@
-import { hash, randomBytes } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,6 +6,7 @@ import { createCa, crossSign, type KeyPair } from '../../apiserver/pki/certifica
 import { createPki, placeDirectory, writePrivate } from '../../apiserver/pki/store.ts';
 import { readBytes } from '../flags/files.ts';
 import type { MasterPaths } from './directory.ts';
+import { createSealKey } from './sealing.ts';
 
 /** The store has its own CA, so that no Kubernetes user can access it. */
 const CAS = ['ca', 'store-ca', 'front-proxy-ca'] as const;
@@ -19,7 +20,7 @@ const SHARED_FILES = [
   // The key that signs service-account tokens, and all keys that verify them.
   'sa.key',
   'sa.pub',
-  // Encrypts the keys of a rotation in the store, and so in snapshots.
+  // During a rotation, opens its later stages in the store.
   'seal.key',
 ] as const;
 
@@ -44,20 +45,24 @@ export function createAuthorities(nowMs: number, suffix = ''): Authorities {
     'ca-chain.crt': '',
     'sa.key': serviceAccountKeyPem,
     'sa.pub': serviceAccountPublicPem,
-    'seal.key': `${randomBytes(32).toString('hex')}\n`,
+    'seal.key': createSealKey(),
   };
 }
 
 /**
  * Returns the three stages that lead from `old` to new authorities: both are trusted and the old ones sign; both are
- * trusted and the new ones sign; only the new ones exist. Masters at adjacent stages accept each other.
+ * trusted and the new ones sign; only the new ones exist. Masters at adjacent stages accept each other. The first two
+ * stages have the rotation's `sealKey`.
  */
-export function rotationStages(old: Authorities, nowMs: number): readonly Authorities[] {
+export function rotationStages(
+  old: Authorities,
+  { nowMs, sealKey }: { readonly nowMs: number; readonly sealKey: string },
+): readonly Authorities[] {
   const next = createAuthorities(nowMs, `-${Math.floor(nowMs / 1000)}`);
   const trusting = (signer: Authorities, other: Authorities): Authorities => {
     const bundles = [...CAS.map((name) => `${name}.crt` as const), 'sa.pub' as const];
     const joined = Object.fromEntries(bundles.map((name) => [name, signer[name] + other[name]]));
-    return { ...signer, ...joined, 'seal.key': old['seal.key'] };
+    return { ...signer, ...joined, 'seal.key': sealKey };
   };
   const caOf = (files: Authorities): KeyPair => ({ certificatePem: files['ca.crt'], keyPem: files['ca.key'] });
   return [

@@ -1,5 +1,6 @@
 import type { ApiRequest } from '../../apiserver/handlers/api-request.ts';
 import { bytesReply, type Reply, textReply } from '../../apiserver/handlers/reply.ts';
+import { pemBlocks } from '../../base/pem.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { isLoopback } from '../flags/exposure.ts';
 import { urlFault } from '../flags/flag.ts';
@@ -14,7 +15,7 @@ import {
   type JoinRequest,
 } from './join-protocol.ts';
 import { MASTER_LIMITS } from './limits.ts';
-import { findToken, parseToken } from './token.ts';
+import { caHashOf, findToken, parseToken } from './token.ts';
 
 /** The master that serves joins. */
 export interface JoinHost {
@@ -61,6 +62,10 @@ async function join(host: JoinHost, request: ApiRequest): Promise<Reply> {
   if (stored === undefined) return reject(401, `the token is wrong or was deleted; ${NEW_TOKEN}`);
   if (stored.expiresMs <= host.wallMs())
     return reject(401, `the token expired at ${new Date(stored.expiresMs).toISOString()}; ${NEW_TOKEN}`);
+  // A restore to an earlier time brings deleted tokens back, next to the newest keys.
+  const trusted = pemBlocks(host.authorities['ca.crt']).map(({ pem }) => caHashOf(pem));
+  if (stored.caHash !== undefined && !trusted.includes(stored.caHash))
+    return reject(401, `the token is older than the cluster's CA; ${NEW_TOKEN}`);
   const joiner = await readJoinRequest(request);
   if (joiner === undefined) return reject(400, 'the request is malformed');
   const { members } = await kv.memberList({ linearizable: true }, { timeoutMs: MASTER_LIMITS.callMs });

@@ -14,6 +14,7 @@ import { kubeadmObjects, NODE_TOKEN_GROUP } from './kubeadm-objects.ts';
 import { caHashOf } from './token.ts';
 
 const SECRETS = '/api/v1/namespaces/kube-system/secrets';
+const TOKENS = `${SECRETS}?fieldSelector=type%3D${BOOTSTRAP_TOKEN_TYPE}`;
 
 /**
  * Creates the objects that `kubeadm join` needs besides a token. Objects that exist keep their contents.
@@ -54,10 +55,7 @@ export async function createNodeToken(
 
 /** Returns all bootstrap tokens. They are unrelated to the tokens of masters. Errors: UsageError, ExitError. */
 export async function listNodeTokens(paths: MasterPaths): Promise<readonly BootstrapToken[]> {
-  const list = await apiOf(paths)<{ readonly items: readonly Secret[] }>(
-    'GET',
-    `${SECRETS}?fieldSelector=type%3D${BOOTSTRAP_TOKEN_TYPE}`,
-  );
+  const list = await apiOf(paths)<{ readonly items: readonly Secret[] }>('GET', TOKENS);
   return (list?.items ?? []).flatMap((secret) => bootstrapTokenOf(secret) ?? []);
 }
 
@@ -66,6 +64,11 @@ export async function deleteNodeToken(paths: MasterPaths, id: string): Promise<b
   const deleted = await apiOf(paths)('DELETE', `${SECRETS}/bootstrap-token-${id}`, { tolerated: NOT_FOUND });
   await editClusterInfo(paths, (kubeconfig) => kubeconfig);
   return deleted !== undefined;
+}
+
+/** Deletes all bootstrap tokens, including malformed ones. Errors: UsageError, ExitError. */
+export async function deleteNodeTokens(paths: MasterPaths): Promise<void> {
+  await apiOf(paths)('DELETE', TOKENS);
 }
 
 /**

@@ -1,4 +1,3 @@
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { prefixEnd, utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import {
@@ -10,6 +9,7 @@ import {
 import { type Authorities, digestOf, rotationStages } from './authorities.ts';
 import { MASTER_LIMITS } from './limits.ts';
 import { put, unchangedSince } from './requests.ts';
+import { createSealKey, type Envelope, openEnvelope, type Recipient, seal, sealFor, unseal } from './sealing.ts';
 
 /** The latest rotation of the shared keys. It advances only when all masters use its current stage. */
 export interface Rotation {
@@ -17,8 +17,12 @@ export interface Rotation {
   readonly stage: number;
   /** The digest of each stage. */
   readonly digests: readonly string[];
-  /** All stages, encrypted with the old `seal.key`. */
+  /** All stages, encrypted with the rotation's key. The store's history keeps them, so no old secret may open them. */
   readonly sealed: string;
+  /** The rotation's key for each master, by public key. Absent if an older version used the old `seal.key` instead. */
+  readonly envelopes?: Readonly<Record<string, Envelope>>;
+  /** Set when the tokens have been deleted after the last stage. */
+  readonly isComplete?: boolean;
 }
 
 /** The rotation as it is in the store. */
@@ -28,25 +32,32 @@ export interface RotationState {
   readonly revision: number;
   /** The digest that each master's API server runs with, by peer URL. */
   readonly inUse: ReadonlyMap<string, string>;
+  /** The public key of each master's latest process, by peer URL. */
+  readonly recipients: ReadonlyMap<string, string>;
 }
 
 const PREFIX = '/keelson/masters/rotation/';
 const ROTATION = `${PREFIX}stages`;
 const IN_USE = `${PREFIX}in-use/`;
+const RECIPIENT = `${PREFIX}recipient/`;
 const ALL = { key: PREFIX, rangeEnd: prefixEnd(PREFIX) };
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
-const CIPHER = 'aes-256-gcm';
-const [NONCE_BYTES, TAG_BYTES] = [12, 16];
 
 /** Reads the rotation state. Errors: StoreError. */
 export async function readRotation(kv: KvClient, { serializable = false } = {}): Promise<RotationState> {
   const rows = (await kv.range({ ...EMPTY_RANGE_REQUEST, ...ALL, serializable }, CALL)).kvs.map(decodeKeyValue);
   const found = rows.find(({ key }) => key === ROTATION);
-  const reports = rows.filter(({ key }) => key.startsWith(IN_USE));
+  const reports = (prefix: string): ReadonlyMap<string, string> =>
+    new Map(
+      rows
+        .filter(({ key }) => key.startsWith(prefix))
+        .map(({ key, value }) => [key.slice(prefix.length), utf8Text(value)]),
+    );
   return {
     rotation: found && (JSON.parse(utf8Text(found.value)) as Rotation),
     revision: found?.modRevision ?? 0,
-    inUse: new Map(reports.map(({ key, value }) => [key.slice(IN_USE.length), utf8Text(value)])),
+    inUse: reports(IN_USE),
+    recipients: reports(RECIPIENT),
   };
 }
 
@@ -61,30 +72,45 @@ export async function reportInUse(kv: KvClient, peerUrl: string, digest: string)
   await kv.put({ ...EMPTY_PUT_REQUEST, key: IN_USE + peerUrl, value: utf8Bytes(digest) }, CALL);
 }
 
+/** Publishes the key to which a rotation's key is sent. Errors: StoreError. */
+export async function reportRecipient(kv: KvClient, peerUrl: string, publicKey: string): Promise<void> {
+  await kv.put({ ...EMPTY_PUT_REQUEST, key: RECIPIENT + peerUrl, value: utf8Bytes(publicKey) }, CALL);
+}
+
 /** Deletes the rotation of a restored store, which may be older than the restored keys. Errors: StoreError. */
 export async function forgetRotation(kv: KvClient): Promise<void> {
   await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, ...ALL }, CALL);
 }
 
-/** Returns a rotation from `old` to new authorities, at its first stage. */
-export function newRotation(old: Authorities, nowMs: number): Rotation {
-  const stages = rotationStages(old, nowMs);
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv(CIPHER, sealKey(old), nonce);
-  const text = Buffer.concat([cipher.update(JSON.stringify(stages)), cipher.final()]);
-  const sealed = Buffer.concat([nonce, cipher.getAuthTag(), text]).toString('base64');
-  return { stage: 0, digests: stages.map(digestOf), sealed };
+/** Returns a rotation from `old` to new authorities, at its first stage, which only `recipients` can open. */
+export function newRotation(old: Authorities, recipients: readonly string[], nowMs: number): Rotation {
+  const sealKey = createSealKey();
+  const stages = rotationStages(old, { nowMs, sealKey });
+  const sealed = seal(JSON.stringify(stages), sealKey);
+  return { stage: 0, digests: stages.map(digestOf), sealed, envelopes: envelopesOf(sealKey, recipients) };
 }
 
-/** Returns the authorities of the current stage. Errors: Error if `own` is not of this rotation. */
-export function currentStage({ stage, sealed }: Rotation, own: Authorities): Authorities {
-  const bytes = Buffer.from(sealed, 'base64');
-  const decipher = createDecipheriv(CIPHER, sealKey(own), bytes.subarray(0, NONCE_BYTES));
-  decipher.setAuthTag(bytes.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES));
-  const text = Buffer.concat([decipher.update(bytes.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()]);
-  const found = (JSON.parse(text.toString()) as readonly Authorities[])[stage];
+/** Returns the rotation for other recipients, or undefined if `own` does not have its key. */
+export function readdress(rotation: Rotation, recipients: readonly string[], own: Authorities): Rotation | undefined {
+  const key = own['seal.key'];
+  if (unseal(rotation.sealed, key) === undefined) return undefined;
+  return { ...rotation, envelopes: envelopesOf(key, recipients) };
+}
+
+/** Returns the authorities of the current stage. Errors: Error if neither `own` nor `recipient` opens the rotation. */
+export function currentStage(
+  { stage, sealed, envelopes }: Rotation,
+  own: Authorities,
+  recipient: Recipient,
+): Authorities {
+  const envelope = envelopes?.[recipient.publicKey];
+  const text = unseal(sealed, (envelope && openEnvelope(envelope, recipient)) ?? own['seal.key']);
+  if (text === undefined)
+    throw new Error('this master has not been sent the new keys; run keelson certs rotate --ca again');
+  const found = (JSON.parse(text) as readonly Authorities[])[stage];
   if (found === undefined) throw new Error(`the rotation has no stage ${stage}`);
   return found;
 }
 
-const sealKey = (authorities: Authorities): Buffer => Buffer.from(authorities['seal.key'].trim(), 'hex');
+const envelopesOf = (key: string, recipients: readonly string[]): Record<string, Envelope> =>
+  Object.fromEntries(recipients.map((publicKey) => [publicKey, sealFor(key, publicKey)]));

@@ -23,6 +23,8 @@ export interface StoredToken {
   readonly id: string;
   readonly secretHash: string;
   readonly expiresMs: number;
+  /** The CA that it was created for. Absent in the tokens of older versions. */
+  readonly caHash?: string;
 }
 
 /** Outside the API servers' prefix, so that no permission in Kubernetes can read or create a master's token. */
@@ -60,9 +62,10 @@ export async function createToken(
   for (const { id, expiresMs } of await listTokens(kv))
     if (expiresMs + MASTER_LIMITS.expiredTokenMs < nowMs) await deleteToken(kv, id);
   const [id, secret] = [randomBytes(4).toString('hex'), randomBytes(16).toString('hex')];
-  const stored: StoredToken = { id, secretHash: hash('sha256', secret), expiresMs: nowMs + ttlMs };
+  const caHash = caHashOf(caPem);
+  const stored: StoredToken = { id, secretHash: hash('sha256', secret), expiresMs: nowMs + ttlMs, caHash };
   await kv.put({ ...EMPTY_PUT_REQUEST, key: PREFIX + id, value: utf8Bytes(JSON.stringify(stored)) }, CALL);
-  return { caHash: caHashOf(caPem), id, secret };
+  return { caHash, id, secret };
 }
 
 /** Returns all tokens, ordered by id. Errors: StoreError. */

@@ -6,7 +6,8 @@ import { readAuthorities } from './authorities.ts';
 import { settleAbandonedJoin, tryJoinLock } from './join-lock.ts';
 import { MASTER_LIMITS } from './limits.ts';
 import { type Master, updateRecord } from './member.ts';
-import { currentStage, readRotation, reportInUse } from './rotation.ts';
+import { currentStage, readRotation, reportInUse, reportRecipient } from './rotation.ts';
+import { createRecipient, type Recipient } from './sealing.ts';
 
 interface Parts {
   readonly kv: KvClient;
@@ -19,13 +20,14 @@ interface Parts {
  * stops.
  */
 export function startUpkeep(master: Master, parts: Parts): () => void {
+  const recipient = createRecipient();
   let isBusy = false;
   let reported = '';
   const round = async (): Promise<void> => {
     isBusy = true;
     try {
       await followMembers(master, parts.kv);
-      await followRotation(master, parts);
+      await followRotation(master, parts, recipient);
     } catch (error) {
       // The member reports the store's problems itself.
       const level = error instanceof StoreError || String(error) === reported ? 'debug' : 'warn';
@@ -53,17 +55,25 @@ async function followMembers(master: Master, kv: KvClient): Promise<void> {
   if (abandoned !== undefined) master.logger.warn({ peerUrl: abandoned }, 'undid the join of a master that stopped');
 }
 
-async function followRotation({ paths, record, logger }: Master, { kv, server }: Parts): Promise<void> {
-  const { rotation: seen, inUse } = await readRotation(kv, { serializable: true });
+async function followRotation(
+  { paths, record, logger }: Master,
+  { kv, server }: Parts,
+  recipient: Recipient,
+): Promise<void> {
+  const { rotation: seen, inUse, recipients } = await readRotation(kv, { serializable: true });
+  if (recipients.get(record.peerUrl) !== recipient.publicKey)
+    await reportRecipient(kv, record.peerUrl, recipient.publicKey);
   if (seen === undefined) return;
   if (seen.digests[seen.stage] !== server.digest) {
+    // A master that cannot open the stage fails here, and does not take the lock in every round.
+    currentStage(seen, readAuthorities(paths), recipient);
     // The lock keeps all other API servers up while this one restarts.
     const lock = await tryJoinLock(kv, record.peerUrl);
     if ('holder' in lock) return;
     try {
       const { rotation } = await readRotation(kv);
       if (rotation === undefined || rotation.digests[rotation.stage] === server.digest) return;
-      const authorities = currentStage(rotation, readAuthorities(paths));
+      const authorities = currentStage(rotation, readAuthorities(paths), recipient);
       logger.info({ step: rotation.stage + 1 }, 'restarting the API server with rotated keys');
       await server.restartWith(authorities);
     } finally {

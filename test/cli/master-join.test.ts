@@ -108,6 +108,10 @@ describe('obtaining the credentials', () => {
     await deleteToken(kv, token.id);
     return token;
   };
+  const ofReplacedCa = async (): Promise<JoinToken> => ({
+    ...(await createToken(kv, { caPem: other.certificatePem, nowMs: Date.now(), ttlMs: 3_600_000 })),
+    caHash: (await newToken()).caHash,
+  });
   const rows: readonly (readonly [what: string, how: Attempt, message: RegExp, isSent: boolean])[] = [
     ['another cluster', { serving: impostor, caPem: other.certificatePem }, /does not match the token/, false],
     ['a server that only has the CA certificate', { serving: impostor }, /cannot join https.*certificate/, false],
@@ -126,6 +130,7 @@ describe('obtaining the credentials', () => {
       true,
     ],
     ['a deleted token', { token: deleted }, /wrong or was deleted/, true],
+    ['a token of a replaced CA', { token: ofReplacedCa }, /older than the cluster's CA/, true],
     ['an expired token', { token: () => newToken(-1) }, /the token expired at/, true],
     [
       "a node's token",
