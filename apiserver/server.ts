@@ -19,13 +19,14 @@ export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem'> {
    * Serves paths outside the Kubernetes API on the same port, with their own authentication. Returns undefined for all
    * other requests, and never rejects.
    */
-  readonly ownRoutes?: (request: ApiRequest) => Promise<Reply> | undefined;
+  readonly ownRoutes?: (request: ApiRequest, audit: ServerCore['audit']) => Promise<Reply> | undefined;
   /** Adds the metrics of the process. If absent, /metrics omits them. */
   readonly collectProcess?: (metrics: Registry) => void;
 }
 
 export interface ApiServer {
   readonly url: string;
+  readonly audit: ServerCore['audit'];
   /**
    * Resolves when the server is ready for requests: its caches are filled and the default objects exist. /readyz
    * reports the same.
@@ -56,7 +57,8 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   options.collectProcess?.(core.metrics);
   const socket = await serveApi({
     ...options.tuning,
-    handler: ownRoutes === undefined ? core.handle : (request) => ownRoutes(request) ?? core.handle(request),
+    handler:
+      ownRoutes === undefined ? core.handle : (request) => ownRoutes(request, core.audit) ?? core.handle(request),
     host: bindAddress,
     port,
     tls,
@@ -69,6 +71,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   return {
     url: `https://${bindAddress.includes(':') ? `[${bindAddress}]` : bindAddress}:${socket.port}`,
     ready,
+    audit: core.audit,
     connections: socket.connections,
     useTls: (changed) => socket.useTls(changed),
     useIssuers: core.useIssuers,

@@ -49,6 +49,8 @@ import { buildStorage, type Storage } from './storage.ts';
 export interface ServerCore {
   /** The metrics in /metrics. */
   readonly metrics: MetricsRegistry;
+  /** Undefined without an audit policy. */
+  readonly audit: AuditLog | undefined;
   /** Serves one request; never throws. */
   readonly handle: (request: ApiRequest) => Promise<Reply>;
   /**
@@ -190,6 +192,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   };
   return {
     metrics,
+    audit,
     handle,
     start: (port, presence) => life.start(port, presence),
     retire: () => life.retire(),

@@ -2,7 +2,9 @@ import { join, relative } from 'node:path';
 import { issueClient } from '../../apiserver/pki/certificate.ts';
 import { kubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import { ADMIN } from '../../apiserver/pki/store.ts';
+import { runAudited } from '../master/audit-queue.ts';
 import { writeAdminKubeconfig } from '../master/credentials.ts';
+import { pathsOf, readRecord } from '../master/directory.ts';
 import { certificateAt, openInstallation } from './installation.ts';
 import { ensureLeaves, readPair } from './leaves.ts';
 
@@ -36,9 +38,14 @@ export function listCertificates(directory: string | undefined): readonly Listed
 /** Issues all certificates but the CAs again, with new keys, and returns the files. Errors: UsageError. */
 export async function rotateCertificates(directory: string | undefined): Promise<readonly string[]> {
   const installation = openInstallation(directory);
-  const { issued } = await ensureLeaves(installation.leaves, { isForced: true });
-  await writeAdminKubeconfig(installation, installation.apiUrl);
-  return [...issued.map(({ path }) => `${path}.crt`), installation.kubeconfig];
+  const rotate = async (): Promise<readonly string[]> => {
+    const { issued } = await ensureLeaves(installation.leaves, { isForced: true });
+    await writeAdminKubeconfig(installation, installation.apiUrl);
+    return [...issued.map(({ path }) => `${path}.crt`), installation.kubeconfig];
+  };
+  const { root } = installation;
+  if (readRecord(pathsOf(root)) === undefined) return rotate();
+  return runAudited(root, { verb: 'post', path: 'certificates/rotate' }, rotate);
 }
 
 /** Returns a kubeconfig with a new certificate, by default the administrator's. Errors: UsageError. */

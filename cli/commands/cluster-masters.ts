@@ -38,13 +38,18 @@ export function removeCommand(): Command {
       ? { endpoints: flags.urls('endpoints') }
       : storeAccess(paths, requireRecord(paths));
     const access = { ...found, ...(tls && { tls }), ...(user && { user }) };
-    await removeMember({
-      endpoints: access.endpoints,
-      connect: (...endpoints) => connectKvClient({ ...access, endpoints }),
-      which,
-      isDryRun: flags.bool('dry-run'),
-      say,
-    });
+    const remove = (): Promise<void> =>
+      removeMember({
+        endpoints: access.endpoints,
+        connect: (...endpoints) => connectKvClient({ ...access, endpoints }),
+        which,
+        isDryRun: flags.bool('dry-run'),
+        say,
+      });
+    // --endpoints may name a store without masters.
+    if (flags.has('endpoints') || flags.bool('dry-run')) return remove();
+    const { runAudited } = await import('../master/audit-queue.ts');
+    await runAudited(paths.root, { verb: 'delete', path: 'masters', details: { target: which } }, remove);
   });
 }
 

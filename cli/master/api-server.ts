@@ -14,6 +14,7 @@ import { runApiServer } from '../run/apiserver.ts';
 import { reread } from '../run/reread.ts';
 import type { Ending } from '../run/shutdown.ts';
 import { EXIT } from '../usage-error.ts';
+import { withoutNodeTokens } from './audit.ts';
 import { type Authorities, digestOf, readAuthorities, replaceAuthorities } from './authorities.ts';
 import { clusterKeys, writeAdminKubeconfig } from './credentials.ts';
 import { joinRoutes } from './join-routes.ts';
@@ -34,7 +35,7 @@ export class MasterApiServer {
   #end: (ending: Ending) => void = () => undefined;
   #port: number;
   #digest = '';
-  #running: Pick<ApiServer, 'ready' | 'close'> | undefined;
+  #running: Pick<ApiServer, 'ready' | 'audit' | 'close'> | undefined;
   #restarting: Promise<unknown> | undefined;
   #isClosed = false;
 
@@ -52,6 +53,11 @@ export class MasterApiServer {
     return this.#digest;
   }
 
+  /** The audit log, while the server runs with one. */
+  get audit(): ApiServer['audit'] {
+    return this.#running?.audit;
+  }
+
   /** Starts the server with the keys on disk, and resolves when it listens. */
   async start(): Promise<void> {
     const { paths, record, logger } = this.#master;
@@ -64,14 +70,14 @@ export class MasterApiServer {
     const serviceAccountKeys = [...trusted, ...(settings.serviceAccountKeys ?? [])];
     const { kubelets, stop } = this.#kubeletAccess();
     const archive = archiveSettings(new FlagReader(ARCHIVE_FLAGS, this.#master.given), process.env);
-    const options = { keys: await clusterKeys(paths), ownRoutes, archive };
+    const options = { keys: await clusterKeys(paths), ownRoutes, archive, wrapAudit: withoutNodeTokens };
     const server = await runApiServer(
       { ...settings, port: this.#port, serviceAccountKeys, kubelets },
       kv,
       logger,
       options,
     );
-    this.#running = { ready: server.ready, close: () => server.close().finally(stop) };
+    this.#running = { ready: server.ready, audit: server.audit, close: () => server.close().finally(stop) };
     this.#digest = digestOf(authorities);
     this.#port = Number(new URL(server.url).port || 443);
     await updateRecord(this.#master, { apiUrl: `https://${formatAddress(record.address, this.#port)}` });

@@ -1,3 +1,4 @@
+import type { AuditLog } from '../../apiserver/audit/audit-log.ts';
 import type { ApiRequest } from '../../apiserver/handlers/api-request.ts';
 import { bytesReply, type Reply, textReply } from '../../apiserver/handlers/reply.ts';
 import { pemBlocks } from '../../base/pem.ts';
@@ -5,6 +6,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { isLoopback } from '../flags/exposure.ts';
 import { urlFault } from '../flags/flag.ts';
 import type { Logger } from '../log.ts';
+import { type Operation, recordOperation, redact, stamp } from './audit.ts';
 import type { Authorities } from './authorities.ts';
 import {
   conflictOf,
@@ -28,36 +30,64 @@ export interface JoinHost {
   readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
 
+/** One request to join. `operation` gains the user and the details as they become known. */
+interface Attempt {
+  readonly request: ApiRequest;
+  readonly audit: AuditLog | undefined;
+  operation: Operation;
+}
+
+type Outcome = { readonly code: 200; readonly grant: JoinGrant } | { readonly code: number; readonly message: string };
+
 /** Returns the handler of the two paths through which masters join. It returns undefined for all other requests. */
-export function joinRoutes(host: JoinHost): (request: ApiRequest) => Promise<Reply> | undefined {
+export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditLog) => Promise<Reply> | undefined {
   let underWay = 0;
-  const bounded = async (request: ApiRequest): Promise<Reply> => {
-    if (underWay >= MASTER_LIMITS.joinRequests) return textReply(429, 'too many masters are joining at once');
+  const bounded = async (attempt: Attempt): Promise<Outcome> => {
+    if (underWay >= MASTER_LIMITS.joinRequests) return { code: 429, message: 'too many masters are joining at once' };
     underWay++;
     try {
-      return await join(host, request);
+      return await join(host, attempt);
     } catch (error) {
       host.logger.warn({ err: error }, 'cannot serve a joining master');
-      return textReply(503, 'this master cannot read the store; the cluster may have no quorum');
+      return { code: 503, message: 'this master cannot read the store; the cluster may have no quorum' };
     } finally {
       underWay--;
     }
   };
-  return (request) => {
-    if (request.url === JOIN_PATH && request.method === 'POST') return bounded(request);
+  const serve = async (request: ApiRequest, audit: AuditLog | undefined): Promise<Reply> => {
+    const attempt = { request, audit, operation: operationOf(request) };
+    const outcome = await bounded(attempt);
+    const result = { code: outcome.code, ...('message' in outcome && { message: redact(outcome.message) }) };
+    if (audit !== undefined) await recordOperation(audit, { ...attempt.operation, result });
+    return 'grant' in outcome ? json(outcome.grant) : textReply(outcome.code, outcome.message);
+  };
+  return (request, audit) => {
+    if (request.url === JOIN_PATH && request.method === 'POST') return serve(request, audit);
     if (request.url !== GREETING_PATH || request.method !== 'GET') return undefined;
     return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.wallMs() }));
   };
 }
 
-async function join(host: JoinHost, request: ApiRequest): Promise<Reply> {
+const operationOf = ({ clientAddress, headers }: ApiRequest): Operation => ({
+  ...stamp(),
+  verb: 'post',
+  requestUri: JOIN_PATH,
+  user: undefined,
+  sourceIps: clientAddress === '' ? [] : [clientAddress.replace(/^::ffff:(?=\d+\.)/, '')],
+  userAgent: redact(headers['user-agent'] ?? ''),
+  details: {},
+});
+
+async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
+  const { request, audit } = attempt;
   const { kv, logger } = host;
-  const reject = (status: number, reason: string): Reply => {
+  const reject = (code: number, reason: string): Outcome => {
     logger.warn({ from: request.clientAddress, reason }, 'rejected a joining master');
-    return textReply(status, reason);
+    return { code, message: reason };
   };
   const token = parseToken(/^Bearer (.*)$/.exec(request.headers.authorization ?? '')?.[1] ?? '');
-  if (token === undefined) return textReply(401, 'a join token is required');
+  if (token === undefined) return { code: 401, message: 'a join token is required' };
+  attempt.operation = { ...attempt.operation, details: { 'token-id': token.id } };
   const stored = await findToken(kv, token);
   if (stored === undefined) return reject(401, `the token is wrong or was deleted; ${NEW_TOKEN}`);
   if (stored.expiresMs <= host.wallMs())
@@ -67,13 +97,20 @@ async function join(host: JoinHost, request: ApiRequest): Promise<Reply> {
   if (stored.caHash !== undefined && !trusted.includes(stored.caHash))
     return reject(401, `the token is older than the cluster's CA; ${NEW_TOKEN}`);
   const joiner = await readJoinRequest(request);
+  const described = joiner && { names: redact(joiner.names.join()), 'peer-url': redact(joiner.peerUrl) };
+  const user = { name: `keelson:token:${token.id}`, uid: '', groups: ['system:authenticated'], extra: {} };
+  attempt.operation = { ...attempt.operation, user, details: { 'token-id': token.id, ...described } };
+  if (audit !== undefined && !(await recordOperation(audit, attempt.operation))) {
+    audit.metrics.rejected();
+    return reject(500, 'failed to store audit event');
+  }
   if (joiner === undefined) return reject(400, 'the request is malformed');
   const { members } = await kv.memberList({ linearizable: true }, { timeoutMs: MASTER_LIMITS.callMs });
   const conflict = mismatchOf(host, joiner) ?? conflictOf(members, joiner);
   if (conflict !== undefined) return reject(409, conflict);
   logger.info({ from: request.clientAddress, peerUrl: joiner.peerUrl, tokenId: token.id }, 'admitted a joining master');
   const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientURLs }) => clientURLs);
-  return json({ authorities: host.authorities, endpoints, shared: host.shared });
+  return { code: 200, grant: { authorities: host.authorities, endpoints, shared: host.shared } };
 }
 
 const NEW_TOKEN = 'run keelson token create on a master to get a new one';

@@ -22,4 +22,14 @@ export const MASTER_LIMITS = {
   lockSeconds: 15,
   /** How often a master looks for an abandoned join and for changed members. */
   upkeepMs: 1_000,
+  /** How long a command tries to queue an audit event in the store, before it uses the directory. */
+  auditCallMs: 2_000,
+  /** How long a queued audit event waits for its own master, before another records it. */
+  auditTakeoverMs: 10_000,
+  /** How long a master without an audit log leaves a queued event to the others. */
+  auditKeepMs: 24 * 3_600_000,
+  /** Maximum queued audit events. Beyond it, the store's oldest are dropped, and a directory takes no more. */
+  auditEvents: 256,
+  /** Maximum length of a message or an annotation in those events. */
+  auditTextChars: 1_024,
 } as const;

@@ -4,6 +4,7 @@ import { createLogger } from '../log.ts';
 import { refused } from '../run/cluster-steps.ts';
 import { lockedDirectory } from '../run/locked-directory.ts';
 import { UsageError } from '../usage-error.ts';
+import { runAudited } from './audit-queue.ts';
 import { finishReplacing } from './authorities.ts';
 import { masterLeaves } from './credentials.ts';
 import { hasStore, type MasterPaths, type MasterRecord, requireRecord, storeAccess } from './directory.ts';
@@ -38,8 +39,14 @@ export async function recoverMaster(
     if (isDryRun) return say(`would make ${record.name} the only master; the others could not return with their data`);
     const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'] }, { server: record.address });
     const master: Master = { paths, record, given: LOOPBACK_ONLY, logger };
-    const member = await startMember(master, { 'force-new-cluster': 'true' });
-    await member.close();
+    await runAudited(
+      paths.root,
+      { verb: 'post', path: 'masters/recover', details: { before: record.peers ?? '' } },
+      async () => {
+        const member = await startMember(master, { 'force-new-cluster': 'true' });
+        await member.close();
+      },
+    );
     await updateRecord(master, { others: [], peers: `${record.name}=${record.peerUrl}` });
     say(`${record.name} is now the only master. Start it as usual, then join the others with empty directories.`);
   } finally {

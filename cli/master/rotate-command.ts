@@ -3,6 +3,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { IO_LIMITS } from '../../io/limits.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { CALL, refused, shown } from '../run/cluster-steps.ts';
+import { runAudited } from './audit-queue.ts';
 import { digestOf, readAuthorities } from './authorities.ts';
 import { pathsOf } from './directory.ts';
 import { MASTER_LIMITS } from './limits.ts';
@@ -34,14 +35,19 @@ const WHAT = 'cannot rotate the CAs';
  * Replaces the CAs and the service-account key on all masters, through the master in `root`. It continues an
  * interrupted run. Errors: UsageError, ExitError.
  */
-export async function rotateAuthorities(root: string, options: RotateOptions): Promise<void> {
+export function rotateAuthorities(root: string, options: RotateOptions): Promise<void> {
+  const path = options.isFinal ? 'authorities/finish' : 'authorities/rotate';
+  return runAudited(root, { verb: 'post', path }, () => rotate(root, options));
+}
+
+async function rotate(root: string, options: RotateOptions): Promise<void> {
   const { isFinal, say } = options;
   const { rotation } = await onStore(root, WHAT, readRotation);
   const stage = rotation?.stage;
   if (isFinal) {
     if (stage === undefined || stage === TRUSTED)
       throw refused('there is nothing to finish; first run keelson certs rotate --ca');
-    if (stage === SIGNING) await onStore(root, WHAT, deleteTokens);
+    if (stage === SIGNING) await deleteMasterTokens(root);
     return finish(root, options);
   }
   if (stage === undefined || stage === FINISHED) await begin(root, options);
@@ -59,7 +65,7 @@ async function begin(root: string, options: RotateOptions): Promise<void> {
   if (rotation !== undefined && digestOf(own) !== rotation.digests[FINISHED])
     throw refused(`${WHAT}: ${root} does not have the cluster's current keys; run this on another master`);
   // Otherwise an earlier join token, such as the one in the first master's directory, would obtain the new keys.
-  await onStore(root, WHAT, deleteTokens);
+  await deleteMasterTokens(root);
   await onStore(root, WHAT, (kv) => writeRotation(kv, newRotation(own, recipientsOf(state), Date.now()), revision));
 }
 
@@ -78,8 +84,9 @@ async function finish(root: string, options: RotateOptions): Promise<void> {
   if (rotation !== undefined && rotation.isComplete !== true) {
     // Old credentials can create and read tokens until the members have closed their connections.
     await pause(IO_LIMITS.trustCheckMs);
-    await onStore(root, WHAT, deleteTokens);
-    await deleteNodeTokens(pathsOf(root));
+    await deleteMasterTokens(root);
+    const details = { joins: 'node', 'token-id': '*' };
+    await runAudited(root, { verb: 'delete', path: 'tokens', details }, () => deleteNodeTokens(pathsOf(root)));
     await onStore(root, WHAT, (kv) => writeRotation(kv, { ...rotation, isComplete: true }, revision));
     say('deleted the join tokens of masters and nodes');
   }
@@ -92,8 +99,13 @@ async function finish(root: string, options: RotateOptions): Promise<void> {
       say(`warning: the removed master ${url} received the new keys; erase its directory, or rotate again`);
 }
 
-async function deleteTokens(kv: KvClient): Promise<void> {
-  for (const { id } of await listTokens(kv)) await deleteToken(kv, id);
+async function deleteMasterTokens(root: string): Promise<void> {
+  for (const { id } of await onStore(root, WHAT, listTokens)) {
+    const details = { joins: 'master', 'token-id': id };
+    await runAudited(root, { verb: 'delete', path: 'tokens', details }, () =>
+      onStore(root, WHAT, (kv) => deleteToken(kv, id)),
+    );
+  }
 }
 
 /** Waits until all members use the current stage. Each attempt connects again, because its own certificate changes. */

@@ -13,6 +13,7 @@ import { checkDirectory } from '../run/preflight.ts';
 import { runUntilStopped } from '../run/shutdown.ts';
 import { UsageError } from '../usage-error.ts';
 import { MasterApiServer } from './api-server.ts';
+import { auditOwn } from './audit-queue.ts';
 import { finishReplacing, placeAuthorities, readAuthorities } from './authorities.ts';
 import { writeClusterSettings } from './cluster-settings.ts';
 import { masterLeaves, writeAdminKubeconfig } from './credentials.ts';
@@ -63,7 +64,8 @@ export async function runMaster(command: MasterCommand, notices: readonly Notice
     await writeClusterSettings(command, master.record);
     const settings = apiServerSettings(apiServerGiven(command.apiServer, master));
     const leaves = leavesOf(master, settings);
-    await ensureLeaves(leaves);
+    const { issued } = await ensureLeaves(leaves);
+    if (known !== undefined && issued.length > 0) await auditOwn(master, { verb: 'post', path: 'certificates/rotate' });
     const member = await startVoter(master, namesOf(command, master.record));
     stops.push(() => member.close());
     const server = new MasterApiServer(master, { settings, leaves, kv: member.kv });
@@ -105,6 +107,7 @@ function startRenewal(master: Master, leaves: readonly Leaf[]): Stop {
     onRenewed: async (renewed) => {
       await writeAdminKubeconfig(paths, master.record.apiUrl);
       logger.info({ files: renewed.map(({ path }) => `${path}.crt`) }, 'renewed certificates');
+      await auditOwn(master, { verb: 'post', path: 'certificates/rotate' });
     },
     onError: (error) => logger.error({ err: error }, 'cannot renew certificates'),
   });
@@ -127,6 +130,7 @@ async function announce(master: Master, kv: KvClient): Promise<void> {
     );
     const caPem = readAuthorities(paths)['ca.crt'];
     const token = await createToken(kv, { caPem, nowMs: Date.now(), ttlMs: MASTER_LIMITS.tokenTtlMs });
+    await auditOwn(master, { verb: 'post', path: 'tokens', details: { joins: 'master', 'token-id': token.id } });
     await writePrivate(paths.token, `${tokenText(token)}\n`);
     await updateRecord(master, { state: 'member' });
     lines.push(

@@ -1,5 +1,6 @@
 import { refused } from '../run/cluster-steps.ts';
 import { UsageError } from '../usage-error.ts';
+import { runAudited } from './audit-queue.ts';
 import { readAuthorities } from './authorities.ts';
 import { pathsOf, requireRecord } from './directory.ts';
 import { createNodeToken, deleteNodeToken, listNodeTokens } from './node-token.ts';
@@ -33,9 +34,13 @@ export async function createFor(
   const { ttlMs, server = apiUrl } = wanted;
   const options = { caPem: readAuthorities(paths)['ca.crt'], nowMs: Date.now(), ttlMs };
   const expires = new Date(options.nowMs + ttlMs).toISOString();
-  if (wanted.isForNode) return { ...(await createNodeToken(paths, { server, expires })), expires };
-  const token = await onStore(root, 'cannot create a token', (kv) => createToken(kv, options));
-  return { id: token.id, token: tokenText(token), expires, command: joinCommand(server, token) };
+  const details = { joins: wanted.isForNode ? 'node' : 'master', expires };
+  const detailsOf = ({ id }: CreatedToken) => ({ 'token-id': id });
+  return runAudited(root, { verb: 'post', path: 'tokens', details, detailsOf }, async () => {
+    if (wanted.isForNode) return { ...(await createNodeToken(paths, { server, expires })), expires };
+    const token = await onStore(root, 'cannot create a token', (kv) => createToken(kv, options));
+    return { id: token.id, token: tokenText(token), expires, command: joinCommand(server, token) };
+  });
 }
 
 /** Lists the tokens of masters and of nodes. Errors: UsageError, ExitError. */
@@ -60,10 +65,13 @@ export async function deleteFor(root: string, which: string): Promise<string> {
   const id = nodeId ?? parseToken(which)?.id ?? which;
   if (nodeId === undefined && !/^[0-9a-f]{8}$/.test(id))
     throw new UsageError('name a token, or its id as keelson token list shows it');
-  const existed =
-    nodeId === undefined
-      ? await onStore(root, 'cannot delete the token', (kv) => deleteToken(kv, id))
-      : await deleteNodeToken(pathsOf(root), id);
-  if (existed) return id;
-  throw refused(`there is no token ${id}`);
+  const details = { joins: nodeId === undefined ? 'master' : 'node', 'token-id': id };
+  return runAudited(root, { verb: 'delete', path: 'tokens', details }, async () => {
+    const existed =
+      nodeId === undefined
+        ? await onStore(root, 'cannot delete the token', (kv) => deleteToken(kv, id))
+        : await deleteNodeToken(pathsOf(root), id);
+    if (existed) return id;
+    throw refused(`there is no token ${id}`);
+  });
 }

@@ -2,6 +2,7 @@ import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { initialCluster } from '../run/cluster-steps.ts';
 import type { MasterApiServer } from './api-server.ts';
+import { auditOwn, recordQueued } from './audit-queue.ts';
 import { readAuthorities } from './authorities.ts';
 import { settleAbandonedJoin, tryJoinLock } from './join-lock.ts';
 import { MASTER_LIMITS } from './limits.ts';
@@ -15,23 +16,37 @@ interface Parts {
 }
 
 /**
- * Periodically records the other masters' URLs, undoes an abandoned join and follows a rotation of the shared keys. An
- * idle round reads only the member's memory. The returned function stops it; a round in progress ends when the member
- * stops.
+ * Periodically records the other masters' URLs, undoes an abandoned join, follows a rotation of the shared keys and
+ * records queued audit events. An idle round reads only the member's memory and the directory's listing. The returned
+ * function stops it; a round in progress ends when the member stops.
  */
 export function startUpkeep(master: Master, parts: Parts): () => void {
   const recipient = createRecipient();
+  const stopFollowing = repeat(master, 'cannot follow the members or the keys of the cluster', async () => {
+    await followMembers(master, parts.kv);
+    await followRotation(master, parts, recipient);
+  });
+  // Separate, so that a slow audit webhook does not delay a rotation.
+  const stopRecording = repeat(master, 'cannot record the audit events of commands', () =>
+    recordQueued(master, parts.kv, () => parts.server.audit),
+  );
+  return () => {
+    stopFollowing();
+    stopRecording();
+  };
+}
+
+function repeat(master: Master, failure: string, work: () => Promise<void>): () => void {
   let isBusy = false;
   let reported = '';
   const round = async (): Promise<void> => {
     isBusy = true;
     try {
-      await followMembers(master, parts.kv);
-      await followRotation(master, parts, recipient);
+      await work();
     } catch (error) {
       // The member reports the store's problems itself.
       const level = error instanceof StoreError || String(error) === reported ? 'debug' : 'warn';
-      master.logger[level]({ err: error }, 'cannot follow the members or the keys of the cluster');
+      master.logger[level]({ err: error }, failure);
       reported = String(error);
     } finally {
       isBusy = false;
@@ -43,23 +58,24 @@ export function startUpkeep(master: Master, parts: Parts): () => void {
 }
 
 async function followMembers(master: Master, kv: KvClient): Promise<void> {
-  const { peerUrl } = master.record;
+  const { peerUrl, peers: before } = master.record;
   const { members } = await kv.memberList({ linearizable: false });
   const voters = members.filter(({ name, isLearner }) => !isLearner && name !== '');
+  const peers = initialCluster(voters, 0n, '');
+  // This also covers changes that other tools, such as etcdctl, make in the store.
+  if (before !== undefined && before !== peers)
+    await auditOwn(master, { verb: 'put', path: 'masters', details: { before, after: peers } });
   await updateRecord(master, {
     others: voters.filter(({ peerURLs }) => !peerURLs.includes(peerUrl)).flatMap(({ clientURLs }) => clientURLs),
-    peers: initialCluster(voters, 0n, ''),
+    peers,
   });
   if (!members.some(({ isLearner }) => isLearner)) return;
   const abandoned = await settleAbandonedJoin(kv, peerUrl);
   if (abandoned !== undefined) master.logger.warn({ peerUrl: abandoned }, 'undid the join of a master that stopped');
 }
 
-async function followRotation(
-  { paths, record, logger }: Master,
-  { kv, server }: Parts,
-  recipient: Recipient,
-): Promise<void> {
+async function followRotation(master: Master, { kv, server }: Parts, recipient: Recipient): Promise<void> {
+  const { paths, record, logger } = master;
   const { rotation: seen, inUse, recipients } = await readRotation(kv, { serializable: true });
   if (recipients.get(record.peerUrl) !== recipient.publicKey)
     await reportRecipient(kv, record.peerUrl, recipient.publicKey);
@@ -76,6 +92,8 @@ async function followRotation(
       const authorities = currentStage(rotation, readAuthorities(paths), recipient);
       logger.info({ step: rotation.stage + 1 }, 'restarting the API server with rotated keys');
       await server.restartWith(authorities);
+      if (server.digest === rotation.digests[rotation.stage])
+        await auditOwn(master, { verb: 'put', path: 'authorities', details: { step: String(rotation.stage + 1) } });
     } finally {
       await lock.release();
     }

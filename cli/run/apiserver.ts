@@ -4,6 +4,7 @@ import { mkdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { formatIp } from '../../apiserver/api/meta/ip.ts';
+import type { AuditSettings } from '../../apiserver/audit/audit-log.ts';
 import { signingKey, type VerifyingKey, verifyingKey } from '../../apiserver/authn/token-keys.ts';
 import type { ServingTls } from '../../apiserver/http/serving-tls.ts';
 import { type KeyPair, LEAF_VALIDITY_MS } from '../../apiserver/pki/certificate.ts';
@@ -45,6 +46,8 @@ export interface RunOptions {
   /** Defaults to the keys in --cert-dir. */
   readonly keys?: ClusterKeys;
   readonly ownRoutes?: ApiServerOptions['ownRoutes'];
+  /** Changes what the audit log records. */
+  readonly wrapAudit?: (audit: AuditSettings) => AuditSettings;
   readonly interceptor?: ApiServerOptions['interceptor'];
   /** The archive that history, diff and undelete read. */
   readonly archive?: ArchiveSettings | undefined;
@@ -74,6 +77,7 @@ export async function runApiServer(
     random = nodeRandom,
     keys: given,
     ownRoutes,
+    wrapAudit = (audit) => audit,
     interceptor,
     archive: archived,
     isEmbedded = false,
@@ -98,7 +102,7 @@ export async function runApiServer(
   const encryption = encryptionOf(settings, logger);
   const signing = settings.serviceAccountSigningKey ?? pki.serviceAccountKeyPem;
   const verifying = verifyingKeys(settings, signing);
-  const audit = settings.audit === undefined ? {} : { audit: await openAudit(settings.audit, logger) };
+  const audit = settings.audit === undefined ? {} : { audit: wrapAudit(await openAudit(settings.audit, logger)) };
   const archive = archived && openPastArchive(archived);
   // Tests that advance the clock rely on a Job's documented second.
   const simulated = isEmbedded ? { ...settings, entryPointMs: 1_000 } : settings;

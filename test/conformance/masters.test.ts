@@ -20,6 +20,7 @@ useControllerThread();
 
 /** The address of `keelson balance` on the node. */
 const BALANCER = 'https://127.0.0.1:6443';
+const AUDITED = ['--audit-policy-file=../policy', '--audit-log-path=audit.log'];
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 let network: Network;
@@ -95,8 +96,13 @@ async function issueNodeKubeconfigs(): Promise<void> {
 }
 
 test('three commands make a cluster of three voters', async () => {
-  const printed = await first.start(['server', '--init']);
-  await Promise.all([second.start(joinArgs(printed)), third.start(joinArgs(printed))]);
+  const rules = [
+    { level: 'RequestResponse', nonResourceURLs: ['/keelson/v1/*'] },
+    { level: 'RequestResponse', resources: [{ resources: ['secrets'] }] },
+  ];
+  await writeFile(file('policy'), JSON.stringify({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules }));
+  const printed = await first.start(['server', '--init', ...AUDITED]);
+  await Promise.all([second, third].map((machine) => machine.start([...joinArgs(printed), ...AUDITED])));
   const status = JSON.parse(await output(third.keelson('status', '--json', '--timeout=60s'))) as {
     readonly members: readonly { readonly name: string; readonly role: string }[];
   };
@@ -221,7 +227,7 @@ test('each master is killed and replaced under load, and nothing is lost', async
       assert.ok(!existsSync(victim.dataDir));
     }
     await output(helper.keelson('cluster', 'remove', victim.name));
-    await victim.start(args);
+    await victim.start([...args, ...AUDITED]);
   }
   await load.continues();
   for (const machine of machines) await load.assertStoredOn(machine);
@@ -242,6 +248,8 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
   const newToken = async (): Promise<string> => (await output(first.kubectl('create token default'))).trim();
   const oldToken = await newToken();
   await output(second.keelson('certs', 'rotate', '--ca'));
+  assert.doesNotMatch(await output(first.keelson('token', 'list')), /master/);
+  await output(first.keelson('token', 'create', '--node', `--server=${BALANCER}`));
   await load.continues();
   await output(first.kubectl('get namespaces', { kubeconfig }));
   const token = await newToken();
@@ -259,6 +267,7 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
   await load.startWith(first);
 
   await output(third.keelson('certs', 'rotate', '--ca', '--finish'));
+  assert.doesNotMatch(await output(first.keelson('token', 'list')), /master|node/);
   const rejected = await first.kubectl('get namespaces --insecure-skip-tls-verify', { kubeconfig });
   assert.match(rejected.stderr, /logged in|credentials/);
   assert.deepEqual([await statusWith(oldToken, '/api'), await statusWith(token, '/api')], ['401', '200']);
@@ -292,4 +301,38 @@ test('one survivor is recovered, and starts with its usual command line', async 
   await load.assertStoredOn(first);
   const returned = await second.keelson(...second.args);
   assert.equal(returned.code, 3, returned.stderr);
+});
+
+test('joins, removals, tokens and rotations were audited, without their secrets', async () => {
+  const read = async (): Promise<string> =>
+    (await Promise.all(machines.map(({ home }) => readFile(join(home, 'audit.log'), 'utf8')))).join('');
+  await until('the event of the recovery', async () => /ResponseComplete.*masters\/recover/.test(await read()));
+  const text = await read();
+  const summaries = (text.match(/^.*"ResponseComplete","requestURI":"\/keelson.*$/gm) ?? []).map((line) => {
+    const { verb, requestURI, user, sourceIPs, responseStatus } = JSON.parse(line);
+    assert.match(sourceIPs[0], /^192\.0\.2\./);
+    return `${verb} ${requestURI} ${user.username?.split(':')[1] ?? 'unknown'} ${responseStatus.code}`;
+  });
+  const expected = [
+    'delete /keelson/v1/masters local 200',
+    'delete /keelson/v1/tokens local 200',
+    'post /keelson/v1/authorities/finish local 200',
+    'post /keelson/v1/authorities/rotate local 200',
+    'post /keelson/v1/certificates/rotate local 200',
+    'post /keelson/v1/join token 200',
+    'post /keelson/v1/join token 409',
+    'post /keelson/v1/join unknown 401',
+    'post /keelson/v1/masters/recover local 200',
+    'post /keelson/v1/tokens local 200',
+    'post /keelson/v1/tokens master 200',
+    'put /keelson/v1/authorities master 200',
+    'put /keelson/v1/masters master 200',
+  ];
+  assert.deepEqual(
+    expected.filter((summary) => !summaries.includes(summary)),
+    [],
+  );
+  assert.match(text, /bootstrap-token-.*bodies-omitted/);
+  for (const secret of [nodeToken.slice(7), btoa(nodeToken.slice(7)), 'keelson1.', 'PRIVATE KEY'])
+    assert.ok(!text.includes(secret), secret);
 });
