@@ -3,6 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
+import { Registry } from 'prom-client';
+import { AuditLog } from '../../apiserver/audit/audit-log.ts';
 import { textReply } from '../../apiserver/handlers/reply.ts';
 import { serveApi } from '../../apiserver/http/serve.ts';
 import { createCa, issueServing, type KeyPair } from '../../apiserver/pki/certificate.ts';
@@ -60,6 +62,7 @@ describe('obtaining the credentials', () => {
     readonly serving?: KeyPair;
     readonly caPem?: string;
     readonly skewMs?: number;
+    readonly audit?: AuditLog;
   }
 
   /** Returns the grant or the error message, and whether the server received a token. */
@@ -76,7 +79,7 @@ describe('obtaining the credentials', () => {
       clock: nodeClock,
       handler: async (request) => {
         wasSent ||= request.headers.authorization !== undefined;
-        return routes(request) ?? textReply(404, '');
+        return routes(request, how.audit) ?? textReply(404, '');
       },
       host: '127.0.0.1',
       port: 0,
@@ -112,6 +115,13 @@ describe('obtaining the credentials', () => {
     ...(await createToken(kv, { caPem: other.certificatePem, nowMs: Date.now(), ttlMs: 3_600_000 })),
     caHash: (await newToken()).caHash,
   });
+  const failingAudit = new AuditLog(
+    {
+      rules: () => ({ level: 'Metadata', omitStages: [], omitManagedFields: false }),
+      openSink: () => ({ record: async () => false, close: async () => undefined }),
+    },
+    { metrics: new Registry(), logger },
+  );
   const rows: readonly (readonly [what: string, how: Attempt, message: RegExp, isSent: boolean])[] = [
     ['another cluster', { serving: impostor, caPem: other.certificatePem }, /does not match the token/, false],
     ['a server that only has the CA certificate', { serving: impostor }, /cannot join https.*certificate/, false],
@@ -138,6 +148,7 @@ describe('obtaining the credentials', () => {
       /a join token is required/,
       true,
     ],
+    ['a join that a strict audit log cannot record', { audit: failingAudit }, /failed to store audit event/, true],
     ['a name in use', { joiner: { names: ['first'] } }, /another master is named first/, true],
     ['an address in use', { joiner: { peerUrl: firstPeer } }, /belongs to the master first/, true],
     [
