@@ -57,11 +57,15 @@ export const S3_LIMITS = {
   partBytes: 16 * MIB,
   /** A connection that transfers nothing for this long fails. */
   idleMs: 10_000,
+  /** The limit of one attempt, however steadily bytes arrive. The body of a download is exempt. */
+  attemptMs: 600_000,
   /** A member soon starts over, so it makes few attempts. A command makes more, once the server has responded. */
   attempts: 4,
   commandAttempts: 9,
   /** Keys per page of a listing, which is S3's maximum. */
   pageKeys: 1000,
+  /** A listing fails after this many consecutive pages without a key. Deleted versions cause such pages. */
+  emptyPages: 1000,
   firstRetryMs: 100,
   /** The largest listing or error document that is read. */
   documentBytes: 8 * MIB,

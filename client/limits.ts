@@ -41,3 +41,11 @@ export const CLIENT_LIMITS = {
 
 assert(CLIENT_LIMITS.keepaliveTimeMs > 5_000, 'etcd closes connections that ping more often than every 5 s');
 assert(CLIENT_LIMITS.firstBackoffMs < CLIENT_LIMITS.maxBackoffMs, 'firstBackoffMs must be less than maxBackoffMs');
+
+/** Limits of HTTP/1.1 responses from other servers. Beyond them the request fails. */
+export const RESPONSE_LIMITS = {
+  /** The status line and all headers. */
+  headerBytes: 1024 * 1024,
+  /** Informational (1xx) responses before the final one. */
+  informational: 100,
+} as const;

@@ -2,7 +2,9 @@ import { createHash } from 'node:crypto';
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { AwsV4Signer } from 'aws4fetch';
+import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
+import { BodyTooLarge, readBody, receiveResponse } from '../../client/http-response.ts';
 import { trustOptions } from '../../client/trust.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
@@ -39,6 +41,7 @@ export class S3Error extends ArchiveError {
   }
 }
 
+const TOO_SLOW = 'the server did not respond in time';
 const RETRIED_CODES = ['SlowDown', 'InternalError', 'RequestTimeout', 'ConditionalRequestConflict', 'OperationAborted'];
 
 export interface S3Options {
@@ -66,13 +69,13 @@ export class S3Client {
 
   /** Returns a successful response whose body the caller must consume or destroy. Errors: ArchiveError. */
   stream(request: S3Request): Promise<IncomingMessage> {
-    return this.#retrying(request, () => this.#send(request));
+    return this.#retrying(request, (signal) => this.#send(request, signal));
   }
 
   /** Returns the body and ETag of a successful response. Errors: ArchiveError. */
   call(request: S3Request): Promise<{ readonly document: string; readonly etag: string }> {
-    return this.#retrying(request, async () => {
-      const response = await this.#send(request);
+    return this.#retrying(request, async (signal) => {
+      const response = await this.#send(request, signal);
       const document = await textOf(response);
       // CompleteMultipartUpload can fail after it has sent the status 200.
       if (document.includes('<Error>')) throw new S3Error(this.#describe(request), 200, document);
@@ -85,23 +88,25 @@ export class S3Client {
     this.#agent.destroy();
   }
 
-  async #retrying<T>(request: S3Request, attempt: () => Promise<T>): Promise<T> {
+  async #retrying<T>(request: S3Request, attempt: (signal: CancelSignal) => Promise<T>): Promise<T> {
     const { clock, random } = this.#io;
     for (let count = 1; ; count++) {
+      const overdue = new Cancellation();
       try {
-        return await attempt();
+        return await attempt(overdue).finally(clock.after(S3_LIMITS.attemptMs, () => overdue.abort()));
       } catch (error) {
         if (count >= this.#attempts || this.#closed.signal.aborted || !isTemporary(error)) {
           if (error instanceof ArchiveError) throw error;
           const advice = /self.signed|unable to (?:verify|get)/.test(messageOf(error)) ? ' (set AWS_CA_BUNDLE)' : '';
-          throw new ArchiveError('UNAVAILABLE', `${this.#describe(request)}: ${messageOf(error).trim()}${advice}`);
+          const why = overdue.aborted ? TOO_SLOW : messageOf(error).trim();
+          throw new ArchiveError('UNAVAILABLE', `${this.#describe(request)}: ${why}${advice}`);
         }
       }
       await sleep(clock, S3_LIMITS.firstRetryMs * 2 ** count * random.unit(), this.#closed.signal);
     }
   }
 
-  async #send(request: S3Request): Promise<IncomingMessage> {
+  async #send(request: S3Request, signal: CancelSignal): Promise<IncomingMessage> {
     const { method, key, query = {}, body = [] } = request;
     const { bucketUrl, region, credentials } = this.#settings;
     const search = Object.entries(query).map(([name, value]) => `${name}=${escaped(value)}`);
@@ -120,14 +125,11 @@ export class S3Client {
     if (this.#closed.signal.aborted) throw new ArchiveError('UNAVAILABLE', 'the archive is closed');
     const sizeBytes = body.reduce((sum, piece) => sum + piece.length, 0);
     const headers = { ...Object.fromEntries(signed.headers), ...(method !== 'GET' && { 'content-length': sizeBytes }) };
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const options = { method, headers, agent: this.#agent, timeout: S3_LIMITS.idleMs };
-      const sent = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, options, resolve);
-      sent.on('timeout', () => sent.destroy(new Error('the server did not respond in time')));
-      sent.on('error', reject);
-      for (const piece of body) sent.write(piece);
-      sent.end();
-    });
+    const options = { method, headers, agent: this.#agent, timeout: S3_LIMITS.idleMs };
+    const sent = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, options);
+    sent.on('timeout', () => sent.destroy(new Error(TOO_SLOW)));
+    for (const piece of body) sent.write(piece);
+    const { response } = await receiveResponse(sent.end(), { signal });
     this.#attempts = this.#io.attempts ?? S3_LIMITS.attempts;
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
@@ -140,19 +142,12 @@ export class S3Client {
 }
 
 function isTemporary(error: unknown): boolean {
-  if (!(error instanceof S3Error)) return !(error instanceof ArchiveError);
+  if (!(error instanceof S3Error)) return !(error instanceof ArchiveError || error instanceof BodyTooLarge);
   return (error.status >= 500 && error.status !== 501) || error.status === 429 || RETRIED_CODES.includes(error.s3Code);
 }
 
 async function textOf(response: IncomingMessage): Promise<string> {
-  const pieces: Buffer[] = [];
-  let sizeBytes = 0;
-  for await (const piece of response as AsyncIterable<Buffer>) {
-    sizeBytes += piece.length;
-    if (sizeBytes > S3_LIMITS.documentBytes) throw new ArchiveError('UNAVAILABLE', 'the S3 response is too large');
-    pieces.push(piece);
-  }
-  return Buffer.concat(pieces).toString();
+  return (await readBody(response, S3_LIMITS.documentBytes)).toString();
 }
 
 /** Percent-encodes all but the unreserved characters of RFC 3986, as the signature does. */
@@ -172,7 +167,9 @@ const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 
 /** Returns the text of the first element with this name, if any. */
 export function textIn(document: string, name: string): string | undefined {
-  return elementsOf(document, name)[0]?.replaceAll(/&(#?)(\w+);/g, (all, isNumber: string, entity: string) =>
-    isNumber === '' ? (ENTITIES[entity] ?? all) : String.fromCodePoint(Number(`0${entity}`)),
-  );
+  return elementsOf(document, name)[0]?.replaceAll(/&(#?)(\w+);/g, (all, isNumber: string, entity: string) => {
+    if (isNumber === '') return ENTITIES[entity] ?? all;
+    const codePoint = Number(`0${entity}`);
+    return codePoint <= 0x10ffff ? String.fromCodePoint(codePoint) : all;
+  });
 }

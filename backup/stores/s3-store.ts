@@ -79,19 +79,26 @@ export class S3Store implements ObjectStore {
   }
 
   async list(prefix: string, after?: string): Promise<readonly StoredObject[]> {
-    const found: StoredObject[] = [];
+    const found = new Map<string, StoredObject>();
     let position: Readonly<Record<string, string>> = after === undefined ? {} : { 'start-after': this.#prefix + after };
-    for (;;) {
+    for (let emptyPages = 0; ; ) {
+      const known = found.size;
       const query = { 'list-type': '2', 'max-keys': this.#pageKeys, prefix: this.#prefix + prefix, ...position };
       const { document } = await this.#client.call({ method: 'GET', key: '', query });
       if (!document.includes('<ListBucketResult')) throw new ArchiveError('UNAVAILABLE', 'the endpoint is not S3');
-      for (const object of elementsOf(document, 'Contents')) {
+      const objects = elementsOf(document, 'Contents');
+      for (const object of objects) {
         const name = textIn(object, 'Key')?.slice(this.#prefix.length) ?? '';
-        if (name > (after ?? '')) found.push({ name, sizeBytes: Number(textIn(object, 'Size')) });
+        found.set(name, { name, sizeBytes: Number(textIn(object, 'Size')) });
       }
-      if (textIn(document, 'IsTruncated') !== 'true') return found.sort((a, b) => (a.name < b.name ? -1 : 1));
+      if (textIn(document, 'IsTruncated') !== 'true')
+        return [...found.values()]
+          .filter(({ name }) => name > (after ?? ''))
+          .sort((a, b) => (a.name < b.name ? -1 : 1));
       const token = textIn(document, 'NextContinuationToken');
-      if (token === undefined || token === position['continuation-token'])
+      emptyPages = objects.length > 0 ? 0 : emptyPages + 1;
+      const isStuck = objects.length > 0 ? found.size === known : emptyPages > S3_LIMITS.emptyPages;
+      if (token === undefined || token === position['continuation-token'] || isStuck)
         throw new ArchiveError('UNAVAILABLE', 'the S3 server did not continue a listing');
       position = { 'continuation-token': token };
     }

@@ -2,6 +2,7 @@ import { get as httpGet } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { METRIC_PREFIX } from '../../backup/write/status.ts';
 import type { ClientTls } from '../../client/channel.ts';
+import { readBeginning, receiveResponse } from '../../client/http-response.ts';
 import { trustOptions } from '../../client/trust.ts';
 
 /** Continuous backup as one member reports it. */
@@ -49,14 +50,7 @@ function metricsAt(url: string, { tls, timeoutMs }: Parameters<typeof backupStat
     ...(tls?.cert && tls.key && { cert: Buffer.from(tls.cert), key: Buffer.from(tls.key) }),
     rejectUnauthorized: tls?.insecureSkipVerify !== true,
   };
-  return new Promise((resolve, reject) => {
-    const request = (url.startsWith('https:') ? httpsGet : httpGet)(`${url}/metrics`, options, (response) => {
-      let text = '';
-      response.setEncoding('utf8').on('data', (piece: string) => {
-        if (text.length < MAX_METRICS_BYTES) text += piece;
-      });
-      response.on('end', () => resolve(text)).on('error', reject);
-    });
-    request.on('error', reject);
-  });
+  return receiveResponse((url.startsWith('https:') ? httpsGet : httpGet)(`${url}/metrics`, options))
+    .then(({ response }) => readBeginning(response, MAX_METRICS_BYTES))
+    .then(String);
 }

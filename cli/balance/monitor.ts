@@ -1,5 +1,6 @@
 import { Agent, request } from 'node:https';
 import { isIP } from 'node:net';
+import { readBody, receiveResponse } from '../../client/http-response.ts';
 import { trustOptions } from '../../client/trust.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import type { Backend, Servers } from './servers.ts';
@@ -103,24 +104,16 @@ export class Monitor {
     }
   }
 
-  #get({ url }: Backend, path: string): Promise<{ readonly status: number; readonly body: string }> {
-    return new Promise((resolve, reject) => {
-      const access = this.#options.access?.();
-      const options = {
-        agent: this.#agent,
-        signal: AbortSignal.timeout(BALANCE_LIMITS.checkTimeoutMs),
-        ...(access === undefined ? { rejectUnauthorized: false } : requestOptions(access)),
-      };
-      const call = request(url + path, options, (response) => {
-        let body = '';
-        response.setEncoding('utf8').on('data', (text: string) => {
-          body += text;
-          if (body.length > BALANCE_LIMITS.maxAnswerBytes) call.destroy(new Error('the answer is too long'));
-        });
-        response.on('end', () => resolve({ status: response.statusCode ?? 0, body })).on('error', reject);
-      });
-      call.on('error', reject).end();
-    });
+  async #get({ url }: Backend, path: string): Promise<{ readonly status: number; readonly body: string }> {
+    const access = this.#options.access?.();
+    const options = {
+      agent: this.#agent,
+      signal: AbortSignal.timeout(BALANCE_LIMITS.checkTimeoutMs),
+      ...(access === undefined ? { rejectUnauthorized: false } : requestOptions(access)),
+    };
+    const { response } = await receiveResponse(request(url + path, options).end());
+    const body = await readBody(response, BALANCE_LIMITS.maxAnswerBytes);
+    return { status: response.statusCode ?? 0, body: body.toString() };
   }
 }
 

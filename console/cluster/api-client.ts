@@ -1,6 +1,7 @@
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
+import { receiveResponse } from '../../client/http-response.ts';
 import { trustOptions } from '../../client/trust.ts';
 import { ConsoleError } from '../errors.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
@@ -137,10 +138,10 @@ export class ApiClient {
         signal,
       };
       try {
-        const sent = (isTls ? httpsRequest : httpRequest)(url, options, (response) => {
-          read(response).then((answer) => resolve(answer), failed);
-        });
-        sent.on('error', failed);
+        const sent = (isTls ? httpsRequest : httpRequest)(url, options);
+        receiveResponse(sent)
+          .then(({ response }) => read(response))
+          .then(resolve, failed);
         sent.end(text);
       } catch (error) {
         resolve({ why: String(error), isUnseen: true });
