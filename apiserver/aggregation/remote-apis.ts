@@ -3,6 +3,7 @@ import { every } from '../../io/timers.ts';
 import type { APIService } from '../api/apiregistration/api-service.ts';
 import { same } from '../api/meta/rules.ts';
 import type { ResourceCache } from '../cache/types.ts';
+import { writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import { AGGREGATION_LIMITS } from './limits.ts';
 import type { RemoteClient } from './remote-client.ts';
@@ -137,7 +138,7 @@ export class RemoteApis {
     try {
       const documents = await readDocuments(this.#client, api);
       if (documents === undefined || !this.#apis.has(name)) return;
-      const changed = JSON.stringify(documents) !== JSON.stringify(this.#documents.get(name));
+      const changed = writeJson(documents) !== writeJson(this.#documents.get(name));
       if (!changed) return;
       this.#documents.set(name, documents);
       this.#generation++;

@@ -1,12 +1,12 @@
-import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
-import type { Duplex } from 'node:stream';
+import type { OutgoingHttpHeaders } from 'node:http';
 import type { CancelSignal } from '../../base/cancel.ts';
+import type { Received } from '../../client/http-response.ts';
 import { authorityOf, endpointOf } from '../admission/extensions/service-endpoint.ts';
 import type { ClusterObjects } from '../admission/services.ts';
 import type { APIService } from '../api/apiregistration/api-service.ts';
 import type { UserInfo } from '../request.ts';
 import { networkErrorText } from '../webhooks/network-error.ts';
-import { isStaleConnection, type Peer, startRequest } from '../webhooks/outbound.ts';
+import { call, type Peer, sendRequest } from '../webhooks/outbound.ts';
 import { AGGREGATION_LIMITS } from './limits.ts';
 
 /** The PEM-encoded identity that lets aggregated servers trust this API server's user headers. */
@@ -23,14 +23,6 @@ export interface RemoteRequest {
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: Buffer | undefined;
   readonly signal?: CancelSignal;
-}
-
-/** The response, and the connection if the server agreed to an upgrade. */
-export interface RemoteAnswer {
-  /** The URL that the request was sent to. */
-  readonly url: string;
-  readonly response: IncomingMessage;
-  readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer };
 }
 
 export interface DocumentOptions extends Partial<Pick<RemoteRequest, 'method' | 'user'>> {
@@ -65,22 +57,13 @@ export class RemoteClient {
   }
 
   /** Errors: UnknownEndpoint, RemoteFailure. */
-  async send({ spec }: APIService, asked: RemoteRequest): Promise<RemoteAnswer> {
-    const { namespace = '', name = '', port } = spec.service ?? {};
-    const endpoint = await endpointOf({ namespace, name, port: port ?? 443 }, this.#objects);
-    const authority = authorityOf(endpoint);
-    const peer: Peer = {
-      address: endpoint,
-      serverName: `${name}.${namespace}.svc`,
-      isInsecure: spec.insecureSkipTLSVerify || (endpoint.isLocal === true && !spec.caBundle),
-      ca: spec.caBundle ? Buffer.from(spec.caBundle, 'base64').toString() : undefined,
-      ...this.#identity?.(),
-    };
+  async send(api: APIService, asked: RemoteRequest): Promise<Received> {
+    const { authority, peer } = await this.#locate(api);
+    const headers = { ...asked.headers, ...identityHeaders(asked.user), host: authority };
+    const { connectTimeoutMs } = AGGREGATION_LIMITS;
+    const request = { ...asked, headers, connectTimeoutMs, isRepeatable: asked.method === 'GET' };
     try {
-      for (;;) {
-        const answer = await attempt(authority, peer, asked);
-        if (answer !== undefined) return answer;
-      }
+      return await sendRequest(new URL(`https://${authority}`), peer, request);
     } catch (error) {
       throw new RemoteFailure(`https://${authority}${asked.path}`, networkErrorText(error as Error, authority));
     }
@@ -91,56 +74,31 @@ export class RemoteClient {
    */
   async document(api: APIService, path: string, options: DocumentOptions = {}): Promise<RemoteDocument> {
     const { method = 'GET', user = AGGREGATOR, timeoutMs = AGGREGATION_LIMITS.documentTimeoutMs } = options;
-    const cancelled = AbortSignal.timeout(timeoutMs);
-    const headers = { accept: 'application/json' };
-    const { url, response } = await this.send(api, { method, path, headers, user, signal: cancelled });
-    const fail = (why: string): RemoteFailure => new RemoteFailure(url, why);
-    const stop = (): void => void response.destroy(fail('context deadline exceeded'));
-    cancelled.addEventListener('abort', stop);
+    const { authority, peer } = await this.#locate(api);
+    const url = `https://${authority}${path}`;
+    const headers = { accept: 'application/json', ...identityHeaders(user), host: authority };
+    const request = { method, path, headers, timeoutMs, maxAnswerBytes: AGGREGATION_LIMITS.documentBytes };
     try {
-      const parts: Buffer[] = [];
-      let sizeBytes = 0;
-      for await (const part of response as AsyncIterable<Buffer>) {
-        parts.push(part);
-        sizeBytes += part.length;
-        if (sizeBytes > AGGREGATION_LIMITS.documentBytes) throw fail('the answer is too large');
-      }
-      return { url, status: response.statusCode ?? 0, text: Buffer.concat(parts).toString() };
-    } finally {
-      cancelled.removeEventListener('abort', stop);
-      response.destroy();
+      const { status, body } = await call(new URL(url), peer, request);
+      return { url, status, text: body };
+    } catch (error) {
+      throw new RemoteFailure(url, (error as Error).message);
     }
   }
-}
 
-/** Resolves to undefined when a read was sent on a connection that the server had just closed; it can be repeated. */
-function attempt(authority: string, peer: Peer, asked: RemoteRequest): Promise<RemoteAnswer | undefined> {
-  const { method, path, body, signal } = asked;
-  const url = `https://${authority}${path}`;
-  return new Promise((resolve, reject) => {
-    const headers = { ...asked.headers, ...identityHeaders(asked.user), host: authority };
-    const sent = startRequest(new URL(`https://${authority}`), peer, { method, path, headers });
-    const stop = (): void => void sent.destroy(new Error('context canceled'));
-    const timer = setTimeout(
-      () => sent.destroy(new Error(`dial tcp ${authority}: i/o timeout`)),
-      AGGREGATION_LIMITS.connectTimeoutMs,
-    );
-    signal?.addEventListener('abort', stop);
-    sent.on('socket', (socket) => {
-      if (sent.reusedSocket) clearTimeout(timer);
-      else socket.once('secureConnect', () => clearTimeout(timer));
-    });
-    sent.on('response', (response) => resolve({ url, response }));
-    sent.on('upgrade', (response, socket, head) => resolve({ url, response, upgraded: { socket, head } }));
-    sent.on('error', (error) =>
-      method === 'GET' && isStaleConnection(sent, error) ? resolve(undefined) : reject(error),
-    );
-    sent.on('close', () => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', stop);
-    });
-    sent.end(body);
-  });
+  async #locate({ spec }: APIService): Promise<{ readonly authority: string; readonly peer: Peer }> {
+    const { namespace = '', name = '', port } = spec.service ?? {};
+    const endpoint = await endpointOf({ namespace, name, port: port ?? 443 }, this.#objects);
+    const authority = authorityOf(endpoint);
+    const peer: Peer = {
+      address: endpoint,
+      serverName: `${name}.${namespace}.svc`,
+      isInsecure: spec.insecureSkipTLSVerify || (endpoint.isLocal === true && !spec.caBundle),
+      ca: spec.caBundle ? Buffer.from(spec.caBundle, 'base64').toString() : undefined,
+      ...this.#identity?.(),
+    };
+    return { authority, peer };
+  }
 }
 
 /** Source: kube-aggregator, the identity of its own requests. */
@@ -155,11 +113,8 @@ function identityHeaders({ name, uid, groups, extra }: UserInfo): OutgoingHttpHe
   return headers;
 }
 
-/** Encodes a string's UTF-8 bytes as a header value. */
-const headerText = (text: string): string =>
-  Buffer.from(text)
-    .toString('latin1')
-    .replace(/[\r\n\0]/g, ' ');
+/** Encodes a string's UTF-8 bytes as a header value. A control character fails the request: without it, the name is another's. */
+const headerText = (text: string): string => Buffer.from(text).toString('latin1');
 
 /** Characters that a header's name cannot contain are escaped as in URLs. */
 const escapeKey = (key: string): string =>

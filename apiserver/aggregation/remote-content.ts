@@ -1,7 +1,8 @@
 import type { APIService } from '../api/apiregistration/api-service.ts';
 import type { UserInfo } from '../request.ts';
-import { readJson } from '../scheme/exact-json.ts';
-import { at, isArray, isString, type Json, textAt } from '../scheme/json.ts';
+import { at, isArray, isObject, isString, type Json, textAt } from '../scheme/json.ts';
+import { parseJson, TextError } from '../scheme/json-text.ts';
+import { isSuccess } from '../webhooks/answer-status.ts';
 import { AGGREGATION_LIMITS } from './limits.ts';
 import type { RemoteApis } from './remote-apis.ts';
 import { type RemoteClient, RemoteFailure } from './remote-client.ts';
@@ -50,7 +51,7 @@ export class RemoteContent {
 
   /**
    * Deletes the objects of a resource in a namespace. Resolves with the finalizers of each one that remains. Errors:
-   * UnknownEndpoint, RemoteFailure; SyntaxError, when a list is not JSON.
+   * UnknownEndpoint, RemoteFailure; TextError, when a list is malformed.
    */
   async deleteAll({ api, group, plural, verbs }: RemoteResource, namespace: string): Promise<readonly string[][]> {
     const path = `/apis/${group}/${api.spec.version}/namespaces/${namespace}/${encodeURIComponent(plural)}`;
@@ -58,7 +59,7 @@ export class RemoteContent {
       this.#ask(api, 'DELETE', `${what}?propagationPolicy=Background`);
     const list = async (): Promise<readonly Json[]> => {
       const text = verbs.includes('list') ? await this.#ask(api, 'GET', path) : undefined;
-      return text === undefined ? [] : listAt(readJson(text), 'items');
+      return text === undefined ? [] : itemsOf(text);
     };
     const isDeleted = verbs.includes('deletecollection') && (await remove(path)) !== undefined;
     if (!isDeleted)
@@ -71,9 +72,17 @@ export class RemoteContent {
     const options = { method, user: this.#user, timeoutMs: AGGREGATION_LIMITS.deletionTimeoutMs };
     const { url, status, text } = await this.#client.document(api, path, options);
     if (status === 404 || status === 405) return undefined;
-    if (status < 200 || status >= 300) throw new RemoteFailure(url, `${method} ${path} was answered with ${status}`);
+    if (!isSuccess(status)) throw new RemoteFailure(url, `${method} ${path} was answered with ${status}`);
     return text;
   }
+}
+
+/** A malformed list must not count as empty, or the namespace would be deleted before its objects. */
+function itemsOf(text: string): readonly Json[] {
+  const list = parseJson(text).value;
+  const items = isObject(list) ? (list['items'] ?? []) : undefined;
+  if (!isArray(items)) throw new TextError('the answer is not a list');
+  return items;
 }
 
 function listAt(value: Json, ...path: readonly string[]): readonly Json[] {

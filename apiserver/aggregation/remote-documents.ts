@@ -1,6 +1,6 @@
 import type { APIService } from '../api/apiregistration/api-service.ts';
-import { readJson } from '../scheme/exact-json.ts';
-import { at, isArray, isObject, type Json, type JsonObject, textAt } from '../scheme/json.ts';
+import { isArray, isObject, isString, type Json, type JsonObject, textAt } from '../scheme/json.ts';
+import { parseJson, TextError } from '../scheme/json-text.ts';
 import type { RemoteClient } from './remote-client.ts';
 
 /** The documents of an aggregated API server about one group and version. */
@@ -14,8 +14,8 @@ export interface RemoteDocuments {
 }
 
 /**
- * Fetches a server's documents. Errors: UnknownEndpoint, RemoteFailure; SyntaxError, when the list of resources is not
- * JSON.
+ * Fetches a server's documents. Errors: UnknownEndpoint, RemoteFailure; TextError, when the list of resources is
+ * malformed.
  */
 export async function readDocuments(client: RemoteClient, api: APIService): Promise<RemoteDocuments | undefined> {
   const { group = '', version = '' } = api.spec;
@@ -27,7 +27,7 @@ export async function readDocuments(client: RemoteClient, api: APIService): Prom
     optional(client, api, '/openapi/v2'),
   ]);
   return {
-    resources: discovered(readJson(listed.text), { group, version }),
+    resources: discovered(parseJson(listed.text).value, { group, version }),
     openApiV3: v3,
     openApiV2: v2 && onlyBelow(v2, `${place}/`),
   };
@@ -37,7 +37,7 @@ export async function readDocuments(client: RemoteClient, api: APIService): Prom
 async function optional(client: RemoteClient, api: APIService, path: string): Promise<JsonObject | undefined> {
   try {
     const { status, text } = await client.document(api, path);
-    const document = status === 200 ? readJson(text) : undefined;
+    const document = status === 200 ? parseJson(text).value : undefined;
     return isObject(document) ? document : undefined;
   } catch {
     return undefined;
@@ -58,14 +58,14 @@ function discovered(
   document: Json,
   place: { readonly group: string; readonly version: string },
 ): readonly JsonObject[] {
-  const entries = at(document, 'resources');
-  const listed = (isArray(entries) ? entries : []).filter(isObject);
+  const listed = isObject(document) ? (document['resources'] ?? []) : undefined;
+  if (!isArray(listed) || !listed.every(isResource)) throw new TextError('the answer is not an APIResourceList');
   const kindOf = (entry: JsonObject): JsonObject => ({
     group: textAt(entry, 'group') || place.group,
     version: textAt(entry, 'version') || place.version,
     kind: textAt(entry, 'kind'),
   });
-  const resources = new Map<string, JsonObject>();
+  const resources = new Map<string, JsonObject & { subresources?: JsonObject[] }>();
   for (const entry of listed) {
     const name = textAt(entry, 'name');
     if (name === '' || name.includes('/')) continue;
@@ -83,8 +83,15 @@ function discovered(
     const [name = '', subresource] = textAt(entry, 'name').split('/', 2);
     const parent = resources.get(name);
     if (subresource === undefined || parent === undefined) continue;
-    const others = isArray(parent['subresources']) ? parent['subresources'] : [];
-    parent['subresources'] = [...others, { subresource, responseKind: kindOf(entry), verbs: entry['verbs'] ?? [] }];
+    (parent.subresources ??= []).push({ subresource, responseKind: kindOf(entry), verbs: entry['verbs'] ?? [] });
   }
   return [...resources.values()];
 }
+
+/** These lists are copied into the discovery of all groups, which one value of a wrong type makes unreadable. */
+const isResource = (entry: Json): entry is JsonObject =>
+  isObject(entry) &&
+  ['verbs', 'shortNames', 'categories'].every((field) => {
+    const list = entry[field] ?? [];
+    return isArray(list) && list.every(isString);
+  });

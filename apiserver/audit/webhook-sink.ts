@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { isSuccess } from '../webhooks/answer-status.ts';
 import type { WebhookServer } from '../webhooks/webhook-server.ts';
 import { encodeEvent } from './event.ts';
 import { AUDIT_LIMITS } from './limits.ts';
@@ -21,7 +22,7 @@ export function webhookSink(
     for (let attempt = 1, waitMs = initialBackoffMs; ; attempt++) {
       try {
         const { status } = await server.post(body, AUDIT_LIMITS.webhookTimeoutMs);
-        if (status >= 200 && status < 300) return;
+        if (isSuccess(status)) return;
         throw new Error(`the webhook answered with status ${status}`);
       } catch (error) {
         if (attempt === AUDIT_LIMITS.webhookAttempts || closed.signal.aborted) throw error;

@@ -1,13 +1,17 @@
 import { lookup } from 'node:dns';
-import { type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http';
+import { type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import type { LookupFunction } from 'node:net';
-import type { Duplex } from 'node:stream';
+import { type Received, readBeginning, receiveResponse, UnaskedUpgrade } from '../../client/http-response.ts';
+import { RESPONSE_LIMITS } from '../../client/limits.ts';
 import { trustOptions } from '../../client/trust.ts';
+import { authorityOf } from '../admission/extensions/service-endpoint.ts';
 import { isGlobalUnicast } from '../api/core/workload-address.ts';
 import { ApiError, badRequest, internalError, serviceUnavailable } from '../errors.ts';
 import type { Destination } from '../registry/subresource.ts';
 import { encodePath } from '../scheme/url-path.ts';
+import { isSuccess } from '../webhooks/answer-status.ts';
+import { networkErrorText } from '../webhooks/network-error.ts';
 import { HOP_BY_HOP } from './forwarded-headers.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import type { Reply, Sink } from './reply.ts';
@@ -19,12 +23,13 @@ import type { KubeletAccess, ResourceCall } from './resource-call.ts';
  */
 export async function textOf(answer: IncomingMessage): Promise<Reply> {
   const status = answer.statusCode ?? 500;
-  if (status < 200 || status > 206) throw refusalOf(status, await beginningOf(answer));
+  if (!isSuccess(status)) throw refusalOf(status, await beginningOf(answer));
   return { type: 'stream', status: 200, headers: { 'content-type': 'text/plain' }, run: (sink) => copy(answer, sink) };
 }
 
 function refusalOf(status: number, text: string): ApiError {
   if (status === 500) return internalError(text);
+  if (status >= 300 && status < 400) return new ApiError(500, '', 'redirects forbidden');
   if (status === 400) return badRequest(text);
   const isMissing = status === 404;
   const message = isMissing
@@ -35,17 +40,22 @@ function refusalOf(status: number, text: string): ApiError {
   });
 }
 
-/** Passes on another server's response unchanged. */
+/** Passes on another server's response, without the headers of its connection. */
 export function passedOn(answer: IncomingMessage): Reply {
   const headers: Record<string, string | readonly string[]> = {};
+  const named = (answer.headers.connection ?? '').toLowerCase().split(',');
+  // This server adds its own date, and HTTP/2 forbids a length on a 204.
+  const dropped = new Set([...named.map((name) => name.trim()), 'date']);
+  if (answer.statusCode === 204) dropped.add('content-length');
   for (const [name, value] of Object.entries(answer.headers))
-    if (value !== undefined && !HOP_BY_HOP.has(name)) headers[name] = value;
+    if (value !== undefined && !HOP_BY_HOP.has(name) && !dropped.has(name)) headers[name] = value;
   return { type: 'stream', status: answer.statusCode ?? 502, headers, run: (sink) => copy(answer, sink) };
 }
 
 async function copy(answer: IncomingMessage, sink: Sink): Promise<void> {
   const stop = (): void => void answer.destroy();
   sink.closed.addEventListener('abort', stop);
+  if (sink.closed.aborted) stop();
   try {
     for await (const chunk of answer as AsyncIterable<Buffer>) if (!sink.write(chunk)) await sink.drained();
   } catch {
@@ -57,55 +67,41 @@ async function copy(answer: IncomingMessage, sink: Sink): Promise<void> {
 }
 
 async function beginningOf(answer: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let sizeBytes = 0;
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
-    chunks.push(chunk);
-    sizeBytes += chunk.length;
-    if (sizeBytes >= HANDLER_LIMITS.maxForeignErrorBytes) break;
+  try {
+    return (await readBeginning(answer, HANDLER_LIMITS.maxForeignErrorBytes)).toString();
+  } catch (error) {
+    throw internalError((error as Error).message);
   }
-  return Buffer.concat(chunks).subarray(0, HANDLER_LIMITS.maxForeignErrorBytes).toString('utf8');
 }
 
-/** The other server's response, and the connection if it agreed to an upgrade. */
-type Sent =
-  | { readonly response: IncomingMessage }
-  | { readonly response: IncomingMessage; readonly socket: Duplex; readonly head: Buffer };
-
-/** Sends the request on. Errors: ApiError 503 when the other server cannot be reached. */
+/** Sends the request on. Errors: ApiError 500 or 503 when the other server sends no valid response. */
 export async function sendOn(
   call: ResourceCall,
   destination: Destination,
   upgrade: OutgoingHttpHeaders = {},
-): Promise<Sent> {
+): Promise<Received> {
   const body = call.method === 'GET' || call.method === 'HEAD' ? undefined : await call.body();
   const { scheme, host, port, path } = destination;
   if (!/^\d*$/.test(port) || Number(port) > 65_535)
-    throw unreachable(destination, new Error(`invalid port ${JSON.stringify(port)}`));
+    throw unreachable(destination, new Error(`invalid port ${JSON.stringify(port)}`), upgrade);
   const options = {
     host,
     ...(port === '' ? {} : { port }),
     path,
     method: call.method,
     headers: { ...headersFor(call, destination, body), ...upgrade },
-    timeout: HANDLER_LIMITS.connectTimeoutMs,
+    maxHeaderSize: RESPONSE_LIMITS.headerBytes,
     ...(destination.isProxied === true ? { lookup: lookupInNetwork } : {}),
     agent: false as const,
   };
-  return new Promise((resolve, reject) => {
-    const sent: ClientRequest =
+  try {
+    const sent =
       scheme === 'https' ? requestHttps({ ...options, ...credentialsFor(call, destination) }) : requestHttp(options);
-    const { signal } = call.context;
-    const stop = (): void => void sent.destroy();
-    signal.addEventListener('abort', stop);
-    sent.on('socket', (socket) => socket.once('connect', () => sent.setTimeout(0)));
-    sent.on('timeout', () => sent.destroy(new Error(`dial tcp ${host}:${port}: i/o timeout`)));
-    sent.on('response', (response) => resolve({ response }));
-    sent.on('upgrade', (response, socket, head) => resolve({ response, socket, head }));
-    sent.on('error', (error) => reject(unreachable(destination, error)));
-    sent.on('close', () => signal.removeEventListener('abort', stop));
-    sent.end(body);
-  });
+    const { connectTimeoutMs } = HANDLER_LIMITS;
+    return await receiveResponse(sent.end(body), { signal: call.context.signal, connectTimeoutMs });
+  } catch (error) {
+    throw unreachable(destination, error as Error, upgrade);
+  }
 }
 
 const credentialsFor = (
@@ -129,11 +125,16 @@ function headersFor(call: ResourceCall, { isProxied }: Destination, body: Buffer
   return headers;
 }
 
-function unreachable({ server, isProxied }: Destination, error: Error): ApiError {
+function unreachable(
+  { server, isProxied, scheme, host, port }: Destination,
+  error: Error,
+  upgrade: OutgoingHttpHeaders,
+): ApiError {
   if (error instanceof AddressNotAllowed) return badRequest(error.message);
-  return server === 'kubelet' && isProxied !== true
-    ? new ApiError(500, '', error.message)
-    : serviceUnavailable(`error trying to reach service: ${error.message}`);
+  const why = networkErrorText(error, authorityOf({ host, port: Number(port || (scheme === 'https' ? 443 : 80)) }));
+  return error instanceof UnaskedUpgrade || 'upgrade' in upgrade || (server === 'kubelet' && isProxied !== true)
+    ? new ApiError(500, '', why)
+    : serviceUnavailable(`error trying to reach service: ${why}`);
 }
 
 class AddressNotAllowed extends Error {

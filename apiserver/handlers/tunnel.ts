@@ -15,7 +15,7 @@ import type { ResourceCall } from './resource-call.ts';
  */
 export async function tunnel(call: ResourceCall, destination: Destination): Promise<Reply> {
   const answer = await sendOn(call, destination, upgradeHeaders(call.headers));
-  if ('socket' in answer) return joined(answer.response, answer);
+  if (answer.upgraded !== undefined) return joined(answer.response, answer.upgraded);
   const { statusCode = 0 } = answer.response;
   if (statusCode >= 400) return passedOn(answer.response);
   // A client that followed a node's redirect would run its command in a Pod of that node's choice.

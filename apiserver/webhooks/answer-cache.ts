@@ -1,3 +1,6 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
+import { OUTBOUND_LIMITS } from './limits.ts';
+
 interface Known<T> {
   readonly value: T;
   readonly untilMs: number;
@@ -8,14 +11,13 @@ interface Known<T> {
  * full.
  */
 export class AnswerCache<T> {
-  readonly #known = new Map<string, Known<T>>();
+  readonly #known: BoundedMap<Known<T>>;
   readonly #asked = new Map<string, Promise<T>>();
-  readonly #maxEntries: number;
   readonly #ttlMs: (value: T) => number;
 
   /** `ttlMs` returns how long a response is cached; 0 disables caching. */
   constructor(maxEntries: number, ttlMs: (value: T) => number) {
-    this.#maxEntries = maxEntries;
+    this.#known = new BoundedMap(maxEntries, OUTBOUND_LIMITS.cachedCharacters);
     this.#ttlMs = ttlMs;
   }
 
@@ -42,7 +44,6 @@ export class AnswerCache<T> {
     const ttlMs = this.#ttlMs(value);
     this.#known.delete(key);
     if (ttlMs <= 0) return;
-    if (this.#known.size >= this.#maxEntries) this.#known.delete(this.#known.keys().next().value ?? '');
-    this.#known.set(key, { value, untilMs: performance.now() + ttlMs });
+    this.#known.set(key, { value, untilMs: performance.now() + ttlMs }, JSON.stringify(value).length);
   }
 }

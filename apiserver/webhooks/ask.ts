@@ -1,8 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { JsonObject } from '../scheme/json.ts';
+import { isObject, type JsonObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
+import { isSuccess, isTemporary } from './answer-status.ts';
 import { decodePart, parseAnswer } from './decode-answer.ts';
-import type { WebhookAnswer, WebhookServer } from './webhook-server.ts';
+import type { Answer } from './outbound.ts';
+import type { WebhookServer } from './webhook-server.ts';
 
 /**
  * The request and retry settings of a review. Source: apiserver util/webhook/webhook.go; server/options
@@ -32,19 +34,18 @@ export async function askReview(server: WebhookServer, review: JsonObject, optio
     const leftMs = Math.max(1, deadlineMs - performance.now());
     const answer = await server.post(body, leftMs).catch((error: NodeJS.ErrnoException) => error);
     const isLast = attempt === ATTEMPTS || performance.now() + waitMs >= deadlineMs;
-    if (isLast || !isPassing(answer)) return statusOf(answer, review, options.status);
+    if (isLast || !isTemporary(answer)) return statusOf(answer, review, options.status);
     await pause(waitMs * (1 + Math.random() * JITTER), undefined, { ref: false });
     waitMs *= FACTOR;
   }
 }
 
-function isPassing(answer: WebhookAnswer | Error): boolean {
-  if (answer instanceof Error) return answer.message.endsWith(': EOF');
-  return [429, 500, 504].includes(answer.status) || answer.retryAfterSeconds !== undefined;
-}
-
-function statusOf(answer: WebhookAnswer | Error, asked: JsonObject, shape: Schema): JsonObject {
+function statusOf(answer: Answer | Error, asked: JsonObject, shape: Schema): JsonObject {
   if (answer instanceof Error) throw answer;
-  if (answer.status < 200 || answer.status > 299) throw new Error(`the webhook answered with status ${answer.status}`);
-  return decodePart<JsonObject>(parseAnswer(answer.body, asked)['status'], shape) ?? {};
+  // The body is not quoted, because it may repeat the token under review.
+  if (!isSuccess(answer.status)) throw new Error(`the webhook answered with status ${answer.status}`);
+  const { metadata, spec, status } = parseAnswer(answer.body, asked);
+  if (!isObject(metadata ?? {}) || !isObject(spec ?? {}))
+    throw new Error('the metadata or spec of the answer is malformed');
+  return decodePart<JsonObject>(status, shape) ?? {};
 }

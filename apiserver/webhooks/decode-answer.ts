@@ -1,9 +1,10 @@
 import { decodeTyped, TypeMismatch } from '../scheme/decode-typed.ts';
-import { readJson } from '../scheme/exact-json.ts';
+import { writeJson } from '../scheme/exact-json.ts';
 import { isObject, type Json, type JsonObject, textAt } from '../scheme/json.ts';
-import { TextError } from '../scheme/json-text.ts';
+import { parseJson, TextError } from '../scheme/json-text.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import { parseYaml } from '../scheme/yaml-text.ts';
+import { OUTBOUND_LIMITS } from './limits.ts';
 
 /** Thrown for a webhook response that kube-apiserver could not decode either. */
 export class UndecodableAnswer extends Error {
@@ -21,7 +22,7 @@ export function parseAnswer(text: string, review: JsonObject): JsonObject {
     const found = answer[field] ?? '';
     if (found !== '' && found !== review[field])
       throw new UndecodableAnswer(
-        `the webhook answered with ${field} ${JSON.stringify(String(found))}, not "${textAt(review, field)}"`,
+        `the webhook answered with ${field} ${writeJson(found).slice(0, OUTBOUND_LIMITS.shownCharacters)}, not "${textAt(review, field)}"`,
       );
   }
   return answer;
@@ -31,9 +32,11 @@ const UNKNOWN_KIND = "couldn't get version/kind; json parse error";
 
 function parse(text: string): Json {
   try {
-    return text.trimStart().startsWith('{') && !text.startsWith('\uFEFF') ? readJson(text) : parseYaml(text).value;
+    return text.trimStart().startsWith('{') && !text.startsWith('\uFEFF')
+      ? parseJson(text).value
+      : parseYaml(text).value;
   } catch (error) {
-    if (!(error instanceof SyntaxError || error instanceof TextError || error instanceof RangeError)) throw error;
+    if (!(error instanceof TextError || error instanceof RangeError)) throw error;
     throw new UndecodableAnswer(`${UNKNOWN_KIND}: the answer is not JSON`);
   }
 }

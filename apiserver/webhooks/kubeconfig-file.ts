@@ -5,6 +5,7 @@ import { ConfigFileError } from '../scheme/config-file.ts';
 import { at, isArray, type Json, textAt } from '../scheme/json.ts';
 import { TextError } from '../scheme/json-text.ts';
 import { parseYaml } from '../scheme/yaml-text.ts';
+import { webhookUrl, withoutCredentials } from './webhook-url.ts';
 
 /** A webhook's address and connection settings. */
 export interface WebhookTarget {
@@ -79,8 +80,8 @@ function named(config: Json, list: string, name: string, field: string): Json {
 function serverOf(cluster: Json): URL {
   const server = textAt(cluster, 'server');
   if (!/^https?:\/\/./.test(server) || !URL.canParse(server))
-    throw invalid(`${JSON.stringify(server)} is not a server URL`);
-  return new URL(server);
+    throw invalid(`${JSON.stringify(withoutCredentials(server))} is not a server URL`);
+  return webhookUrl(server);
 }
 
 /** Reads contents that a kubeconfig either embeds as NAME-data or names as a file. */

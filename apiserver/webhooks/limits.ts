@@ -6,6 +6,12 @@ export const OUTBOUND_LIMITS = {
   idleMs: 90_000,
   /** The time that a proxy has to open a tunnel. */
   tunnelMs: 30_000,
-  /** Maximum response size of a webhook that a kubeconfig names. */
-  answerBytes: 1024 * 1024,
+  /** Maximum size of a webhook's response, before and after decompression. */
+  answerBytes: 8 * 1024 * 1024,
+  /** Maximum number of characters of a response that an error quotes. */
+  shownCharacters: 2048,
+  /** How often a post is repeated because of `Retry-After`. Source: client-go rest NewRequest. */
+  repeats: 10,
+  /** The keys and responses in one cache, as JSON; the oldest are evicted. */
+  cachedCharacters: 16 * 1024 * 1024,
 } as const;

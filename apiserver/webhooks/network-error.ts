@@ -6,6 +6,9 @@ const UNKNOWN_AUTHORITY = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
+/** The end of the message for a connection that the other server has reset. */
+export const CONNECTION_RESET = 'read: connection reset by peer';
+
 /** Returns kube-apiserver's message for a failed connection, which tools match on. `authority` is `host:port`. */
 export function networkErrorText(error: Error, authority: string): string {
   const code = 'code' in error ? String(error.code) : '';
@@ -21,7 +24,8 @@ export function networkErrorText(error: Error, authority: string): string {
     case 'ENETUNREACH':
       return `dial tcp ${authority}: connect: network is unreachable`;
     case 'ECONNRESET':
-      return 'EOF';
+      // Node uses this code for an orderly close too.
+      return 'syscall' in error ? `read tcp ${authority}: ${CONNECTION_RESET}` : 'EOF';
     case 'CERT_HAS_EXPIRED':
     case 'CERT_NOT_YET_VALID':
       return 'tls: failed to verify certificate: x509: certificate has expired or is not yet valid';

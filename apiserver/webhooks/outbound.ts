@@ -5,6 +5,10 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { createGunzip } from 'node:zlib';
+import { Cancellation } from '../../base/cancel.ts';
+import { type Received, type ReceiveOptions, readBody, receiveResponse } from '../../client/http-response.ts';
+import { RESPONSE_LIMITS } from '../../client/limits.ts';
 import { plainPool, securePool, type TlsSettings } from './connection-pool.ts';
 import { networkErrorText } from './network-error.ts';
 import { hostOf, portOf, proxyFor, proxyHeaders } from './proxy.ts';
@@ -25,17 +29,40 @@ export interface RequestHead {
   readonly path?: string;
 }
 
-/** Starts a request on a pooled connection; the caller ends it. Errors: Error for unusable TLS settings or headers. */
-export function startRequest(url: URL, peer: Peer, head: RequestHead): ClientRequest {
+/** A whole request. */
+export interface OutboundRequest extends RequestHead, ReceiveOptions {
+  readonly body?: Buffer | string | undefined;
+  /** Whether it may be sent again if the server had just closed the idle connection. */
+  readonly isRepeatable: boolean;
+}
+
+/**
+ * Sends a request on a pooled connection. Errors: those of `receiveResponse`; Error for unusable TLS settings or
+ * headers.
+ */
+export async function sendRequest(url: URL, peer: Peer, request: OutboundRequest): Promise<Received> {
+  // Each repetition uses up one idle connection.
+  for (;;) {
+    const sent = startRequest(url, peer, request);
+    try {
+      return await receiveResponse(sent.end(request.body), request);
+    } catch (error) {
+      if (!request.isRepeatable || !isStaleConnection(sent, error as Error)) throw error;
+    }
+  }
+}
+
+function startRequest(url: URL, peer: Peer, head: RequestHead): ClientRequest {
   const { method, path = `${url.pathname}${url.search}` } = head;
   const address = peer.address ?? { host: hostOf(url), port: portOf(url) };
   const proxy = peer.address === undefined ? (peer.proxy ?? proxyFor(url, process.env)) : undefined;
   const headers = { host: url.host, ...head.headers };
+  const options = { ...address, method, path, headers, maxHeaderSize: RESPONSE_LIMITS.headerBytes };
   if (url.protocol === 'https:') {
     const agent = securePool({ ...peer, serverName: peer.serverName ?? hostOf(url) }, proxy);
-    return httpsRequest({ ...address, method, path, headers, agent });
+    return httpsRequest({ ...options, agent });
   }
-  if (proxy === undefined) return httpRequest({ ...address, method, path, headers, agent: plainPool });
+  if (proxy === undefined) return httpRequest({ ...options, agent: plainPool });
   const viaProxy = { method, headers: { ...headers, ...proxyHeaders(proxy) } };
   return startRequest(
     proxy,
@@ -45,7 +72,7 @@ export function startRequest(url: URL, peer: Peer, head: RequestHead): ClientReq
 }
 
 /** Reports whether a request failed because the server had just closed the idle connection that it was sent on. */
-export const isStaleConnection = ({ reusedSocket }: ClientRequest, { code }: NodeJS.ErrnoException): boolean =>
+const isStaleConnection = ({ reusedSocket }: ClientRequest, { code }: NodeJS.ErrnoException): boolean =>
   reusedSocket && (code === 'ECONNRESET' || code === 'EPIPE');
 
 /** A request that may safely be sent twice, and whose response is read completely. */
@@ -70,56 +97,25 @@ export class CallFailure extends Error {
 
 /** Sends a request and reads its response. Redirects are not followed. Errors: CallFailure. */
 export async function call(url: URL, peer: Peer, options: Call): Promise<Answer> {
-  const { timeoutMs, signal } = options;
-  const stopped = new AbortController();
-  const timer = setTimeout(() => stopped.abort(new Error('context deadline exceeded')), timeoutMs);
-  const cancel = (): void => stopped.abort(new Error('context canceled'));
-  signal?.addEventListener('abort', cancel);
-  if (signal?.aborted) cancel();
+  const { timeoutMs, signal, maxAnswerBytes } = options;
+  if (signal?.aborted) throw new CallFailure('context canceled');
+  const stopped = new Cancellation();
+  const stop = (): void => stopped.abort();
+  const timer = setTimeout(stop, timeoutMs);
+  signal?.addEventListener('abort', stop);
   try {
-    // Each repetition uses up one idle connection.
-    for (;;) {
-      stopped.signal.throwIfAborted();
-      const answer = await attempt(startRequest(url, peer, options), options, stopped.signal);
-      if (answer !== undefined) return answer;
-    }
+    const { response } = await sendRequest(url, peer, { ...options, signal: stopped, isRepeatable: true });
+    const { statusCode: status = 0, headers } = response;
+    const bytes = await readBody(response, maxAnswerBytes);
+    const isCompressed = bytes.length > 0 && headers['content-encoding']?.toLowerCase() === 'gzip';
+    const body = isCompressed ? await readBody(createGunzip().end(bytes), maxAnswerBytes) : bytes;
+    return { status, headers, body: body.toString() };
   } catch (error) {
+    if (stopped.aborted) throw new CallFailure(signal?.aborted ? 'context canceled' : 'context deadline exceeded');
     const { host, port } = peer.address ?? { host: hostOf(url), port: portOf(url) };
     throw new CallFailure(networkErrorText(error as Error, `${host.includes(':') ? `[${host}]` : host}:${port}`));
   } finally {
     clearTimeout(timer);
-    signal?.removeEventListener('abort', cancel);
+    signal?.removeEventListener('abort', stop);
   }
-}
-
-/** Resolves to undefined when the connection was stale. */
-function attempt(
-  sent: ClientRequest,
-  { body, maxAnswerBytes }: Call,
-  stopped: AbortSignal,
-): Promise<Answer | undefined> {
-  return new Promise((resolve, reject) => {
-    // A request that still waits for its tunnel emits no error when it is destroyed.
-    const fail = (error: unknown): void => {
-      reject(error);
-      sent.destroy();
-    };
-    let isAnswered = false;
-    stopped.addEventListener('abort', () => fail(stopped.reason));
-    sent.on('error', (error) => (!isAnswered && isStaleConnection(sent, error) ? resolve(undefined) : fail(error)));
-    sent.on('response', (response) => {
-      isAnswered = true;
-      const parts: Buffer[] = [];
-      let sizeBytes = 0;
-      response.on('data', (part: Buffer) => {
-        sizeBytes += part.length;
-        if (sizeBytes > maxAnswerBytes) fail(new Error('the answer is too large'));
-        else parts.push(part);
-      });
-      response.on('error', fail);
-      const { statusCode: status = 0, headers } = response;
-      response.on('end', () => resolve({ status, headers, body: Buffer.concat(parts).toString() }));
-    });
-    sent.end(body);
-  });
 }

@@ -2,7 +2,9 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { BlockList, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { receiveResponse } from '../../client/http-response.ts';
 import { trustOptions } from '../../client/trust.ts';
+import { basicCredentials } from './webhook-url.ts';
 
 /**
  * Returns the proxy that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` (or their lower-case forms) choose for a URL, or
@@ -49,32 +51,27 @@ function isInNetwork(host: string, network: string, bits: number): boolean {
 }
 
 /** Returns the header with the credentials in a proxy's URL, if it has any. */
-export function proxyHeaders({ username, password }: URL): Record<string, string> {
-  if (username === '') return {};
-  const credentials = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`);
-  return { 'proxy-authorization': `Basic ${credentials.toString('base64')}` };
+export function proxyHeaders(proxy: URL): Record<string, string> {
+  const credentials = basicCredentials(proxy);
+  return credentials === undefined ? {} : { 'proxy-authorization': credentials };
 }
 
 /** Opens a tunnel to `authority` (`host:port`) with CONNECT. Errors: Error, without the proxy's credentials. */
-export function openTunnel(proxy: URL, authority: string, timeoutMs: number): Promise<Duplex> {
-  return new Promise((resolve, reject) => {
-    const fail = (why: string): void => reject(new Error(`proxyconnect tcp: ${why}`));
-    const isTls = proxy.protocol === 'https:';
-    if (!isTls && proxy.protocol !== 'http:') return fail(`the proxy scheme ${proxy.protocol} is not supported`);
-    const host = hostOf(proxy);
-    const sent = (isTls ? httpsRequest : httpRequest)({
-      ...{ host, port: portOf(proxy), method: 'CONNECT', path: authority, agent: false, timeout: timeoutMs },
-      headers: { host: authority, ...proxyHeaders(proxy) },
-      ...(isTls ? { ...trustOptions(), servername: isIP(host) === 0 ? host : '' } : {}),
-    });
-    sent.on('timeout', () => sent.destroy(new Error('i/o timeout')));
-    sent.on('error', (error) => fail(error.message));
-    sent.on('connect', ({ statusCode, statusMessage }, socket) => {
-      socket.setTimeout(0);
-      if (statusCode === 200) return resolve(socket);
-      socket.destroy();
-      fail(`${statusCode} ${statusMessage}`);
-    });
-    sent.end();
+export async function openTunnel(proxy: URL, authority: string, timeoutMs: number): Promise<Duplex> {
+  const failure = (why: string): Error => new Error(`proxyconnect tcp: ${why}`);
+  const isTls = proxy.protocol === 'https:';
+  if (!isTls && proxy.protocol !== 'http:') throw failure(`the proxy scheme ${proxy.protocol} is not supported`);
+  const host = hostOf(proxy);
+  const sent = (isTls ? httpsRequest : httpRequest)({
+    ...{ host, port: portOf(proxy), method: 'CONNECT', path: authority, agent: false },
+    headers: { host: authority, ...proxyHeaders(proxy) },
+    ...(isTls ? { ...trustOptions(), servername: isIP(host) === 0 ? host : '' } : {}),
   });
+  const signal = AbortSignal.timeout(timeoutMs);
+  const { response, upgraded } = await receiveResponse(sent.end(), { signal }).catch((error: Error) => {
+    throw failure(signal.aborted ? 'i/o timeout' : error.message);
+  });
+  if (response.statusCode === 200 && upgraded !== undefined) return upgraded.socket;
+  response.socket.destroy();
+  throw failure(`${response.statusCode} ${response.statusMessage}`);
 }

@@ -1,6 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { at, isArray, isObject, type Json, textAt } from '../../scheme/json.ts';
 import { parseYaml } from '../../scheme/yaml-text.ts';
+import { withoutCredentials } from '../../webhooks/webhook-url.ts';
 import { ConfigurationError } from './error.ts';
 import type { Credentials, WebhookAccess, WebhookCredentials } from './settings.ts';
 
@@ -22,7 +23,7 @@ export function webhookAccess(path: string, readFile: (path: string) => string):
   const user = textAt(context, 'user') === '' ? {} : named('users', textAt(context, 'user'), 'user');
   const url = textAt(cluster, 'server');
   if (!/^https?:$/.test(URL.canParse(url) ? new URL(url).protocol : ''))
-    throw fault(`cluster.server: "${url}" is not a URL`);
+    throw fault(`cluster.server: "${withoutCredentials(url)}" is not a URL`);
   const files = { path, readFile };
   const server = {
     ca: pemAt(cluster, 'certificate-authority', files),

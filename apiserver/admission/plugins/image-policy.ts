@@ -1,9 +1,12 @@
+import { BoundedMap } from '../../../base/bounded-map.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { Pod } from '../../api/core/pod.ts';
 import type { Json } from '../../scheme/json.ts';
 import { bool, type Infer, map, shape, text } from '../../scheme/shapes.ts';
 import { decodePart, UndecodableAnswer } from '../../webhooks/decode-answer.ts';
+import { OUTBOUND_LIMITS } from '../../webhooks/limits.ts';
+import { webhookUrl } from '../../webhooks/webhook-url.ts';
 import type { ImagePolicy } from '../configuration/settings.ts';
 import { postReview, WebhookFailure } from '../extensions/webhook-client.ts';
 import { changeOf } from '../object-of.ts';
@@ -31,17 +34,15 @@ export function imagePolicyWebhook({
   clock,
 }: Pick<AdmissionServices, 'settings' | 'clock'>): AdmissionPlugin {
   const policy = settings.plugins?.imagePolicy;
-  const known = new Map<string, Verdict & { readonly untilMs: number }>();
+  const known = new BoundedMap<Verdict & { readonly untilMs: number }>(REMEMBERED, OUTBOUND_LIMITS.cachedCharacters);
   const askBackend = async (spec: Json): Promise<Verdict> => {
     if (policy === undefined) return { allowed: false, reason: 'no config specified' };
     const key = JSON.stringify(spec);
     const remembered = known.get(key);
     if (remembered !== undefined && remembered.untilMs > clock.wallMs()) return remembered;
     const verdict = await ask(policy, spec, clock);
-    known.delete(key);
-    known.set(key, { ...verdict, untilMs: clock.wallMs() + (verdict.allowed ? policy.allowMs : policy.denyMs) });
-    const [oldest] = known.keys();
-    if (known.size > REMEMBERED && oldest !== undefined) known.delete(oldest);
+    const untilMs = clock.wallMs() + (verdict.allowed ? policy.allowMs : policy.denyMs);
+    known.set(key, { ...verdict, untilMs }, JSON.stringify(verdict).length);
     return verdict;
   };
   return {
@@ -78,7 +79,7 @@ export function imagePolicyWebhook({
 
 /** Calls the webhook, with retries. Errors: WebhookFailure if all attempts fail. */
 async function ask({ webhook, retryMs }: ImagePolicy, spec: Json, clock: Clock): Promise<Verdict> {
-  const target = { ...webhook, url: new URL(webhook.url), isInsecure: webhook.isUnverified };
+  const target = { ...webhook, url: webhookUrl(webhook.url), isInsecure: webhook.isUnverified };
   const review = { kind: 'ImageReview', apiVersion: 'imagepolicy.k8s.io/v1alpha1', metadata: {}, spec, status: {} };
   for (let attempt = 1; ; attempt++) {
     try {
