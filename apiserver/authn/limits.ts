@@ -1,9 +1,9 @@
 /** Limits of authentication. */
 
-/** A longer bearer token is rejected without being examined. */
-export const MAX_TOKEN_BYTES = 16 * 1024;
 /** Maximum number of cached verified signatures. The oldest is evicted first. */
 export const TOKEN_CACHE_ENTRIES = 4096;
+/** Maximum total size of the tokens whose claims are cached. Only the size of a request limits a single token. */
+export const TOKEN_CACHE_BYTES = 16 * 1024 * 1024;
 /**
  * A verified signature is not verified again for this time. The objects that the token is bound to are looked up every
  * time.

@@ -1,8 +1,9 @@
 import { hash } from 'node:crypto';
 import { compactVerify, SignJWT } from 'jose';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Random } from '../../base/random.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
-import { MAX_TOKEN_BYTES, TOKEN_CACHE_ENTRIES, TOKEN_CACHE_TTL_MS } from './limits.ts';
+import { TOKEN_CACHE_BYTES, TOKEN_CACHE_ENTRIES, TOKEN_CACHE_TTL_MS } from './limits.ts';
 import type { VerifyingKey } from './token-keys.ts';
 import { serviceAccountUserName } from './users.ts';
 
@@ -118,7 +119,10 @@ export const issueLegacyToken = (
 export class TokenVerifier {
   readonly #keys: readonly VerifyingKey[];
   readonly #issuers: readonly string[];
-  readonly #cache = new Map<string, { readonly claims: TokenClaims; readonly untilMs: number }>();
+  readonly #cache = new BoundedMap<{ readonly claims: TokenClaims; readonly untilMs: number }>(
+    TOKEN_CACHE_ENTRIES,
+    TOKEN_CACHE_BYTES,
+  );
 
   /** `issuers`: the first one issues, all are accepted. */
   constructor(keys: readonly VerifyingKey[], issuers: readonly string[]) {
@@ -128,22 +132,15 @@ export class TokenVerifier {
 
   /** Returns the claims of a token that is valid at `nowMs`. Errors: TokenError. */
   async verify(token: string, nowMs: number): Promise<TokenClaims> {
-    if (token.length > MAX_TOKEN_BYTES) throw new TokenError('the token is too long', false);
     const digest = hash('sha256', token, 'base64');
     const known = this.#cache.get(digest);
     const claims = known !== undefined && known.untilMs > nowMs ? known.claims : await this.#verifyUncached(token);
     if (nowMs - CLOCK_SKEW_MS > claims.expiresMs) throw new TokenError('service account token has expired', true);
     if (nowMs + CLOCK_SKEW_MS < claims.notBeforeMs)
       throw new TokenError('service account token is not valid yet', true);
-    if (claims !== known?.claims) this.#remember(digest, claims, nowMs + TOKEN_CACHE_TTL_MS);
+    if (claims !== known?.claims)
+      this.#cache.set(digest, { claims, untilMs: nowMs + TOKEN_CACHE_TTL_MS }, token.length);
     return claims;
-  }
-
-  #remember(digest: string, claims: TokenClaims, untilMs: number): void {
-    this.#cache.delete(digest);
-    this.#cache.set(digest, { claims, untilMs });
-    const oldest = this.#cache.keys().next();
-    if (this.#cache.size > TOKEN_CACHE_ENTRIES && !oldest.done) this.#cache.delete(oldest.value);
   }
 
   async #verifyUncached(token: string): Promise<TokenClaims> {

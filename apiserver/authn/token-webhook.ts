@@ -5,7 +5,7 @@ import { AnswerCache } from '../webhooks/answer-cache.ts';
 import { askReview } from '../webhooks/ask.ts';
 import type { WebhookServer } from '../webhooks/webhook-server.ts';
 import type { AuthenticationResult, Authenticator, Credentials } from './authenticator.ts';
-import { MAX_TOKEN_BYTES, WEBHOOK_TIMEOUT_MS, WEBHOOK_TOKENS } from './limits.ts';
+import { WEBHOOK_TIMEOUT_MS, WEBHOOK_TOKENS } from './limits.ts';
 
 export interface TokenWebhookOptions {
   /** The version of the TokenReview. */
@@ -43,7 +43,7 @@ export function tokenWebhook(server: WebhookServer, options: TokenWebhookOptions
   return {
     name: 'webhook',
     async authenticate({ bearerToken: token }: Credentials, audiences): Promise<AuthenticationResult> {
-      if (token === undefined || token.length > MAX_TOKEN_BYTES) return { type: 'none' };
+      if (token === undefined) return { type: 'none' };
       // Hash the token, so that it cannot be read from the process's memory.
       const key = hash('sha256', JSON.stringify([token, audiences]), 'base64');
       try {

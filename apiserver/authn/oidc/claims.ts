@@ -5,12 +5,8 @@ import type { UserInfo } from '../../request.ts';
 import { isArray, type Json, type JsonObject } from '../../scheme/json.ts';
 import { userInfoJson } from '../reviews.ts';
 import { ABOUT_CLAIMS, ABOUT_USER, CLAIMS, USER } from './claim-expressions.ts';
+import { ClaimsError, decodeText, mismatch } from './claim-types.ts';
 import type { JwtAuthenticator } from './config.ts';
-
-/** Thrown for a token with a valid signature and unacceptable claims. The message never contains the token. */
-export class ClaimsError extends Error {
-  override readonly name = 'ClaimsError';
-}
 
 /** Maps the claims of a verified token to a user. Errors: ClaimsError. */
 export type UserOf = (claims: JsonObject) => UserInfo;
@@ -52,17 +48,8 @@ export function userMapping(config: JwtAuthenticator): UserOf {
 function textClaim(claims: JsonObject, claim: string, what: string): string {
   const value = claims[claim];
   if (value === undefined) throw new ClaimsError(`parse ${what} ${JSON.stringify(claim)}: claim not present`);
-  if (typeof value !== 'string') throw new ClaimsError(`parse ${what} ${JSON.stringify(claim)}: ${unfit(value)}`);
-  return value;
+  return decodeText(value, `parse ${what} ${JSON.stringify(claim)}`);
 }
-
-/** Returns the message of Go's decoder for a value that is not a string. */
-const unfit = (value: Json): string => {
-  const type = isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value;
-  return `json: cannot unmarshal ${type} into Go value of type string`;
-};
-
-const plain = (value: Json): string => (typeof value === 'string' ? value : JSON.stringify(value));
 
 const claimedName =
   ({ claim = '', prefix = '' }: JwtAuthenticator['claimMappings']['username']) =>
@@ -71,9 +58,9 @@ const claimedName =
     const verified = claims['email_verified'];
     // An issuer that does not verify addresses could let a user claim the address of another one.
     if (claim === 'email' && verified !== undefined && verified !== true)
-      throw new ClaimsError(
-        verified === false ? 'email not verified' : "parse 'email_verified' claim: it is neither true nor false",
-      );
+      throw verified === false || verified === null
+        ? new ClaimsError('email not verified')
+        : mismatch(verified, 'bool', "parse 'email_verified' claim");
     return `${prefix}${name}`;
   };
 
@@ -87,14 +74,16 @@ const claimedGroups =
       return [];
     }
     const groups = value === null ? [] : isArray(value) ? value : [value];
-    if (!groups.every((group): group is string => typeof group === 'string'))
-      throw new ClaimsError(`parse groups claim ${JSON.stringify(claim)}: ${unfit(value)}`);
-    return groups.map((group) => `${prefix}${group}`);
+    const what = `parse groups claim ${JSON.stringify(claim)}`;
+    if (groups.some((group) => group !== null && typeof group !== 'string')) throw mismatch(value, 'string', what);
+    return groups.map((group) => `${prefix}${decodeText(group, what)}`);
   };
 
 /** Rejects distributed claims, because ignoring them would give the user fewer groups than the issuer intends. */
 function refuseDistributed(claims: JsonObject, claim: string): void {
   const names = claims['_claim_names'];
+  if (names !== undefined && claims['_claim_sources'] === undefined)
+    throw new ClaimsError('could not expand distributed claims: oidc: no claim sources');
   if (typeof names === 'object' && names !== null && claim in names)
     throw new ClaimsError('could not expand distributed claims: they are not supported');
 }
@@ -149,12 +138,10 @@ function claimRules(rules: NonNullable<JwtAuthenticator['claimValidationRules']>
   );
   return (claims) => {
     for (const { claim = '', requiredValue = '' } of required) {
-      const value = claims[claim];
-      if (value === undefined) throw new ClaimsError(`required claim ${claim} not present in ID token`);
+      if (claims[claim] === undefined) throw new ClaimsError(`required claim ${claim} not present in ID token`);
+      const value = decodeText(claims[claim], `parse claim ${claim}`);
       if (value !== requiredValue)
-        throw new ClaimsError(
-          `required claim ${claim} value does not match. Got = ${plain(value)}, want = ${requiredValue}`,
-        );
+        throw new ClaimsError(`required claim ${claim} value does not match. Got = ${value}, want = ${requiredValue}`);
     }
     holds({ claims: valueFrom(claims as Json, CLAIMS) });
   };

@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type CryptoKey, importJWK, type JWK } from 'jose';
 import { isArray, isObject, type Json, textAt } from '../../scheme/json.ts';
 import { call } from '../../webhooks/outbound.ts';
+import { withoutCredentials } from '../../webhooks/webhook-url.ts';
 import { OIDC_LIMITS } from './limits.ts';
 
 export interface IssuerOptions {
@@ -82,8 +83,9 @@ export class IssuerKeys {
     const url = this.#keySetUrl;
     this.#reading ??= this.#document(url)
       .then((set) => {
-        const keys = isObject(set) ? set['keys'] : undefined;
-        this.#keys = (isArray(keys) ? keys : []).filter(isObject) as unknown as readonly JWK[];
+        const keys = isObject(set) ? (set['keys'] ?? []) : undefined;
+        if (!isArray(keys)) throw new Error('oidc: failed to decode keys');
+        this.#keys = keys.filter(isObject) as unknown as readonly JWK[];
       })
       .catch((error: unknown) => this.#options.onError(`the keys of ${this.#options.url} cannot be read`, error))
       .finally(() => {
@@ -99,14 +101,14 @@ export class IssuerKeys {
     try {
       return JSON.parse(text) as Json;
     } catch {
-      throw new Error(`Get ${JSON.stringify(url)}: the answer is not JSON`);
+      throw new Error(`Get ${JSON.stringify(withoutCredentials(url))}: the answer is not JSON`);
     }
   }
 }
 
 /** Redirects are not followed: keys must come from the URLs that the configuration and the issuer specify. */
 async function getText(url: string, { ca, signal }: Pick<IssuerOptions, 'ca' | 'signal'>): Promise<string> {
-  const failure = (why: string): Error => new Error(`Get ${JSON.stringify(url)}: ${why}`);
+  const failure = (why: string): Error => new Error(`Get ${JSON.stringify(withoutCredentials(url))}: ${why}`);
   const bounds = { timeoutMs: OIDC_LIMITS.timeoutMs, maxAnswerBytes: OIDC_LIMITS.documentBytes, signal };
   const request = { method: 'GET', headers: { accept: 'application/json' }, ...bounds };
   const { status, body } = await call(new URL(url), { ca: ca || undefined }, request).catch((error: Error) => {

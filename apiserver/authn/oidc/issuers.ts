@@ -1,6 +1,6 @@
 import type { AuthenticationResult, Authenticator } from '../authenticator.ts';
 import type { AuthenticationConfiguration } from './config.ts';
-import { OidcAuthenticator, type OidcOptions } from './oidc-authenticator.ts';
+import { issuerOf, OidcAuthenticator, type OidcOptions } from './oidc-authenticator.ts';
 
 /** The issuers whose tokens are accepted. They can be replaced while the server runs. */
 export class Issuers implements Authenticator {
@@ -17,11 +17,10 @@ export class Issuers implements Authenticator {
 
   /** Passes a token only to its own issuer's authenticator. */
   async authenticate(...request: Parameters<Authenticator['authenticate']>): Promise<AuthenticationResult> {
-    for (const issuer of this.#current.issuers) {
-      const result = await issuer.authenticate(...request);
-      if (result.type !== 'none') return result;
-    }
-    return { type: 'none' };
+    const url = issuerOf(request[0].bearerToken ?? '');
+    return (
+      this.#current.issuers.find(({ issuerUrl }) => issuerUrl === url)?.authenticate(...request) ?? { type: 'none' }
+    );
   }
 
   /**

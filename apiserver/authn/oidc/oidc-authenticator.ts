@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto';
 import { compactVerify, decodeProtectedHeader } from 'jose';
 import type { UserInfo } from '../../request.ts';
-import { isArray, isObject, type Json, type JsonObject } from '../../scheme/json.ts';
+import { isObject, type Json, type JsonObject } from '../../scheme/json.ts';
 import { AnswerCache } from '../../webhooks/answer-cache.ts';
 import type { AuthenticationResult, Authenticator, Credentials } from '../authenticator.ts';
-import { MAX_TOKEN_BYTES } from '../limits.ts';
-import { ClaimsError, type UserOf, userMapping } from './claims.ts';
+import { ClaimsError, decodeStandardClaims, decodeText } from './claim-types.ts';
+import { type UserOf, userMapping } from './claims.ts';
 import type { JwtAuthenticator } from './config.ts';
 import { IssuerKeys, type IssuerOptions } from './issuer-keys.ts';
 import { OIDC_LIMITS } from './limits.ts';
@@ -43,9 +43,12 @@ export class OidcAuthenticator implements Authenticator {
     this.keys = new IssuerKeys({ ...options, url: issuer.url, discoveryUrl: issuer.discoveryURL ?? '', ca });
   }
 
+  get issuerUrl(): string {
+    return this.#issuer.url;
+  }
+
   async authenticate({ bearerToken: token }: Credentials, audiences: readonly string[]): Promise<AuthenticationResult> {
-    if (token === undefined || token.length > MAX_TOKEN_BYTES || issuerOf(token) !== this.#issuer.url)
-      return { type: 'none' };
+    if (token === undefined || issuerOf(token) !== this.#issuer.url) return { type: 'none' };
     const good = audiences.filter((audience) => this.#options.apiAudiences.includes(audience));
     if (good.length === 0 && audiences.length > 0) return { type: 'none' };
     try {
@@ -64,30 +67,30 @@ export class OidcAuthenticator implements Authenticator {
     const refuse = (why: string): never => {
       throw new ClaimsError(`verify token: oidc: ${why}`);
     };
-    const named = claims['aud'];
-    const audiences = (isArray(named) ? named : [named]).filter((one) => typeof one === 'string');
+    const { audiences, expiresMs, notBeforeMs } = decodeStandardClaims(claims);
     const wanted = this.#issuer.audiences ?? [];
     if (!audiences.some((audience) => wanted.includes(audience))) {
       const expected = wanted.length === 1 ? `audience ${quoted(wanted)}` : `audience in [${quoted(wanted)}]`;
       refuse(`expected ${expected} got [${quoted(audiences)}]`);
     }
-    const expiresMs = Number(claims['exp'] ?? 0) * 1_000;
-    if (!(expiresMs > this.#nowMs())) refuse(`token is expired (Token Expiry: ${goTime(expiresMs)})`);
-    const { nbf } = claims;
-    if (nbf !== undefined && !(Number(nbf) * 1_000 <= this.#nowMs() + OIDC_LIMITS.notBeforeLeewayMs))
-      refuse(`current time ${goTime(this.#nowMs())} before the nbf (not before) time: ${goTime(Number(nbf) * 1_000)}`);
+    if (expiresMs <= this.#nowMs()) refuse(`token is expired (Token Expiry: ${goTime(expiresMs)})`);
+    if (notBeforeMs !== undefined && notBeforeMs > this.#nowMs() + OIDC_LIMITS.notBeforeLeewayMs)
+      refuse(`current time ${goTime(this.#nowMs())} before the nbf (not before) time: ${goTime(notBeforeMs)}`);
     return { user: this.#userOf(claims), expiresMs };
   }
 
   /** Returns the claims if one of the issuer's keys signed them. Refetches the keys if none did. */
   async #signed(token: string): Promise<JsonObject> {
-    const { alg = '', kid } = headerOf(token);
+    const { alg, kid } = headerOf(token);
     if (!this.#options.algorithms.includes(alg))
-      throw new ClaimsError(`verify token: oidc: malformed jwt: unexpected signature algorithm ${JSON.stringify(alg)}`);
+      throw new ClaimsError(
+        `verify token: oidc: malformed jwt: unexpected signature algorithm ${JSON.stringify(alg.slice(0, 32))}`,
+      );
     for (const areNew of [false, true]) {
       for (const key of await this.keys.keysFor(kid || undefined, alg, areNew)) {
         const verified = await compactVerify(token, key, { algorithms: [alg] }).catch(() => undefined);
-        const claims = verified === undefined ? undefined : parsed(Buffer.from(verified.payload).toString());
+        const claims =
+          verified === undefined ? undefined : parsed(Buffer.from(verified.payload).toString(), wellFormed);
         if (isObject(claims)) return claims;
       }
     }
@@ -103,27 +106,34 @@ function goTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} +0000 UTC`;
 }
 
-function headerOf(token: string): { readonly alg?: string; readonly kid?: string } {
+function headerOf(token: string): { readonly alg: string; readonly kid: string } {
   try {
-    return decodeProtectedHeader(token);
+    const { alg, kid } = decodeProtectedHeader(token);
+    return { alg: decodeText(alg, 'alg'), kid: decodeText(kid, 'kid') };
   } catch {
     throw new ClaimsError('verify token: oidc: malformed jwt');
   }
 }
 
 /** Returns the issuer of an unverified token. It is used only to choose the authenticator. */
-function issuerOf(token: string): string | undefined {
+export function issuerOf(token: string): string | undefined {
   const parts = token.split('.');
   const payload = parts.length === 3 ? parsed(Buffer.from(parts[1] ?? '', 'base64url').toString()) : undefined;
-  const issuer = isObject(payload) ? payload['iss'] : undefined;
+  if (!isObject(payload)) return undefined;
+  const issuer =
+    payload[Object.keys(payload).findLast((name) => /^iss$/i.test(name) && payload[name] !== null) ?? 'iss'];
   // Google's legacy tokens have an issuer without a scheme.
   if (issuer === 'accounts.google.com') return 'https://accounts.google.com';
   return typeof issuer === 'string' ? issuer : undefined;
 }
 
-function parsed(text: string): Json | undefined {
+/** Go decodes a lone surrogate as U+FFFD. */
+const wellFormed = (_name: string, value: unknown): unknown =>
+  typeof value === 'string' ? value.replace(/\p{Surrogate}/gu, '\uFFFD') : value;
+
+function parsed(text: string, revive?: typeof wellFormed): Json | undefined {
   try {
-    return JSON.parse(text) as Json;
+    return JSON.parse(text, revive) as Json;
   } catch {
     return undefined;
   }

@@ -140,6 +140,36 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
     assert.deepEqual(await ask(made, await issuer.token({ email }), ['vault']), { type: 'none' });
   });
 
+  it('with claims of odd types or sizes get the verdict of kube-apiserver', async () => {
+    const made = await authenticator(`username: { claim: email, prefix: '' }, groups: { claim: groups, prefix: 'g:' }`);
+    await made.keys.discovered();
+    const later = Math.floor(Date.now() / 1000) + 3600;
+    const rows: readonly (readonly [claim: string, accepted: readonly unknown[], rejected: readonly unknown[]])[] = [
+      [
+        'exp',
+        [`${later}`, later + 0.5, '1e10'],
+        [[later], ` ${later}`, '0xffffffff', 'Infinity', 1e30, { toString: 1 }],
+      ],
+      ['EXP', [later], [0]],
+      ['nbf', [null, -1], [true, '', []]],
+      ['iat', [later], [null, 'x', {}]],
+      ['aud', [['api', null]], [['api', 1], [['api']], null]],
+      ['sub', [null], [1]],
+      ['nonce', ['x'], [1]],
+      ['email_verified', [true], [null, 'true']],
+      ['groups', [null, Array(18_000).fill('g'.repeat(36))], [['a', 1], {}]],
+      ['_claim_names', [], [1, {}, { a: 'b' }]],
+      ['_claim_sources', [{ a: {} }], [[], { a: 'b' }]],
+    ];
+    for (const [claim, accepted, rejected] of rows)
+      for (const value of [...accepted, ...rejected]) {
+        const { type } = await ask(made, await issuer.token({ email: 'e', [claim]: value }));
+        assert.deepEqual([claim, value, type], [claim, value, accepted.includes(value) ? 'user' : 'rejected']);
+      }
+    const result = await ask(made, await issuer.token({ email: 'e', groups: ['a', null, '\ud800'] }));
+    assert.deepEqual(result.type === 'user' && result.user.groups, ['g:a', 'g:', 'g:\uFFFD']);
+  });
+
   it('with an empty key ID are checked against every key', async () => {
     const made = await authenticator(SUB);
     await made.keys.discovered();
