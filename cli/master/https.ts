@@ -1,6 +1,5 @@
-import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
 import { type RequestOptions, request } from 'node:https';
+import { readBody, receiveResponse } from '../../client/http-response.ts';
 import { MASTER_LIMITS } from './limits.ts';
 
 /** A whole response, and the address from which the request was sent. */
@@ -13,13 +12,8 @@ export interface Response {
 /** Sends one request on a new connection, within a deadline. Errors: connection errors. */
 export async function exchange(url: string, options: RequestOptions, body = ''): Promise<Response> {
   const sent = request(url, { ...options, agent: false, signal: AbortSignal.timeout(MASTER_LIMITS.callMs) });
-  sent.on('error', () => undefined); // After the response has begun, its body reports the failure.
-  const [response] = (await once(sent.end(body), 'response')) as [IncomingMessage];
+  const { response } = await receiveResponse(sent.end(body));
   const localAddress = response.socket.localAddress ?? '';
-  let text = '';
-  for await (const chunk of response.setEncoding('utf8')) {
-    text += chunk;
-    if (text.length > MASTER_LIMITS.responseBytes) throw new Error('the response is too large');
-  }
+  const text = (await readBody(response, MASTER_LIMITS.responseBytes)).toString();
   return { status: response.statusCode ?? 0, text, localAddress };
 }
