@@ -23,7 +23,7 @@ it("cleans the path of a webhook's URL as kube-apiserver does", () => {
   for (const [written, called] of [
     ['', '/'],
     ['//a', '/a'],
-    ['/a/?b#c', '/a'],
+    ['/a/?b#c', '/a?b'],
     ['/a//../b', '/b'],
     ['/a%2Fb%2f', '/a/b'],
     ['/%2e%2e/a/.', '/a'],
