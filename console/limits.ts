@@ -2,6 +2,8 @@
 export const CONSOLE_LIMITS = {
   /** Largest body that the browser may send, in bytes. */
   maxBodyBytes: 64 * 1024,
+  /** The same for a sign-in, whose token may be as long as the headers that an API server accepts. */
+  maxSignInBytes: 1024 * 1024,
   maxConnections: 256,
   requestMs: 30_000,
 

@@ -107,7 +107,7 @@ function sessionOf(sessions: Sessions, request: FastifyRequest): Session {
   return session;
 }
 
-const NO_TOKEN = 'invalid token: it has illegal characters or is too long';
+const NO_TOKEN = 'invalid token: it is empty or has illegal characters';
 const BAD_TOKEN = 'the cluster does not accept this token; it may have expired';
 const USED_LINK = 'this link was used already, or belongs to another console';
 
@@ -115,10 +115,10 @@ const USED_LINK = 'this link was used already, or belongs to another console';
  * Registers sign-in. The link's code signs in as the console's own user; a bearer token signs in as any cluster user.
  */
 function signIn(app: FastifyInstance, sessions: Sessions, { identity, onSignIn }: ConsoleOptions): void {
-  app.post('/api/sign-in', async (request, reply) => {
+  app.post('/api/sign-in', { bodyLimit: CONSOLE_LIMITS.maxSignInBytes }, async (request, reply) => {
     const { code, token } = (request.body ?? {}) as { readonly code?: unknown; readonly token?: unknown };
     const isToken = typeof token === 'string';
-    if (isToken && !/^[\x21-\x7e]{1,16384}$/.test(token)) throw new ConsoleError(401, NO_TOKEN);
+    if (isToken && !/^[\x21-\x7e]+$/.test(token)) throw new ConsoleError(401, NO_TOKEN);
     const isCode = !isToken && typeof code === 'string';
     if (!isToken && !(isCode && sessions.isCode(code))) throw new ConsoleError(401, USED_LINK);
     const api = sessions.clientOf(isToken ? { token } : identity);
