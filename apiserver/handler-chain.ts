@@ -24,6 +24,7 @@ import { type MemoryPressure, shedLoad } from './filters/memory.ts';
 import { requestCounts } from './filters/request-counts.ts';
 import { responseHeaders, strictTransport } from './filters/response-headers.ts';
 import type { Routes } from './filters/route.ts';
+import { limitUnsent } from './filters/unsent.ts';
 import type { ApiRequest } from './handlers/api-request.ts';
 import { create } from './handlers/create.ts';
 import { deleteCollection, deleteOne } from './handlers/delete.ts';
@@ -53,6 +54,7 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
       ...(server.interceptor === undefined ? [] : [server.interceptor]),
       ...(server.memoryPressure === undefined ? [] : [shedLoad(server.memoryPressure)]),
       server.limit,
+      limitUnsent(),
       deadline(server),
       authorization(server),
     ],

@@ -8,6 +8,12 @@ export interface CancelSignal {
   removeEventListener(type: 'abort', listener: () => void): void;
 }
 
+/** Calls `listener` when the signal is aborted, or at once if it already is. */
+export function whenAborted(signal: CancelSignal, listener: () => void): void {
+  if (signal.aborted) listener();
+  else signal.addEventListener('abort', listener, { once: true });
+}
+
 /** A signal that its owner can fire once. Each listener is called at most once. */
 export class Cancellation implements CancelSignal {
   /** Nearly every signal has one listener. */

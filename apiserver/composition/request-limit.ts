@@ -30,5 +30,5 @@ export function buildRequestLimit(
     const definition = catalog.lookup(group, version, resource);
     return (definition && caches.warm(definition)?.size) ?? 0;
   };
-  return { limit: priorityAndFairness({ fairness, sizeOf }), underWay: fairness.underWay };
+  return { limit: priorityAndFairness({ fairness, clock: settings.clock, sizeOf }), underWay: fairness.underWay };
 }

@@ -7,6 +7,7 @@ import { ApiError, badRequest, timeout } from '../errors.ts';
 import type { Exchange } from '../filters/exchange.ts';
 import type { PastOperation } from '../filters/past-route.ts';
 import { bytesReply, type Reply } from '../handlers/reply.ts';
+import { reportReply } from '../handlers/report-reply.ts';
 import { Access } from '../past/access.ts';
 import { deletedSince } from '../past/deleted.ts';
 import { diffSince } from '../past/diff.ts';
@@ -48,9 +49,10 @@ export function pastRequests(services: PastServices): (exchange: Exchange, opera
       const report = await withQuery({ services, turns, exchange, signal: ending.signal }, (query) =>
         run(operation, { query, exchange, services, signal: ending.signal }),
       );
+      if (operation !== 'undelete') return await reportReply(report as JsonObject, clock);
       const body = Buffer.from(writeJson(report as JsonObject));
       // Only the report of an undelete goes to the audit log: the others may hold Secrets of any age.
-      return { ...bytesReply(200, 'application/json', body), ...(operation === 'undelete' && { document: body }) };
+      return { ...bytesReply(200, 'application/json', body), document: body };
     } catch (error) {
       if (ending.signal.aborted) throw timeout('the request was interrupted; it can be repeated', 0);
       throw storeFailure(error, { verb: 'list', resource: exchange.info, write: false });

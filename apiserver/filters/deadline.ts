@@ -6,17 +6,21 @@ import type { Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';
 
 /**
- * Gives every request that is not long-running --request-timeout, or less when its `timeout=` says so. Errors: ApiError 400,
- * 504.
+ * Gives every request that is not long-running --request-timeout, or less when its `timeout=` says so. The time includes
+ * sending the response. A request about the past has it for sending alone. Errors: ApiError 400, 504.
  */
 export const deadline =
   ({ clock, requestTimeoutMs }: { readonly clock: Clock; readonly requestTimeoutMs?: number }): Filter =>
-  (exchange, next) => {
-    if (exchange.isLongRunning) return next(exchange);
-    return underDeadline(clock, timeoutOf(exchange.query, requestTimeoutMs), exchange.signal, (signal) => {
+  async (exchange, next) => {
+    if (exchange.isLongRunning && exchange.route.type !== 'past') return next(exchange);
+    const timeoutMs = timeoutOf(exchange.query, requestTimeoutMs);
+    if (exchange.isLongRunning) return { timeLeftMs: timeoutMs, ...(await next(exchange)) };
+    const endMs = clock.nowMs() + timeoutMs;
+    const reply = await underDeadline(clock, timeoutMs, exchange.signal, (signal) => {
       exchange.signal = signal;
       return next(exchange);
     });
+    return { timeLeftMs: endMs - clock.nowMs(), ...reply };
   };
 
 /** Returns a request's timeout: `maxMs`, or the `timeout=` parameter if that is shorter. Errors: ApiError 400. */

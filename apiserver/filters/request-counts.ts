@@ -1,3 +1,4 @@
+import { type CancelSignal, whenAborted } from '../../base/cancel.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Reply } from '../handlers/reply.ts';
 import type { Catalog } from '../registry/catalog.ts';
@@ -22,12 +23,27 @@ export const requestCounts =
     const seconds = (clock.nowMs() - startedMs) / 1000;
     const isDryRun = exchange.query.get('dryRun') === 'All';
     const info = countable(catalog, exchange.info);
-    const sizeBytes = reply.type === 'bytes' ? reply.body.length : reply.type === 'chunks' ? reply.sizeBytes : 0;
-    metrics.answered(info, reply.status, seconds, isDryRun, sizeBytes);
     const warning = catalog.lookup(info.group, info.version, info.resource)?.deprecationWarning;
     if (warning !== undefined) metrics.deprecated(info, warning);
+    const count = (sizeBytes = 0): void => metrics.answered(info, reply.status, seconds, isDryRun, sizeBytes);
+    if (reply.type === 'chunks' && reply.sizeBytes === undefined)
+      return measured(reply, exchange.request.signal, count);
+    count(reply.type === 'bytes' ? reply.body.length : reply.type === 'chunks' ? reply.sizeBytes : 0);
     return exchange.info.verb === 'watch' && reply.type === 'stream' ? countedWatch(reply, metrics, info) : reply;
   };
+
+/** Reports the size of a body when its request is over. */
+function measured(reply: Reply & { type: 'chunks' }, over: CancelSignal, report: (sizeBytes: number) => void): Reply {
+  let sizeBytes = 0;
+  whenAborted(over, () => report(sizeBytes));
+  function* chunks(): Generator<readonly Buffer[]> {
+    for (const chunk of reply.chunks) {
+      for (const { length } of chunk) sizeBytes += length;
+      yield chunk;
+    }
+  }
+  return { ...reply, chunks: chunks() };
+}
 
 const countedWatch = (reply: Reply & { type: 'stream' }, metrics: RequestMetrics, info: RequestInfo): Reply => ({
   ...reply,

@@ -23,7 +23,7 @@ export interface ApiRequest {
   readonly clientAddress: string;
   /** Whether the client requests a protocol upgrade, and the connection supports one. */
   readonly wantsUpgrade?: boolean;
-  /** Aborted when the client is gone. */
+  /** Aborted when the request is over: its response has been sent or cut off, or the client is gone. */
   readonly signal: CancelSignal;
   /** The whole body. Errors: ApiError 413, 400. */
   body(): Promise<Buffer>;

@@ -78,6 +78,7 @@ export async function deleteCollection(call: ResourceCall): Promise<Reply> {
   return listReply(formFor(definition, output, includeObject, deps.clock), meta, objects, {
     ...layoutOf(call, output),
     clock: call.deps.clock,
+    ownsObjects: true,
   });
 }
 

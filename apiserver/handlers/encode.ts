@@ -44,6 +44,18 @@ export function indented(json: string, depth: number): string {
   return writeJson(value, 2).replaceAll('\n', `\n${'  '.repeat(depth)}`);
 }
 
+/** Converts a JSON document to YAML. */
+export const yamlOf = (json: string): string => yaml().stringify(readJson(json), YAML_OPTIONS);
+
+/** Returns the lines of an item of a top-level field in YAML. Very deeply nested JSON stays compact. */
+export function yamlItem(json: string): string {
+  const value = readJson(json);
+  if (indentationOf(value, 2) > MAX_ITEM_GROWTH * json.length) return `  - ${json}\n`;
+  return yaml()
+    .stringify({ items: [value] }, YAML_OPTIONS)
+    .slice('items:\n'.length);
+}
+
 const MAX_ITEM_GROWTH = 16;
 
 /** Indentation can make a deeply nested document hundreds of times as large; such a document stays compact. */

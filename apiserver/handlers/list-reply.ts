@@ -1,13 +1,13 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import type { CachedObject } from '../cache/types.ts';
-import { documentReply, indented, type Layout } from './encode.ts';
+import { documentReply, indented, type Layout, yamlItem, yamlOf } from './encode.ts';
 import { type Item, type ListMeta, type ObjectForm, textOfItem, wholeItem } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { listInProtobuf, PROTOBUF } from './protobuf.ts';
 import { bytesReply, type Reply } from './reply.ts';
 
-/** The JSON of a list: `head`, the items with `separator` between them, and `tail`. */
+/** The body of a list: `head`, the items with `separator` between them, and `tail`. */
 interface List {
   readonly head: Buffer;
   readonly separator: Buffer;
@@ -17,20 +17,27 @@ interface List {
   readonly sizeAt?: (index: number) => number | undefined;
 }
 
-const COMMA = Buffer.from(',');
+interface ListLayout extends Layout {
+  readonly clock: Clock;
+  /** Whether the objects were read for this response, and are not those of a cache. */
+  readonly ownsObjects?: boolean | undefined;
+}
 
-/** Returns a list response. Long lists are prepared in slices, and streamed in parts instead of being concatenated. */
+const COMMA = Buffer.from(',');
+const NOTHING = Buffer.alloc(0);
+/** The references to an object and to its item. */
+const REFERENCE_BYTES = 16;
+
+/** Returns a list response. A long list is prepared in slices, and its text is produced as the client reads it. */
 export async function listReply(
   form: ObjectForm,
   meta: ListMeta,
   objects: readonly CachedObject[],
-  { clock, ...layout }: Layout & { readonly clock: Clock },
+  { clock, ownsObjects = false, ...layout }: ListLayout,
 ): Promise<Reply> {
   const pacer = new Pacer(clock);
   const isNull = form.nullWhenEmpty === true && objects.length === 0;
-  // Items that are costly to make are kept between counting and writing.
   const made: Item[] = [];
-  if (form.makesItems) await pacer.each(objects, (object) => made.push(form.item(object)));
   const list: List = {
     head: Buffer.from(isNull ? form.listHead(meta).replace(/\[$/, 'null') : form.listHead(meta)),
     separator: COMMA,
@@ -40,22 +47,48 @@ export async function listReply(
     sizeAt: (index) => form.itemSize?.(objects[index] as CachedObject),
   };
   const document = (): Buffer => Buffer.concat([...listChunks(list)].flat());
+  const stream = (sent: List, sizeBytes: number | undefined, madeBytes: number): Reply => ({
+    type: 'chunks',
+    status: 200,
+    headers: { 'content-type': layout.mediaType },
+    chunks: listChunks(sent, sizeBytes === undefined ? pacer : undefined),
+    sizeBytes,
+    heldBytes: madeBytes + heldBytesOf(objects, { ownsObjects }),
+    pacer,
+    document,
+  });
   if (layout.mediaType === PROTOBUF) {
-    const { chunks, sizeBytes } = await listInProtobuf(form, meta, objects, { schema: layout.schema, pacer });
-    if (sizeBytes <= HANDLER_LIMITS.chunkBytes)
-      return { ...bytesReply(200, PROTOBUF, Buffer.concat(chunks)), document };
-    const headers = { 'content-type': PROTOBUF };
-    return { type: 'chunks', status: 200, headers, chunks: chunks.map((chunk) => [chunk]), sizeBytes, pacer, document };
+    const { parts, madeBytes } = await listInProtobuf(form, meta, objects, { schema: layout.schema, pacer });
+    const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+    if (sizeBytes > HANDLER_LIMITS.chunkBytes) return stream(listOfParts(parts), sizeBytes, madeBytes);
+    return { ...bytesReply(200, PROTOBUF, Buffer.concat(parts)), document };
   }
-  const compactBytes = await sizeOf(list, pacer);
-  const isYaml = layout.mediaType !== 'application/json';
-  if (compactBytes <= (isYaml ? HANDLER_LIMITS.maxYamlBytes : HANDLER_LIMITS.chunkBytes))
-    return documentReply(200, document(), layout);
-  const isPretty = layout.pretty && compactBytes <= HANDLER_LIMITS.maxPrettyBytes;
-  const sent = isPretty ? await indentedList(list, pacer) : list;
-  const sizeBytes = isPretty ? await sizeOf(sent, pacer) : compactBytes;
-  const headers = { 'content-type': layout.mediaType };
-  return { type: 'chunks', status: 200, headers, chunks: listChunks(sent), sizeBytes, pacer, document };
+  // Costly items are made in advance only as far as the choice of a layout needs their size.
+  let madeBytes = 0;
+  while (form.makesItems && made.length < list.count && madeBytes <= HANDLER_LIMITS.maxYamlBytes) {
+    if (pacer.isDue()) await pacer.pause();
+    const item = list.itemAt(made.length);
+    made.push(item);
+    madeBytes += sizeOfItem(item);
+  }
+  const sizeBytes = form.makesItems && made.length < list.count ? undefined : await sizeOf(list, pacer);
+  const leastBytes = sizeBytes ?? madeBytes;
+  if (leastBytes <= HANDLER_LIMITS.chunkBytes || list.count === 0) return documentReply(200, document(), layout);
+  if (layout.mediaType === 'application/yaml' && leastBytes <= HANDLER_LIMITS.maxYamlBytes)
+    return stream(yamlList(list), undefined, madeBytes);
+  if (layout.pretty && leastBytes <= HANDLER_LIMITS.maxPrettyBytes)
+    return stream(indentedList(list), undefined, madeBytes);
+  return stream(list, sizeBytes, madeBytes);
+}
+
+/** Estimates the memory of a waiting list: its objects, and the queued chunks, which end with a whole item. */
+function heldBytesOf(objects: readonly CachedObject[], { ownsObjects }: { readonly ownsObjects: boolean }): number {
+  let [largestBytes, ownBytes] = [0, 0];
+  for (const { sizeBytes } of objects) {
+    largestBytes = Math.max(largestBytes, sizeBytes);
+    ownBytes += REFERENCE_BYTES + (ownsObjects ? sizeBytes : 0);
+  }
+  return ownBytes + 2 * HANDLER_LIMITS.chunkBytes + largestBytes;
 }
 
 async function sizeOf({ head, separator, tail, count, itemAt, sizeAt }: List, pacer: Pacer): Promise<number> {
@@ -69,13 +102,16 @@ async function sizeOf({ head, separator, tail, count, itemAt, sizeAt }: List, pa
 
 const sizeOfItem = ({ before, start, end, after }: Item): number => before.length + end - start + after.length;
 
+const listOfParts = (parts: readonly Buffer[]): List => ({
+  head: NOTHING,
+  separator: NOTHING,
+  tail: NOTHING,
+  count: parts.length,
+  itemAt: (index) => wholeItem(parts[index] as Buffer),
+});
+
 /** Indents a list that has items, one item at a time. */
-async function indentedList({ head, tail, count, itemAt }: List, pacer: Pacer): Promise<List> {
-  const items: Item[] = [];
-  while (items.length < count) {
-    if (pacer.isDue()) await pacer.pause();
-    items.push(wholeItem(Buffer.from(indented(textOfItem(itemAt(items.length)), 2))));
-  }
+function indentedList({ head, tail, count, itemAt }: List): List {
   // The items are the last field of a list, so the last zero is this placeholder.
   const frame = indented(`${head}0${tail}`, 0);
   const at = frame.lastIndexOf('0');
@@ -84,12 +120,24 @@ async function indentedList({ head, tail, count, itemAt }: List, pacer: Pacer): 
     separator: Buffer.from(',\n    '),
     tail: Buffer.from(`${frame.slice(at + 1)}\n`),
     count,
-    itemAt: (index) => items[index] as Item,
+    itemAt: (index) => wholeItem(Buffer.from(indented(textOfItem(itemAt(index)), 2))),
   };
 }
 
-/** Yields a list's bytes in chunks, as views of the objects, which are not copied before framing. */
-function* listChunks({ head, separator, tail, count, itemAt }: List): Generator<readonly Buffer[]> {
+/** Converts a list that has items to YAML, one item at a time. */
+const yamlList = ({ head, tail, count, itemAt }: List): List => ({
+  head: Buffer.from(yamlOf(`${head}0${tail}`).slice(0, -yamlItem('0').length)),
+  separator: NOTHING,
+  tail: NOTHING,
+  count,
+  itemAt: (index) => wholeItem(Buffer.from(yamlItem(textOfItem(itemAt(index))))),
+});
+
+/**
+ * Yields a list's bytes in chunks, as views of the objects, which are not copied before framing. With a `pacer`, for
+ * costly items, a chunk also ends with its slice.
+ */
+function* listChunks({ head, separator, tail, count, itemAt }: List, pacer?: Pacer): Generator<readonly Buffer[]> {
   let parts: Buffer[] = [head];
   let sizeBytes = head.length;
   for (let index = 0; index < count; index++) {
@@ -99,7 +147,7 @@ function* listChunks({ head, separator, tail, count, itemAt }: List): Generator<
     parts.push(bytes.subarray(start, end));
     if (after.length > 0) parts.push(after);
     sizeBytes += end - start;
-    if (sizeBytes < HANDLER_LIMITS.chunkBytes) continue;
+    if (sizeBytes < HANDLER_LIMITS.chunkBytes && !pacer?.isDue()) continue;
     yield parts;
     parts = [];
     sizeBytes = 0;

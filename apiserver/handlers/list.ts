@@ -5,6 +5,7 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import { decodeContinue, encodeContinue } from '../store/continue.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { INCONSISTENT_CONTINUE, tooLargeResourceVersion } from '../store/store-failure.ts';
+import { readInTurn } from './accounts.ts';
 import { type Chosen, chosen, chosenAt, type PagePlace } from './chosen.ts';
 import { formFor, type ListMeta } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
@@ -18,6 +19,8 @@ import { includeObjectOf } from './table.ts';
 interface Page {
   readonly objects: readonly CachedObject[];
   readonly meta: ListMeta;
+  /** Set if the objects come from the store, and not from a cache. */
+  readonly ownsObjects?: true;
 }
 
 /** Serves GET on a collection. */
@@ -29,9 +32,9 @@ export async function list(call: ResourceCall): Promise<Reply> {
   const options = parseListOptions(context.query);
   validateListOptions(options);
   const selection = select(definition, placeOf(call).namespace, options);
-  const { objects, meta } = await readPage(call, options, selection);
+  const { objects, meta, ownsObjects } = await readPage(call, options, selection);
   const form = formFor(definition, output, includeObject, deps.clock);
-  return listReply(form, meta, objects, { ...layoutOf(call, output), clock: deps.clock });
+  return listReply(form, meta, objects, { ...layoutOf(call, output), clock: deps.clock, ownsObjects });
 }
 
 function isList({ definition }: ResourceCall): ApiError {
@@ -92,7 +95,8 @@ async function pageAt(call: ResourceCall, selection: Selection, place: PagePlace
       ? await deps.registry.reads.cacheAt(definition, place.revision, context.signal)
       : undefined;
   const found = cache && (await chosenAt(cache, selection, place, deps.clock));
-  return found === undefined ? pageOfStore(call, selection, place) : paged(found, selection);
+  if (found !== undefined) return paged(found, selection);
+  return { ...(await readInTurn(call, () => pageOfStore(call, selection, place))), ownsObjects: true };
 }
 
 function paged({ objects, remaining, revision }: Chosen, selection: Selection): Page {

@@ -10,7 +10,6 @@ import { noteRawTexts, rawPathsOf } from '../scheme/raw-extension.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { kind, list, message } from '../scheme/shapes.ts';
 import { type ListMeta, type ObjectForm, textOfItem } from './forms.ts';
-import { HANDLER_LIMITS } from './limits.ts';
 import type { EventForm } from './watch-events.ts';
 
 /**
@@ -43,31 +42,53 @@ export function documentInProtobuf(json: Buffer, schema: Schema): Buffer {
   return viewOf(encodeEnvelope(object, object.kind === 'Status' && object.apiVersion === 'v1' ? status : schema));
 }
 
-/** Encodes a list of objects of the given shape, in slices. */
+/**
+ * Encodes a list of objects of the given shape, in slices. Its length precedes it, so all items are encoded first.
+ * `madeBytes` is the size of those that no other list had encoded.
+ */
 export async function listInProtobuf(
   form: ObjectForm,
   meta: ListMeta,
   objects: readonly CachedObject[],
   { schema, pacer }: { readonly schema: Schema; readonly pacer: Pacer },
-): Promise<{ readonly chunks: readonly Buffer[]; readonly sizeBytes: number }> {
+): Promise<{ readonly parts: readonly Buffer[]; readonly madeBytes: number }> {
   const head = readJson(`${form.listHead(meta)}${form.listTail}`) as KubeObject;
   const rawPaths = rawPathsOf({ apiVersion: head.apiVersion, kind: schema.groupVersionKinds?.[0]?.kind });
-  const pieces: Uint8Array[] = [];
+  const shared = sharedItemsOf(form);
   const writer = new Writer(1024);
   encodeMessage({ metadata: head.metadata ?? {} }, anyList, writer);
-  await pacer.each(objects, (object) => {
+  const fields = [writer.finish()];
+  let madeBytes = 0;
+  const encodeItem = (object: CachedObject): Buffer => {
     const json = textOfItem(form.item(object));
     const decoded = readJson(json) as JsonObject;
     noteRawTexts(decoded, json, rawPaths);
+    writer.reset();
     const item = writer.open(ITEMS);
     encodeMessage(decoded, schema, writer);
     writer.close(item);
-    if (writer.sizeBytes < HANDLER_LIMITS.chunkBytes) return;
-    pieces.push(writer.finish());
-    writer.reset();
-  });
-  const chunks = envelopeAround(head, [...pieces, writer.take()]).map(viewOf);
-  return { chunks, sizeBytes: chunks.reduce((sum, { length }) => sum + length, 0) };
+    const bytes = viewOf(writer.finish());
+    shared.set(object, bytes);
+    madeBytes += bytes.length;
+    return bytes;
+  };
+  await pacer.each(objects, (object) => fields.push(shared.get(object) ?? encodeItem(object)));
+  const parts = envelopeAround(head, fields).map(viewOf);
+  itemsInUse.set(parts, shared);
+  return { parts, madeBytes };
+}
+
+/** The encoded items that concurrent lists of one form share, so that many lists occupy the memory of one. */
+type SharedItems = WeakMap<CachedObject, Buffer>;
+/** By the key of the form. Only built-in kinds and metadata have protobuf forms, so there are few keys. */
+const sharedItems = new Map<string, WeakRef<SharedItems>>();
+/** Keeps shared items alive for as long as the parts of a list are. */
+const itemsInUse = new WeakMap<readonly Buffer[], SharedItems>();
+
+function sharedItemsOf({ key }: ObjectForm): SharedItems {
+  let items = sharedItems.get(key)?.deref();
+  if (items === undefined) sharedItems.set(key, new WeakRef((items = new WeakMap())));
+  return items;
 }
 
 const DELIMITED = 2;
@@ -99,4 +120,5 @@ export function protobufEvents(form: ObjectForm, schema: Schema): EventForm {
   };
 }
 
-const viewOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+const viewOf = (bytes: Uint8Array): Buffer =>
+  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

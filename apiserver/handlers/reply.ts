@@ -16,18 +16,35 @@ export interface Sink {
   destroy(): void;
 }
 
+/** Returns a sink with some of its methods replaced. */
+export const sinkWith = (sink: Sink, replaced: Partial<Sink>): Sink => ({
+  write: (chunk) => sink.write(chunk),
+  writeParts: (parts) => sink.writeParts(parts),
+  drained: () => sink.drained(),
+  closed: sink.closed,
+  destroy: () => sink.destroy(),
+  ...replaced,
+});
+
 export type Headers = Readonly<Record<string, string | readonly string[]>>;
 
 /** A response. `chunks` and `stream` bypass the HTTP framework. */
-export type Reply = { readonly document?: Document | undefined } & (
+export type Reply = {
+  readonly document?: Document | undefined;
+  /** The rest of the request's timeout, after which an unsent body is cut off. */
+  readonly timeLeftMs?: number;
+} & (
   | { readonly type: 'bytes'; readonly status: number; readonly headers: Headers; readonly body: Buffer }
   | {
       readonly type: 'chunks';
       readonly status: number;
       readonly headers: Headers;
-      /** The body in chunks, each a list of buffers. */
+      /** The body in chunks, each a list of buffers. They are produced as the client reads. */
       readonly chunks: Iterable<readonly Buffer[]>;
-      readonly sizeBytes: number;
+      /** Undefined if it is known only at the end. */
+      readonly sizeBytes: number | undefined;
+      /** An estimate of the memory that the response occupies while its client does not read. */
+      readonly heldBytes: number;
       /** Divides the writing into slices, because a fast client never fills the socket. */
       readonly pacer: Pacer;
     }

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../scheme/json.ts';
-import type { Sink } from './reply.ts';
+import { type Sink, sinkWith } from './reply.ts';
 
 const KEY = '"columnDefinitions":';
 const WITHOUT_COLUMNS = `${KEY}null`;
@@ -19,11 +19,5 @@ export function withColumnsOnce(sink: Sink, columns: readonly JsonObject[]): Sin
     const added = Buffer.from(KEY + JSON.stringify(columns));
     return sink.writeParts([events.subarray(0, at), added, events.subarray(at + WITHOUT_COLUMNS.length)]);
   };
-  return {
-    write: (chunk) => (isSent ? sink.write(chunk) : writeParts([chunk])),
-    writeParts,
-    drained: () => sink.drained(),
-    closed: sink.closed,
-    destroy: () => sink.destroy(),
-  };
+  return sinkWith(sink, { write: (chunk) => (isSent ? sink.write(chunk) : writeParts([chunk])), writeParts });
 }

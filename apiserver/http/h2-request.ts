@@ -9,6 +9,7 @@ import type { ApiRequest } from '../handlers/api-request.ts';
 import { ownOf, setOwn } from '../scheme/json.ts';
 import type { BodyBudget, Reservation } from './body-budget.ts';
 import type { ClientIdentity } from './client-certificate.ts';
+import type { HeaderBudget } from './header-budget.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import { TOO_LARGE } from './read-body.ts';
 
@@ -18,6 +19,7 @@ export interface H2Client {
   readonly identity: () => ClientIdentity;
   readonly address: string;
   readonly bodies: BodyBudget;
+  readonly headers: HeaderBudget;
 }
 
 /** The part of a request that comes from its headers. */
@@ -39,8 +41,7 @@ export class H2Request implements ApiRequest, StreamUser {
   readonly #session: Session;
   readonly #stream: Stream;
   readonly #client: H2Client;
-  #cancellation: Cancellation | undefined;
-  #isGone = false;
+  readonly #over = new Cancellation();
   #onRoom: (() => void) | undefined;
 
   #body: Promise<Buffer> | undefined;
@@ -83,17 +84,12 @@ export class H2Request implements ApiRequest, StreamUser {
     return this.#client.identity().chain;
   }
 
-  /** Created on first use. */
   get signal(): CancelSignal {
-    if (this.#cancellation === undefined) {
-      this.#cancellation = new Cancellation();
-      if (this.#isGone) this.#cancellation.abort();
-    }
-    return this.#cancellation;
+    return this.#over;
   }
 
   get isGone(): boolean {
-    return this.#isGone;
+    return this.#over.aborted;
   }
 
   body(): Promise<Buffer> {
@@ -106,7 +102,7 @@ export class H2Request implements ApiRequest, StreamUser {
 
   /** Resolves when the stream takes more, or is gone. */
   room(): Promise<void> {
-    if (this.#isGone) return Promise.resolve();
+    if (this.isGone) return Promise.resolve();
     return new Promise((resolve) => {
       this.#onRoom = resolve;
     });
@@ -135,11 +131,14 @@ export class H2Request implements ApiRequest, StreamUser {
   }
 
   onGone(): void {
-    this.#isGone = true;
     this.#drop();
     this.#settle?.reject(badRequest('the request was broken off before its body was complete'));
-    this.#cancellation?.abort();
+    this.#over.abort();
     this.onRoom();
+  }
+
+  onSent(): void {
+    this.#over.abort();
   }
 
   onRoom(): void {
@@ -158,7 +157,7 @@ export class H2Request implements ApiRequest, StreamUser {
       const body = this.#chunks.length === 1 ? (this.#chunks[0] as Buffer) : Buffer.concat(this.#chunks);
       this.#drop();
       this.#settle.resolve(body);
-    } else if (this.#isGone) this.onGone();
+    } else if (this.isGone) this.onGone();
     else if (this.#reservation === undefined && this.#sizeBytes >= HTTP_LIMITS.initialWindowBytes / 2)
       this.#reserve(announced || HTTP_LIMITS.maxBodyBytes);
   }

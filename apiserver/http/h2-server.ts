@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
-import type { CancelSignal } from '../../base/cancel.ts';
+import { type CancelSignal, whenAborted } from '../../base/cancel.ts';
 import type { HeaderField } from '../../http2/header-field.ts';
-import { ErrorCode } from '../../http2/protocol.ts';
+import { ErrorCode, StreamError } from '../../http2/protocol.ts';
 import { Session } from '../../http2/session.ts';
 import { Sessions } from '../../http2/session-group.ts';
 import type { Stream } from '../../http2/stream.ts';
@@ -11,6 +11,7 @@ import type { Headers, Reply } from '../handlers/reply.ts';
 import { BodyBudget } from './body-budget.ts';
 import { clientIdentity } from './client-certificate.ts';
 import { declaredLength, type H2Client, H2Request, parseHead } from './h2-request.ts';
+import { HeaderBudget } from './header-budget.ts';
 import { httpDate } from './http-date.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import { type ResponseWriter, writeReply } from './write-reply.ts';
@@ -42,6 +43,7 @@ export class H2Server {
       identity: () => clientIdentity(socket),
       address: socket.remoteAddress ?? '',
       bodies: new BodyBudget(),
+      headers: new HeaderBudget(this.#options.maxStreams),
     };
     const session: Session = new Session(
       socket,
@@ -94,9 +96,12 @@ export class H2Server {
     }
     const parsed = parseHead(stream.id, head.fields, head.count);
     stream.declaredBytes = declaredLength(stream.id, parsed);
+    const release = client.headers.reserve(`${parsed.method}${parsed.authority ?? ''}${parsed.url}`, parsed.rawHeaders);
+    if (release === undefined) throw new StreamError(stream.id, ErrorCode.REFUSED_STREAM, 'too many large headers');
     const request = new H2Request(session, stream, client, parsed);
     stream.user = request;
-    void this.#serve(session, stream, request);
+    // A handler may outlast its stream, and a stream its handler.
+    void this.#serve(session, stream, request).then(() => whenAborted(request.signal, release));
   }
 
   async #serve(session: Session, stream: Stream, request: H2Request): Promise<void> {
@@ -115,6 +120,7 @@ export class H2Server {
     } catch (error) {
       this.#options.logger.error({ err: error, url: request.url }, 'cannot write a response');
       session.reset(stream, ErrorCode.INTERNAL_ERROR);
+      request.onGone();
     } finally {
       request.finished();
     }

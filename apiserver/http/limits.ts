@@ -6,12 +6,21 @@ export const HTTP_LIMITS = {
   maxBodyBytes: 3 * 1024 * 1024,
   /** The request line and headers. Source: apiserver MaxHeaderBytes. */
   maxHeaderBytes: 1024 * 1024,
+  /**
+   * A connection has this much memory for headers per stream that it may open. Beyond the total, an HTTP/2 stream is
+   * refused, and an HTTP/1.1 connection with pipelined requests is closed.
+   */
+  meanHeaderBytes: 32 * 1024,
   /** Request headers must be complete within this. Source: apiserver ReadHeaderTimeout. */
   headersTimeoutMs: 32_000,
   /** The interval at which HTTP/1.1 connection timeouts are checked. */
   connectionsCheckMs: 5_000,
   /** The timeout for receiving a whole request, including its body. */
   requestTimeoutMs: 60_000,
+  /** How long a client may take to read the end of a response that has no deadline of its own. */
+  sendTimeoutMs: 60_000,
+  /** The time to send a response that is ready just before its deadline. */
+  minSendMs: 1_000,
   /** The idle time after which an HTTP/1.1 connection is closed. */
   keepAliveTimeoutMs: 90_000,
   /** How long a client may take to send its first bytes, and again to complete its TLS handshake. */

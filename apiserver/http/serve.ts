@@ -20,6 +20,7 @@ import { H2Server } from './h2-server.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
 import { Http1Response } from './http1-response.ts';
 import { HTTP_LIMITS } from './limits.ts';
+import { serveInOrder } from './pipelining.ts';
 import { bodyReader } from './read-body.ts';
 import { applyTls, contextFor, type ServingTls } from './serving-tls.ts';
 import { acceptUpgrades, wantsUpgrade } from './websocket/upgrade.ts';
@@ -131,7 +132,7 @@ function http1Server(options: ServeOptions, connections: Connections): HttpServe
   };
   const server = createHttpServer(limits, (request, response) => {
     connections.count(request.socket, response);
-    void exchange(options, request, response);
+    serveInOrder(request, response, () => void exchange(options, request, response));
   });
   const onUpgrade = (socket: Socket): void => connections.count(socket, socket);
   acceptUpgrades(server, { ...options, toApiRequest: apiRequest, onUpgrade });

@@ -1,6 +1,9 @@
+import { finished } from 'node:stream/promises';
 import { createGzip, gzip } from 'node:zlib';
+import { nodeClock } from '../../io/node/clock.ts';
 import { HANDLER_LIMITS } from '../handlers/limits.ts';
 import type { Headers, Reply, Sink } from '../handlers/reply.ts';
+import { HTTP_LIMITS } from './limits.ts';
 
 /** The destination of a response, independent of the protocol. Header names are lowercase. */
 export interface ResponseWriter extends Sink {
@@ -26,6 +29,23 @@ const GZIPPED: Headers = { 'content-encoding': 'gzip', vary: 'Accept-Encoding' }
  * already is.
  */
 export function writeReply(response: ResponseWriter, reply: Reply, context: ReplyContext): Promise<void> | undefined {
+  const writing = writeBody(response, reply, context);
+  if (reply.type === 'stream' && reply.timeLeftMs === undefined) return writing?.then(() => limitSending(response));
+  limitSending(response, reply.timeLeftMs);
+  return writing;
+}
+
+/** Cuts a response off unless it is sent in time. Source: apiserver pkg/server/filters/timeout.go. */
+export function limitSending(
+  sink: Pick<Sink, 'closed' | 'destroy'>,
+  timeoutMs: number = HTTP_LIMITS.sendTimeoutMs,
+): void {
+  if (sink.closed.aborted) return;
+  const cancel = nodeClock.after(Math.max(timeoutMs, HTTP_LIMITS.minSendMs), () => sink.destroy());
+  sink.closed.addEventListener('abort', cancel, { once: true });
+}
+
+function writeBody(response: ResponseWriter, reply: Reply, context: ReplyContext): Promise<void> | undefined {
   switch (reply.type) {
     case 'bytes':
       return writeBytes(response, reply, context);
@@ -74,38 +94,28 @@ async function writeChunks(
   context: ReplyContext,
 ): Promise<void> {
   const zipped = takesGzip(context, reply.headers);
-  const more: Headers = zipped ? GZIPPED : { 'content-length': String(reply.sizeBytes) };
-  const headers = { ...reply.headers, ...more };
+  const length: Headers = reply.sizeBytes === undefined ? {} : { 'content-length': String(reply.sizeBytes) };
+  const headers = { ...reply.headers, ...(zipped ? GZIPPED : length) };
   if (context.method === 'HEAD') {
     response.whole(reply.status, headers, undefined);
     return;
   }
   response.head(reply.status, headers);
-  if (zipped) await writeZipped(response, reply.chunks);
-  else {
+  const zip = zipped ? createGzip(GZIP).on('data', (piece: Buffer) => response.write(piece)) : undefined;
+  zip?.on('error', () => response.destroy());
+  try {
     for (const chunk of reply.chunks) {
+      if (zip === undefined) response.writeParts(chunk);
+      else await new Promise((resolve) => zip.write(Buffer.concat(chunk), resolve));
+      await response.drained();
       if (reply.pacer.isDue()) await reply.pacer.pause();
       if (response.isGone) return;
-      if (!response.writeParts(chunk)) await response.drained();
     }
+    if (zip !== undefined) await finished(zip.end());
+    response.end();
+  } finally {
+    zip?.destroy();
   }
-  response.end();
-}
-
-async function writeZipped(response: ResponseWriter, chunks: Iterable<readonly Buffer[]>): Promise<void> {
-  const zip = createGzip(GZIP);
-  const feed = async (): Promise<void> => {
-    for (const chunk of chunks) {
-      if (response.isGone) break;
-      if (!zip.write(Buffer.concat(chunk))) await new Promise((resolve) => zip.once('drain', resolve));
-    }
-    zip.end();
-  };
-  const fed = feed();
-  for await (const piece of zip as AsyncIterable<Buffer>) {
-    if (!response.write(piece)) await response.drained();
-  }
-  await fed;
 }
 
 function takesGzip({ method, acceptEncoding }: ReplyContext, headers: Headers): boolean {

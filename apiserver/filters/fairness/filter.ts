@@ -1,22 +1,26 @@
+import { whenAborted } from '../../../base/cancel.ts';
+import type { Clock } from '../../../io/interfaces.ts';
 import type { Reply } from '../../handlers/reply.ts';
-import { textReply } from '../../handlers/reply.ts';
+import { sinkWith, textReply } from '../../handlers/reply.ts';
 import { timeoutOf } from '../deadline.ts';
 import type { Exchange, Filter } from '../exchange.ts';
 import type { Fairness } from './fairness.ts';
+import { FAIRNESS_LIMITS } from './limits.ts';
 
 export interface FairnessParts {
   readonly fairness: Fairness;
+  readonly clock: Clock;
   /** How many objects of the resource there are; 0 when they have not been counted. */
   readonly sizeOf: (info: Exchange['info']) => number;
 }
 
 /**
  * Admits requests by priority and fairness, or rejects them with 429. A watch holds its seat until it has sent its
- * initial events. Connections to containers are not counted. Source: apiserver
+ * initial events, or its client stops reading them. Connections to containers are not counted. Source: apiserver
  * pkg/server/filters/priority-and-fairness.go.
  */
 export const priorityAndFairness =
-  ({ fairness, sizeOf }: FairnessParts): Filter =>
+  ({ fairness, clock, sizeOf }: FairnessParts): Filter =>
   async (exchange, next) => {
     const { info, user, query, signal, isLongRunning } = exchange;
     const isWatch = info.verb === 'watch';
@@ -35,7 +39,10 @@ export const priorityAndFairness =
     } finally {
       if (reply?.type !== 'stream') turn.leave();
     }
-    return reply.type === 'stream' ? untilBegun(reply, turn.leave) : reply;
+    if (reply.type !== 'stream') return reply;
+    // A stream never runs if its client has gone, or its WebSocket handshake fails.
+    whenAborted(exchange.request.signal, turn.leave);
+    return untilBegun(reply, turn.leave, clock);
   };
 
 /** Source: apiserver pkg/util/flowcontrol/request/list_work_estimator.go. */
@@ -49,11 +56,12 @@ function readsMany({ info, query }: Exchange): boolean {
 
 const atMost = (limit: string | null, size: number): number => Math.min(size, Number(limit) || size);
 
-const untilBegun = (reply: Reply & { type: 'stream' }, leave: () => void): Reply => ({
+const untilBegun = (reply: Reply & { type: 'stream' }, leave: () => void, clock: Clock): Reply => ({
   ...reply,
   run: async (sink, onBegun) => {
+    const drained = (): Promise<void> => sink.drained().finally(clock.after(FAIRNESS_LIMITS.stalledWatchMs, leave));
     try {
-      await reply.run(sink, () => {
+      await reply.run(sinkWith(sink, { drained }), () => {
         leave();
         onBegun?.();
       });

@@ -12,6 +12,8 @@ export const FAIRNESS_LIMITS = {
   /** … up to this many seats, and no more than this fraction of the level's seats. */
   maxSeats: 10,
   maxSeatsPart: 0.15,
+  /** A watch loses its seat when its client does not read the initial events for this long. */
+  stalledWatchMs: 1_000,
   /** The assumed duration of a request before it has ended. */
   expectedMs: 3,
   /** The maximum Retry-After, reached when a level is overloaded for a long time. */

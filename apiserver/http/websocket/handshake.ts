@@ -10,7 +10,7 @@ const TOKEN_PREFIX = 'base64url.bearer.authorization.k8s.io.';
  * Reports whether a request is a WebSocket upgrade, as opposed to any other kind. Source: wsstream.IsWebSocketRequest.
  */
 export const isWebSocketRequest = ({ upgrade, connection }: IncomingHttpHeaders): boolean =>
-  upgrade?.toLowerCase() === 'websocket' && /(^|.*,\s*)upgrade($|\s*,)/i.test(connection ?? '');
+  upgrade?.toLowerCase() === 'websocket' && /(^|,\s*)upgrade($|\s*,)/i.test(connection ?? '');
 
 /** The sub-protocols of a request. */
 export interface Protocols {

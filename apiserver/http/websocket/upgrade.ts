@@ -9,7 +9,7 @@ import { errorReply } from '../../handlers/error-reply.ts';
 import type { Reply } from '../../handlers/reply.ts';
 import { Http1Response } from '../http1-response.ts';
 import { HTTP_LIMITS } from '../limits.ts';
-import { writeReply } from '../write-reply.ts';
+import { limitSending, writeReply } from '../write-reply.ts';
 import { handshakeKey, isWebSocketRequest, type Protocols, protocolsOf } from './handshake.ts';
 import { WEBSOCKET_LIMITS } from './limits.ts';
 import { logProtocols, logSink } from './log-sink.ts';
@@ -95,6 +95,7 @@ async function exchange(
   if (webSocket === undefined) return;
   await reply.run(isLog ? logSink(webSocket, names[0]) : eventSink(webSocket, String(contentType)));
   webSocket.close();
+  limitSending(webSocket);
 }
 
 function asked(
@@ -120,7 +121,7 @@ async function answer(request: IncomingMessage, socket: Socket, reply: Reply, go
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;
   response.assignSocket(socket);
-  response.on('finish', () => socket.end());
+  response.on('finish', () => socket.destroySoon());
   const acceptEncoding = request.headers['accept-encoding'] as string | undefined;
   await writeReply(new Http1Response(response, gone), reply, { method: request.method ?? 'GET', acceptEncoding });
 }

@@ -51,7 +51,15 @@ suite('the HTTP/2 of the API server', () => {
     if (request.url === '/large') {
       const part = Buffer.alloc(10_000, 'l');
       const chunks = Array.from({ length: 50 }, () => [part, part]);
-      return { type: 'chunks', pacer: new Pacer(nodeClock), status: 200, headers: {}, chunks, sizeBytes: 50 * 20_000 };
+      return {
+        type: 'chunks',
+        pacer: new Pacer(nodeClock),
+        status: 200,
+        headers: {},
+        chunks,
+        sizeBytes: 50 * 20_000,
+        heldBytes: 0,
+      };
     }
     try {
       return bytesReply(200, 'text/plain', await request.body());
