@@ -25,7 +25,7 @@ export const FILTER_LIMITS = {
   maxWarningChars: 4_096,
   warningCutChars: 256,
   /** Groups and extra values that one request may impersonate. */
-  maxImpersonatedValues: 256,
+  maxImpersonatedValues: 4_096,
 } as const;
 
 assert(

@@ -6,6 +6,8 @@ export const HTTP_LIMITS = {
   maxBodyBytes: 3 * 1024 * 1024,
   /** The request line and headers. Source: apiserver MaxHeaderBytes. */
   maxHeaderBytes: 1024 * 1024,
+  /** An HTTP/1.1 request with this many headers gets 431. HTTP/2 counts 32 bytes for each, to the same effect. */
+  maxHeaders: 32 * 1024,
   /**
    * A connection has this much memory for headers per stream that it may open. Beyond the total, an HTTP/2 stream is
    * refused, and an HTTP/1.1 connection with pipelined requests is closed.

@@ -12,7 +12,7 @@ import { takesOnly } from '../../http2/upgrade-offers.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { IO_LIMITS } from '../../io/limits.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
-import type { Reply } from '../handlers/reply.ts';
+import { type Reply, textReply } from '../handlers/reply.ts';
 import { acceptInBursts } from './accept-bursts.ts';
 import { clientIdentity } from './client-certificate.ts';
 import { Connections } from './connections.ts';
@@ -120,7 +120,13 @@ function listening(server: Server, { host, port }: ServeOptions): Promise<void> 
 }
 
 /** Handlers read the body themselves if they need it; responses are written as bytes. */
-function http1Server(options: ServeOptions, connections: Connections): HttpServer {
+function http1Server(given: ServeOptions, connections: Connections): HttpServer {
+  // Node silently drops the headers beyond its limit, and one of them could be Impersonate-User.
+  const handler = (request: ApiRequest): Promise<Reply> =>
+    request.rawHeaders.length < 2 * HTTP_LIMITS.maxHeaders
+      ? given.handler(request)
+      : Promise.resolve(textReply(431, '431 Request Header Fields Too Large', { connection: 'close' }));
+  const options = { ...given, handler };
   const headersTimeout = options.headersTimeoutMs ?? HTTP_LIMITS.headersTimeoutMs;
   const limits = {
     ...takesOnly(wantsUpgrade),
@@ -134,6 +140,7 @@ function http1Server(options: ServeOptions, connections: Connections): HttpServe
     connections.count(request.socket, response);
     serveInOrder(request, response, () => void exchange(options, request, response));
   });
+  server.maxHeadersCount = HTTP_LIMITS.maxHeaders;
   const onUpgrade = (socket: Socket): void => connections.count(socket, socket);
   acceptUpgrades(server, { ...options, toApiRequest: apiRequest, onUpgrade });
   return server;

@@ -1,6 +1,5 @@
 import { finished } from 'node:stream/promises';
 import { createGzip, gzip } from 'node:zlib';
-import { nodeClock } from '../../io/node/clock.ts';
 import { HANDLER_LIMITS } from '../handlers/limits.ts';
 import type { Headers, Reply, Sink } from '../handlers/reply.ts';
 import { HTTP_LIMITS } from './limits.ts';
@@ -23,6 +22,8 @@ export interface ReplyContext {
 /** Fast rather than small: the server's time costs more than the network. Source: apiserver writers.go. */
 const GZIP = { level: 1 } as const;
 const GZIPPED: Headers = { 'content-encoding': 'gzip', vary: 'Accept-Encoding' };
+/** A longer timer would fire immediately. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Writes a response and ends it. Returns a promise that resolves when all data is handed over, or undefined if it
@@ -41,8 +42,9 @@ export function limitSending(
   timeoutMs: number = HTTP_LIMITS.sendTimeoutMs,
 ): void {
   if (sink.closed.aborted) return;
-  const cancel = nodeClock.after(Math.max(timeoutMs, HTTP_LIMITS.minSendMs), () => sink.destroy());
-  sink.closed.addEventListener('abort', cancel, { once: true });
+  const delayMs = Math.min(Math.max(timeoutMs, HTTP_LIMITS.minSendMs), MAX_TIMER_MS);
+  const timer = setTimeout(() => sink.destroy(), delayMs).unref();
+  sink.closed.addEventListener('abort', () => clearTimeout(timer), { once: true });
 }
 
 function writeBody(response: ResponseWriter, reply: Reply, context: ReplyContext): Promise<void> | undefined {

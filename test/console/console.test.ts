@@ -47,6 +47,9 @@ const settings = (data: object): object => ({
 const rowOf = (name: string): object => ({ cells: [name], object: { metadata: { name, uid: name } } });
 const SETTINGS = '/api/v1/namespaces/default/configmaps/settings';
 
+/** As long as an OIDC token with thousands of groups. */
+const JANES_TOKEN = 'janes-token'.repeat(10_000);
+
 describe('the console of a cluster', { timeout: 120_000 }, () => {
   let folder = '';
   let cluster: Cluster;
@@ -59,7 +62,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'keelson-console-'));
     const tokens = join(folder, 'tokens');
-    await writeFile(tokens, 'janes-token,jane,1\n');
+    await writeFile(tokens, `${JANES_TOKEN},jane,1\n`);
     cluster = await startCluster({ flags: { 'token-auth-file': tokens }, manifests: [] });
     running = await startConsole({
       ...readKubeconfig(cluster.kubeconfig),
@@ -129,7 +132,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
       assert.equal((await ask(`${running.url}/api/objects?namespace=default`, { headers })).status, 401);
     const signedIn = await ask(`${running.url}/api/sign-in`, {
       method: 'POST',
-      body: { token: 'janes-token' },
+      body: { token: JANES_TOKEN },
       headers: { origin: running.url },
     });
     assert.match(String(signedIn.headers['set-cookie']), /; HttpOnly; SameSite=Strict/);
@@ -302,7 +305,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
 
   it('limits each user to the permissions that the API server grants', async () => {
     await cluster.apply(RULES);
-    const jane = await Page.signIn(running.url, { token: 'janes-token' });
+    const jane = await Page.signIn(running.url, { token: JANES_TOKEN });
     assert.deepEqual((await jane.get<SessionInfo>('/api/session')).body, { user: 'jane', members: false, kill: false });
     assert.equal((await jane.get('/api/members')).status, 403);
     assert.equal((await jane.post('/api/members/m1/kill')).status, 403);

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { after, before, suite, test } from 'node:test';
+import fc from 'fast-check';
 import type { ApiRequest } from '../../../apiserver/handlers/api-request.ts';
 import { bytesReply, type Reply } from '../../../apiserver/handlers/reply.ts';
 import { H2Server } from '../../../apiserver/http/h2-server.ts';
@@ -86,6 +87,17 @@ suite('the HTTP/2 of the API server', () => {
     assert.equal(await client.ended(streamId), true, 'the stream ends');
     return client.dataOf(streamId).toString();
   };
+
+  test('reads any headers as node:http2 encodes them, across evictions from its table', TIMEOUT, async (t) => {
+    const session = connect(url);
+    t.after(() => session.destroy());
+    const value = fc.oneof(fc.constantFrom('a', 'b'.repeat(3_000)), fc.stringMatching(/^[!-~]{1,200}$/));
+    const echoes = fc.asyncProperty(fc.dictionary(fc.stringMatching(/^x-[a-f]{1,2}$/), value), async (sent) => {
+      const body = await session.request({ ':path': '/headers', ...sent }).toArray();
+      assert.deepEqual(JSON.parse(body.join('')), { ...sent });
+    });
+    await fc.assert(echoes, { seed: 1 });
+  });
 
   const connectionErrors: readonly (readonly [string, ErrorCode, Buffer])[] = [
     ['DATA on stream 0', ErrorCode.PROTOCOL_ERROR, data(0, Buffer.alloc(1))],

@@ -160,6 +160,21 @@ suite('large headers', { timeout: 120_000 }, () => {
     }
   });
 
+  test('may impersonate a user in 400 groups', async (t) => {
+    const groups = Array.from({ length: 400 }, (_, i) => `group-${i}`);
+    assert.equal(await statusOf(openSession(t), { ':path': '/api', ...BOB, 'impersonate-group': groups }), 200);
+  });
+
+  test('are all read on HTTP/1.1, or rejected', async (t) => {
+    for (const [count, status] of [
+      [5_000, 406],
+      [40_000, 431],
+    ]) {
+      const socket = sendHttp1(t, get(MAPS, ...Array(count).fill('A: b'), 'Accept: text/html'));
+      assert.equal(String(await once(socket, 'data')).slice(0, 12), `HTTP/1.1 ${status}`);
+    }
+  });
+
   test('are limited for an HTTP/2 connection as a whole', async (t) => {
     const session = openSession(t);
     const statuses = await times(33, () => statusOf(session, { ':path': '/version', filler }));
