@@ -1,9 +1,11 @@
 import { type Environment, overloadsOf, TYPE_NAMES } from './environment.ts';
 import type { Problem } from './errors.ts';
 import type { Overload } from './functions.ts';
+import { CEL_LIMITS } from './limits.ts';
 import { type CallNode, type CollectionNode, literalProblems, mixedProblems } from './literal-problems.ts';
 import type { Node } from './syntax.ts';
 import { Duration, Timestamp } from './times.ts';
+import { SyntaxProblem } from './tokens.ts';
 import {
   accepts,
   type Bindings,
@@ -18,6 +20,7 @@ import {
   mapOf,
   NULL,
   optionalOf,
+  partsOfType,
   resolved,
   STRING,
   sameType,
@@ -40,7 +43,10 @@ export interface Checked {
   readonly problems: readonly Problem[];
 }
 
-/** Resolves names and types. Source: cel-spec, gradual type checking; the messages are cel-go's. */
+/**
+ * Resolves names and types. Errors: SyntaxProblem beyond a limit. Source: cel-spec, gradual type checking; the messages
+ * are cel-go's.
+ */
 export function check(root: Node, environment: Environment): Checked {
   const checker = new Checker(environment);
   const type = checker.visit(root);
@@ -52,12 +58,14 @@ export function check(root: Node, environment: Environment): Checked {
   return { type, types, overloads, uses, problems: [...problems].sort((a, b) => a.at - b.at) };
 }
 
-/** Returns the dotted name (`a.b.c`) of a chain of fields, or undefined for any other node. */
+/** Returns the dotted name (`a.b.c`) of a chain of fields, or undefined for a very long one and any other node. */
 export function qualifiedName(node: Node | undefined): string | undefined {
-  if (node?.kind === 'name') return node.name;
-  if (node?.kind !== 'select' || node.mode !== 'value') return undefined;
-  const operand = qualifiedName(node.operand);
-  return operand === undefined ? undefined : `${operand}.${node.field}`;
+  let [first, fields] = [node, ''];
+  for (; first?.kind === 'select' && first.mode === 'value'; first = first.operand) {
+    fields = `.${first.field}${fields}`;
+    if (fields.length > CEL_LIMITS.qualifiedNameLength) return undefined;
+  }
+  return first?.kind === 'name' ? first.name + fields : undefined;
 }
 
 class Checker {
@@ -73,13 +81,20 @@ class Checker {
   readonly #locals: (readonly [name: string, type: Type])[] = [];
 
   #mixed = 0;
+  #depth = 0;
 
   constructor(environment: Environment) {
     this.#environment = environment;
   }
 
   visit(node: Node): Type {
+    if (this.#depth >= CEL_LIMITS.treeDepth)
+      throw new SyntaxProblem(node.at, `expression recursion limit exceeded: ${CEL_LIMITS.depth}`);
+    this.#depth++;
     const type = this.#typeOf(node);
+    this.#depth--;
+    if (partsOfType(type) > CEL_LIMITS.typeParts)
+      throw new SyntaxProblem(node.at, `type size limit exceeded: ${CEL_LIMITS.typeParts}`, true);
     this.types.set(node, type);
     return type;
   }

@@ -1,3 +1,5 @@
+import { CEL_LIMITS } from './limits.ts';
+
 /** An error while an expression runs: `no such key: x`, `divide by zero`. Logical operators may absorb it. */
 export class EvaluationError extends Error {
   override readonly name = 'EvaluationError';
@@ -34,8 +36,15 @@ export interface Problem {
   readonly message: string;
 }
 
+/** Formats the first problems of an expression. Source: cel-go common/errors.go. */
+export function problemsText(source: string, problems: readonly Problem[]): string {
+  const texts = problems.slice(0, CEL_LIMITS.reportedProblems).map((problem) => problemText(source, problem));
+  if (problems.length > texts.length) texts.push(`${problems.length - texts.length} more errors were truncated`);
+  return texts.join('\n');
+}
+
 /** `ERROR: <input>:1:3: …`, the line, and a mark below the place. */
-export function problemText(source: string, { at, message }: Problem): string {
+function problemText(source: string, { at, message }: Problem): string {
   const before = source.slice(0, at);
   const line = before.split('\n').length;
   const start = before.lastIndexOf('\n') + 1;

@@ -1,6 +1,6 @@
 import { type Checked, check } from './check.ts';
 import type { Environment } from './environment.ts';
-import { EvaluationError, ExpressionError, problemText } from './errors.ts';
+import { EvaluationError, ExpressionError, problemsText } from './errors.ts';
 import { estimate } from './estimate.ts';
 import { compile } from './evaluate.ts';
 import type { Frame, Run } from './frame.ts';
@@ -38,10 +38,8 @@ export class Budget {
 
 /** Errors: ExpressionError, with all that is wrong, as kube-apiserver words it. */
 export function compileExpression(source: string, environment: Environment): Program {
-  const root = parsed(source);
-  const checked: Checked = check(root, environment);
-  if (checked.problems.length > 0)
-    throw new ExpressionError(checked.problems.map((problem) => problemText(source, problem)).join('\n'));
+  const { root, checked } = analyze(source, environment);
+  if (checked.problems.length > 0) throw new ExpressionError(problemsText(source, checked.problems));
   const run = prepared(root, checked);
   return {
     source,
@@ -69,11 +67,12 @@ function prepared(root: Node, checked: Checked): Run {
   }
 }
 
-function parsed(source: string): ReturnType<typeof parse> {
+function analyze(source: string, environment: Environment): { readonly root: Node; readonly checked: Checked } {
   try {
-    return parse(source);
+    const root = parse(source);
+    return { root, checked: check(root, environment) };
   } catch (error) {
-    if (error instanceof SyntaxProblem) throw new ExpressionError(problemText(source, error.problem));
+    if (error instanceof SyntaxProblem) throw new ExpressionError(problemsText(source, [error.problem]));
     throw error;
   }
 }

@@ -85,6 +85,10 @@ export function typeText(type: Type): string {
   }
 }
 
+/** Counts a type and the types of its elements, keys and values. */
+export const partsOfType = (type: Type | undefined): number =>
+  type === undefined ? 0 : 1 + partsOfType(type.element) + partsOfType(type.key) + partsOfType(type.value);
+
 /** The types of the type parameters in one call. */
 export type Bindings = Map<string, Type>;
 

@@ -257,7 +257,7 @@ class Shell {
   #fields(word: Word): readonly (string | undefined)[] {
     const text = this.#text(word);
     const unquoted = word.filter(({ quoted }) => !quoted);
-    if (text === undefined || unquoted.some((part) => part.kind === 'text' && /[*?~]|\{.*\}/.test(part.text)))
+    if (text === undefined || unquoted.some((part) => part.kind === 'text' && /[*?~]|\{[^{]*\}/.test(part.text)))
       return [undefined];
     if (unquoted.every(({ kind }) => kind === 'text')) return [text];
     if (unquoted.length < word.length) return [/\s/.test(text) ? undefined : text];

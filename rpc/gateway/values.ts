@@ -17,7 +17,7 @@ export function integerOf(type: keyof typeof RANGES, text: string): bigint | und
   const [, sign = '', whole = '', fraction = '', exponent = '0'] = NUMBER.exec(text) ?? [];
   if (whole === '') return undefined;
   const digits = (whole + fraction).replace(/^0+/, '');
-  const significant = digits.replace(/0+$/, '');
+  const significant = digits.replace(/(?<!0)0+$/, '');
   const zeros = digits.length - significant.length - fraction.length + Number(exponent);
   if (significant === '') return 0n;
   if (zeros < 0 || significant.length + zeros > MAX_DIGITS) return undefined;

@@ -92,7 +92,7 @@ function splitZone(text: string): { readonly zone: string | undefined; readonly 
 function parseField(text: string, field: Field): CronField {
   const values = new Set<number>();
   let isWildcard = false;
-  for (const range of text.split(',').filter((part) => part !== '')) {
+  for (const range of new Set(text.split(',').filter((part) => part !== ''))) {
     const { first, last, step, isAll } = parseRange(range, field);
     for (let value = first; value <= last; value += step) values.add(value);
     isWildcard ||= isAll && step === 1;
@@ -132,8 +132,10 @@ function wholeNumber(text: string): number {
   const failed = (why: string): Error =>
     new ScheduleError(`failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: ${why}`);
   if (!/^[-+]?\d+$/.test(text)) throw failed('invalid syntax');
-  if (BigInt.asIntN(64, BigInt(text)) !== BigInt(text)) throw failed('value out of range');
   const number = Number(text);
+  // A bigint of a million digits is slow to read.
+  if (Math.abs(number) > 2 ** 63 || BigInt.asIntN(64, BigInt(text)) !== BigInt(text))
+    throw failed('value out of range');
   if (number < 0) throw new ScheduleError(`negative number (${number}) not allowed: ${text}`);
   return number;
 }

@@ -14,6 +14,7 @@ function best(list: List, name: string, sign: number): Value {
 function sum(list: List, zero: Value): Value {
   const values = list.values();
   if (typeof zero === 'number') return values.reduce<number>((total, value) => total + Number(value), 0);
+  if (values.some((value) => typeof nanosOf(value) !== 'bigint')) throw new EvaluationError('no such overload');
   const total = values.reduce<bigint>((all, value) => all + nanosOf(value), 0n);
   if (total >= 2n ** 63n || total < -(2n ** 63n)) throw new EvaluationError('integer overflow');
   return zero instanceof Uint ? new Uint(total) : zero instanceof Duration ? new Duration(total) : total;

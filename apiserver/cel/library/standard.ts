@@ -169,7 +169,7 @@ function wholeOf(value: number): bigint {
 function parsedNumber(text: string): number {
   if (/^[+-]?(inf|infinity)$/i.test(text)) return text.startsWith('-') ? -Infinity : Infinity;
   if (/^nan$/i.test(text)) return Number.NaN;
-  if (!/^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/.test(text)) throw cannot(text, 'double');
+  if (!/^[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?$/.test(text)) throw cannot(text, 'double');
   return Number(text);
 }
 
@@ -195,7 +195,7 @@ const conversions: readonly WrittenOverload[] = [
   overload('int(duration): int', (a: Duration) => a.nanos),
   overload('uint(uint): uint', (a: Uint) => a),
   overload('uint(int): uint', (a: bigint) => uint(a)),
-  overload('uint(double): uint', (a: number) => uint(a < 2 ** 64 ? BigInt(Math.trunc(a)) : -1n)),
+  overload('uint(double): uint', (a: number) => uint(Math.abs(a) < 2 ** 64 ? BigInt(Math.trunc(a)) : -1n)),
   overload('uint(string): uint', (a: string) => uint(/^\d{1,40}$/.test(a) ? BigInt(a) : -1n)),
   overload('double(double): double', (a: number) => a),
   overload('double(int): double', (a: bigint) => Number(a)),
@@ -237,7 +237,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   getDate: (date) => date.getUTCDate(),
   getDayOfMonth: (date) => date.getUTCDate() - 1,
   getDayOfWeek: (date) => date.getUTCDay(),
-  getDayOfYear: (date) => Math.floor((date.getTime() - Date.UTC(date.getUTCFullYear(), 0, 1)) / 86_400_000),
+  getDayOfYear: (date) => Math.floor((date.getTime() - new Date(date).setUTCMonth(0, 1)) / 86_400_000),
   getHours: (date) => date.getUTCHours(),
   getMinutes: (date) => date.getUTCMinutes(),
   getSeconds: (date) => date.getUTCSeconds(),
@@ -251,8 +251,9 @@ function localDate({ nanos }: Timestamp, zone: string): Date {
   if (hours !== '') return new Date(ms + (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000);
   if (zone === 'UTC') return new Date(ms);
   try {
-    const text = new Date(ms).toLocaleString('sv-SE', { timeZone: zone });
-    return new Date(Date.parse(`${text.replace(' ', 'T')}Z`) + (((ms % 1000) + 1000) % 1000));
+    const text = new Date(ms).toLocaleString('en-US', { timeZone: zone, timeZoneName: 'longOffset' });
+    const [, direction, h = 0, m = 0, s = 0] = /GMT(\D)(\d\d):(\d\d)(?::(\d\d))?$/.exec(text) ?? [];
+    return new Date(ms + (direction === '+' ? 1000 : -1000) * (Number(h) * 3600 + Number(m) * 60 + Number(s)));
   } catch {
     throw new EvaluationError(`unknown time zone ${zone}`);
   }

@@ -1,5 +1,6 @@
-import { EvaluationError } from '../errors.ts';
+import { CostExceeded, EvaluationError } from '../errors.ts';
 import { overload, type WrittenOverload } from '../functions.ts';
+import { CEL_LIMITS } from '../limits.ts';
 import { List, lengthOf } from '../values.ts';
 import { formatText } from './formatting.ts';
 import { partsMatching } from './patterns.ts';
@@ -41,11 +42,17 @@ function lastIndexOf(text: string, sought: string, from = BigInt(Math.max(0, len
 
 /** An empty search string matches before each character and at the end. */
 function replace(text: string, old: string, by: string, times = -1n): string {
-  if (times < 0n) return text.replaceAll(old, () => by);
-  if (old !== '') return split(text, old, times + 1n).join(by);
-  const characters = [...text];
-  const count = Number(times < BigInt(characters.length + 1) ? times : BigInt(characters.length + 1));
-  return [...characters, ''].map((character, i) => (i < count ? by : '') + character).join('');
+  if (old !== '') return join(split(text, old, times < 0n ? times : times + 1n), by);
+  const parts = ['', ...text, ''];
+  const count = times < 0n ? parts.length : Number(times) + 1;
+  return join(parts.slice(0, count), by) + parts.slice(count).join('');
+}
+
+/** The result can be as long as the product of the arguments' sizes, so its length is checked first. */
+function join(parts: readonly unknown[], by = ''): string {
+  const length = parts.reduce<number>((sum, one) => sum + String(one).length + by.length, -by.length);
+  if (length > CEL_LIMITS.textLength) throw new CostExceeded();
+  return parts.join(by);
 }
 
 function split(text: string, by: string, most = -1n): readonly string[] {
@@ -71,8 +78,9 @@ const QUOTED: Readonly<Record<string, string>> = {
 const quoted = (text: string): string => `"${text.replace(/[\x07\b\f\n\r\t\v\\"]/g, (one) => QUOTED[one] ?? one)}"`;
 
 /** Unicode's white space, which differs from JavaScript's class. */
-const SPACE = '[\\t-\\r \\u0085\\u00a0\\u1680\\u2000-\\u200a\\u2028\\u2029\\u202f\\u205f\\u3000]+';
-const SPACES = new RegExp(`^${SPACE}|${SPACE}$`, 'g');
+const SPACE = '[\\t-\\r \\u0085\\u00a0\\u1680\\u2000-\\u200a\\u2028\\u2029\\u202f\\u205f\\u3000]';
+/** The lookbehind keeps the time linear for spaces inside a text. */
+const SPACES = new RegExp(`^${SPACE}+|(?<!${SPACE})${SPACE}+$`, 'g');
 
 const strings: readonly WrittenOverload[] = [
   overload('string->charAt(int): string', (text: string, at: bigint) =>
@@ -98,8 +106,8 @@ const strings: readonly WrittenOverload[] = [
   overload('string->substring(int): string', (text: string, start: bigint) => slice(text, start)),
   overload('string->substring(int, int): string', part),
   overload('string->trim(): string', (text: string) => text.replace(SPACES, '')),
-  overload('list<string>->join(): string', (list: List) => list.values().join('')),
-  overload('list<string>->join(string): string', (list: List, by: string) => list.values().join(by)),
+  overload('list<string>->join(): string', (list: List) => join(list.values())),
+  overload('list<string>->join(string): string', (list: List, by: string) => join(list.values(), by)),
   overload('strings.quote(string): string', quoted),
   overload('string->format(list<dyn>): string', formatText),
   overload('string->find(string): string', (text: string, pattern: string) => partsMatching(text, pattern, 1)[0] ?? ''),

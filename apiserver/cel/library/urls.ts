@@ -94,7 +94,11 @@ function queryOf({ query }: Url): Value {
   const found = new Map<string, string[]>();
   for (const part of query.split('&')) {
     if (part === '' || part.includes(';') || escapeProblem(part) !== undefined) continue;
-    for (const [key, value] of new URLSearchParams(part)) found.set(key, [...(found.get(key) ?? []), value]);
+    for (const [key, value] of new URLSearchParams(part)) {
+      const values = found.get(key) ?? [];
+      values.push(value);
+      found.set(key, values);
+    }
   }
   return new Table([...found].map(([key, values]) => [key, new List(values)] as const));
 }

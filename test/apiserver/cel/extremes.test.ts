@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CostExceeded, EvaluationError } from '../../../apiserver/cel/errors.ts';
+import { fits, readOverload } from '../../../apiserver/cel/functions.ts';
+import { AMOUNTS } from '../../../apiserver/cel/library/amounts.ts';
+import { LISTS, OPTIONALS } from '../../../apiserver/cel/library/lists.ts';
+import { NETWORKS } from '../../../apiserver/cel/library/networks.ts';
+import { STANDARD } from '../../../apiserver/cel/library/standard.ts';
+import { TEXTS } from '../../../apiserver/cel/library/texts.ts';
+import { URLS } from '../../../apiserver/cel/library/urls.ts';
+import { compileExpression } from '../../../apiserver/cel/program.ts';
+import type { Value } from '../../../apiserver/cel/values.ts';
+
+const evaluate = (source: string): Value => compileExpression(source, { variables: {} }).run({});
+
+const EXTREMES = [
+  ...['0', '-1', '9223372036854775807', '-9223372036854775808', '0u', '18446744073709551615u', 'true', 'null'],
+  ...['-0.5', '1e308', "double('inf')", "double('-inf')", "double('nan')", "b'\\xff'", 'optional.none()', 'int'],
+  ...["''", "'\u{1f600}'", "'constructor'", "'+99:99'", "'Asia/Tokyo'", "'%.999e'", "'%s'", '{}', '{1: []}'],
+  ...[
+    '[]',
+    '[1e308]',
+    '[[]]',
+    '[dyn(1), dyn(1.5)]',
+    "[dyn(1u), dyn('a')]",
+    "[dyn('a'), dyn(null)]",
+    '[dyn(1.5), dyn({})]',
+  ],
+  ...["timestamp('0001-01-01T00:00:00Z')", "timestamp('9999-12-31T23:59:59Z')", "duration('-2562047h')"],
+  ...["quantity('9e99')", "ip('::')", "cidr('0.0.0.0/0')", "url('/')", "semver('0.0.0-0')"],
+].map((source) => ({ source, value: evaluate(source) }));
+
+test('every function returns a value or a CEL error for extreme arguments', () => {
+  const failures: string[] = [];
+  for (const written of [AMOUNTS, LISTS, OPTIONALS, NETWORKS, STANDARD, TEXTS, URLS].flat()) {
+    const { params, run } = readOverload(written);
+    let calls: (typeof EXTREMES)[] = [[]];
+    for (const param of params)
+      calls = calls.flatMap((args) => EXTREMES.filter(({ value }) => fits(param, value)).map((arg) => [...args, arg]));
+    for (const args of calls) {
+      try {
+        assert.notEqual(run(...args.map(({ value }) => value)), undefined);
+      } catch (error) {
+        if (!(error instanceof EvaluationError))
+          failures.push(`${written.form} of ${args.map(({ source }) => source)}: ${error}`);
+      }
+    }
+  }
+  assert.deepEqual(failures, []);
+});
+
+test('time zones apply in the first and the last year', () => {
+  assert.equal(evaluate("timestamp('9999-12-31T23:59:59Z').getFullYear('Asia/Tokyo')"), 10_000n);
+  assert.equal(evaluate("timestamp('9999-12-31T23:59:59Z').getHours('America/New_York')"), 18n);
+  assert.equal(evaluate("timestamp('0001-02-01T00:00:00Z').getDayOfYear('Asia/Tokyo')"), 31n);
+});
+
+test('an expression beyond a limit fails with a CEL error', () => {
+  const long = `'${'a'.repeat(30_000)}'`;
+  assert.equal(evaluate(`0${'+1'.repeat(1_000)}`), 1_000n);
+  assert.throws(() => evaluate(`(0${'+1'.repeat(900)})${'+1'.repeat(900)}`), /recursion limit exceeded/);
+  assert.throws(() => evaluate(`[1]${'.map(x, {x: x})'.repeat(40)}`), /type size limit exceeded/);
+  assert.throws(() => evaluate(`[${'a,'.repeat(130)}]`), /\n30 more errors were truncated$/);
+  assert.throws(() => evaluate(`${long}.replace('a', ${long})`), CostExceeded);
+  assert.throws(() => evaluate(`${long}.split('').join(${long})`), CostExceeded);
+});
