@@ -112,7 +112,7 @@ function validateRecycling(
   { hostPath, persistentVolumeReclaimPolicy: policy }: PersistentVolumeSpec,
   field: string,
 ): Errors {
-  const isRoot = hostPath !== undefined && /^(?:\/|\.(?=\/|$))*\/(?:\/|\.(?=\/|$))*$/.test(hostPath.path);
+  const isRoot = hostPath !== undefined && /^(?=\.?\/)(?:\/|\.(?=\/|$))*$/.test(hostPath.path);
   const why = "may not be 'recycle' for a hostPath mount of '/'";
   return isRoot && policy === 'Recycle' ? [fieldForbidden(`${field}.persistentVolumeReclaimPolicy`, why)] : [];
 }

@@ -57,7 +57,8 @@ const POD_FIELDS = new Set([
   'status.phase',
   'spec.host',
 ]);
-const SUBSCRIPTED = /^(.+?)\['(.*)'\]$/s;
+/** The lookahead keeps a mismatch linear. */
+const SUBSCRIPTED = /^(?=.*'\]$)(.+?)\['(.*)'\]$/s;
 
 /** Validates a reference such as `metadata.labels['app']` or `status.podIP`. `known`: the fields allowed here. */
 export function validateFieldRef(
