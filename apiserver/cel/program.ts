@@ -6,6 +6,7 @@ import { compile } from './evaluate.ts';
 import type { Frame, Run } from './frame.ts';
 import { CEL_LIMITS } from './limits.ts';
 import { parse } from './parser.ts';
+import { limitReads } from './reads.ts';
 import type { Node } from './syntax.ts';
 import { SyntaxProblem } from './tokens.ts';
 import type { Type } from './types.ts';
@@ -48,7 +49,7 @@ export function compileExpression(source: string, environment: Environment): Pro
     run: (variables, budget) => {
       const frame: Frame = { variables, locals: [], cost: 0, limit: CEL_LIMITS.evaluationCost };
       try {
-        return run(frame);
+        return limitReads(() => run(frame));
       } finally {
         budget?.spend(frame.cost);
       }

@@ -1,5 +1,6 @@
 import { type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import { EvaluationError } from './errors.ts';
+import { countReads } from './reads.ts';
 import { Duration, parseDuration, parseTimestamp, Timestamp } from './times.ts';
 import { DYN, type Type } from './types.ts';
 
@@ -74,7 +75,13 @@ export class List {
     return this.#convert === undefined ? (item as Value) : this.#convert(item);
   }
 
+  /** Reports whether an item passes the test. The search is not counted, because a constant list is free to search. */
+  some(test: (item: Value) => boolean): boolean {
+    return this.#items.some((_, index) => test(this.at(index)));
+  }
+
   values(): readonly Value[] {
+    countReads(this.size);
     return this.#convert === undefined ? (this.#items as readonly Value[]) : this.#items.map(this.#convert);
   }
 }
@@ -104,6 +111,7 @@ export class Table implements Dictionary {
     return this.#entries.get(keyId(key))?.[1];
   }
   keys(): readonly Value[] {
+    countReads(this.size);
     return [...this.#entries.values()].map(([key]) => key);
   }
 }

@@ -1,5 +1,6 @@
 import { goQuoted } from '../../errors.ts';
 import { EvaluationError } from '../errors.ts';
+import { countReads } from '../reads.ts';
 import { Duration, durationText, Timestamp, timestampText } from '../times.ts';
 import type { Type } from '../types.ts';
 import { isDictionary, List, TypeValue, typeNameOf, Uint, type Value } from '../values.ts';
@@ -11,8 +12,13 @@ export function formatText(form: string, args: List): string {
     const value = args.at(i);
     if (!takes(clause, typeNameOf(value)) && !isNamedNumber(clause, value))
       throw new EvaluationError(unfit(clause, typeNameOf(value)));
-    return CLAUSES[clause.verb]?.show(value, clause) ?? '';
+    return countText(CLAUSES[clause.verb]?.show(value, clause) ?? '');
   });
+}
+
+function countText(text: string): string {
+  countReads(text.length);
+  return text;
 }
 
 /**
@@ -184,7 +190,7 @@ const unusual = (number: number): string => (Number.isNaN(number) ? 'NaN' : numb
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 function plain(value: Value): string {
-  if (value instanceof List) return `[${value.values().map(literal).join(', ')}]`;
+  if (value instanceof List) return `[${value.values().map(formatItem).join(', ')}]`;
   if (value instanceof Timestamp) return timestampText(value);
   if (value instanceof Duration) return durationText(value);
   if (value instanceof Uint) return String(value.value);
@@ -202,10 +208,12 @@ function plain(value: Value): string {
   const odd = value.keys().find((key) => !['string', 'bool', 'int', 'uint'].includes(typeNameOf(key)));
   if (odd !== undefined)
     throw new EvaluationError(`error during formatting: no formatting function for map key of type ${typeNameOf(odd)}`);
-  const entries = value.keys().map((key) => [literal(key), literal(value.get(key) ?? null)] as const);
+  const entries = value.keys().map((key) => [formatItem(key), formatItem(value.get(key) ?? null)] as const);
   entries.sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
   return `{${entries.map(([key, item]) => `${key}:${item}`).join(', ')}}`;
 }
+
+const formatItem = (value: Value): string => countText(literal(value));
 
 /** Formats a value as a CEL literal. */
 function literal(value: Value): string {

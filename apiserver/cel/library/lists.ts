@@ -40,9 +40,14 @@ function part(list: List, start: bigint, end: bigint): Value {
 
 function flat(list: List, depth: bigint): Value {
   if (depth < 0n) throw new EvaluationError('level must be non-negative');
-  const level = (values: readonly Value[], left: number): readonly Value[] =>
-    values.flatMap((value) => (value instanceof List && left > 0 ? level(value.values(), left - 1) : [value]));
-  return new List(level(list.values(), Math.min(Number(depth), 250)));
+  const items: Value[] = [];
+  const collect = (from: List, left: number): void => {
+    for (const value of from.values())
+      if (value instanceof List && left > 0) collect(value, left - 1);
+      else items.push(value);
+  };
+  collect(list, Math.min(Number(depth), 250));
+  return new List(items);
 }
 
 const MAX_RANGE = 1_000_000n;

@@ -133,7 +133,7 @@ const containers: readonly WrittenOverload[] = [
   overload('_[_](optional<map<A, B>>, A): optional<B>', (map: Optional, key: Value) =>
     map.value === undefined ? Optional.none : optionally(() => entryAt(map.value as Dictionary, key)),
   ),
-  overload('@in(A, list<A>): bool', (item: Value, list: List) => list.values().some((other) => equal(item, other))),
+  overload('@in(A, list<A>): bool', (item: Value, list: List) => list.some((other) => equal(item, other))),
   overload('@in(A, map<A, B>): bool', (key: Value, map: Dictionary) => map.get(key) !== undefined),
   ...['size(T): int', 'T->size(): int'].flatMap((form) => [
     overload(form.replace('T', 'string'), (text: string) => BigInt(lengthOf(text))),

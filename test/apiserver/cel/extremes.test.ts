@@ -64,3 +64,10 @@ test('an expression beyond a limit fails with a CEL error', () => {
   assert.throws(() => evaluate(`${long}.replace('a', ${long})`), CostExceeded);
   assert.throws(() => evaluate(`${long}.split('').join(${long})`), CostExceeded);
 });
+
+test('values that double at a constant cost exceed the limit when they are read', () => {
+  const doubled = (step: string): string => `[dyn(['${'a'.repeat(1_000)}'])]${`.map(x, dyn(${step}))`.repeat(40)}`;
+  const nested = doubled('[x, x]');
+  for (const source of [doubled('x + x'), `${nested} == ${nested}`, `${nested}.flatten(99)`, `'%s'.format(${nested})`])
+    assert.throws(() => evaluate(source), CostExceeded);
+});
