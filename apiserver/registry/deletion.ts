@@ -5,7 +5,7 @@ import type { KubeObject } from '../scheme/json.ts';
 import { isAmong } from '../scheme/lists.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { ResourceDefinition } from './definition.ts';
-import { finalizersOf, groupResource, metaOf, timestamp } from './object-meta.ts';
+import { finalizersOf, groupResource, LAST_TIME, metaOf, nextGeneration, timestamp } from './object-meta.ts';
 import type { DeleteOptions } from './registry.ts';
 
 /** The deletion state machine. Source: apiserver registry/rest/delete.go and generic/registry/store.go. */
@@ -107,11 +107,11 @@ function shorten(
   nowMs: number,
 ): number | 'pending' {
   const metadata = metaOf(object);
-  const requested = options.gracePeriodSeconds === undefined ? undefined : Math.trunc(options.gracePeriodSeconds);
+  const requested = options.gracePeriodSeconds === undefined ? undefined : safeSeconds(options.gracePeriodSeconds);
   const { deletionTimestamp: deletion = '' } = metadata;
   if (deletion === '') {
-    const granted =
-      definition.strategy.gracePeriodSeconds?.(object, requested === undefined || requested >= 0 ? requested : 1) ?? 0;
+    const wanted = requested === undefined || requested >= 0 ? requested : 1;
+    const granted = safeSeconds(definition.strategy.gracePeriodSeconds?.(object, wanted) ?? 0);
     raiseGeneration(metadata);
     metadata.deletionTimestamp = timestamp(nowMs + granted * 1000);
     metadata.deletionGracePeriodSeconds = granted;
@@ -122,7 +122,8 @@ function shorten(
   if (requested === undefined) return finalizersOf(object).length === 0 && current === 0 ? 0 : 'pending';
   let period = requested < 0 ? 1 : requested;
   if (period >= current) return current === 0 && finalizersOf(object).length === 0 ? 0 : 'pending';
-  let until = Date.parse(deletion) - current * 1000 + period * 1000;
+  // A time that was cut off does not reveal when the deletion began.
+  let until = (deletion === LAST_TIME ? nowMs : Date.parse(deletion) - current * 1000) + period * 1000;
   if (until < nowMs) {
     until = nowMs;
     if (period !== 0) period = 1;
@@ -131,6 +132,9 @@ function shorten(
   metadata.deletionGracePeriodSeconds = period;
   return period;
 }
+
+/** Converts an int64, which may be a bigint or already rounded beyond its range, to an exact number. */
+const safeSeconds = (seconds: number): number => Math.min(Math.trunc(Number(seconds)), Number.MAX_SAFE_INTEGER);
 
 /**
  * Sets the finalizers that control how the garbage collector treats the dependents. Source:
@@ -173,7 +177,7 @@ function markAsDeleting(object: KubeObject, nowMs: number): void {
 /** Increments the generation, if the kind has one, because starting a deletion changes the desired state. */
 function raiseGeneration(metadata: ObjectMeta): void {
   const { generation = 0 } = metadata;
-  if (generation > 0) metadata.generation = generation + 1;
+  if (generation > 0) metadata.generation = nextGeneration(generation);
 }
 
 const sameDeletion = (a: KubeObject, b: KubeObject): boolean => writeJson(a) === writeJson(b);

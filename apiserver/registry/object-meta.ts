@@ -3,7 +3,7 @@ import { sameJson } from '../patch/json-patch.ts';
 import type { RequestContext } from '../request.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import { copyNotes } from '../scheme/empty-lists.ts';
-import { sortedJson } from '../scheme/exact-json.ts';
+import { sortedJson, wholeNumber } from '../scheme/exact-json.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { repeats } from '../scheme/lists.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
@@ -39,10 +39,15 @@ export function copyObject(object: KubeObject): KubeObject {
   return copy;
 }
 
+/** The last time that RFC 3339 can express. A Go client fails on a whole list that contains a later one. */
+export const LAST_TIME = '9999-12-31T23:59:59Z';
+const LAST_MS = Date.parse(LAST_TIME);
+
 let latest = { seconds: Number.NaN, text: '' };
 
-/** RFC 3339 in whole seconds, as metav1.Time is written. */
+/** RFC 3339 in whole seconds, as metav1.Time is written, and at most `LAST_TIME`. */
 export function timestamp(ms: number): string {
+  if (ms > LAST_MS) return LAST_TIME;
   const seconds = Math.floor(ms / 1000);
   if (seconds !== latest.seconds) latest = { seconds, text: `${new Date(ms).toISOString().slice(0, 19)}Z` };
   return latest.text;
@@ -118,9 +123,15 @@ export function bumpGeneration(
   const { generationOf, firstGeneration = 1 } = definition.strategy;
   if (generationOf === undefined) return;
   const before = metaOf(old).generation ?? 0;
-  const generation = sameJson(generationOf(desired), generationOf(old)) ? before || firstGeneration : before + 1;
+  const generation = sameJson(generationOf(desired), generationOf(old))
+    ? before || firstGeneration
+    : nextGeneration(before);
   if (generation > 0) metaOf(object).generation = generation;
 }
+
+/** Adds one, up to the largest int64. A client chooses the first generation of some kinds, so it may be a bigint. */
+export const nextGeneration = (generation: number): number =>
+  generation < 2n ** 63n - 1n ? (wholeNumber(BigInt(generation) + 1n) as number) : generation;
 
 const STALE = 'the object has been modified; please apply your changes to the latest version and try again';
 export const staleConflict = (definition: ResourceDefinition, name: string): ApiError =>

@@ -15,6 +15,7 @@ import { unknownFields } from '../scheme/unknown-fields.ts';
 import { findProperty, skipValue, startsWithAt } from '../store/json-bytes.ts';
 import { UnreadableValue } from '../store/unreadable.ts';
 import type { ResourceDefinition } from './definition.ts';
+import { LAST_TIME, metaOf } from './object-meta.ts';
 
 /** A decoded value of the store. */
 export interface StoredObject {
@@ -34,6 +35,7 @@ export function readStoredObject(storage: ResourceDefinition, value: Buffer): St
     const object = parseObject(value);
     if (!storage.builtIn) return readCustom(storage, object);
     if (hasCurrentLayout(storage, value)) return { object, unknown: takeUnknown(object, storage.schema) };
+    if (String(object.metadata?.deletionTimestamp).startsWith('+')) metaOf(object).deletionTimestamp = LAST_TIME;
     const apiVersion = isMislabelledCrd(object) ? 'apiextensions.k8s.io/v1beta1' : object.apiVersion;
     const version = storedVersion(storage, apiVersion, object.kind);
     const schema = version.schema ?? storage.schema;
@@ -61,12 +63,15 @@ export const isCurrentForm = (storage: ResourceDefinition, value: Buffer): boole
 /** Like `isCurrentForm`, for a value that is known to be complete JSON. */
 export function hasCurrentLayout(storage: ResourceDefinition, value: Buffer): boolean {
   if (!storage.builtIn || !startsWithAt(value, headOf(storage), 0) || value.at(-1) !== CLOSE_OBJECT) return false;
+  if (storage.kind === 'Pod') return !value.includes(EXPANDED_YEAR);
   if (storage.kind !== 'CustomResourceDefinition') return true;
   const spec = findProperty(value, 0, 'spec');
   return spec === undefined || findProperty(value, spec.start, 'version') === undefined;
 }
 
 const CLOSE_OBJECT = 0x7d;
+/** Earlier releases stored a deletionTimestamp such as `+033715-…` after a long grace period. It is read as `LAST_TIME`. */
+const EXPANDED_YEAR = Buffer.from('Timestamp":"+');
 const heads = new WeakMap<ResourceDefinition, string>();
 
 function headOf(storage: ResourceDefinition): string {
