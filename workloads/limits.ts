@@ -5,12 +5,34 @@ export const WORKLOAD_LIMITS = {
    * BurstReplicas.
    */
   podBurst: 500,
+  /** A workload with this many pending or failed Pods gets further ones at `slowPodsPerSecond`. */
+  podBacklog: 1_000,
+  /** Source: --kube-api-qps of kube-controller-manager. */
+  slowPodsPerSecond: 20,
+  /** In the three limits above, a Pod counts once for this many bytes of its template, and for this many claims. */
+  podUnitBytes: 16 * 1024,
+  podUnitClaims: 4,
+  /** Claims that are created for one Pod per call, so that other Pods get their turn. */
+  claimBurst: 500,
+  /** Endpoints with more pairs of an address and a port are mirrored subset by subset, without regrouping. */
+  repackedPairs: 100_000,
   /** Number of concurrent Pod bindings. */
   bindingsAtOnce: 256,
   /** Maximum number of feasible nodes that are scored for one Pod. */
   comparedNodes: 100,
+  /** Scarce resources of one node that the condition of an unschedulable Pod names. */
+  reportedShortages: 100,
   /** Devices that are tried for one Pod on one node before the node is rejected. */
   deviceSearchSteps: 10_000,
+  /** The search for one Pod's devices ends after this time, and the remaining nodes are rejected. */
+  deviceSearchMs: 2_000,
+  /** A Pod with more bytes of scheduling rules, volumes and requests, or with ResourceClaims, is demanding. */
+  ordinaryRuleBytes: 16 * 1024,
+  /** A demanding Pod is unschedulable if the bytes of its rules times the nodes and Pods to compare exceed this. */
+  comparedRuleBytes: 2e9,
+  /** After a longer attempt for a demanding Pod, those of its namespace wait `attemptPauseFactor` times as long. */
+  longAttemptMs: 20,
+  attemptPauseFactor: 4,
   /** Delay before unscheduled Pods are retried after capacity is freed. */
   waitingPodsMs: 100,
   /** A node without a heartbeat for this long is unreachable. Source: --node-monitor-grace-period. */

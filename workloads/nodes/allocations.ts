@@ -1,5 +1,6 @@
 import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { SHORT_LIST } from '../lookups.ts';
 import { portsOf } from '../scheduler/cluster-view.ts';
 import { clash } from '../scheduler/filters.ts';
 import { untolerated, wantsNode } from '../scheduler/node-match.ts';
@@ -43,9 +44,8 @@ export class Allocations {
     const shortage = this.shortageOf(pod, node);
     if (shortage !== undefined) return shortage;
     if (!wantsNode(spec, node)) return failed('NodeAffinity', "node(s) didn't match Pod's node affinity/selector");
-    const isTaken = (port: string): boolean =>
-      this.#others(pod).some(({ ports }) => ports.some((other) => clash(port, other)));
-    if (portsOf(pod).some(isTaken))
+    const ports = portsOf(pod);
+    if (ports.length > 0 && this.#others(pod).some((other) => clash(ports, other.ports)))
       return failed('NodePorts', "node(s) didn't have free ports for the requested pod ports");
     if (untolerated(spec, node, ['NoExecute']) !== undefined)
       return failed('TaintToleration', "node(s) had taints that the pod didn't tolerate");
@@ -93,6 +93,7 @@ const shared = new Map<string, Allocation>();
 
 function allocationOf(pod: Pod): Allocation {
   const own = { requests: requestsOf(pod.spec), ports: portsOf(pod) };
+  if (own.requests.size + own.ports.length > SHORT_LIST) return own;
   const key = `${[...own.requests]} ${own.ports}`;
   const known = shared.get(key);
   if (known !== undefined) return known;

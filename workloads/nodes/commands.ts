@@ -1,8 +1,10 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import { commandOutcome } from '../../apiserver/api/core/simulated-command.ts';
+import { groupBy } from '../../apiserver/scheme/lists.ts';
 import type { Outcome } from '../../base/shell/outcome.ts';
 import type { Files } from '../../base/shell/programs.ts';
+import { findNamed, memoize } from '../lookups.ts';
 
 /** Returns the outcome of one run of a container. `restarts` identifies the run. */
 export type OutcomeOf = (pod: Pod, container: Container, restarts: number) => Outcome;
@@ -35,7 +37,7 @@ export class Commands {
     let usesFiles = false;
     const locate = (path: string): { readonly content: Content; readonly name: string } | undefined => {
       const [, folder, name = ''] = /^(\/.*)\/([^/]*[^/.])$/.exec(path) ?? [];
-      const mount = container.volumeMounts?.find(({ mountPath }) => mountPath.replace(/\/$/, '') === folder);
+      const mount = folder === undefined ? undefined : mountsByPath(container).get(folder)?.[0];
       const content = mount === undefined || name.length > LIMITS.name ? undefined : this.#contentOf(pod, mount.name);
       usesFiles ||= content !== undefined;
       return content && { content, name };
@@ -71,7 +73,7 @@ export class Commands {
   /** Marks the container's volumes as unknown. An `emptyDir` matters only to this container, and only if it looks. */
   #forget(pod: Pod, { volumeMounts = [] }: Container, usesFiles: boolean): void {
     for (const { name, readOnly } of volumeMounts) {
-      const isShared = pod.spec.volumes?.some((volume) => volume.name === name && volume.hostPath !== undefined);
+      const isShared = findNamed(pod.spec.volumes, name)?.hostPath !== undefined;
       const content = readOnly !== true && (usesFiles || isShared) ? this.#contentOf(pod, name) : undefined;
       if (content !== undefined) content.names = undefined;
     }
@@ -79,12 +81,9 @@ export class Commands {
 
   /** Returns undefined for other volumes, and for one that several containers mount: their timing is not modeled. */
   #contentOf(pod: Pod, name: string): Content | undefined {
-    const { initContainers = [], containers, volumes = [] } = pod.spec;
-    const [mount, second] = [...initContainers, ...(containers ?? [])].flatMap(({ volumeMounts = [] }) =>
-      volumeMounts.filter((one) => one.name === name),
-    );
+    const [mount, second] = mountsByVolume(pod.spec).get(name) ?? [];
     if (second !== undefined || mount?.subPath || mount?.subPathExpr) return undefined;
-    const { emptyDir, hostPath } = volumes.find((volume) => volume.name === name) ?? {};
+    const { emptyDir, hostPath } = findNamed(pod.spec.volumes, name) ?? {};
     if (emptyDir !== undefined) return contentIn(this.#stateOf(pod).emptyDirs, name);
     if (hostPath?.type !== 'DirectoryOrCreate') return undefined;
     const [oldest] = this.#hostPaths.keys();
@@ -104,3 +103,12 @@ function contentIn(contents: Map<string, Content>, key: string): Content {
   contents.set(key, content);
   return content;
 }
+
+const mountsByPath = memoize(({ volumeMounts = [] }: Container) =>
+  groupBy(volumeMounts, ({ mountPath }) => mountPath.replace(/\/$/, '')),
+);
+
+const mountsByVolume = memoize(({ initContainers = [], containers }: Pod['spec']) => {
+  const mounts = [...initContainers, ...(containers ?? [])].flatMap(({ volumeMounts = [] }) => volumeMounts);
+  return groupBy(mounts, ({ name }) => name);
+});

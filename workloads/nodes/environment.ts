@@ -4,9 +4,10 @@ import { environmentOf, expander } from '../../apiserver/api/core/simulated-comm
 
 /** Returns the reason why a `subPathExpr` of a container is unusable. Source: pkg/kubelet/kubelet_pods.go makeMounts. */
 export function subPathFailure(pod: Pod, container: Container): string | undefined {
-  for (const { subPathExpr } of container.volumeMounts ?? []) {
-    if (!subPathExpr) continue;
-    const values = environmentOf(pod, container);
+  const expressions = (container.volumeMounts ?? []).flatMap(({ subPathExpr }) => subPathExpr || []);
+  if (expressions.length === 0) return undefined;
+  const values = environmentOf(pod, container);
+  for (const subPathExpr of expressions) {
     const missing = new Set<string>();
     const path = expander((name) => {
       const isUndefined = !values.has(name) && (container.envFrom ?? []).length === 0;

@@ -1,6 +1,7 @@
 import type { ContainerStatus, Pod, PodStatus } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
+import { findNamed } from '../lookups.ts';
 import { hasRun, msOf, NEVER, type Setting, SIGTERM_EXIT, statusOf, stepOf, terminated } from './container-life.ts';
 import { NODE_LIMITS } from './limits.ts';
 import { type Containers, isPassed, isSidecar, podStatusOf, type When } from './pod-status.ts';
@@ -35,7 +36,7 @@ export function lifeAt(pod: Pod, behaviour: Behaviour, when: Circumstances): Mom
   const known = status.ephemeralContainerStatuses ?? [];
   const state = { running: { startedAt: timestamp(when.nowMs) } };
   const ephemeralContainerStatuses = added.map(
-    (container) => known.find(({ name }) => name === container.name) ?? statusOf(container, state),
+    (container) => findNamed(known, container.name) ?? statusOf(container, state),
   );
   return { status: { ...status, ephemeralContainerStatuses }, nextMs };
 }
@@ -103,7 +104,7 @@ function waitingStatus({ spec }: Pod, container: Container): ContainerStatus {
 }
 
 const statusIn = (pod: Pod, known: readonly ContainerStatus[] | undefined, container: Container): ContainerStatus =>
-  known?.find(({ name }) => name === container.name) ?? waitingStatus(pod, container);
+  findNamed(known, container.name) ?? waitingStatus(pod, container);
 
 /** Returns the statuses of a Pod's containers: those in `status`, and a waiting one for each that is missing there. */
 const containersOf = (pod: Pod, status?: PodStatus): Containers => ({

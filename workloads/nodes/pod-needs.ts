@@ -4,6 +4,7 @@ import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts'
 import type { Volume } from '../../apiserver/api/core/pod-spec/volumes.ts';
 import { secret as secretShape } from '../../apiserver/api/core/secret.ts';
 import type { Tools } from '../../apiserver/client/record.ts';
+import { memoize } from '../lookups.ts';
 
 /** The ConfigMaps and Secrets without which a Pod cannot start. Source: pkg/volume/{configmap,secret}, pkg/kubelet/kubelet_pods.go. */
 
@@ -53,11 +54,16 @@ const notFound = ({ kind, name }: Need): string => `${kind.toLowerCase()} "${nam
 function keysOf(tools: Pick<Tools, 'get'>, namespace: string, { kind, name }: Need): ReadonlySet<string> | undefined {
   if (kind === 'Secret') {
     const found = tools.get(secretShape, namespace, name);
-    return found && new Set(Object.keys(found.data ?? {}));
+    return found && keysIn(found);
   }
   const found = tools.get(configMapShape, namespace, name);
-  return found && new Set([...Object.keys(found.data ?? {}), ...Object.keys(found.binaryData ?? {})]);
+  return found && keysIn(found);
 }
+
+const keysIn = memoize(
+  ({ data = {}, binaryData = {} }: Partial<Record<'data' | 'binaryData', object | undefined>>) =>
+    new Set([...Object.keys(data), ...Object.keys(binaryData)]),
+);
 
 interface Source {
   readonly name?: string | undefined;

@@ -1,5 +1,7 @@
 import type { ContainerStatus, Pod, PodCondition, PodStatus } from '../../apiserver/api/core/pod.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
+import { isAmong } from '../../apiserver/scheme/lists.ts';
+import { memoize } from '../lookups.ts';
 import { hasRun, terminated } from './container-life.ts';
 
 /** Where a Pod runs. */
@@ -30,9 +32,13 @@ export const isSidecar = ({ spec }: Pod, index: number): boolean =>
  */
 export function isPassed(pod: Pod, status: ContainerStatus, index: number): boolean {
   if (!isSidecar(pod, index)) return status.state.terminated?.exitCode === 0;
-  const { initContainerStatuses = [], containerStatuses = [] } = pod.status;
-  return status.started === true || [...initContainerStatuses.slice(index + 1), ...containerStatuses].some(hasRun);
+  return status.started === true || lastStartedIn(pod.status) > index;
 }
+
+/** Returns the index of the last init container that has run, or Infinity if a main container has. */
+const lastStartedIn = memoize(({ initContainerStatuses = [], containerStatuses = [] }: PodStatus) =>
+  containerStatuses.some(hasRun) ? Number.POSITIVE_INFINITY : initContainerStatuses.findLastIndex(hasRun),
+);
 
 /** Derives a Pod's phase, conditions and addresses from its containers. Source: pkg/kubelet/kubelet_pods.go. */
 export function podStatusOf(pod: Pod, containers: Containers, { place, nowMs }: When): PodStatus {
@@ -75,9 +81,8 @@ function conditionsOf(
   { phase, nowMs }: { readonly phase: string; readonly nowMs: number },
 ): PodCondition[] {
   const { conditions = [] } = pod.status;
-  const gatesOpen = (pod.spec.readinessGates ?? []).every(({ conditionType }) =>
-    conditions.some(({ type, status }) => type === conditionType && status === 'True'),
-  );
+  const holding = conditions.filter(({ status }) => status === 'True').map(({ type }) => type);
+  const gatesOpen = (pod.spec.readinessGates ?? []).every(({ conditionType }) => isAmong(holding, conditionType));
   const names = (statuses: readonly ContainerStatus[]): string => `[${statuses.map(({ name }) => name).join(' ')}]`;
   const unready = [...init.filter((_, i) => isSidecar(pod, i)), ...main].filter(({ ready }) => !ready);
   const incomplete = init.filter((one, i) => !isPassed(pod, one, i));

@@ -4,6 +4,7 @@ import { same } from '../../apiserver/api/meta/rules.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
 import type { EventFacts } from '../../apiserver/client/record.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
+import { findNamed } from '../lookups.ts';
 
 /** In-place resize of Pods. Source: pkg/kubelet/allocation/allocation_manager.go. */
 
@@ -14,7 +15,7 @@ export function asAllocated(pod: Pod): Pod {
   const { spec, status } = pod;
   const sized = (containers: readonly Container[], statuses: readonly ContainerStatus[] = []): Container[] =>
     containers.map((container) => {
-      const { resources, state } = statuses.find(({ name }) => name === container.name) ?? {};
+      const { resources, state } = findNamed(statuses, container.name) ?? {};
       return resources === undefined || state?.terminated !== undefined ? container : { ...container, resources };
     });
   return {

@@ -1,6 +1,7 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { commandOutcome } from '../../apiserver/api/core/simulated-command.ts';
 import { parseQuantity } from '../../apiserver/scheme/quantity.ts';
+import { findNamed } from '../lookups.ts';
 
 /** The prefix of the annotations by which a Pod controls its simulation. */
 export const PREFIX = 'simulation.keelson';
@@ -120,8 +121,7 @@ export const behaviourOf = (pod: Pod): Behaviour => ({
 
 /** Returns the time that the longest `preStop` hook of a running container takes. */
 function preStopMs(pod: Pod): number {
-  const runs = (name: string): boolean =>
-    pod.status.containerStatuses?.some((one) => one.name === name && one.state.running !== undefined) === true;
+  const runs = (name: string): boolean => findNamed(pod.status.containerStatuses, name)?.state.running !== undefined;
   return (pod.spec.containers ?? []).reduce((longestMs, { name, env, lifecycle }) => {
     const { sleep, exec } = lifecycle?.preStop ?? {};
     if ((sleep ?? exec) === undefined || !runs(name)) return longestMs;
@@ -151,8 +151,8 @@ export function overridesOf(
 ): Overrides {
   const attempt = restarts + Math.max(0, read(WHOLE, pod.metadata.annotations?.[EARLIER_ATTEMPTS]) ?? 0);
   const current = <T>(setting: string, type: Type<T>): T | undefined => {
-    const values = (textOf(pod, `${setting}.${name}`) ?? (isMain ? textOf(pod, setting) : undefined))?.split(',');
-    return read(type, values?.[attempt] ?? values?.at(-1));
+    const text = textOf(pod, `${setting}.${name}`) ?? (isMain ? textOf(pod, setting) : undefined);
+    return read(type, text?.split(',', attempt + 1).at(-1));
   };
   return {
     ready: current('ready', SWITCH),

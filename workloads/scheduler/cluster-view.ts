@@ -30,9 +30,9 @@ export class NodeInfo {
   taints: Node['spec']['taints'];
   images: Node['status']['images'];
   readonly pods = new Map<string, PlacedPod>();
-  readonly used = new Resources();
+  used = new Resources();
   /** The resources in use, with default requests for Pods that have none. */
-  readonly modestlyUsed = new Resources();
+  modestlyUsed = new Resources();
   /** How many Pods of each workload stay here, by the uid of their controlling owner. */
   readonly siblings = new Map<string, number>();
   /**
@@ -66,8 +66,14 @@ export class NodeInfo {
     const placed = this.pods.get(uid);
     if (placed === undefined) return;
     this.pods.delete(uid);
-    this.used.add(placed.requests, -1);
-    this.modestlyUsed.add(placed.modestRequests, -1);
+    if (placed.requests.isRounded()) {
+      const left = [...this.pods.values()];
+      this.used = left.reduce((sum, one) => sum.add(one.requests), new Resources());
+      this.modestlyUsed = left.reduce((sum, one) => sum.add(one.modestRequests), new Resources());
+    } else {
+      this.used.add(placed.requests, -1);
+      this.modestlyUsed.add(placed.modestRequests, -1);
+    }
     this.#countSibling(placed.pod, -1);
   }
 
@@ -100,6 +106,11 @@ export class ClusterView {
   /** The nodes as an array; undefined after one was added or removed. */
   #row: readonly NodeInfo[] | undefined;
   #turn = 0;
+
+  /** The number of Pods that have a node. */
+  get placedCount(): number {
+    return this.#places.size;
+  }
 
   /** Adds the existing nodes and Pods. */
   load(nodes: readonly Node[], pods: readonly Pod[]): void {

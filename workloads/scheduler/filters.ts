@@ -1,5 +1,8 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { isAmong } from '../../apiserver/scheme/lists.ts';
 import { claimsOf } from '../controllers/storage/pod-claims.ts';
+import { WORKLOAD_LIMITS } from '../limits.ts';
+import { memoize } from '../lookups.ts';
 import { type ClusterView, type NodeInfo, type PlacedPod, portsOf } from './cluster-view.ts';
 import type { ClaimedDevices } from './devices/claims.ts';
 import { changeBy, isInhabited, type Moves, type Neighbourhood, neighbourhoodsOf, repellentsOf } from './neighbours.ts';
@@ -63,7 +66,7 @@ const placedPods = ({ nodeInfos }: ClusterView): readonly Pod[] =>
 const isRival = (other: Pod, { pod, volumes }: Pick<PodRequirements, 'pod' | 'volumes'>): boolean =>
   other.metadata.namespace === pod.metadata.namespace &&
   other.metadata.uid !== pod.metadata.uid &&
-  claimsOf(other).some(({ name }) => volumes.exclusive.includes(name));
+  claimsOf(other).some(({ name }) => isAmong(volumes.exclusive, name));
 
 /** Why a Pod does not fit a node. `final` means that preemption would not help. */
 export interface Refusal {
@@ -110,9 +113,7 @@ const FILTERS: readonly FilterEntry[] = [
   {
     concerns: ({ ports }) => ports.length > 0,
     refuses: ({ pod, ports }, nodeInfo) =>
-      [...nodeInfo.pods.values(), ...goingFirst(pod, nodeInfo)].some((placed) =>
-        placed.ports.some((port) => ports.some((own) => clash(own, port))),
-      )
+      [...nodeInfo.pods.values(), ...goingFirst(pod, nodeInfo)].some((placed) => clash(ports, placed.ports))
         ? refuse("node(s) didn't have free ports for the requested pod ports", { final: false })
         : undefined,
   },
@@ -228,7 +229,7 @@ function fitsIn({ pod, requests }: PodRequirements, nodeInfo: NodeInfo): Refusal
       ? nodeInfo.used
       : first.reduce((sum, placed) => sum.add(placed.requests), new Resources().add(nodeInfo.used));
   const isFull = (pods.size + first.length + 1) * 1000 > allocatable.pods;
-  let refusal = isFull ? refuse('Too many pods', { final: false }) : undefined;
+  let refusal = isFull ? { reasons: ['Too many pods'], final: false } : undefined;
   refusal = withShortage(refusal, 'cpu', requests.cpu, used.cpu, allocatable.cpu);
   refusal = withShortage(refusal, 'memory', requests.memory, used.memory, allocatable.memory);
   if (requests.others === undefined) return refusal;
@@ -237,25 +238,32 @@ function fitsIn({ pod, requests }: PodRequirements, nodeInfo: NodeInfo): Refusal
   return refusal;
 }
 
-/** Adds a reason to a refusal if less than `amount` of a resource is free. */
-const withShortage = (
-  refusal: Refusal | undefined,
+interface Shortage {
+  readonly reasons: string[];
+  final: boolean;
+}
+
+/** Adds a reason to a refusal, in place, if less than `amount` of a resource is free. */
+function withShortage(
+  refusal: Shortage | undefined,
   name: string,
   amount: number,
   used: number,
   total: number,
-): Refusal | undefined =>
-  amount === 0 || amount <= total - used
-    ? refusal
-    : {
-        reasons: [...(refusal?.reasons ?? []), `Insufficient ${name}`],
-        final: refusal?.final === true || amount > total,
-      };
-
-/** Reports whether two host ports conflict. An empty address conflicts with every address. */
-export function clash(a: string, b: string): boolean {
-  const [protocol, address, port] = a.split('/');
-  const [otherProtocol, otherAddress, otherPort] = b.split('/');
-  if (protocol !== otherProtocol || port !== otherPort) return false;
-  return address === otherAddress || address === '' || otherAddress === '';
+): Shortage | undefined {
+  if (amount === 0 || amount <= total - used) return refusal;
+  const shortage = refusal ?? { reasons: [], final: false };
+  if (shortage.reasons.length < WORKLOAD_LIMITS.reportedShortages) shortage.reasons.push(`Insufficient ${name}`);
+  shortage.final ||= amount > total;
+  return shortage;
 }
+
+/** Reports whether two lists of host ports conflict. An empty address conflicts with every address. */
+export const clash = (own: readonly string[], others: readonly string[]): boolean =>
+  own.length > 0 &&
+  others.some((port) => isAmong(own, port) || isAmong(own, onEveryAddress(port)) || widened(own).has(port));
+
+const onEveryAddress = (port: string): string =>
+  `${port.slice(0, port.indexOf('/'))}/${port.slice(port.lastIndexOf('/'))}`;
+
+const widened = memoize((ports: readonly string[]) => new Set(ports.map(onEveryAddress)));

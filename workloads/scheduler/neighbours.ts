@@ -1,6 +1,8 @@
 import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { PodAffinityTerm } from '../../apiserver/api/core/pod-spec/scheduling.ts';
+import { groupBy } from '../../apiserver/scheme/lists.ts';
+import { memoize, SHORT_LIST } from '../lookups.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { concerns, countByDomain, domainOf, type NamespaceLabels } from './topology.ts';
 
@@ -28,16 +30,27 @@ export function neighbourhoodsOf(
   labelsOf: NamespaceLabels,
 ): { readonly near: readonly Neighbourhood[]; readonly apart: readonly Neighbourhood[] } {
   const { podAffinity, podAntiAffinity } = pod.spec.affinity ?? {};
-  const of = ({ topologyKey }: PodAffinityTerm, terms: readonly PodAffinityTerm[]): Neighbourhood => {
-    const matches = (other: Pod): boolean => terms.every((term) => concerns(term, pod, { other, labelsOf }));
+  const of = (topologyKey: string, matches: (other: Pod) => boolean): Neighbourhood => {
     const counts = countByDomain(view, topologyKey, (placed) => matches(placed.pod));
-    return { topologyKey, matches, counts, isFirst: [...counts.values()].every((n) => n === 0) && matches(pod) };
+    return { topologyKey, matches, counts, isFirst: counts.size === 0 && matches(pod) };
   };
+  const byKey = (terms: readonly PodAffinityTerm[] = []) => [...groupBy(terms, ({ topologyKey }) => topologyKey)];
+  const wanted = podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+  const matchesAll = matcherOf(wanted, (other) => wanted.every((term) => concerns(term, pod, { other, labelsOf })));
   return {
-    near: (podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map((term, _, all) => of(term, all)),
-    apart: (podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map((term) => of(term, [term])),
+    near: byKey(wanted).map(([key]) => of(key, matchesAll)),
+    apart: byKey(podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution).map(([key, terms]) =>
+      of(
+        key,
+        matcherOf(terms, (other) => terms.some((term) => concerns(term, pod, { other, labelsOf }))),
+      ),
+    ),
   };
 }
+
+/** Compares many terms only once with each Pod, however many topology keys and steps of a preemption ask for it. */
+const matcherOf = (terms: readonly PodAffinityTerm[], matches: (other: Pod) => boolean): ((other: Pod) => boolean) =>
+  terms.length > SHORT_LIST ? memoize(matches) : matches;
 
 type Weighted = readonly [weight: number, term: PodAffinityTerm];
 
@@ -90,8 +103,9 @@ export function repellentsOf(view: ClusterView, pod: Pod, labelsOf: NamespaceLab
       const [domain, counts] = [domainOf(nodeInfo.node, key), byKey.get(key) ?? new Map<string, number>()];
       if (domain !== undefined) byKey.set(key, counts.set(domain, (counts.get(domain) ?? 0) + 1));
     }
+  const keySetOf = memoize((owner: Pod) => new Set(keysOf(owner)));
   return [...byKey].map(([topologyKey, counts]) => {
-    return { topologyKey, counts, matches: (other) => keysOf(other).includes(topologyKey), isFirst: false };
+    return { topologyKey, counts, matches: (other) => keySetOf(other).has(topologyKey), isFirst: false };
   });
 }
 

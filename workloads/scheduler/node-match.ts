@@ -2,13 +2,15 @@ import type { Node, Taint } from '../../apiserver/api/core/node.ts';
 import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import type { Toleration } from '../../apiserver/api/core/pod-spec/scheduling.ts';
 import type { NodeSelector, NodeSelectorRequirement, NodeSelectorTerm } from '../../apiserver/api/core/selectors.ts';
+import { hasLabels } from '../../apiserver/api/meta/label-selector.ts';
+import { groupBy, isAmong } from '../../apiserver/scheme/lists.ts';
+import { memoize, SHORT_LIST } from '../lookups.ts';
 
 /** Matches Pods against node selectors, affinities and taints. Source: component-helpers scheduling/corev1. */
 
 /** Reports whether a node matches the node selector and the required node affinity. */
-export function wantsNode({ nodeSelector = {}, affinity }: PodSpec, node: Node): boolean {
-  const labels = node.metadata.labels ?? {};
-  if (!Object.entries(nodeSelector).every(([key, value]) => labels[key] === value)) return false;
+export function wantsNode({ nodeSelector, affinity }: PodSpec, node: Node): boolean {
+  if (!hasLabels(node.metadata.labels, nodeSelector)) return false;
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   return fitsSelector(required, node);
 }
@@ -36,9 +38,9 @@ export function fitsTerm({ matchExpressions = [], matchFields = [] }: NodeSelect
 function holds({ operator, values = [] }: NodeSelectorRequirement, value: string | undefined): boolean {
   switch (operator) {
     case 'In':
-      return value !== undefined && values.includes(value);
+      return value !== undefined && isAmong(values, value);
     case 'NotIn':
-      return value === undefined || !values.includes(value);
+      return value === undefined || !isAmong(values, value);
     case 'Exists':
       return value !== undefined;
     case 'DoesNotExist':
@@ -55,12 +57,24 @@ function holds({ operator, values = [] }: NodeSelectorRequirement, value: string
 const integerOf = (text = ''): number => (/^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN);
 
 export const tolerates = (tolerations: readonly Toleration[] | undefined, taint: Taint): boolean =>
-  (tolerations ?? []).some((toleration) => {
-    const { key = '', operator = 'Equal', value = '', effect = '' } = toleration;
+  findToleration(tolerations ?? [], taint) !== undefined;
+
+/** Returns the first toleration that matches a taint. */
+export function findToleration(tolerations: readonly Toleration[], taint: Taint): Toleration | undefined {
+  const matches = ({ key = '', operator = 'Equal', value = '', effect = '' }: Toleration): boolean => {
     if (effect !== '' && effect !== taint.effect) return false;
     if (key !== '' && key !== taint.key) return false;
     return operator === 'Exists' || (key !== '' && value === (taint.value ?? ''));
-  });
+  };
+  if (tolerations.length <= SHORT_LIST) return tolerations.find(matches);
+  const firstWith = (key: string): number =>
+    entriesByKey(tolerations)
+      .get(key)
+      ?.find(([, one]) => matches(one))?.[0] ?? tolerations.length;
+  return tolerations[Math.min(firstWith(''), firstWith(taint.key))];
+}
+
+const entriesByKey = memoize((all: readonly Toleration[]) => groupBy([...all.entries()], ([, { key = '' }]) => key));
 
 /** Returns the first taint with one of the effects that the Pod does not tolerate. */
 export const untolerated = ({ tolerations }: PodSpec, { spec }: Node, effects: readonly string[]): Taint | undefined =>

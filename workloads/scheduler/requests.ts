@@ -38,15 +38,16 @@ export function requestsOf(spec: PodSpec, { modest = false }: { readonly modest?
   const of = ({ resources }: Container): Amounts => containerRequests(resources)[modest ? 'modest' : 'asked'];
   if (spec.initContainers === undefined && spec.resources === undefined && spec.overhead === undefined)
     return sum((spec.containers ?? []).map(of));
-  const sidecars: Amounts[] = [];
-  const moments: Amounts[] = [];
-  for (const container of spec.initContainers ?? []) {
-    moments.push(sum([of(container), ...sidecars]));
-    if (container.restartPolicy === 'Always') sidecars.push(of(container));
-  }
-  const total = new Map(sum([...(spec.containers ?? []).map(of), ...sidecars]));
-  for (const moment of moments)
-    for (const [name, amount] of moment) total.set(name, Math.max(amount, total.get(name) ?? 0));
+  const sidecars = new Map<string, number>();
+  const peaks = new Map<string, number>();
+  for (const container of spec.initContainers ?? [])
+    for (const [name, own] of of(container)) {
+      const amount = own + (sidecars.get(name) ?? 0);
+      peaks.set(name, Math.max(amount, peaks.get(name) ?? 0));
+      if (container.restartPolicy === 'Always') sidecars.set(name, amount);
+    }
+  const total = new Map(sum([...(spec.containers ?? []).map(of), sidecars]));
+  for (const [name, amount] of peaks) total.set(name, Math.max(amount, total.get(name) ?? 0));
   for (const [name, amount] of amountsOf(spec.resources?.requests)) total.set(name, amount);
   return sum([total, amountsOf(spec.overhead)]);
 }

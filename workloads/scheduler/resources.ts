@@ -23,9 +23,17 @@ export class Resources {
     this.cpu += sign * cpu;
     this.memory += sign * memory;
     this.pods += sign * pods;
-    for (const [name, amount] of others ?? NONE)
-      (this.others ??= new Map()).set(name, this.other(name) + sign * amount);
+    for (const [name, amount] of others ?? NONE) {
+      const sum = this.other(name) + sign * amount;
+      if (sum === 0) this.others?.delete(name);
+      else (this.others ??= new Map()).set(name, sum);
+    }
     return this;
+  }
+
+  /** Reports whether an amount is so large that it has lost digits, which a subtraction would not bring back. */
+  isRounded(): boolean {
+    return [this.cpu, this.memory, ...(this.others?.values() ?? [])].some((one) => one > Number.MAX_SAFE_INTEGER);
   }
 }
 

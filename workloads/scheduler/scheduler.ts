@@ -18,13 +18,14 @@ import { volumeAttachment } from '../../apiserver/api/storage/volume-attachment.
 import { isConflict, isNotFound, timestamp } from '../../apiserver/client/calls.ts';
 import type { Index, Stored } from '../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
-import { ifServed, type Key, keyText, related, type Watch } from '../../apiserver/client/watches.ts';
+import { ifServed, type Key, keyOf, keyText, related, type Watch } from '../../apiserver/client/watches.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 import { ClusterView, type NodeInfo } from './cluster-view.ts';
 import { CLAIM_ELSEWHERE, claimedDevices } from './devices/claims.ts';
 import { releaseDevices, reserveDevices } from './devices/reservation.ts';
+import { Effort, isTooDemanding } from './effort.ts';
 import { type PodRequirements, type Refusal, refusalOf, requirementsOf } from './filters.ts';
 import { onlyNodeOf } from './node-match.ts';
 import { SchedulingQueue } from './queue.ts';
@@ -44,6 +45,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
   const chosen = new Map<string, string>();
   /** The last attempt for a Pod with ResourceClaims. These run one at a time, so that no device is allocated twice. */
   let allocating: Promise<unknown> = Promise.resolve();
+  const effort = new Effort();
   return defineController({
     name: 'scheduler',
     component: SCHEDULER,
@@ -78,17 +80,20 @@ export function schedulerController(clock: Clock): ControllerRecord {
       chosen.delete(keyText(key));
       return;
     }
+    // A claim that was created together with the Pod may not be in the cache yet.
+    if (typeof claimedVolumes(pod, tools) === 'string') await tools.fresh(claimShape);
+    return effort.spend(tools, pod, () => place(pod, tools));
+  }
+
+  async function place(pod: Pod, tools: Tools): Promise<void> {
+    const key = keyOf(pod);
     const labelsOf: NamespaceLabels = (name) => tools.get(namespaceShape, '', name)?.metadata.labels;
-    let volumes = claimedVolumes(pod, tools);
-    if (typeof volumes === 'string') {
-      // A claim that was created together with the Pod may not be in the cache yet.
-      await tools.fresh(claimShape);
-      volumes = claimedVolumes(pod, tools);
-    }
     const wait = async (reason: string): Promise<void> => {
       queue.park(pod);
       if (reason !== '') await postpone(tools, view, { pod, reason });
     };
+    if (isTooDemanding(view, pod)) return wait('pod has too many scheduling rules for a cluster of this size');
+    const volumes = claimedVolumes(pod, tools);
     if (typeof volumes === 'string') return wait(volumes);
     const devices = claimedDevices(pod, tools);
     if (typeof devices === 'string') return wait(devices);

@@ -1,5 +1,6 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Service } from '../../apiserver/api/core/service.ts';
+import { memoize } from '../lookups.ts';
 import type { ClusterView, NodeInfo } from './cluster-view.ts';
 import type { PodRequirements } from './filters.ts';
 import { attractionOf } from './neighbours.ts';
@@ -106,5 +107,11 @@ function imagePoints({ spec }: Pod, nodeInfos: readonly NodeInfo[]): Points {
   return sums.map((sum) => 100 * Math.max(0, Math.min(1, (sum - SMALL_BYTES) / range)));
 }
 
-const imageBytes = ({ images }: NodeInfo, name: string): number =>
-  Number(images?.find(({ names }) => names?.includes(name))?.sizeBytes ?? 0);
+const imageBytes = ({ images }: NodeInfo, name: string): number => (images && sizesByName(images).get(name)) ?? 0;
+
+const sizesByName = memoize(
+  (images: NonNullable<NodeInfo['images']>) =>
+    new Map(
+      images.flatMap(({ names, sizeBytes = 0 }) => (names ?? []).map((name) => [name, Number(sizeBytes)] as const)),
+    ),
+);

@@ -3,6 +3,7 @@ import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { PodAffinityTerm, TopologySpreadConstraint } from '../../apiserver/api/core/pod-spec/scheduling.ts';
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import { ownOf } from '../../apiserver/scheme/json.ts';
+import { isAmong } from '../../apiserver/scheme/lists.ts';
 import type { LabelSelector } from '../../apiserver/scheme/meta-v1.ts';
 import type { ClusterView, NodeInfo, PlacedPod } from './cluster-view.ts';
 import { untolerated, wantsNode } from './node-match.ts';
@@ -24,7 +25,7 @@ export function concerns(
   const { namespaces = [], namespaceSelector } = term;
   const home = other.metadata.namespace ?? '';
   const isOwn = namespaces.length === 0 && namespaceSelector === undefined && home === owner.metadata.namespace;
-  const isNamed = namespaces.includes(home);
+  const isNamed = isAmong(namespaces, home);
   const isSelected = namespaceSelector !== undefined && selects(namespaceSelector, labelsOf(home) ?? {});
   return (isOwn || isNamed || isSelected) && selects(withKeys(term, owner), other.metadata.labels);
 }
@@ -51,7 +52,7 @@ function withKeys(
   return { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...more] };
 }
 
-/** Counts the Pods that match a term, by topology domain. */
+/** Counts the Pods that match a term, by topology domain. Domains without any are left out. */
 export function countByDomain(
   view: ClusterView,
   key: string,
@@ -63,7 +64,7 @@ export function countByDomain(
     if (domain === undefined) continue;
     let count = counts.get(domain) ?? 0;
     for (const placed of nodeInfo.pods.values()) if (isMeant(placed)) count++;
-    counts.set(domain, count);
+    if (count > 0) counts.set(domain, count);
   }
   return counts;
 }

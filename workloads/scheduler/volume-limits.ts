@@ -20,10 +20,11 @@ interface CsiVolume {
 export function volumeLimitCheck(pod: Pod, tools: Tools): ((nodeInfo: NodeInfo) => boolean) | undefined {
   const own = csiVolumesOf(pod, tools);
   if (own.length === 0) return undefined;
+  const drivers = new Set(own.map(({ driver }) => driver));
   let attached: ReadonlyMap<string, readonly CsiVolume[]> | undefined;
   return (nodeInfo) =>
     (tools.get(csiNode, '', nodeInfo.name)?.spec.drivers ?? []).some(({ name, allocatable }) => {
-      if (allocatable?.count === undefined) return false;
+      if (allocatable?.count === undefined || !drivers.has(name)) return false;
       const handles = (volumes: readonly CsiVolume[]): readonly string[] =>
         volumes.filter(({ driver }) => driver === name).map(({ volumeHandle }) => volumeHandle);
       const inUse = new Set(handles([...nodeInfo.pods.values()].flatMap((placed) => csiVolumesOf(placed.pod, tools))));

@@ -36,8 +36,7 @@ function addValues(
   if (selector === undefined) return;
   for (const key of keys) {
     const value = ownOf(labels, key);
-    if (value !== undefined)
-      selector.matchExpressions = [...(selector.matchExpressions ?? []), { key, operator, values: [value] }];
+    if (value !== undefined) (selector.matchExpressions ??= []).push({ key, operator, values: [value] });
   }
 }
 

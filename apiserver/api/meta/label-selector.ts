@@ -51,13 +51,28 @@ export function validateRequirement(
 /** Selects nothing when there is no selector, everything when it is empty. */
 export function selects(selector: LabelSelector | undefined | null, labels: Labels | undefined): boolean {
   if (selector === undefined || selector === null) return false;
-  const { matchLabels = {}, matchExpressions = [] } = selector;
+  const { matchLabels, matchExpressions = [] } = selector;
   const labelOf = (key: string): string | undefined =>
     labels !== undefined && Object.hasOwn(labels, key) ? labels[key] : undefined;
   return (
-    Object.entries(matchLabels).every(([key, value]) => labelOf(key) === value) &&
+    hasLabels(labels, matchLabels) &&
     matchExpressions.every((requirement) => satisfies(requirement, labelOf(requirement.key)))
   );
+}
+
+/** The entries of large, frozen sets of labels. Listing them costs far more than finding the first mismatch. */
+const listed = new WeakMap<Labels, readonly (readonly [string, string])[]>();
+const FEW_LABELS = 16;
+
+/** Reports whether `labels` include all of `wanted`. */
+export function hasLabels(labels: Labels | undefined, wanted: Labels | undefined): boolean {
+  if (wanted === undefined) return true;
+  let entries = listed.get(wanted);
+  if (entries === undefined) {
+    entries = Object.entries(wanted);
+    if (entries.length > FEW_LABELS && Object.isFrozen(wanted)) listed.set(wanted, entries);
+  }
+  return entries.every(([key, value]) => labels?.[key] === value);
 }
 
 function satisfies({ operator, values = [] }: LabelSelectorRequirement, value: string | undefined): boolean {

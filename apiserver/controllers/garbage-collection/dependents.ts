@@ -40,7 +40,7 @@ export class Dependents {
   /** Reports whether a dependent blocks the foreground deletion of its owner. An object never blocks itself. */
   isBlocked(ownerUid: string): boolean {
     for (const { uid, owners } of this.of(ownerUid)) {
-      if (uid !== ownerUid && owners.some((owner) => owner.uid === ownerUid && owner.blocks)) return true;
+      if (uid !== ownerUid && blocks(owners, ownerUid)) return true;
     }
     return false;
   }
@@ -77,8 +77,19 @@ export class Dependents {
   /** The thousands of dependents of one owner share one reference to it. */
   #shared(owner: OwnerReference): OwnerReference {
     const [sibling] = this.of(owner.uid);
-    return sibling?.owners.find((known) => sameOwner(known, owner)) ?? owner;
+    return sibling?.owners.slice(0, FEW_OWNERS).find((known) => sameOwner(known, owner)) ?? owner;
   }
+}
+
+/** Longer lists of owners are not searched, since that would happen once for each of them. */
+const FEW_OWNERS = 16;
+const blockedUids = new WeakMap<readonly OwnerReference[], ReadonlySet<string>>();
+
+function blocks(owners: readonly OwnerReference[], uid: string): boolean {
+  if (owners.length <= FEW_OWNERS) return owners.some((owner) => owner.uid === uid && owner.blocks);
+  const uids = blockedUids.get(owners) ?? new Set(owners.flatMap((owner) => (owner.blocks ? owner.uid : [])));
+  blockedUids.set(owners, uids);
+  return uids.has(uid);
 }
 
 const sameOwner = (a: OwnerReference, b: OwnerReference): boolean =>

@@ -90,10 +90,11 @@ export class Owners {
     const cache = this.#resources.cacheOf(definition);
     cache?.checkReadable(namespace, owner.name);
     const cached = cache?.get(namespace, owner.name);
-    if (cached !== undefined) {
-      const { uid, deletion } = ownershipOf(cached.bytes);
-      if (uid === owner.uid) return deletion === 'foreground' ? 'waiting' : 'solid';
-    }
+    // Thousands of references may name one large object, so it is read only once.
+    if (cached !== undefined && this.isSeen(owner, dependent))
+      return cached.remember('deletion', ({ bytes }) => ownershipOf(bytes).deletion ?? '') === 'foreground'
+        ? 'waiting'
+        : 'solid';
     const id = [owner.uid, owner.apiVersion, owner.kind, namespace, owner.name].join(' ');
     let absence = this.#absent.get(id);
     if (absence === undefined || revision > absence.revision) {

@@ -4,6 +4,7 @@ import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { PodSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
 import type { Toleration } from '../../../apiserver/api/core/pod-spec/scheduling.ts';
 import type { New } from '../../../apiserver/client/record.ts';
+import { memoize } from '../../lookups.ts';
 import { untolerated, wantsNode } from '../../scheduler/node-match.ts';
 import { podOf } from '../core/pod-control.ts';
 import { REVISION_HASH } from './revision-history.ts';
@@ -30,13 +31,13 @@ const TOLERATIONS: readonly Toleration[] = [
 ];
 
 /** Adds the tolerations of every daemon. They replace the template's own, so that those have no time limit. */
-function tolerationsOf({ tolerations = [], hostNetwork }: PodSpec): Toleration[] {
+const tolerationsOf = memoize(({ tolerations = [], hostNetwork }: PodSpec): Toleration[] => {
   const own = hostNetwork === true ? [...TOLERATIONS, stands('network-unavailable', 'NoSchedule')] : TOLERATIONS;
   const isSame = (a: Toleration, b: Toleration): boolean =>
     a.key === b.key && a.effect === b.effect && a.operator === b.operator;
   const replaced = tolerations.map((one) => own.find((other) => isSame(one, other)) ?? one);
   return [...replaced, ...own.filter((one) => !replaced.includes(one))];
-}
+});
 
 /** Reports whether a node is to have a Pod. */
 export const mayRunOn = (set: DaemonSet, node: Node): boolean => fits(set, node, ['NoSchedule', 'NoExecute']);

@@ -8,8 +8,9 @@ import { type ControllerRecord, defineController, type Tools } from '../../../ap
 import { each, keyOf, ownedBy, related } from '../../../apiserver/client/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
-import { createPod, deletePod, slowStart } from '../core/pod-control.ts';
-import { isAvailable, isReady, untilAvailableMs } from '../core/pod-state.ts';
+import { createPod, deletePod, slowStart, wakeWhenAvailable } from '../core/pod-control.ts';
+import { pacePods } from '../core/pod-pace.ts';
+import { isAvailable, isReady } from '../core/pod-state.ts';
 import { ReplacementBackoff } from './daemon-backoff.ts';
 import { homesOf, planOf, type Scene } from './daemon-plan.ts';
 import { daemonPod, homeOf, isUpdated } from './daemon-pods.ts';
@@ -44,10 +45,7 @@ export function daemonSetController(): ControllerRecord {
       await writeStatus(tools, scene);
       const inUse = new Set([hash, ...pods.map((pod) => pod.metadata.labels?.[REVISION_HASH])]);
       await forgetRevisions(tools, set, revisions, ({ metadata }) => inUse.has(metadata.labels?.[REVISION_HASH]));
-      const waits = pods
-        .map((pod) => untilAvailableMs(pod, set.spec.minReadySeconds ?? 0, nowMs) ?? 0)
-        .filter((ms) => ms > 0);
-      if (waits.length > 0) tools.again(Math.min(...waits));
+      wakeWhenAvailable(tools, pods, { minReadySeconds: set.spec.minReadySeconds, nowMs });
       if (failure !== undefined) throw failure;
     },
   });
@@ -68,7 +66,8 @@ async function manage(
   const replaced = ended.filter((pod) => mayReplace(tools, set, { pod, backoff }));
   const toDelete = [...replaced, ...remove, ...lost];
   await forEachBounded(toDelete, WORKLOAD_LIMITS.podConcurrency, (pod) => deletePod(tools, set, pod));
-  await slowStart(create, (node) => createPod(tools, set, daemonPod(set, { node, hash })));
+  const count = pacePods(tools, set.spec, { missing: create.length, pods });
+  await slowStart(create.slice(0, count), (node) => createPod(tools, set, daemonPod(set, { node, hash })));
 }
 
 /** Reports whether a Pod that has ended may be deleted now, and records an event if so. */

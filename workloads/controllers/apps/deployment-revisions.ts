@@ -98,9 +98,8 @@ export function annotationsFor(deployment: Deployment, before: Annotations | und
   if (old === undefined) return next;
   // An old revision became the newest one again.
   const history = (next[REVISION_HISTORY] ?? '').split(',').filter((part) => part !== '');
-  history.push(old);
-  while (history.join(',').length > MAX_HISTORY) history.shift();
-  next[REVISION_HISTORY] = history.join(',');
+  // The cut may divide a revision, so the text up to the first comma is dropped.
+  next[REVISION_HISTORY] = `,${[...history, old].join(',')}`.slice(-MAX_HISTORY - 1).replace(/^[^,]*,?/, '');
   return next;
 }
 

@@ -2,7 +2,7 @@ import type { Deployment } from '../../../apiserver/api/apps/deployment.ts';
 import { type ReplicaSet, replicaSet } from '../../../apiserver/api/apps/replica-set.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { DESIRED_REPLICAS, MAX_REPLICAS } from './deployment-revisions.ts';
-import { maxSurge, replicasOf } from './deployment-sizes.ts';
+import { maxReplicas, replicasOf } from './deployment-sizes.ts';
 
 /**
  * Gives a ReplicaSet another size and notes the Deployment's own in its annotations. `always`: the annotations are written when the size stays, too.
@@ -34,5 +34,5 @@ export async function scale(
 /** Returns the annotations that record a Deployment's size on a ReplicaSet, so that scaling can be detected. */
 export const sizeNotes = (one: Deployment): Record<string, string> => ({
   [DESIRED_REPLICAS]: String(replicasOf(one)),
-  [MAX_REPLICAS]: String(replicasOf(one) + maxSurge(one)),
+  [MAX_REPLICAS]: String(maxReplicas(one)),
 });

@@ -1,6 +1,7 @@
 import type { Deployment, DeploymentStatus } from '../../../apiserver/api/apps/deployment.ts';
 import type { ReplicaSet } from '../../../apiserver/api/apps/replica-set.ts';
 import { percentOf } from '../../../apiserver/api/meta/rules.ts';
+import { clampInt32 } from '../int32.ts';
 import { DESIRED_REPLICAS, MAX_REPLICAS } from './deployment-revisions.ts';
 
 /** How many Pods each ReplicaSet of a Deployment may have. Source: pkg/controller/deployment/util. */
@@ -15,7 +16,7 @@ export const isRolling = ({ spec }: Deployment): boolean => spec.strategy.type =
 /** Returns the number that a count or a percentage of `total` means. */
 export function scaled(value: number | string | undefined, total: number, round: (value: number) => number): number {
   const percent = percentOf(value);
-  return percent === undefined ? Number(value ?? 0) || 0 : round((percent * total) / 100);
+  return percent === undefined ? Number(value ?? 0) || 0 : clampInt32(round((clampInt32(percent) * total) / 100));
 }
 
 /**
@@ -31,7 +32,9 @@ function limitsOf(deployment: Deployment): { readonly surge: number; readonly un
   return { surge, unavailable: surge === 0 && unavailable === 0 ? 1 : unavailable };
 }
 
-export const maxSurge = (deployment: Deployment): number => limitsOf(deployment).surge;
+/** Returns the replicas plus the surge. */
+export const maxReplicas = (deployment: Deployment): number =>
+  clampInt32(replicasOf(deployment) + limitsOf(deployment).surge);
 export const maxUnavailable = (deployment: Deployment): number =>
   Math.min(limitsOf(deployment).unavailable, replicasOf(deployment));
 
@@ -76,7 +79,7 @@ export function shares(
   active: readonly ReplicaSet[],
 ): readonly (readonly [ReplicaSet, number])[] {
   const wanted = replicasOf(deployment);
-  const toAdd = (wanted > 0 ? wanted + maxSurge(deployment) : 0) - wantedIn(active);
+  const toAdd = (wanted > 0 ? maxReplicas(deployment) : 0) - wantedIn(active);
   const born = ({ metadata }: ReplicaSet): number => Date.parse(metadata.creationTimestamp ?? '') || 0;
   const newerFirst = toAdd > 0 ? 1 : -1;
   const sets = [...active].sort((a, b) => replicasOf(b) - replicasOf(a) || newerFirst * (born(b) - born(a)));
@@ -97,5 +100,5 @@ function shareOf(deployment: Deployment, set: ReplicaSet): number {
   const wanted = replicasOf(deployment);
   if (wanted === 0) return -size;
   const before = countIn(set, MAX_REPLICAS) || (deployment.status.replicas ?? 0);
-  return before === 0 ? 0 : Math.round((size * (wanted + maxSurge(deployment))) / before) - size;
+  return before === 0 ? 0 : Math.round((size * maxReplicas(deployment)) / before) - size;
 }

@@ -1,6 +1,7 @@
 import type { Deployment, DeploymentCondition, DeploymentStatus } from '../../../apiserver/api/apps/deployment.ts';
 import type { ReplicaSet } from '../../../apiserver/api/apps/replica-set.ts';
 import { timestamp } from '../../../apiserver/client/calls.ts';
+import { clampInt32 } from '../int32.ts';
 import { availableIn, isComplete, maxUnavailable, replicasOf, wantedIn } from './deployment-sizes.ts';
 
 /** The status of a Deployment and its conditions. Source: pkg/controller/deployment/{sync,progress}.go. */
@@ -74,11 +75,12 @@ export function countedStatus(
     unavailableReplicas: Math.max(0, wantedIn(sets) - available),
   };
   const status: DeploymentStatus = { observedGeneration: deployment.metadata.generation };
-  for (const [name, count] of Object.entries(counts)) if (count > 0) status[name as keyof typeof counts] = count;
+  for (const [name, count] of Object.entries(counts))
+    if (count > 0) status[name as keyof typeof counts] = clampInt32(count);
   const isReported = sets.every(
     (set) => !set.status.observedGeneration || set.status.terminatingReplicas !== undefined,
   );
-  if (isReported) status.terminatingReplicas = sum((set) => set.status.terminatingReplicas);
+  if (isReported) status.terminatingReplicas = clampInt32(sum((set) => set.status.terminatingReplicas));
   const { conditions, collisionCount } = deployment.status;
   if (collisionCount !== undefined) status.collisionCount = collisionCount;
   if (conditions !== undefined) status.conditions = [...conditions];

@@ -12,8 +12,17 @@ import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
 import { podsToDelete } from '../core/deletion-order.ts';
-import { createPod, deletePod, isLeavingNamespace, messageOf, podOf, slowStart } from '../core/pod-control.ts';
-import { isActive, isAvailable, isReady, isTerminating, untilAvailableMs } from '../core/pod-state.ts';
+import {
+  createPod,
+  deletePod,
+  isLeavingNamespace,
+  messageOf,
+  podOf,
+  slowStart,
+  wakeWhenAvailable,
+} from '../core/pod-control.ts';
+import { pacePods } from '../core/pod-pace.ts';
+import { isActive, isAvailable, isReady, isTerminating } from '../core/pod-state.ts';
 
 /** The fields that ReplicaSets and ReplicationControllers have in common. */
 export interface Replicated extends Stored {
@@ -47,16 +56,17 @@ export function replicasController<T extends Replicated>(facts: ReplicasFacts<T>
       if (set === undefined) return;
       const pods = await claim(tools, shape, set, { shape: pod, selector: selectorOf(set), mayAdopt: isActive });
       const active = pods.filter(isActive);
-      const failure = set.metadata.deletionTimestamp ? undefined : await manage(tools, shape, set, active);
+      const failure = set.metadata.deletionTimestamp ? undefined : await manage(tools, shape, set, { pods, active });
       const terminating = countsTerminating ? pods.filter(isTerminating).length : undefined;
-      const status = statusOf(set, { active, terminating, failure }, tools.clock.wallMs());
+      const nowMs = tools.clock.wallMs();
+      const status = statusOf(set, { active, terminating, failure }, nowMs);
       if (!same(status, set.status))
         await unless(
           tools.update<T>(shape, set, (draft) => void (draft.status = status), { subresource: 'status' }),
           isNotFound,
         );
       if (failure !== undefined && !isLeavingNamespace(failure)) throw failure;
-      lookAgain(tools, set, active);
+      wakeWhenAvailable(tools, active, { minReadySeconds: set.spec.minReadySeconds, nowMs });
     },
   });
 }
@@ -66,18 +76,18 @@ async function manage<T extends Replicated>(
   tools: Tools,
   shape: Shape<T>,
   set: T,
-  active: readonly Pod[],
+  { pods, active }: { readonly pods: readonly Pod[]; readonly active: readonly Pod[] },
 ): Promise<unknown> {
   const { template } = set.spec;
   if (template === undefined) return undefined;
   const missing = (set.spec.replicas ?? 1) - active.length;
-  const count = Math.min(Math.abs(missing), WORKLOAD_LIMITS.podBurst);
   try {
     if (missing > 0) {
+      const count = pacePods(tools, { template }, { missing, pods });
       await slowStart(new Array(count).fill(0), () => createPod(tools, set, podOf(shape, set, template)));
     } else if (missing < 0) {
       const order = { related: relatedPods(tools, shape, set), nowMs: tools.clock.wallMs() };
-      const surplus = podsToDelete(active, count, order);
+      const surplus = podsToDelete(active, Math.min(-missing, WORKLOAD_LIMITS.podBurst), order);
       await forEachBounded(surplus, WORKLOAD_LIMITS.podConcurrency, (one) => deletePod(tools, set, one));
     }
     // Pods beyond the burst are handled by the next call, which the created Pods trigger.
@@ -132,12 +142,4 @@ function conditionsOf(
   const at = timestamp(nowMs);
   const message = messageOf(failure);
   return [...others, { type: 'ReplicaFailure', status: 'True', lastTransitionTime: at, reason, message }];
-}
-
-/** Pods become available by time alone. */
-function lookAgain(tools: Tools, { spec }: Replicated, active: readonly Pod[]): void {
-  const waits = active
-    .map((one) => untilAvailableMs(one, spec.minReadySeconds ?? 0, tools.clock.wallMs()))
-    .filter((ms) => ms !== undefined && ms > 0) as number[];
-  if (waits.length > 0) tools.again(Math.min(...waits));
 }

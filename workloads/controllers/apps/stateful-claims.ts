@@ -11,6 +11,7 @@ import { ifServed, keyOf, related, type Watch } from '../../../apiserver/client/
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import type { OwnerReference } from '../../../apiserver/scheme/meta-v1.ts';
+import { memoize } from '../../lookups.ts';
 import { controllerReference } from '../claim.ts';
 
 /** The claims of a StatefulSet's Pods: one of each template for each number. Source: pkg/controller/statefulset. */
@@ -21,15 +22,19 @@ export const claimName = (set: StatefulSet, template: string, ordinal: number): 
 export const recordEvent = (tools: Tools, set: StatefulSet, reason: string, message: string): void =>
   tools.event(set, { type: reason.startsWith('Failed') ? 'Warning' : 'Normal', reason, message });
 
+/** Returns the names of a set's claims without their ordinals. */
+const claimPrefixesOf = memoize(
+  ({ metadata, spec }: StatefulSet) =>
+    new Set(spec.volumeClaimTemplates?.map((one) => `${one.metadata.name}-${metadata.name}`)),
+);
+
 /** Wakes the sets whose Pods may lack a claim that is gone. */
 export const lostClaims: Watch = ifServed(
   related(claimShape, ({ metadata: { name = '', namespace } }, caches, { now }) =>
     now !== undefined
       ? []
       : (caches.of(statefulSet)?.list(namespace) ?? [])
-          .filter(({ metadata, spec }) =>
-            spec.volumeClaimTemplates?.some((one) => name.startsWith(`${one.metadata.name}-${metadata.name}-`)),
-          )
+          .filter((set) => claimPrefixesOf(set).has(name.slice(0, name.lastIndexOf('-'))))
           .map(keyOf),
   ),
 );

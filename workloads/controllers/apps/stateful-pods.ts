@@ -3,6 +3,7 @@ import { type StatefulSet, statefulSet } from '../../../apiserver/api/apps/state
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
+import { findNamed } from '../../lookups.ts';
 import { messageOf, podOf } from '../core/pod-control.ts';
 import { REVISION_HASH, templateIn } from './revision-history.ts';
 import { claimName, createClaims, recordEvent } from './stateful-claims.ts';
@@ -16,7 +17,7 @@ const POD_INDEX = 'apps.kubernetes.io/pod-index';
 export function ordinalOf({ metadata }: StatefulSet, { metadata: { name = '' } }: Pod): number {
   const prefix = `${metadata.name}-`;
   const rest = name.startsWith(prefix) ? name.slice(prefix.length) : '';
-  return /^\d{1,9}$/.test(rest) ? Number(rest) : -1;
+  return /^\d{1,10}$/.test(rest) ? Number(rest) : -1;
 }
 
 /** Creates the Pod with this number and the claims that it lacks. */
@@ -49,7 +50,7 @@ export async function createMember(
       name: metadata.name ?? '',
       persistentVolumeClaim: { claimName: claimName(set, metadata.name ?? '', ordinal) },
     }));
-    const others = (template.spec.volumes ?? []).filter((volume) => !claims.some((one) => one.name === volume.name));
+    const others = (template.spec.volumes ?? []).filter((volume) => findNamed(claims, volume.name) === undefined);
     if (claims.length + others.length > 0) template.spec.volumes = [...claims, ...others];
     template.spec.hostname = name;
     template.spec.subdomain = set.spec.serviceName ?? '';

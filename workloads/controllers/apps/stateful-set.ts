@@ -5,9 +5,12 @@ import { same } from '../../../apiserver/api/meta/rules.ts';
 import { failureOf, forEachBounded } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import { isAmong } from '../../../apiserver/scheme/lists.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
-import { hasEnded, isAvailable, isReady, untilAvailableMs } from '../core/pod-state.ts';
+import { slowStart, wakeWhenAvailable } from '../core/pod-control.ts';
+import { pacePods } from '../core/pod-pace.ts';
+import { hasEnded, isAvailable, isReady } from '../core/pod-state.ts';
 import { forgetRevisions, REVISION_HASH, revisionsOf } from './revision-history.ts';
 import { createClaims, lostClaims, ownClaims } from './stateful-claims.ts';
 import { createMember, deleteMember, ordinalOf, restoreIdentity } from './stateful-pods.ts';
@@ -15,8 +18,9 @@ import { createMember, deleteMember, ordinalOf, restoreIdentity } from './statef
 /** A set with all the state that a step needs. */
 interface Scene {
   readonly set: StatefulSet;
-  /** Indexed by position, starting with the lowest ordinal. */
-  readonly members: readonly (Pod | undefined)[];
+  /** The existing Pods by their place, which counts from the lowest ordinal and is less than `replicas`. */
+  readonly members: ReadonlyMap<number, Pod>;
+  readonly replicas: number;
   /** Pods beyond the desired count, highest ordinal first. */
   readonly surplus: readonly Pod[];
   readonly start: number;
@@ -51,16 +55,13 @@ export const statefulSetController = defineController({
     const scene = sceneOf(tools, set, { pods, revisions });
     if (!set.metadata.deletionTimestamp)
       for (const pod of pods)
-        await ownClaims(tools, set, { pod, ordinal: ordinalOf(set, pod), isSurplus: scene.surplus.includes(pod) });
+        await ownClaims(tools, set, { pod, ordinal: ordinalOf(set, pod), isSurplus: isAmong(scene.surplus, pod) });
     const failure = set.metadata.deletionTimestamp ? undefined : await failureOf(manage(tools, scene));
     await writeStatus(tools, scene, pods);
     const inUse = new Set([scene.current.metadata.name, scene.update.metadata.name, ...pods.map(revisionOf)]);
     await forgetRevisions(tools, set, revisions, ({ metadata }) => inUse.has(metadata.name));
     const nowMs = tools.clock.wallMs();
-    const waits = pods
-      .map((pod) => untilAvailableMs(pod, set.spec.minReadySeconds ?? 0, nowMs) ?? 0)
-      .filter((ms) => ms > 0);
-    if (waits.length > 0) tools.again(Math.min(...waits));
+    wakeWhenAvailable(tools, pods, { minReadySeconds: set.spec.minReadySeconds, nowMs });
     if (failure !== undefined) throw failure;
   },
 });
@@ -77,11 +78,12 @@ function sceneOf(
   { pods, revisions }: { readonly pods: readonly Pod[]; readonly revisions: readonly ControllerRevision[] },
 ): Scene {
   const start = set.spec.ordinals?.start ?? 0;
-  const members: (Pod | undefined)[] = new Array(set.spec.replicas ?? 1).fill(undefined);
+  const { replicas = 1 } = set.spec;
+  const members = new Map<number, Pod>();
   const surplus: Pod[] = [];
   for (const pod of pods) {
     const place = ordinalOf(set, pod) - start;
-    if (place >= 0 && place < members.length) members[place] = pod;
+    if (place >= 0 && place < replicas) members.set(place, pod);
     else if (ordinalOf(set, pod) >= 0) surplus.push(pod);
   }
   surplus.sort((a, b) => ordinalOf(set, b) - ordinalOf(set, a));
@@ -91,6 +93,7 @@ function sceneOf(
   return {
     set,
     members,
+    replicas,
     surplus,
     start,
     current,
@@ -105,15 +108,20 @@ function sceneOf(
  * revisions.
  */
 async function settle(tools: Tools, scene: Scene): Promise<boolean> {
-  const { set, members, surplus } = scene;
+  const { set, members, replicas, surplus } = scene;
+  const pods = [...members.values()];
   if (set.spec.podManagementPolicy === 'Parallel') {
     const places = [...members.keys()];
     await forEachBounded(places, WORKLOAD_LIMITS.podConcurrency, (place) => tend(tools, scene, place));
+    const count = pacePods(tools, set.spec, { missing: replicas - members.size, pods });
+    await slowStart(freePlaces(members, count), (place) => tend(tools, scene, place));
     const alive = surplus.filter(({ metadata }) => !metadata.deletionTimestamp);
     await forEachBounded(alive, WORKLOAD_LIMITS.podConcurrency, (pod) => deleteMember(tools, set, pod));
-    return alive.length === 0 && !members.some((pod) => pod !== undefined && hasEnded(pod));
+    return alive.length === 0 && !pods.some(hasEnded);
   }
-  for (const [place, pod] of members.entries()) {
+  for (let place = 0; place < replicas; place++) {
+    const pod = members.get(place);
+    if (pod === undefined && pacePods(tools, set.spec, { missing: 1, pods }) === 0) return false;
     await tend(tools, scene, place);
     // Each Pod begins when the one before it is available.
     if (!scene.isAvailable(pod)) return false;
@@ -126,10 +134,17 @@ async function settle(tools: Tools, scene: Scene): Promise<boolean> {
   return false;
 }
 
+/** Returns the first `count` places without a Pod. */
+function freePlaces(members: Scene['members'], count: number): readonly number[] {
+  const places: number[] = [];
+  for (let place = 0; places.length < count; place++) if (!members.has(place)) places.push(place);
+  return places;
+}
+
 /** Creates the Pod of a place, or deletes it when it has ended, so that it is created again. */
 async function tend(tools: Tools, scene: Scene, place: number): Promise<void> {
   const { set, members, start, current, update } = scene;
-  const pod = members[place];
+  const pod = members.get(place);
   const ordinal = start + place;
   if (pod !== undefined) {
     if (pod.metadata.deletionTimestamp) return;
@@ -147,10 +162,11 @@ async function tend(tools: Tools, scene: Scene, place: number): Promise<void> {
  * Deletes the Pod of an old revision with the highest number when all above it are available. Whether it is available
  * itself does not matter: a Pod that cannot start is replaced by one that can.
  */
-async function replaceOld(tools: Tools, { set, members, update, isAvailable }: Scene): Promise<void> {
+async function replaceOld(tools: Tools, { set, members, replicas, update, isAvailable }: Scene): Promise<void> {
   const { type, rollingUpdate } = set.spec.updateStrategy;
   if (type === 'OnDelete') return;
-  for (const pod of members.slice(rollingUpdate?.partition ?? 0).reverse()) {
+  for (let place = replicas - 1; place >= (rollingUpdate?.partition ?? 0); place--) {
+    const pod = members.get(place);
     if (pod !== undefined && revisionOf(pod) !== update.metadata.name && !pod.metadata.deletionTimestamp)
       return deleteMember(tools, set, pod);
     if (!isAvailable(pod)) return;

@@ -16,9 +16,11 @@ import { each, keyText } from '../../../apiserver/client/watches.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import { formatQuantity } from '../../../apiserver/scheme/quantity.ts';
 import { parseLabelSelector } from '../../../apiserver/selectors/label-selector.ts';
+import { Pacer } from '../../../io/pacer.ts';
+import { clampInt32 } from '../int32.ts';
 import { ScalingHistory } from './history.ts';
 import { MetricError, milliOf, type Proposal, proposeReplicas } from './replicas.ts';
-import type { UsageOf } from './usage.ts';
+import type { Usage, UsageOf } from './usage.ts';
 
 /** The interval at which each autoscaler is evaluated. Source: --horizontal-pod-autoscaler-sync-period. */
 const SYNC_MS = 15_000;
@@ -60,7 +62,7 @@ export function autoscalingController(targets: Scales, usageOf: UsageOf): Contro
         const current = target.spec.replicas ?? 0;
         const history = histories.get(keyText(key)) ?? new ScalingHistory(current, sync.nowMs);
         histories.set(keyText(key), history);
-        await rescale(targets, sync, decide(sync, target, history, usageOf), history);
+        await rescale(targets, sync, await decide(sync, target, history, usageOf), history);
       }
       await sync.save();
       tools.again(SYNC_MS);
@@ -130,7 +132,7 @@ interface Decision {
   readonly reason: string;
 }
 
-function decide(sync: Sync, target: Scale, history: ScalingHistory, usageOf: UsageOf): Decision {
+async function decide(sync: Sync, target: Scale, history: ScalingHistory, usageOf: UsageOf): Promise<Decision> {
   const { spec } = sync.autoscaler;
   const { minReplicas = 1, maxReplicas } = spec;
   const from = target.spec.replicas ?? 0;
@@ -141,7 +143,7 @@ function decide(sync: Sync, target: Scale, history: ScalingHistory, usageOf: Usa
   }
   if (from > maxReplicas) return { from, to: maxReplicas, reason: 'Current number of replicas above Spec.MaxReplicas' };
   if (from < minReplicas) return { from, to: minReplicas, reason: 'Current number of replicas below Spec.MinReplicas' };
-  const proposed = propose(sync, target, usageOf);
+  const proposed = await propose(sync, target, usageOf);
   sync.status.currentMetrics = proposed.metrics;
   if (proposed.replicas === undefined) return { from, to: from, reason: '' };
   const stable = history.stabilize(proposed.replicas, from, spec.behavior, sync.nowMs);
@@ -179,11 +181,16 @@ interface Proposed {
 }
 
 /** Returns the highest replica count that any metric requires. */
-function propose(sync: Sync, target: Scale, usageOf: UsageOf): Proposed {
-  const outcomes = (sync.autoscaler.spec.metrics ?? []).map((metric) => ({
-    metric,
-    ...proposalOf(sync, metric, target, usageOf),
-  }));
+async function propose(sync: Sync, target: Scale, usageOf: UsageOf): Promise<Proposed> {
+  const { autoscaler, tools } = sync;
+  const selector = parseLabelSelector(target.status.selector ?? '');
+  const all = tools.list(podShape, autoscaler.metadata.namespace ?? '');
+  const pods = selector.everything ? [] : all.filter(({ metadata }) => selector.matches(metadata.labels ?? {}));
+  const usages = new Map(pods.map((pod) => [pod, usageOf(pod, all)]));
+  const outcomes: (Outcome & { readonly metric: MetricSpec })[] = [];
+  await new Pacer(tools.clock).each(autoscaler.spec.metrics ?? [], (metric) => {
+    outcomes.push({ metric, ...proposalOf(sync, metric, target, usages) });
+  });
   const proposals = outcomes.flatMap(({ metric, proposal }) => (proposal === undefined ? [] : [{ metric, proposal }]));
   const metrics = proposals.map(({ metric, proposal }) => statusOf(metric, proposal));
   const failure = outcomes.find(({ proposal }) => proposal === undefined);
@@ -206,15 +213,17 @@ interface Outcome {
   readonly message?: string;
 }
 
-function proposalOf(sync: Sync, metric: MetricSpec, target: Scale, usageOf: UsageOf): Outcome {
-  const { autoscaler, tools, nowMs } = sync;
+function proposalOf(
+  sync: Sync,
+  metric: MetricSpec,
+  target: Scale,
+  usages: ReadonlyMap<Pod, Usage | undefined>,
+): Outcome {
+  const { autoscaler, nowMs } = sync;
   const { behavior } = autoscaler.spec;
   const source = metric.resource ?? metric.containerResource;
   try {
     if (!source) throw new MetricError(`metrics of the type ${metric.type} need a metrics API that is not available`);
-    const selector = parseLabelSelector(target.status.selector ?? '');
-    const all = tools.list(podShape, autoscaler.metadata.namespace ?? '');
-    const pods = selector.everything ? [] : all.filter(({ metadata }) => selector.matches(metadata.labels ?? {}));
     const { averageUtilization, averageValue } = source.target;
     const measure = {
       resource: source.name,
@@ -222,8 +231,8 @@ function proposalOf(sync: Sync, metric: MetricSpec, target: Scale, usageOf: Usag
       target: averageValue ? { value: milliOf(averageValue) } : { utilization: averageUtilization ?? 0 },
     };
     const tolerances = { up: toleranceOf(behavior?.scaleUp), down: toleranceOf(behavior?.scaleDown) };
-    const rules = { usageOf: (pod: Pod) => usageOf(pod, all), tolerances, nowMs };
-    return { proposal: proposeReplicas(pods, target.spec.replicas ?? 0, measure, rules) };
+    const rules = { usageOf: (pod: Pod) => usages.get(pod), tolerances, nowMs };
+    return { proposal: proposeReplicas([...usages.keys()], target.spec.replicas ?? 0, measure, rules) };
   } catch (error) {
     if (!(error instanceof MetricError)) throw error;
     const what = averageOf(metric) === undefined ? 'utilization' : 'usage';
@@ -251,7 +260,7 @@ function statusOf({ type, resource, containerResource }: MetricSpec, proposal: P
   const format = name === 'memory' ? 'binary' : 'decimal';
   const averageValue = formatQuantity({ nanos: BigInt(proposal.averageValue) * 1_000_000n, format });
   const { utilization } = proposal;
-  const value = { averageValue, ...(utilization === undefined ? {} : { averageUtilization: utilization }) };
+  const value = { averageValue, ...(utilization === undefined ? {} : { averageUtilization: clampInt32(utilization) }) };
   return containerResource
     ? { type, containerResource: { name, container: containerResource.container, current: value } }
     : { type, resource: { name, current: value } };

@@ -6,10 +6,11 @@ import { defineController, type Tools } from '../../../apiserver/client/record.t
 import { each, ownedBy } from '../../../apiserver/client/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
+import { memoize } from '../../lookups.ts';
 import { controllerReference } from '../claim.ts';
 import { isLeavingNamespace, messageOf } from '../core/pod-control.ts';
 import { isFinished } from './job-end.ts';
-import { type Schedule, scheduleOf, timestampIn } from './schedule.ts';
+import { latestTime, type Schedule, scheduleOf, timestampIn } from './schedule.ts';
 
 const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 /** More missed start times than this cause a warning. Source: pkg/controller/cronjob mostRecentScheduleTime. */
@@ -41,8 +42,9 @@ export const cronJobController = defineController({
   },
 });
 
-const isListed = ({ metadata }: Job, { active = [] }: CronJobStatus): boolean =>
-  active.some(({ uid }) => uid === metadata.uid);
+const uidsOf = memoize((active: NonNullable<CronJobStatus['active']>) => new Set(active.map(({ uid }) => uid)));
+
+const isListed = ({ metadata }: Job, { active = [] }: CronJobStatus): boolean => uidsOf(active).has(metadata.uid);
 
 const referenceTo = ({ metadata: { name = '', namespace = '', uid = '', resourceVersion = '' } }: Job) => ({
   kind: 'Job',
@@ -56,8 +58,9 @@ const referenceTo = ({ metadata: { name = '', namespace = '', uid = '', resource
 /** Drops Jobs that have ended from the list of active ones. */
 function seenJobs(tools: Tools, cron: CronJob, jobs: readonly Job[]): CronJobStatus {
   const status: CronJobStatus = { ...cron.status };
+  const byUid = new Map(jobs.map((job) => [job.metadata.uid, job]));
   const active = (status.active ?? []).filter(({ uid, name }) => {
-    const job = jobs.find(({ metadata }) => metadata.uid === uid);
+    const job = byUid.get(uid);
     if (job !== undefined && !isFinished(job)) return true;
     if (job === undefined) {
       tools.event(cron, { type: 'Normal', reason: 'MissingJob', message: `Active job went missing: ${name}` });
@@ -131,15 +134,13 @@ function latestDue(
   let latest: number | undefined;
   let missed = 0;
   let time = times.next(deadline === undefined ? since : Math.max(since, nowMs - Number(deadline) * 1000));
-  while (time !== undefined && time <= nowMs) {
+  while (time !== undefined && time <= nowMs && missed <= MANY) {
     latest = time;
     missed++;
-    // After a long pause only the latest time matters, so skip the earlier ones in growing steps.
-    const leap = missed > MANY ? Math.floor((nowMs - time) / 2) : 0;
-    time = times.next(time + leap) ?? Number.POSITIVE_INFINITY;
-    if (leap > 0 && time > nowMs) time = times.next(latest);
+    time = times.next(time);
   }
-  if (missed > MANY) {
+  if (latest !== undefined && missed > MANY) {
+    latest = latestTime(times, latest, nowMs);
     const message = 'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew';
     tools.event(
       { metadata, kind: 'CronJob', apiVersion: 'batch/v1' },

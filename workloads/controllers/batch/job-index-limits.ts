@@ -51,9 +51,8 @@ export function newlyFailedIndexes(job: Job, pods: readonly Pod[]): Set<number> 
 export function awaitingSuccessor(job: Job, pods: readonly Pod[]): ReadonlyMap<number, Pod> {
   const last = new Map<number, Pod>();
   if (!hasIndexLimits(job)) return last;
-  const settled = newlyFailedIndexes(job, pods);
-  for (const index of settledIndexes(job.status)) settled.add(index);
-  for (const pod of pods) if (!hasFailed(job, pod)) settled.add(indexOf(pod));
+  const alive = pods.filter((pod) => !hasFailed(job, pod)).map(indexOf);
+  const settled = settledIndexes(job.status).with([...newlyFailedIndexes(job, pods), ...alive]);
   for (const pod of pods) {
     const index = indexOf(pod);
     if (!isTracked(pod) || !hasFailed(job, pod) || index < 0 || settled.has(index)) continue;

@@ -6,6 +6,7 @@ import type { New, Tools } from '../../../apiserver/client/record.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { podsToDelete } from '../core/deletion-order.ts';
 import { createPod, deletePod, podOf, slowStart } from '../core/pod-control.ts';
+import { pacePods } from '../core/pod-pace.ts';
 import { hasEnded, podCondition } from '../core/pod-state.ts';
 import { earlierFailures, failureCounts, hasIndexLimits } from './job-index-limits.ts';
 import { INDEX, indexOf, settledIndexes } from './job-indexes.ts';
@@ -70,7 +71,8 @@ export async function createMissing(
       ? pods.filter((pod) => pod.metadata.deletionTimestamp && !hasEnded(pod))
       : [];
   const taken = active.length + ending.length;
-  const missing = wanted === Number.POSITIVE_INFINITY ? 0 : Math.min(wanted - taken, WORKLOAD_LIMITS.podBurst);
+  const missing =
+    wanted === Number.POSITIVE_INFINITY ? 0 : pacePods(tools, job.spec, { missing: wanted - taken, pods });
   if (missing <= 0) return 0;
   const nowMs = tools.clock.wallMs();
   const pauseMs = hasIndexLimits(job) ? 0 : pauseOf(pods, nowMs);
@@ -80,9 +82,10 @@ export async function createMissing(
   }
   const newPods =
     job.spec.completionMode === 'Indexed'
-      ? ripe(tools, freeIndexes(job, status, [...active, ...ending]).slice(0, missing), { replaced, nowMs }).map(
-          (index) => indexedPod(job, index, replaced.get(index)),
-        )
+      ? ripe(tools, freeIndexes(job, status, { pods: [...active, ...ending], count: missing }), {
+          replaced,
+          nowMs,
+        }).map((index) => indexedPod(job, index, replaced.get(index)))
       : new Array(missing).fill(0).map(() => podWith(job));
   await slowStart(newPods, (pod) => createPod(tools, job, pod));
   return newPods.length;
@@ -125,10 +128,14 @@ function endMsOf(pod: Pod): number {
   return Date.parse(podCondition(pod, 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp ?? '') || 0;
 }
 
-function freeIndexes({ spec }: Job, status: JobStatus, active: readonly Pod[]): readonly number[] {
-  const taken = settledIndexes(status);
-  for (const pod of active) taken.add(indexOf(pod));
-  return Array.from({ length: spec.completions ?? 0 }, (_, index) => index).filter((index) => !taken.has(index));
+/** Returns the lowest indexes, at most `count`, that are not settled and that none of `pods` has. */
+function freeIndexes(
+  { spec: { completions = 0 } }: Job,
+  status: JobStatus,
+  { pods, count }: { readonly pods: readonly Pod[]; readonly count: number },
+): readonly number[] {
+  const taken = settledIndexes(status).with(pods.map(indexOf));
+  return taken.firstMissing(count).filter((index) => index < completions);
 }
 
 function podWith(job: Job): New<Pod> {

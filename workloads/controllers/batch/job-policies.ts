@@ -1,6 +1,6 @@
 import type { Job, PodFailurePolicyOnExitCodesRequirement } from '../../../apiserver/api/batch/job.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import { readIndexes } from './job-indexes.ts';
+import { IndexSet } from './index-set.ts';
 
 /** Evaluates a Job's policies for finished Pods. Source: pkg/controller/job/{pod_failure_policy,success_policy}.go. */
 
@@ -44,11 +44,11 @@ function exitOf(
  * Returns the message when the indexes that succeeded are enough for the Job's policy, or undefined if they are not.
  */
 export function isEnough({ spec }: Job, completedIndexes: string): string | undefined {
-  const done = readIndexes(completedIndexes);
+  const done = IndexSet.parse(completedIndexes);
   for (const [i, { succeededIndexes, succeededCount }] of (spec.successPolicy?.rules ?? []).entries()) {
-    const wanted = succeededIndexes === undefined ? undefined : [...readIndexes(succeededIndexes)];
-    const matched = wanted === undefined ? done.size : wanted.filter((index) => done.has(index)).length;
-    if (matched >= (succeededCount ?? wanted?.length ?? Number.POSITIVE_INFINITY)) return `Matched rules at index ${i}`;
+    const wanted = succeededIndexes === undefined ? undefined : IndexSet.parse(succeededIndexes);
+    const matched = wanted === undefined ? done.size : wanted.countCommon(done);
+    if (matched >= (succeededCount ?? wanted?.size ?? Number.POSITIVE_INFINITY)) return `Matched rules at index ${i}`;
   }
   return undefined;
 }

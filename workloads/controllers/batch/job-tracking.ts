@@ -4,6 +4,7 @@ import { forEachBounded, isNotFound, unless } from '../../../apiserver/client/ca
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { hasEnded } from '../core/pod-state.ts';
+import { clampInt32 } from '../int32.ts';
 import { addIndexes, countIndexes, indexOf } from './job-indexes.ts';
 
 /** Keeps the object of an ended Pod until it is counted. */
@@ -75,7 +76,7 @@ export function countEnded(job: Job, pods: readonly Pod[], isLeftOut: (pod: Pod)
 }
 
 function setCount(status: JobStatus, name: 'succeeded' | 'failed', count: number): void {
-  if (count > 0) status[name] = count;
+  if (count > 0) status[name] = clampInt32(count);
   else delete status[name];
 }
 

@@ -4,6 +4,7 @@ import { same } from '../../../apiserver/api/meta/rules.ts';
 import { failureOf, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import { isAmong } from '../../../apiserver/scheme/lists.ts';
 import { claim } from '../claim.ts';
 import { hasEnded, isActive, isReady, isTerminating } from '../core/pod-state.ts';
 import { addCondition, decidedEnd, type End, endOf, isFinished, isTrue } from './job-end.ts';
@@ -38,7 +39,7 @@ export const jobController = defineController({
     const isStopped = end !== undefined || job.spec.suspend === true;
     const surplus = isStopped ? active : surplusOf(job, status, active, nowMs);
     await removePods(tools, job, { pods: surplus, isCounted: end?.last === 'Failed' });
-    const left = active.filter((pod) => !surplus.includes(pod));
+    const left = active.filter((pod) => !isAmong(surplus, pod));
     let created = 0;
     const create = async (): Promise<void> => {
       created = await createMissing(tools, job, { status, pods, active: left, replaced });
@@ -64,7 +65,7 @@ export const jobController = defineController({
       counted.has(pod.metadata.uid ?? '') || (hasEnded(pod) && isIgnored(pod) && !isReplaced(pod));
     await stopTracking(tools, pods.filter(isFree));
     const { activeDeadlineSeconds } = job.spec;
-    if (activeDeadlineSeconds !== undefined && status.startTime)
+    if (end === undefined && activeDeadlineSeconds !== undefined && status.startTime)
       tools.again(Math.max(0, Date.parse(status.startTime) + Number(activeDeadlineSeconds) * 1000 - nowMs) + 10);
     if (failure !== undefined) throw failure;
   },

@@ -26,15 +26,31 @@ export function scheduleOf(text: string, zone = 'UTC'): Schedule {
       let atMs = Math.floor(afterMs / MINUTE_MS) * MINUTE_MS + MINUTE_MS;
       for (const lastMs = atMs + YEARS_MS; atMs < lastMs; ) {
         const now = local(atMs);
-        // Offsets of time zones are not always whole hours: steps end at the local hour.
-        if (!months.values.has(now.month) || !fitsDay(now) || !hours.values.has(now.hour))
-          atMs += (60 - now.minute) * MINUTE_MS;
+        // Offsets of time zones are not always whole hours: steps end at the local hour. Longer ones end well before
+        // the next month or day, because the offset may change on the way.
+        const restOfHourMs = (60 - now.minute) * MINUTE_MS;
+        const fitsMonth = months.values.has(now.month);
+        if (!fitsMonth && now.day < 26) atMs += (26 - now.day) * 24 * HOUR_MS;
+        else if (!fitsMonth || !fitsDay(now)) atMs += Math.max(0, 21 - now.hour) * HOUR_MS + restOfHourMs;
+        else if (!hours.values.has(now.hour)) atMs += restOfHourMs;
         else if (!minutes.values.has(now.minute)) atMs += MINUTE_MS;
         else return atMs;
       }
       return undefined;
     },
   };
+}
+
+/** Returns the last time of a schedule until `untilMs`, given an earlier one. It bisects, so any number may lie between. */
+export function latestTime(times: Schedule, knownMs: number, untilMs: number): number {
+  let [latestMs, endMs] = [knownMs, untilMs];
+  while (latestMs < endMs) {
+    const middleMs = Math.floor((latestMs + endMs) / 2);
+    const nextMs = times.next(middleMs);
+    if (nextMs !== undefined && nextMs <= untilMs) latestMs = nextMs;
+    else endMs = middleMs;
+  }
+  return latestMs;
 }
 
 /** Formats a time in RFC 3339 with the offset that a time zone has at that time. */

@@ -10,6 +10,7 @@ import type { Json } from '../../../apiserver/scheme/json.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { controllerReference } from '../claim.ts';
+import { untilAvailableMs } from './pod-state.ts';
 
 /** Creates a Pod object from a template, controlled by `owner`. Its name is generated unless `change` sets one. */
 export function podOf<O extends Stored>(
@@ -87,6 +88,16 @@ export async function evictPod(tools: Tools, pod: Pod, why: Disruption): Promise
 export async function slowStart<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
   for (let done = 0, size = 1; done < items.length; done += size, size *= 2)
     await forEachBounded(items.slice(done, done + size), WORKLOAD_LIMITS.podConcurrency, work);
+}
+
+/** Requests another call for when the next Pod becomes available, which happens by time alone. */
+export function wakeWhenAvailable(
+  tools: Tools,
+  pods: readonly Pod[],
+  { minReadySeconds = 0, nowMs }: { readonly minReadySeconds: number | undefined; readonly nowMs: number },
+): void {
+  const waits = pods.map((pod) => untilAvailableMs(pod, minReadySeconds, nowMs) ?? 0).filter((ms) => ms > 0);
+  if (waits.length > 0) tools.again(waits.reduce((a, b) => Math.min(a, b)));
 }
 
 /** Reports whether a creation failed because its namespace is being deleted, which ends the owner soon. */

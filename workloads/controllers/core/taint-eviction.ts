@@ -4,7 +4,7 @@ import { same } from '../../../apiserver/api/meta/rules.ts';
 import type { Informers } from '../../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
 import { keyOf, keyText, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
-import { tolerates } from '../../scheduler/node-match.ts';
+import { findToleration } from '../../scheduler/node-match.ts';
 import { collectOrphan, failAndRemove, isOutOfService } from './pod-collection.ts';
 import { evictPod } from './pod-control.ts';
 import { byNode, hasEnded, podCondition } from './pod-state.ts';
@@ -88,7 +88,7 @@ function evictionTimeMs(pod: Pod, taints: readonly Taint[], firstSeenMs: number)
   const arrival = podCondition(pod, 'PodScheduled')?.lastTransitionTime ?? pod.metadata.creationTimestamp;
   let timeMs = Number.POSITIVE_INFINITY;
   for (const taint of taints.filter(({ effect }) => effect === 'NoExecute')) {
-    const toleration = pod.spec.tolerations?.find((one) => tolerates([one], taint));
+    const toleration = findToleration(pod.spec.tolerations ?? [], taint);
     const seconds = Number(toleration?.tolerationSeconds ?? Number.POSITIVE_INFINITY);
     if (toleration === undefined || seconds <= 0) return 0;
     const sinceMs = Math.max(Date.parse(taint.timeAdded ?? '') || firstSeenMs, Date.parse(arrival ?? '') || 0);

@@ -15,6 +15,9 @@ import { same } from '../../../apiserver/api/meta/rules.ts';
 import { unless } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { sortedJson } from '../../../apiserver/scheme/exact-json.ts';
+import type { Json } from '../../../apiserver/scheme/json.ts';
+import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { controllerReference } from '../claim.ts';
 import { isLeavingNamespace } from '../core/pod-control.ts';
 import { MANAGED_BY, SERVICE } from './endpoint-slices.ts';
@@ -80,26 +83,22 @@ async function mirror(tools: Tools, endpoints: Endpoints, slices: readonly Endpo
     annotations: Object.fromEntries(Object.entries(annotations).filter(([key]) => !NOT_COPIED.includes(key))),
     ownerReferences: [controllerReference(endpointsShape, endpoints)],
   };
-  const left = new Set(slices);
-  const take = (fits: (slice: EndpointSlice) => boolean): EndpointSlice | undefined => {
-    const found = [...left].find(fits);
-    if (found !== undefined) left.delete(found);
-    return found;
-  };
   const contents = contentsOf(tools, endpoints);
-  const exact = contents.map(({ addressType, ports }) =>
-    take((slice) => slice.addressType === addressType && same(slice.ports ?? [], ports)),
-  );
+  const idOf = ({ addressType, ports }: Content | EndpointSlice): string =>
+    sortedJson([addressType, ports ?? []] as Json);
+  const byPorts = groupBy(slices, idOf);
+  const exact = contents.map((content) => byPorts.get(idOf(content))?.shift());
+  const left = groupBy([...byPorts.values()].flat(), ({ addressType }) => addressType);
   for (const [i, content] of contents.entries()) {
     // A slice whose ports no longer exist is reused for others. Only its address type is immutable.
-    const slice = exact[i] ?? take(({ addressType }) => addressType === content.addressType);
+    const slice = exact[i] ?? left.get(content.addressType)?.shift();
     if (slice !== undefined) await keep(tools, slice, { ...content, metadata });
     else if (!deletionTimestamp) {
       const created = { ...content, metadata: { ...metadata, namespace, generateName: `${name}-` } };
       await unless(tools.create<EndpointSlice>(sliceShape, created), isLeavingNamespace);
     }
   }
-  for (const slice of left) await tools.remove(sliceShape, slice);
+  for (const slice of [...left.values()].flat()) await tools.remove(sliceShape, slice);
 }
 
 async function keep(

@@ -13,13 +13,13 @@ import { each, related } from '../../../apiserver/client/watches.ts';
 import { controllerReference } from '../claim.ts';
 import { isReady } from '../core/pod-state.ts';
 import {
+  groupByPorts,
   HEADLESS,
   hostnameOf,
   isHeadless,
   isManaged,
   labelsOf,
   podsOfServices,
-  portOn,
   reachablePods,
   referenceTo,
   seemsIncomplete,
@@ -93,20 +93,20 @@ export function endpointSliceController(): ControllerRecord {
 function groupsOf(tools: Tools, service: Service, pods: readonly Pod[]): readonly Group[] {
   const families = (service.spec.ipFamilies ?? ['IPv4']) as Group['family'][];
   const groups = new Map<string, Group>();
-  for (const pod of pods) {
-    const ports = portsOf(service, pod);
-    const home = tools.get(nodeShape, '', pod.spec.nodeName ?? '');
-    for (const family of families) {
-      const addresses = (pod.status.podIPs ?? [])
-        .map(({ ip }) => ip)
-        .filter((ip) => ip.includes(':') === (family === 'IPv6'));
-      if (addresses.length === 0) continue;
-      const key = JSON.stringify([family, ports]);
-      const group = groups.get(key) ?? { family, ports, endpoints: new Map() };
-      groups.set(key, group);
-      group.endpoints.set(pod.metadata.uid ?? '', endpointOf(service, pod, { addresses, home }));
+  for (const [i, { ports, pods: members }] of groupByPorts(service, pods).entries())
+    for (const pod of members) {
+      const home = tools.get(nodeShape, '', pod.spec.nodeName ?? '');
+      for (const family of families) {
+        const addresses = (pod.status.podIPs ?? [])
+          .map(({ ip }) => ip)
+          .filter((ip) => ip.includes(':') === (family === 'IPv6'));
+        if (addresses.length === 0) continue;
+        const key = `${family} ${i}`;
+        const group = groups.get(key) ?? { family, ports, endpoints: new Map() };
+        groups.set(key, group);
+        group.endpoints.set(pod.metadata.uid ?? '', endpointOf(service, pod, { addresses, home }));
+      }
     }
-  }
   const empty = families.filter((family) => ![...groups.values()].some((group) => group.family === family));
   return [...groups.values(), ...empty.map((family) => ({ family, ports: [], endpoints: new Map() }))];
 }
@@ -166,15 +166,6 @@ async function fill(
       endpoints: rest.slice(at, at + MAX_ENDPOINTS),
       ports: group.ports,
     });
-}
-
-function portsOf({ spec }: Service, pod: Pod): EndpointPort[] {
-  return (spec.ports ?? []).flatMap((one) => {
-    const port = portOn(pod, one);
-    if (port === undefined) return [];
-    const { name = '', protocol = 'TCP', appProtocol } = one;
-    return [{ name, protocol, port, ...(appProtocol === undefined ? {} : { appProtocol }) }];
-  });
 }
 
 function endpointOf(

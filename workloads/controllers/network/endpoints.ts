@@ -12,13 +12,14 @@ import { type ControllerRecord, defineController } from '../../../apiserver/clie
 import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
 import { isReady } from '../core/pod-state.ts';
 import {
+  groupByPorts,
   HEADLESS,
   hostnameOf,
   isHeadless,
   isManaged,
   labelsOf,
   podsOfServices,
-  portOn,
+  type ResolvedPort,
   reachablePods,
   referenceTo,
   seemsIncomplete,
@@ -84,22 +85,19 @@ export function endpointsController(): ControllerRecord {
 
 /** Addresses with the same ports are one subset. Source: pkg/api/v1/endpoints RepackSubsets. */
 export function subsetsOf(service: Service, pods: readonly Pod[]): EndpointSubset[] {
-  const groups = new Map<
-    string,
-    { readonly ports: EndpointPort[]; readonly ready: EndpointAddress[]; readonly notReady: EndpointAddress[] }
-  >();
-  for (const pod of pods) {
-    const ports = portsOf(service, pod);
-    if (ipOf(service, pod) === undefined) continue;
-    if (ports.length === 0 && !(isHeadless(service) && (service.spec.ports ?? []).length === 0)) continue;
-    const key = JSON.stringify(ports);
-    const group = groups.get(key) ?? { ports, ready: [], notReady: [] };
-    groups.set(key, group);
-    const isIn = service.spec.publishNotReadyAddresses === true || isReady(pod);
-    (isIn ? group.ready : group.notReady).push(addressOf(service, pod));
-  }
+  const needsNoPorts = isHeadless(service) && (service.spec.ports ?? []).length === 0;
+  const isIn = (pod: Pod): boolean => service.spec.publishNotReadyAddresses === true || isReady(pod);
+  const addressed = pods.filter((pod) => ipOf(service, pod) !== undefined);
+  const groups = groupByPorts(service, addressed)
+    .filter(({ ports }) => ports.length > 0 || needsNoPorts)
+    .map((group) => {
+      const ports = group.ports.map(portOf);
+      const ready = group.pods.filter(isIn).map((pod) => addressOf(service, pod));
+      const notReady = group.pods.filter((pod) => !isIn(pod)).map((pod) => addressOf(service, pod));
+      return [JSON.stringify(ports), { ports, ready, notReady }] as const;
+    });
   const byIp = (a: EndpointAddress, b: EndpointAddress): number => (a.ip < b.ip ? -1 : 1);
-  return [...groups]
+  return groups
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([, { ports, ready, notReady }]) => ({
       ...(ready.length === 0 ? {} : { addresses: ready.sort(byIp) }),
@@ -108,16 +106,11 @@ export function subsetsOf(service: Service, pods: readonly Pod[]): EndpointSubse
     }));
 }
 
-function portsOf({ spec }: Service, pod: Pod): EndpointPort[] {
-  return (spec.ports ?? []).flatMap((one) => {
-    const port = portOn(pod, one);
-    if (port === undefined) return [];
-    const { name = '', protocol = 'TCP', appProtocol } = one;
-    return [
-      { ...(name === '' ? {} : { name }), port, protocol, ...(appProtocol === undefined ? {} : { appProtocol }) },
-    ];
-  });
-}
+const portOf = ({ name, port, ...rest }: ResolvedPort): EndpointPort => ({
+  ...(name === '' ? {} : { name }),
+  port,
+  ...rest,
+});
 
 /** Returns the Pod's address in the Service's primary family. */
 const ipOf = ({ spec }: Service, { status }: Pod): string | undefined =>

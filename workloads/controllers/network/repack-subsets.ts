@@ -1,4 +1,5 @@
 import type { EndpointAddress, EndpointPort, EndpointSubset } from '../../../apiserver/api/core/endpoints.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
 
 /** The ports that the same addresses offer. */
 export interface PortGroup {
@@ -13,6 +14,16 @@ export interface PortGroup {
  * Source: pkg/api/v1/endpoints RepackSubsets.
  */
 export function repackSubsets(subsets: readonly EndpointSubset[]): readonly PortGroup[] {
+  const pairs = subsets.reduce(
+    (sum, { ports = [], addresses = [], notReadyAddresses = [] }) =>
+      sum + ports.length * (addresses.length + notReadyAddresses.length),
+    0,
+  );
+  if (pairs <= WORKLOAD_LIMITS.repackedPairs) return regroup(subsets);
+  return subsets.flatMap(({ ports = [], ...subset }) => regroup([subset]).map((group) => ({ ...group, ports })));
+}
+
+function regroup(subsets: readonly EndpointSubset[]): readonly PortGroup[] {
   const addresses = new Map<string, EndpointAddress>();
   const states = new Map<string, { readonly port: EndpointPort | undefined; readonly ready: Map<string, boolean> }>();
   // Addresses without any port are a group, too.

@@ -1,7 +1,9 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type Service, type ServicePort, service as serviceShape } from '../../../apiserver/api/core/service.ts';
+import { hasLabels } from '../../../apiserver/api/meta/label-selector.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { changesOf, keyOf, type Watch } from '../../../apiserver/client/watches.ts';
+import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { hasEnded, isReady } from '../core/pod-state.ts';
 
 /** Code shared by Endpoints and EndpointSlices. Source: staging/src/k8s.io/endpointslice. */
@@ -13,8 +15,7 @@ export const isManaged = ({ spec }: Service): boolean => spec.selector !== undef
 export const isHeadless = ({ spec }: Service): boolean => !spec.clusterIP || spec.clusterIP === 'None';
 
 export const selectsPod = ({ spec }: Service, { metadata }: Pod): boolean =>
-  spec.selector !== undefined &&
-  Object.entries(spec.selector).every(([key, value]) => metadata.labels?.[key] === value);
+  spec.selector !== undefined && hasLabels(metadata.labels, spec.selector);
 
 /** Pods wake the Services that select them. Only changes that affect endpoints count. */
 export const podsOfServices: Watch = changesOf(podShape, (pod, caches, { now, before }) => {
@@ -43,14 +44,49 @@ export const reachablePods = (
       (terminating || !pod.metadata.deletionTimestamp),
   );
 
-/** Returns the number of a Service's port on a Pod, or undefined if the Pod has none of that name. */
-export function portOn({ spec }: Pod, { targetPort, port, protocol = 'TCP' }: ServicePort): number | undefined {
-  if (targetPort === undefined || targetPort === 0 || targetPort === '') return port;
-  if (typeof targetPort === 'number') return targetPort;
+/** A port of a Service, with the number that it has on a Pod. */
+export interface ResolvedPort {
+  readonly name: string;
+  readonly protocol: string;
+  readonly port: number;
+  readonly appProtocol?: string;
+}
+
+/**
+ * Groups Pods by the ports that they offer for a Service. A port whose name a Pod lacks is left out. The Service's ports
+ * are visited once for each group, not for each Pod.
+ */
+export function groupByPorts(
+  { spec: { ports = [] } }: Service,
+  pods: readonly Pod[],
+): readonly { readonly ports: ResolvedPort[]; readonly pods: readonly Pod[] }[] {
+  const wanted = new Set(ports.flatMap((port) => targetNameOf(port) ?? []));
+  const members = pods.map((pod) => ({ pod, numbers: namedPortsOf(pod, wanted) }));
+  return [...groupBy(members, ({ numbers }) => [...numbers].sort().join()).values()].map((group) => ({
+    pods: group.map(({ pod }) => pod),
+    ports: ports.flatMap((one) => {
+      const { name = '', protocol = 'TCP', appProtocol } = one;
+      const target = targetNameOf(one);
+      const port = target === undefined ? Number(one.targetPort || one.port) : group[0]?.numbers.get(target);
+      return port === undefined ? [] : { name, protocol, port, ...(appProtocol === undefined ? {} : { appProtocol }) };
+    }),
+  }));
+}
+
+const targetNameOf = ({ targetPort, protocol = 'TCP' }: ServicePort): string | undefined =>
+  typeof targetPort === 'string' && targetPort !== '' ? `${protocol}/${targetPort}` : undefined;
+
+/** Returns the numbers of the wanted ports, by `protocol/name`. The first container with such a port counts. */
+function namedPortsOf({ spec }: Pod, wanted: ReadonlySet<string>): ReadonlyMap<string, number> {
+  const numbers = new Map<string, number>();
+  if (wanted.size === 0) return numbers;
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
-  return [...(spec.containers ?? []), ...sidecars]
-    .flatMap(({ ports = [] }) => ports)
-    .find((one) => one.name === targetPort && (one.protocol || 'TCP') === protocol)?.containerPort;
+  for (const { ports = [] } of [...(spec.containers ?? []), ...sidecars])
+    for (const { name = '', protocol, containerPort } of ports) {
+      const key = `${protocol || 'TCP'}/${name}`;
+      if (wanted.has(key) && !numbers.has(key)) numbers.set(key, containerPort);
+    }
+  return numbers;
 }
 
 export const hostnameOf = ({ spec }: Pod, { metadata }: Service): string | undefined =>

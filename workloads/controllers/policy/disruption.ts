@@ -1,4 +1,4 @@
-import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
+import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { selects } from '../../../apiserver/api/meta/label-selector.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import {
@@ -43,16 +43,15 @@ export const disruptionController = (client: Pick<ApiClient, 'discovery' | 'scal
       if (pods.length === 0)
         tools.event(budget, { type: 'Normal', reason: 'NoPods', message: 'No matching pods found' });
       const nowMs = tools.clock.wallMs();
-      const evicted = Object.entries(budget.status.disruptedPods ?? {}).filter(([pod, since]) => {
-        const found = pods.find(({ metadata }) => metadata.name === pod);
-        return (
-          found !== undefined && !found.metadata.deletionTimestamp && Date.parse(since ?? '') + EVICTION_MS > nowMs
-        );
-      });
-      for (const [, since] of evicted) tools.again(Date.parse(since ?? '') + EVICTION_MS - nowMs);
-      const isLeaving = ({ metadata }: Pod): boolean =>
-        Boolean(metadata.deletionTimestamp) || evicted.some(([pod]) => pod === metadata.name);
-      const healthy = pods.filter((pod) => isReady(pod) && !isLeaving(pod)).length;
+      const staying = new Set(pods.flatMap(({ metadata }) => (metadata.deletionTimestamp ? [] : metadata.name)));
+      const evicted = Object.entries(budget.status.disruptedPods ?? {}).filter(
+        ([pod, since]) => staying.has(pod) && Date.parse(since ?? '') + EVICTION_MS > nowMs,
+      );
+      for (const [pod, since] of evicted) {
+        staying.delete(pod);
+        tools.again(Date.parse(since ?? '') + EVICTION_MS - nowMs);
+      }
+      const healthy = pods.filter((pod) => isReady(pod) && staying.has(pod.metadata.name)).length;
       const { minAvailable, maxUnavailable } = budget.spec;
       const isCount = maxUnavailable === undefined && typeof minAvailable === 'number';
       if (!isCount && pods.some(({ metadata }) => !metadata.ownerReferences?.some(({ controller }) => controller))) {

@@ -9,6 +9,7 @@ import type { Tools } from '../../../apiserver/client/record.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import type { OwnerReference } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
+import { clampInt32 } from '../int32.ts';
 
 /** An object's desired number of Pods. */
 interface Size {
@@ -38,7 +39,7 @@ export async function expectedPods(
     const { uid, replicas } = knownSize(tools, pod) ?? (await askedSize(client, pod));
     sizes.set(uid, replicas);
   }
-  return [...sizes.values()].reduce((sum, replicas) => sum + replicas, 0);
+  return clampInt32([...sizes.values()].reduce((sum, replicas) => sum + replicas, 0));
 }
 
 /** Returns the size of a built-in workload from the caches. A Deployment's size covers its ReplicaSets. */

@@ -1,6 +1,7 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
+import { findNamed } from '../../lookups.ts';
 
 /** Marks a claim that the scheduler has allocated, and keeps it until its devices are free. */
 export const ALLOCATED_FINALIZER = 'resource.kubernetes.io/delete-protection';
@@ -16,7 +17,7 @@ export interface PodResourceClaim {
 /** Returns the ResourceClaims that a Pod needs. A status entry without a claim name means that none is needed. */
 export const resourceClaimsOf = ({ spec, status }: Pod): readonly PodResourceClaim[] =>
   (spec.resourceClaims ?? []).flatMap(({ name: entry, resourceClaimName, resourceClaimTemplateName: template }) => {
-    const created = status.resourceClaimStatuses?.find(({ name }) => name === entry);
+    const created = findNamed(status.resourceClaimStatuses, entry);
     const name = resourceClaimName ?? created?.resourceClaimName;
     return created !== undefined && name === undefined ? [] : [{ entry, name, template }];
   });

@@ -1,9 +1,12 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
 import { resourceClaimTemplate } from '../../../apiserver/api/resource/resource-claim-template.ts';
-import { isNotFound, unless } from '../../../apiserver/client/calls.ts';
+import { failureOf, isNotFound, unless } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { changesOf, each, keyOf, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
+import { groupBy } from '../../../apiserver/scheme/lists.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { findNamed } from '../../lookups.ts';
 import { messageOf } from '../core/pod-control.ts';
 import { hasEnded } from '../core/pod-state.ts';
 import { ALLOCATED_FINALIZER, type PodResourceClaim, removeConsumers, resourceClaimsOf } from './pod-claims.ts';
@@ -34,18 +37,23 @@ export const claimTemplateController = defineController({
   async reconcile({ namespace, name }, tools) {
     const pod = tools.get(podShape, namespace, name);
     if (pod === undefined) return;
-    for (const missing of missingClaims(pod)) {
-      const known = tools
-        .controlledBy(resourceClaim, pod)
-        .find((one) => one.metadata.annotations?.[ENTRY] === missing.entry);
-      const claim = known ?? (await createClaim(tools, pod, missing));
-      if (claim === undefined) continue;
-      const record = ({ status }: Pod): void => {
-        const others = (status.resourceClaimStatuses ?? []).filter((one) => one.name !== missing.entry);
-        status.resourceClaimStatuses = [...others, { name: missing.entry, resourceClaimName: claim.metadata.name }];
-      };
-      await unless(tools.update(podShape, pod, record, { subresource: 'status' }), isNotFound);
-    }
+    const known = groupBy(tools.controlledBy(resourceClaim, pod), ({ metadata }) => metadata.annotations?.[ENTRY]);
+    const created: { name: string; resourceClaimName: string | undefined }[] = [];
+    const createAll = async (): Promise<void> => {
+      for (const missing of missingClaims(pod)) {
+        const claim = known.get(missing.entry)?.[0] ?? (await createClaim(tools, pod, missing));
+        if (claim !== undefined) created.push({ name: missing.entry, resourceClaimName: claim.metadata.name });
+        // The new status triggers the next call.
+        if (created.length === WORKLOAD_LIMITS.claimBurst) return;
+      }
+    };
+    const failure = await failureOf(createAll());
+    const record = ({ status }: Pod): void => {
+      const others = (status.resourceClaimStatuses ?? []).filter((one) => findNamed(created, one.name) === undefined);
+      status.resourceClaimStatuses = [...others, ...created];
+    };
+    if (created.length > 0) await unless(tools.update(podShape, pod, record, { subresource: 'status' }), isNotFound);
+    if (failure !== undefined) throw failure;
   },
 });
 

@@ -13,6 +13,7 @@ import { timestamp } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
 import { conflict } from '../../../apiserver/errors.ts';
+import { isAmong } from '../../../apiserver/scheme/lists.ts';
 import { amountOf } from '../../scheduler/requests.ts';
 
 const COMPLETED = 'pv.kubernetes.io/bind-completed';
@@ -155,7 +156,7 @@ function mismatchOf(volume: PersistentVolume, claim: PersistentVolumeClaim): str
   if ((own.volumeAttributesClassName ?? '') !== (wanted.volumeAttributesClassName ?? ''))
     return 'volumeAttributesClassName does not match';
   if ((own.volumeMode ?? 'Filesystem') !== (wanted.volumeMode ?? 'Filesystem')) return 'incompatible volumeMode';
-  return (wanted.accessModes ?? []).every((mode) => own.accessModes?.includes(mode))
+  return (wanted.accessModes ?? []).every((mode) => isAmong(own.accessModes ?? [], mode))
     ? undefined
     : 'incompatible accessMode';
 }

@@ -5,6 +5,7 @@ import {
 import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { defineController } from '../../../apiserver/client/record.ts';
 import { keyOf, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
 
 /** Creates the claims of ephemeral volumes. Source: pkg/controller/volume/ephemeral. */
 export const ephemeralVolumeController = defineController({
@@ -23,6 +24,7 @@ export const ephemeralVolumeController = defineController({
     const pod = tools.get(podShape, namespace, name);
     if (pod === undefined || pod.metadata.deletionTimestamp) return;
     const { uid = '' } = pod.metadata;
+    let created = 0;
     for (const volume of pod.spec.volumes ?? []) {
       const template = volume.ephemeral?.volumeClaimTemplate;
       if (template === undefined) continue;
@@ -34,6 +36,7 @@ export const ephemeralVolumeController = defineController({
         tools.event(pod, { type: 'Warning', reason: 'FailedBinding', message });
         continue;
       }
+      if (++created > WORKLOAD_LIMITS.claimBurst) return tools.again(0);
       const { labels, annotations } = template.metadata ?? {};
       const owner = { apiVersion: 'v1', kind: 'Pod', name, uid, controller: true, blockOwnerDeletion: true };
       await tools.create<PersistentVolumeClaim>(claimShape, {

@@ -9,14 +9,16 @@ import type { Stored } from '../../../apiserver/client/informer.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { changesOf, each, type Key, related } from '../../../apiserver/client/watches.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
+import { memoize } from '../../lookups.ts';
 import { claimsOf } from './pod-claims.ts';
 
 /** A Pod uses its claims until it is deleted, even when it has ended. An ephemeral one is free once the Pod is stopped. */
-const uses = (one: Pod, name: string): boolean =>
-  Boolean(one.spec.nodeName) &&
-  claimsOf(one).some(
-    (claim) => claim.name === name && !(claim.isEphemeral && one.metadata.deletionGracePeriodSeconds === 0),
-  );
+const uses = (one: Pod, name: string): boolean => Boolean(one.spec.nodeName) && heldClaimsOf(one).has(name);
+
+const heldClaimsOf = memoize((one: Pod): ReadonlySet<string> => {
+  const isStopped = one.metadata.deletionGracePeriodSeconds === 0;
+  return new Set(claimsOf(one).flatMap(({ name, isEphemeral }) => (isEphemeral && isStopped ? [] : name)));
+});
 
 /** Removes a deleted claim's finalizer once no scheduled Pod uses it. Source: pkg/controller/volume/pvcprotection. */
 export const claimProtectionController = defineController({

@@ -7,6 +7,8 @@ import { CostExceeded, EvaluationError } from '../../../apiserver/cel/errors.ts'
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { isControlledBy } from '../../controllers/claim.ts';
 import { resourceClaimsOf } from '../../controllers/resource/pod-claims.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { memoize } from '../../lookups.ts';
 import { fitsSelector } from '../node-match.ts';
 import { Inventory } from './inventory.ts';
 import { type Alternative, type Choice, chooseDevices } from './search.ts';
@@ -15,6 +17,7 @@ import { deviceFilter } from './selection.ts';
 export const CLAIM_ELSEWHERE = 'resourceclaim not available on the node';
 /** Source: resource/v1 ResourceClaimReservedForMaxSize. */
 const MAX_CONSUMERS = 256;
+const TIMEOUT = new Error('timed out trying to allocate devices');
 
 /** The ResourceClaims of a Pod. */
 export interface ClaimedDevices {
@@ -33,19 +36,25 @@ export function claimedDevices(pod: Pod, tools: Tools): ClaimedDevices | string 
   if (pod.spec.resourceClaims === undefined) return NONE;
   const claims = usableClaims(pod, tools);
   if (typeof claims === 'string') return claims;
-  const requests = requestsOf(claims, tools);
+  const deadlineMs = tools.clock.nowMs() + WORKLOAD_LIMITS.deviceSearchMs;
+  const checkTime = (): void => {
+    if (tools.clock.nowMs() > deadlineMs) throw TIMEOUT;
+  };
+  const requests = requestsOf(claims, tools, checkTime);
   if (typeof requests === 'string') return requests;
   const inventory = new Inventory(tools.list(resourceSlice), tools.list(resourceClaim));
   const on: ClaimedDevices['on'] = (node) => {
     if (!claims.every(({ status }) => fitsSelector(status.allocation?.nodeSelector, node))) return CLAIM_ELSEWHERE;
     try {
-      return chooseDevices(requests, inventory.on(node), inventory) ?? 'cannot allocate all claims';
+      return chooseDevices(requests, inventory.on(node), { inventory, checkTime }) ?? 'cannot allocate all claims';
     } catch (error) {
+      if (error === TIMEOUT) return TIMEOUT.message;
       if (!(error instanceof EvaluationError || error instanceof CostExceeded)) throw error;
       return `CEL runtime error: ${error.message}`;
     }
   };
-  return { claims, on };
+  // The reservation needs the result for the chosen node again, also after the deadline.
+  return { claims, on: memoize(on) };
 }
 
 function usableClaims(pod: Pod, tools: Tools): readonly ResourceClaim[] | string {
@@ -65,7 +74,11 @@ function usableClaims(pod: Pod, tools: Tools): readonly ResourceClaim[] | string
   return [...claims];
 }
 
-function requestsOf(claims: readonly ResourceClaim[], tools: Tools): readonly (readonly Alternative[])[] | string {
+function requestsOf(
+  claims: readonly ResourceClaim[],
+  tools: Tools,
+  checkTime: () => void,
+): readonly (readonly Alternative[])[] | string {
   const requests: Alternative[][] = [];
   for (const claim of claims.filter(({ status }) => status.allocation === undefined))
     for (const { name, exactly, firstAvailable = [] } of claim.spec.devices.requests ?? []) {
@@ -76,7 +89,7 @@ function requestsOf(claims: readonly ResourceClaim[], tools: Tools): readonly (r
       for (const way of ways) {
         const found = tools.get(deviceClass, '', way.deviceClassName);
         if (found === undefined) return `request ${way.name}: device class ${way.deviceClassName} does not exist`;
-        alternatives.push({ ...way, claim, accepts: deviceFilter(way, found.spec.selectors) });
+        alternatives.push({ ...way, claim, accepts: deviceFilter(way, found.spec.selectors ?? [], checkTime) });
       }
       requests.push(alternatives);
     }

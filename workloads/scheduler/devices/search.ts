@@ -23,12 +23,12 @@ const MAX_DEVICES_PER_CLAIM = 32;
 /**
  * Chooses devices among `offers` for all requests, each given as its alternatives in order of preference. Returns
  * undefined if there is no solution, or none within the limit of steps. The inventory is unchanged afterwards.
- * Source: dynamic-resource-allocation/structured.
+ * `checkTime` throws to end the search. Source: dynamic-resource-allocation/structured.
  */
 export function chooseDevices(
   requests: readonly (readonly Alternative[])[],
   offers: readonly Offer[],
-  inventory: Inventory,
+  { inventory, checkTime }: { readonly inventory: Inventory; readonly checkTime: () => void },
 ): readonly Choice[] | undefined {
   const chosen: Choice[] = [];
   let steps = 0;
@@ -37,6 +37,7 @@ export function chooseDevices(
     const alternatives = requests[index];
     if (alternatives === undefined) return [...chosen];
     for (const alternative of alternatives) {
+      checkTime();
       const suitable = offers.filter(alternative.accepts);
       const count = alternative.allocationMode === 'All' ? suitable.length : Number(alternative.count ?? 1);
       const usable = suitable.filter((offer) => alternative.adminAccess || inventory.isFree(offer));
@@ -57,6 +58,7 @@ export function chooseDevices(
     const isExclusive = !alternative.adminAccess;
     for (const [i, offer] of usable.entries()) {
       if (usable.length - i < count || ++steps > WORKLOAD_LIMITS.deviceSearchSteps) break;
+      checkTime();
       if ((isExclusive && !inventory.isFree(offer)) || !meetsConstraints({ alternative, offer }, chosen)) continue;
       chosen.push({ alternative, offer });
       if (isExclusive) inventory.take(offer);

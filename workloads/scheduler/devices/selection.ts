@@ -11,14 +11,14 @@ import { tolerates } from '../node-match.ts';
 import { amountOf } from '../requests.ts';
 import type { Offer } from './inventory.ts';
 
-/** Returns a function that reports whether a device suits a request. It throws the errors of CEL. */
+/** Returns a function that reports whether a device suits a request. It throws the errors of CEL and `checkTime`. */
 export function deviceFilter(
   { selectors = [], tolerations, capacity }: Pick<DeviceSubRequest, 'selectors' | 'tolerations' | 'capacity'>,
-  classSelectors: readonly DeviceSelector[] = [],
+  classSelectors: readonly DeviceSelector[],
+  checkTime: () => void,
 ): (offer: Offer) => boolean {
-  const programs = [...classSelectors, ...selectors].flatMap(({ cel }) =>
-    cel === undefined ? [] : compileDeviceExpression(cel.expression),
-  );
+  const expressions = [...classSelectors, ...selectors].flatMap(({ cel }) => cel?.expression ?? []);
+  const programs: Program[] = [];
   const suits = (offer: Offer): boolean =>
     // Allocating such a device needs a wait for its driver, which this scheduler does not do.
     offer.device.bindingConditions === undefined &&
@@ -26,7 +26,10 @@ export function deviceFilter(
     Object.entries(capacity?.requests ?? {}).every(
       ([name, amount]) => amountOf(amount) <= amountOf(lookUp(offer.device.capacity, offer.driver, name)?.value ?? '0'),
     ) &&
-    programs.every((program) => selects(program, offer));
+    expressions.every((expression, i) => {
+      checkTime();
+      return selects((programs[i] ??= compileDeviceExpression(expression)), offer);
+    });
   const known = new Map<Offer, boolean>();
   return (offer) => {
     const result = known.get(offer) ?? suits(offer);
