@@ -1,4 +1,7 @@
+import { decodeTyped } from '../../scheme/decode-typed.ts';
 import type { Json, KubeObject } from '../../scheme/json.ts';
+import type { Schema } from '../../scheme/schema.ts';
+import type { Shape } from '../../scheme/shapes.ts';
 import { goForm } from '../meta/go-form.ts';
 import { ANNOTATIONS, withoutConversion } from './conversion-annotations.ts';
 import type { HorizontalPodAutoscaler as V1 } from './horizontal-pod-autoscaler-v1.ts';
@@ -6,7 +9,10 @@ import {
   type HorizontalPodAutoscalerBehavior,
   type HorizontalPodAutoscalerCondition,
   horizontalPodAutoscalerBehavior,
+  horizontalPodAutoscalerCondition,
   type MetricSpec,
+  metricSpec,
+  metricStatus,
   type HorizontalPodAutoscaler as V2,
 } from './horizontal-pod-autoscaler-v2.ts';
 import { cpuMetric, DEFAULT_CPU_PERCENT } from './horizontal-pod-autoscalers.ts';
@@ -75,11 +81,15 @@ export function toV2(v1: V1): V2 {
   const annotations = v1.metadata.annotations ?? {};
   const { targetCPUUtilizationPercentage: percent, ...spec } = v1.spec;
   const { currentCPUUtilizationPercentage: current, ...status } = v1.status;
-  const metrics = (parsed<V1Metric[]>(annotations[ANNOTATIONS.metrics]) ?? []).map(fromV1Metric);
+  const metrics = readList(annotations[ANNOTATIONS.metrics], metricSpec, fromV1Metric) ?? [];
   if (percent !== undefined) metrics.push(cpuMetric(percent));
-  const behavior = parsed<Json>(annotations[ANNOTATIONS.behavior]);
-  const statuses = parsed<V1Metric[]>(annotations[ANNOTATIONS.statuses])?.map(fromV1Status);
-  const conditions = parsed<HorizontalPodAutoscalerCondition[]>(annotations[ANNOTATIONS.conditions]);
+  const behavior = read<HorizontalPodAutoscalerBehavior>(
+    annotations[ANNOTATIONS.behavior],
+    horizontalPodAutoscalerBehavior,
+    jsonNames,
+  );
+  const statuses = readList(annotations[ANNOTATIONS.statuses], metricStatus, fromV1Status);
+  const conditions = readList(annotations[ANNOTATIONS.conditions], horizontalPodAutoscalerCondition, (one) => one);
   const ownStatus =
     current === undefined
       ? null
@@ -90,7 +100,7 @@ export function toV2(v1: V1): V2 {
     spec: {
       ...spec,
       metrics: metrics.length === 0 ? [cpuMetric(DEFAULT_CPU_PERCENT)] : metrics,
-      ...(behavior === undefined ? {} : { behavior: jsonNames(behavior) as HorizontalPodAutoscalerBehavior }),
+      ...(behavior === undefined ? {} : { behavior }),
     },
     status: {
       ...status,
@@ -100,12 +110,21 @@ export function toV2(v1: V1): V2 {
   };
 }
 
-/** Returns undefined for an annotation that cannot be parsed, which the conversion then ignores. */
-function parsed<T>(text: string | undefined): T | undefined {
+const readList = <T>(
+  text: string | undefined,
+  items: Shape<T>,
+  convert: (item: V1Metric) => unknown,
+): T[] | undefined => read(text, { type: 'array', items }, (list) => (list as unknown as V1Metric[]).map(convert));
+
+/**
+ * Converts an annotation to a value of `schema`. Returns undefined if it does not fit, and the conversion then ignores
+ * it: stored, it would make every list of autoscalers unreadable for Go clients.
+ */
+function read<T>(text: string | undefined, schema: Schema, convert: (value: Json) => unknown): T | undefined {
   if (text === undefined) return undefined;
   try {
-    const value = JSON.parse(text) as T | null;
-    return typeof value === 'object' && value !== null ? value : undefined;
+    // The second pass through JSON drops the fields that the conversion left undefined.
+    return decodeTyped(JSON.parse(JSON.stringify(convert(JSON.parse(text)))), schema, []) as T;
   } catch {
     return undefined;
   }
