@@ -16,6 +16,8 @@ export const WORKLOAD_LIMITS = {
   claimBurst: 500,
   /** Endpoints with more pairs of an address and a port are mirrored subset by subset, without regrouping. */
   repackedPairs: 100_000,
+  /** A policy's rule with more combinations of group, version and resource is not type-checked, like a wildcard. */
+  checkedResources: 2_000,
   /** Number of concurrent Pod bindings. */
   bindingsAtOnce: 256,
   /** Maximum number of feasible nodes that are scored for one Pod. */

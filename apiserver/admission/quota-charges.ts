@@ -184,8 +184,10 @@ function checkQuota(quota: ResourceQuota, charge: Charge, nowMs: number): Verdic
     .filter((resource) => (total.get(resource)?.nanos ?? 0n) > (hard.get(resource)?.nanos ?? 0n))
     .sort();
   if (exceeded.length === 0 || charge.isForced) return { amounts };
-  const text = (of: Amounts): string =>
-    exceeded.map((resource) => `${resource}=${textsOf(of)[resource] ?? '0'}`).join(',');
+  const text = (of: Amounts): string => {
+    const texts = textsOf(of);
+    return exceeded.map((resource) => `${resource}=${texts[resource] ?? '0'}`).join(',');
+  };
   return {
     refusal: `exceeded quota: ${name}, requested: ${text(amounts)}, used: ${text(used)}, limited: ${text(hard)}`,
     amounts: none,

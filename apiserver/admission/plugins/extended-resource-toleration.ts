@@ -15,15 +15,15 @@ export const extendedResourceToleration: AdmissionPlugin = {
     const wanted = [...(spec.containers ?? []), ...(spec.initContainers ?? [])].flatMap(({ resources }) =>
       Object.keys(resources?.requests ?? {}).filter(isExtendedResource),
     );
+    const replaceable = [...(spec.tolerations ?? []).entries()].filter(
+      ([, old]) => old.effect === 'NoSchedule' && old.operator === 'Exists' && !old.value,
+    );
+    const places = new Map(replaceable.reverse().map(([i, { key }]) => [key, i]));
     for (const key of [...new Set(wanted)].sort()) {
       const toleration = { key, operator: 'Exists', effect: 'NoSchedule' };
       const tolerations = (spec.tolerations ??= []);
       // An existing toleration of the same taint is replaced.
-      const at = tolerations.findIndex(
-        (old) => old.key === key && old.effect === toleration.effect && old.operator === 'Exists' && !old.value,
-      );
-      if (at < 0) tolerations.push(toleration);
-      else tolerations[at] = toleration;
+      tolerations[places.get(key) ?? tolerations.length] = toleration;
     }
   },
 };

@@ -5,6 +5,7 @@ import { amountsOfPod } from '../../api/core/pod-amounts.ts';
 import type { Container } from '../../api/core/pod-spec/containers.ts';
 import { type Amounts, parseAmounts } from '../../api/core/pod-spec/resources.ts';
 import { ownOf } from '../../scheme/json.ts';
+import { SCHEME_LIMITS } from '../../scheme/limits.ts';
 import { formatQuantity, type Quantity } from '../../scheme/quantity.ts';
 import { changeOf, createdPod, joined } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
@@ -61,6 +62,7 @@ function setDefaults({ metadata, spec }: Pod, items: readonly LimitRangeItem[]):
     requests: Object.assign({}, ...own.map(({ defaultRequest }) => defaultRequest)) as Record<string, string>,
     limits: Object.assign({}, ...own.map((item) => item.default)) as Record<string, string>,
   };
+  let notedBytes = 0;
   const notes = (
     [
       ['container', spec.containers],
@@ -69,7 +71,10 @@ function setDefaults({ metadata, spec }: Pod, items: readonly LimitRangeItem[]):
   ).flatMap(([kind, containers]) =>
     (containers ?? []).flatMap((container) =>
       (['requests', 'limits'] as const).flatMap((part) => {
+        // Validation rejects a Pod with so long an annotation, so its other containers need no defaults.
+        if (notedBytes > SCHEME_LIMITS.maxAnnotationsBytes) return [];
         const names = fill(container, part, defaults[part]);
+        notedBytes += names.join().length;
         const what = part === 'requests' ? 'request' : 'limit';
         return names.length === 0 ? [] : [`${names.join(', ')} ${what} for ${kind} ${container.name}`];
       }),
@@ -90,9 +95,15 @@ function podProblems({ spec }: Pod, item: LimitRangeItem): readonly string[] {
   if (item.type === 'Pod')
     return problems(item, { requests: amountsOfPod(spec, 'requests'), limits: amountsOfPod(spec, 'limits') });
   if (item.type !== 'Container') return [];
-  return [...(spec.containers ?? []), ...(spec.initContainers ?? [])].flatMap(({ resources }) =>
-    problems(item, { requests: parseAmounts(resources.requests), limits: parseAmounts(resources.limits) }),
-  );
+  const found: (readonly string[])[] = [];
+  let count = 0;
+  for (const { resources } of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) {
+    const own = problems(item, { requests: parseAmounts(resources.requests), limits: parseAmounts(resources.limits) });
+    found.push(own);
+    count += own.length;
+    if (count > SCHEME_LIMITS.maxReportedFaults) break;
+  }
+  return found.flat();
 }
 
 /** Claims have requests only. */

@@ -94,15 +94,26 @@ export function validateAllocatedResources(status: PodStatus, spec: PodSpec): Er
 
 function validateResourceName(name: string, container: Container | undefined, field: string): Errors {
   if (container === undefined) return [];
-  const { requests = {}, claims = [] } = container.resources;
+  const { requests = {} } = container.resources;
   if (!name.startsWith('claim:'))
     return Object.hasOwn(requests, name)
       ? []
       : [fieldInvalid(field, name, "must match one of the container's resource requests")];
   const why =
     "must match one of the container's resource claims in a format 'claim:<claimName>/<request>' or 'claim:<claimName>' if request is empty";
-  const isClaimed = claims.some((claim) => name === `claim:${claim.name}${claim.request ? `/${claim.request}` : ''}`);
-  return isClaimed ? [] : [fieldInvalid(field, name, why)];
+  return claimNamesOf(container).has(name) ? [] : [fieldInvalid(field, name, why)];
+}
+
+const claimNames = new WeakMap<Container, ReadonlySet<string>>();
+
+/** Returns the names that a status may give to a container's claims. They are listed once for all its entries. */
+function claimNamesOf(container: Container): ReadonlySet<string> {
+  const { claims = [] } = container.resources;
+  const names =
+    claimNames.get(container) ??
+    new Set(claims.map(({ name, request }) => `claim:${name}${request ? `/${request}` : ''}`));
+  claimNames.set(container, names);
+  return names;
 }
 
 const HEALTH = ['Healthy', 'Unhealthy', 'Unknown'];

@@ -124,8 +124,9 @@ function restartAllErrors(object: KubeObject, spec: string): readonly FieldError
   const sidecars = findFields(object, `${spec}.initContainers.restartPolicyRules`).filter(
     ({ parent }) => parent['restartPolicy'] === 'Always',
   );
+  const reported = new Set(sidecars.map(({ field }) => field));
   const actions = findFields(object, `${spec}.containers|initContainers.restartPolicyRules.action`).filter(
-    ({ value, field }) => value === 'RestartAllContainers' && !sidecars.some((one) => field.startsWith(one.field)),
+    ({ value, field }) => value === 'RestartAllContainers' && !reported.has(field.slice(0, field.lastIndexOf('['))),
   );
   return [
     ...sidecars.map(({ field }) => fieldForbidden(field, message)),

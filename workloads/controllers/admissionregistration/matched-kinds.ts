@@ -1,5 +1,6 @@
 import type { NamedRuleWithOperations } from '../../../apiserver/api/admissionregistration/match-resources.ts';
 import type { Discovery, ServedKind } from '../../../apiserver/client/api-client.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
 
 /** When a rule has named this many kinds, no further ones are looked for. Source: typechecking.go, maxTypesToCheck. */
 const MAX_KINDS = 10;
@@ -24,6 +25,7 @@ function kindsOf(
 ): readonly ServedKind[] {
   if ([...apiGroups, ...apiVersions].some((name) => name.includes('*'))) return [];
   const names = resources.filter((name) => !/[*/]/.test(name)).sort();
+  if (apiGroups.length * apiVersions.length * Math.max(1, names.length) > WORKLOAD_LIMITS.checkedResources) return [];
   return [...apiGroups]
     .sort()
     .flatMap((group) =>

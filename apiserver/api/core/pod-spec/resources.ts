@@ -37,13 +37,20 @@ function combine(all: readonly Amounts[], join: (a: Quantity, b: Quantity) => Qu
  */
 export function amountsOfContainers(spec: PodSpec, which: 'requests' | 'limits'): Amounts {
   const of = ({ resources }: Container): Amounts => parseAmounts(resources[which]);
-  const sidecars: Amounts[] = [];
+  const sidecars = new Map<string, Quantity>();
   const moments: Amounts[] = [];
   for (const container of spec.initContainers ?? []) {
-    moments.push(sumAmounts([of(container), ...sidecars]));
-    if (container.restartPolicy === 'Always') sidecars.push(of(container));
+    // The other resources of the sidecars are no higher here than beside the main containers.
+    const moment = new Map(of(container));
+    for (const [name, own] of moment) {
+      const before = sidecars.get(name);
+      if (before !== undefined) moment.set(name, addQuantities(own, before));
+      if (container.restartPolicy === 'Always')
+        sidecars.set(name, before === undefined ? own : addQuantities(before, own));
+    }
+    moments.push(moment);
   }
-  return greatest([sumAmounts([...(spec.containers ?? []).map(of), ...sidecars]), ...moments]);
+  return greatest([sumAmounts([...(spec.containers ?? []).map(of), sidecars]), ...moments]);
 }
 
 /** Huge pages of one size. */
