@@ -1,7 +1,20 @@
 import { apiVersionOf } from '../../../apiserver/scheme/decode.ts';
 import { type Json, type JsonObject, textAt } from '../../../apiserver/scheme/json.ts';
 import { Prng } from '../../../base/prng.ts';
-import { type Edit, edited, type Field, fieldName, fieldsOf, type Step, stepsIn, valueAt, withEdits } from './paths.ts';
+import {
+  type Edit,
+  edited,
+  type Field,
+  fieldName,
+  fieldsOf,
+  type Link,
+  linksOf,
+  type Path,
+  type Step,
+  stepsIn,
+  valueAt,
+  withEdits,
+} from './paths.ts';
 import { SELF_REPORTING } from './result.ts';
 import { BODIES } from './specimens.ts';
 import { type Subject, subjects } from './subjects.ts';
@@ -56,10 +69,7 @@ const DELETE_OPTIONS: readonly JsonObject[] = [
 /** Returns scenes with about `count` cases in all, the same for the same seed. Kinds with more fields get more. */
 export function generate(seed: number, count: number, isWanted: (kind: string) => boolean): readonly Scene[] {
   const all = subjects();
-  const samples = new Samples();
-  for (const { definition, objects, statuses } of all)
-    for (const object of [...objects, ...statuses.map((status) => ({ status }))])
-      samples.learn(object, { schema: definition.schema, id: '' });
+  const samples = samplesOf(all);
   const wanted = all.filter(({ definition }) => isWanted(definition.kind));
   const weightOf = ({ fields }: Subject): number => fields.length ** 0.6;
   const total = wanted.reduce((sum, subject) => sum + weightOf(subject), 0);
@@ -74,7 +84,16 @@ export function generate(seed: number, count: number, isWanted: (kind: string) =
     });
 }
 
-interface Sources {
+/** Returns the values that the valid objects of the subjects have. */
+export function samplesOf(all: readonly Subject[]): Samples {
+  const samples = new Samples();
+  for (const { definition, objects, statuses } of all)
+    for (const object of [...objects, ...statuses.map((status) => ({ status }))])
+      samples.learn(object, { schema: definition.schema, id: '' });
+  return samples;
+}
+
+export interface Sources {
   readonly subject: Subject;
   readonly samples: Samples;
   readonly random: Prng;
@@ -121,7 +140,8 @@ function subresourceCase(sources: Sources, object: JsonObject): Case | undefined
 /** Kinds whose names follow from their content. */
 const OWN_NAMES = ['APIService', 'IPAddress'];
 
-function named({ definition }: Subject, object: JsonObject, name: string): JsonObject {
+/** Returns the object under another name, without namespace and finalizers. */
+export function named({ definition }: Subject, object: JsonObject, name: string): JsonObject {
   const edits: Edit[] = [{ path: ['metadata', 'namespace'] }, { path: ['metadata', 'finalizers'] }];
   if (definition.kind === 'CustomResourceDefinition') {
     const group = `${name}.example.com`;
@@ -168,33 +188,51 @@ function pickField(fields: readonly Field[], random: Prng, { statusWeight }: { r
 }
 
 /** Returns how many links of the field exist in the value. */
-function depthIn(value: Json | undefined, [link, ...rest]: Field): number {
+export function depthIn(value: Json | undefined, [link, ...rest]: Field): number {
   if (link === undefined) return 0;
   return Math.max(0, ...stepsIn(value, link).map((step) => 1 + depthIn(valueAt(value, [step]), rest)));
 }
 
-/** Parents that the object lacks get plausible values; the edit then sets the outermost of them. */
-function variationOf({ samples, random }: Sources, object: JsonObject, field: Field): Pick<Case, 'title' | 'edit'> {
+/** The place of a field in an object. */
+export interface Reached {
+  /** The object with plausible values for the field and its parents, where it lacked them. */
+  readonly filled: JsonObject;
+  readonly path: Path;
+  /** The path of the outermost value that was added, or else of the field. */
+  readonly outermost: Path;
+}
+
+/** Finds a field in an object, and adds it if it is missing: of `draws` samples, the one that comes closest. */
+export function reach({ samples, random }: Sources, object: JsonObject, field: Field, draws = 1): Reached {
   const path: Step[] = [];
-  let filled: Json | undefined = object;
+  let filled = object;
   let firstMissing: number | undefined;
-  let variation = '';
   for (const [i, link] of field.entries()) {
     const parent = valueAt(filled, path);
     const depth = (step: Step): number => depthIn(valueAt(parent, [step]), field.slice(i + 1));
     const [existing] = stepsIn(parent, link).toSorted((a, b) => depth(b) - depth(a));
     path.push(existing ?? (link.name === '[]' ? 0 : link.name === '{}' ? keyOf(link) : link.name));
     if (existing === undefined) firstMissing ??= path.length;
-    let value: Json | undefined = valueAt(filled, path) ?? samples.plausible(link, random);
-    if (i === field.length - 1) ({ variation, value } = vary({ link, current: value, samples, random }));
-    filled = edited(filled, value === undefined ? { path } : { path, value });
-    if (value === undefined && firstMissing === undefined)
-      return { title: `${fieldName(field)} ${variation}`, edit: { path } };
+    if ((valueAt(filled, path) ?? null) !== null) continue;
+    const rest = [...field.slice(i + 1), ...linksOf(field.at(-1) as Link).slice(0, 1)];
+    const drawn = Array.from({ length: draws }, () => samples.plausible(link, random));
+    filled = withEdits(filled, [
+      { path, value: drawn.reduce((a, b) => (depthIn(b, rest) > depthIn(a, rest) ? b : a)) },
+    ]);
   }
-  const outermost = path.slice(0, firstMissing);
-  const value = valueAt(filled, outermost);
+  return { filled, path, outermost: path.slice(0, firstMissing) };
+}
+
+/** If the object lacks parents of the field, the edit sets the outermost of them. */
+function variationOf(sources: Sources, object: JsonObject, field: Field): Pick<Case, 'title' | 'edit'> {
+  const { filled, path, outermost } = reach(sources, object, field);
+  const { variation, value } = vary({ ...sources, link: field.at(-1) as Link, current: valueAt(filled, path) ?? null });
+  const isRemoved = value === undefined && valueAt(object, path) !== undefined;
+  const outer = isRemoved
+    ? undefined
+    : valueAt(edited(filled, value === undefined ? { path } : { path, value }), outermost);
   return {
     title: `${fieldName(field)} ${variation}`,
-    edit: { path: outermost, ...(value === undefined ? {} : { value }) },
+    edit: { path: outermost, ...(outer === undefined ? {} : { value: outer }) },
   };
 }

@@ -54,7 +54,7 @@ export const keyOf = ({ schema }: Link): string => (schema.proto?.type === 'quan
 
 type ValueType = 'quantity' | 'int-or-string' | 'time' | 'bytes' | 'text' | 'number' | 'boolean' | 'list' | 'object';
 
-function typeOf({ schema }: Link): ValueType {
+export function typeOf({ schema }: Link): ValueType {
   const { type, format, name } = shapeOf(schema);
   if (name?.endsWith('.Quantity')) return 'quantity';
   if (format === 'int-or-string') return format;

@@ -1,0 +1,127 @@
+import { randomUUID } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { Agent, request } from 'node:https';
+import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { writeJson } from '../../../../apiserver/scheme/exact-json.ts';
+import { freePorts } from '../../../../io/node/free-ports.ts';
+import { joinArgs } from '../../../conformance/masters-kit.ts';
+import { KEELSON } from '../../../kit/cluster.ts';
+import { type Running, start } from '../../../kit/process.ts';
+
+/** A master that exceeds a cap ends the run. The deadlines leave room for a busy machine. */
+export const CAPS = { heapMegabytes: 2048, residentMegabytes: 3072, silenceMs: 30_000, waitMs: 120_000 } as const;
+
+interface Reply {
+  readonly code: number;
+  readonly text: string;
+}
+
+/** Three processes of `keelson server` on loopback, with simulated nodes, which are probed all the time. */
+export class Masters {
+  readonly kubeconfig: string;
+  /** The most memory that a master had, and its longest time for a probe. */
+  readonly peaks = { megabytes: 0, silenceMs: 0 };
+  readonly #folder: string;
+  readonly #token = randomUUID();
+  readonly #servers: { readonly process: Running; readonly port: number; loggedLength: number }[] = [];
+  readonly #serverErrors: string[] = [];
+  readonly #ended = new AbortController();
+  #agent: Agent | undefined;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+    this.kubeconfig = join(folder, 'm0', 'kubeconfig');
+  }
+
+  async start(): Promise<void> {
+    const tokens = join(this.#folder, 'tokens');
+    writeFileSync(tokens, `${this.#token},generator,1,system:masters\n`);
+    for (const name of ['m0', 'm1', 'm2']) {
+      const [port = 0, client, peer] = await freePorts(3);
+      const [first] = this.#servers;
+      const args = [
+        ...(first === undefined ? ['server', '--init'] : joinArgs(first.process.output())),
+        ...[`--name=${name}`, `--data-dir=${join(this.#folder, name)}`, `--token-auth-file=${tokens}`],
+        ...['--advertise-address=127.0.0.1', `--secure-port=${port}`],
+        ...[`--listen-client-urls=https://127.0.0.1:${client}`, `--listen-peer-urls=https://127.0.0.1:${peer}`],
+        ...['--simulated-nodes=4', '--etcd-compaction-interval=30s', '--event-ttl=1m'],
+      ];
+      const env = { NODE_OPTIONS: `--max-old-space-size=${CAPS.heapMegabytes}` };
+      // The kernel kills the master if the run itself is killed.
+      const running = start('setpriv', ['--pdeathsig=KILL', process.execPath, KEELSON, ...args], { env });
+      this.#servers.push({ process: running, port, loggedLength: 0 });
+      await running.waitFor(first === undefined ? /server --join .*\n/ : /is ready/, CAPS.waitMs);
+    }
+    this.#agent = new Agent({ keepAlive: true, ca: readFileSync(join(this.#folder, 'm0', 'pki', 'ca.crt')) });
+    for (const [i, { process, port }] of this.#servers.entries())
+      this.#probe(process, port).catch((error: unknown) =>
+        this.#ended.abort(new Error(`master ${i} stopped serving: ${error}\n${process.errors().slice(-2000)}`)),
+      );
+  }
+
+  async stop(): Promise<void> {
+    this.#ended.abort();
+    this.#agent?.destroy();
+    await Promise.all(this.#servers.map(({ process }) => process.stop('SIGKILL')));
+  }
+
+  /** Sends a request to the first master; a PATCH is a merge patch. Throws once any master has exceeded a cap. */
+  async send(method: string, path: string, body?: object): Promise<Reply> {
+    this.#ended.signal.throwIfAborted();
+    const reply = await this.#request({ port: this.#servers[0]?.port ?? 0, method, path, body }, CAPS.waitMs);
+    if (reply.code >= 500) this.#serverErrors.push(`${method} ${path}: ${reply.text}`);
+    return reply;
+  }
+
+  /** Returns the warnings that the masters have logged, and their responses of 500 and above, since the last call. */
+  takeErrors(): readonly string[] {
+    const logged = this.#servers.flatMap((server) => {
+      const news = server.process.errors().slice(server.loggedLength);
+      server.loggedLength += news.length;
+      return news.split('\n').filter((line) => line !== '' && !line.startsWith('{"level":"info"'));
+    });
+    return [...logged, ...this.#serverErrors.splice(0)];
+  }
+
+  async #probe({ pid }: Running, port: number): Promise<void> {
+    for (let servedMs = performance.now(); !this.#ended.signal.aborted; await delay(200)) {
+      const { code } = await this.#request(
+        { port, method: 'GET', path: '/api/v1/namespaces/kube-system' },
+        CAPS.silenceMs,
+      );
+      const silenceMs = Math.round(performance.now() - servedMs);
+      if (code === 200) servedMs = performance.now();
+      const megabytes = Math.round(residentKilobytes(String(pid)) / 1024);
+      this.peaks.silenceMs = Math.max(this.peaks.silenceMs, silenceMs);
+      this.peaks.megabytes = Math.max(this.peaks.megabytes, megabytes);
+      if (silenceMs > CAPS.silenceMs || megabytes > CAPS.residentMegabytes)
+        throw new Error(`status ${code} after ${silenceMs} ms, with ${megabytes} MB`);
+    }
+  }
+
+  #request(
+    { body, ...target }: { port: number; method: string; path: string; body?: object | undefined },
+    timeoutMs: number,
+  ): Promise<Reply> {
+    const type = target.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+    const headers = { authorization: `Bearer ${this.#token}`, 'content-type': type };
+    // A long list can cause a warning header for each item.
+    const options = { ...target, host: '127.0.0.1', headers, agent: this.#agent, maxHeaderSize: 1 << 24 };
+    return new Promise((resolve, reject) => {
+      request({ ...options, signal: AbortSignal.timeout(timeoutMs) }, (response) => {
+        readText(response).then((text) => resolve({ code: response.statusCode ?? 0, text }), reject);
+      })
+        .on('error', reject)
+        .end(body && writeJson(body));
+    });
+  }
+}
+
+/** Returns the resident memory of a process and its descendants. */
+function residentKilobytes(pid: string): number {
+  const own = Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
+  return children.reduce((sum, child) => sum + residentKilobytes(child), own);
+}
