@@ -32,9 +32,9 @@ export const WORKLOAD_LIMITS = {
   ordinaryRuleBytes: 16 * 1024,
   /** A demanding Pod is unschedulable if the bytes of its rules times the nodes and Pods to compare exceed this. */
   comparedRuleBytes: 2e9,
-  /** After a longer attempt for a demanding Pod, those of its namespace wait `attemptPauseFactor` times as long. */
-  longAttemptMs: 20,
-  attemptPauseFactor: 4,
+  /** The share of the scheduler's time for the demanding Pods of one namespace, and how far they may run ahead of it. */
+  demandingShare: 0.25,
+  demandingLeadMs: 500,
   /** Delay before unscheduled Pods are retried after capacity is freed. */
   waitingPodsMs: 100,
   /** A node without a heartbeat for this long is unreachable. Source: --node-monitor-grace-period. */

@@ -10,20 +10,18 @@ import type { ClusterView } from './cluster-view.ts';
  * times the size of the cluster.
  */
 export class Effort {
-  /** When the demanding Pods of a namespace may be tried again. */
-  readonly #resumeMs = new Map<string | undefined, number>();
+  /** By namespace, the time until which its demanding Pods have used up their share. */
+  readonly #usedUntilMs = new Map<string | undefined, number>();
 
   /** Runs an attempt and measures its synchronous part, or requests a later call while the Pod's namespace pauses. */
   async spend({ clock, again }: Pick<Tools, 'again' | 'clock'>, pod: Pod, attempt: () => Promise<void>): Promise<void> {
     if (!isDemanding(pod)) return attempt();
     const startMs = clock.nowMs();
-    for (const [namespace, atMs] of this.#resumeMs) if (atMs <= startMs) this.#resumeMs.delete(namespace);
-    const resumeMs = this.#resumeMs.get(pod.metadata.namespace);
-    if (resumeMs !== undefined) return again(resumeMs - startMs);
+    for (const [namespace, atMs] of this.#usedUntilMs) if (atMs <= startMs) this.#usedUntilMs.delete(namespace);
+    const untilMs = this.#usedUntilMs.get(pod.metadata.namespace) ?? startMs;
+    if (untilMs - startMs > WORKLOAD_LIMITS.demandingLeadMs) return again(untilMs - startMs);
     const writes = attempt();
-    const spentMs = clock.nowMs() - startMs;
-    if (spentMs > WORKLOAD_LIMITS.longAttemptMs)
-      this.#resumeMs.set(pod.metadata.namespace, clock.nowMs() + spentMs * WORKLOAD_LIMITS.attemptPauseFactor);
+    this.#usedUntilMs.set(pod.metadata.namespace, untilMs + (clock.nowMs() - startMs) / WORKLOAD_LIMITS.demandingShare);
     return writes;
   }
 }

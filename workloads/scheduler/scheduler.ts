@@ -80,8 +80,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
       chosen.delete(keyText(key));
       return;
     }
-    // A claim that was created together with the Pod may not be in the cache yet.
-    if (typeof claimedVolumes(pod, tools) === 'string') await tools.fresh(claimShape);
+
     return effort.spend(tools, pod, () => place(pod, tools));
   }
 
@@ -93,7 +92,12 @@ export function schedulerController(clock: Clock): ControllerRecord {
       if (reason !== '') await postpone(tools, view, { pod, reason });
     };
     if (isTooDemanding(view, pod)) return wait('pod has too many scheduling rules for a cluster of this size');
-    const volumes = claimedVolumes(pod, tools);
+    let volumes = claimedVolumes(pod, tools);
+    if (typeof volumes === 'string') {
+      // A claim that was created together with the Pod may not be in the cache yet.
+      await tools.fresh(claimShape);
+      volumes = claimedVolumes(pod, tools);
+    }
     if (typeof volumes === 'string') return wait(volumes);
     const devices = claimedDevices(pod, tools);
     if (typeof devices === 'string') return wait(devices);

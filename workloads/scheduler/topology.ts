@@ -5,6 +5,7 @@ import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import { ownOf } from '../../apiserver/scheme/json.ts';
 import { isAmong } from '../../apiserver/scheme/lists.ts';
 import type { LabelSelector } from '../../apiserver/scheme/meta-v1.ts';
+import { memoize } from '../lookups.ts';
 import type { ClusterView, NodeInfo, PlacedPod } from './cluster-view.ts';
 import { untolerated, wantsNode } from './node-match.ts';
 
@@ -35,22 +36,26 @@ export function concerns(
  * `mismatchLabelKeys`.
  */
 function withKeys(
-  {
-    labelSelector,
-    matchLabelKeys = [],
-    mismatchLabelKeys = [],
-  }: Pick<PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>,
-  { metadata }: Pod,
+  term: Pick<PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>,
+  owner: Pod,
 ): LabelSelector | undefined {
+  const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   if (matchLabelKeys.length + mismatchLabelKeys.length === 0 || labelSelector === undefined) return labelSelector;
+  const known = selectorsOf(owner).get(term);
+  if (known !== undefined) return known;
   const own = (keys: readonly string[], operator: string) =>
     keys.flatMap((key) => {
-      const value = ownOf(metadata.labels ?? {}, key);
+      const value = ownOf(owner.metadata.labels ?? {}, key);
       return value === undefined ? [] : [{ key, operator, values: [value] }];
     });
   const more = [...own(matchLabelKeys, 'In'), ...own(mismatchLabelKeys, 'NotIn')];
-  return { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...more] };
+  const selector = { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...more] };
+  selectorsOf(owner).set(term, selector);
+  return selector;
 }
+
+/** The results of `withKeys` by term, since each is compared with many Pods. */
+const selectorsOf = memoize((_: Pod) => new Map<object, LabelSelector>());
 
 /** Counts the Pods that match a term, by topology domain. Domains without any are left out. */
 export function countByDomain(

@@ -54,9 +54,9 @@ test('after a long attempt, only the demanding Pods of that namespace wait', asy
   for (const one of pods)
     await effort.spend(tools, one, async () => {
       seen.push(one.metadata.uid);
-      nowMs += 100;
+      nowMs += 1000;
     });
-  assert.deepEqual(seen, ['a', 400, 'c', 'd', 'e', 'f', 'b']);
+  assert.deepEqual(seen, ['a', 3000, 'c', 'd', 'e', 'f', 'b']);
 });
 
 test('the search for devices ends at its deadline', () => {

@@ -1,5 +1,6 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
+import { timestamp } from '../../../apiserver/client/calls.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
@@ -28,8 +29,10 @@ export function pacePods(
   if (backlog < podBacklog) return Math.min(missing, Math.ceil(podBurst / weight));
   const periodMs = 1000 * Math.ceil(weight / slowPodsPerSecond);
   const nowMs = tools.clock.wallMs();
-  const isRecent = ({ metadata }: Pod): boolean =>
-    Math.abs(nowMs - Date.parse(metadata.creationTimestamp ?? '')) < periodMs;
+  // Timestamps compare as strings. One far ahead comes from a wrong clock, and must not stop the workload.
+  const [from, to] = [timestamp(nowMs - periodMs), timestamp(nowMs + periodMs)];
+  const isRecent = ({ metadata: { creationTimestamp: time } }: Pod): boolean =>
+    (time ?? '') > from && (time ?? '') <= to;
   const allowed = Math.max(0, Math.ceil(slowPodsPerSecond / weight) - pods.filter(isRecent).length);
   if (allowed < missing) tools.again(periodMs);
   return Math.min(missing, allowed);

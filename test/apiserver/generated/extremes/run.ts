@@ -56,6 +56,8 @@ export async function runExtremes({ seed, kubectl, isWanted, log }: Options): Pr
     await stage.rollBystander(namespace);
     const unreadable = await stage.findUnreadable(namespace, collections);
     if (unreadable !== '') report.findings.push(`${namespace}: kubectl: ${unreadable.slice(0, 1000)}`);
+    // By now the controllers have also reacted to their own writes.
+    await stage.rollBystander(`${namespace}-again`);
     await stage.clear(
       namespace,
       collections.map((path, i) => `${path}/${namespace}-${i}`),
@@ -68,7 +70,16 @@ export async function runExtremes({ seed, kubectl, isWanted, log }: Options): Pr
     for (const [i, batch] of batchesOf(extremeCases(all).filter(isWanted)).entries()) {
       const startMs = Date.now();
       await play(batch, `batch${i}`);
-      const errors = [...new Set(masters.takeErrors().map((line) => line.replace(/"ts":"[^"]*",/, '').slice(0, 500)))];
+      const errors = [
+        ...new Set(
+          masters.takeErrors().map((line) =>
+            line
+              .trim()
+              .replace(/"ts":"[^"]*",/, '')
+              .slice(0, 500),
+          ),
+        ),
+      ];
       report.findings.push(...errors.filter((line) => BUG.test(line)));
       for (const line of errors) log(`  ${line}`);
       log(`batch${i} took ${Date.now() - startMs} ms; peaks so far: ${JSON.stringify(masters.peaks)}`);

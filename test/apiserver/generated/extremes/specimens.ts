@@ -35,15 +35,19 @@ const pod = {
   ],
 };
 
+const exec = { command: ['true'] };
 /** Has the fields that are valid only together with others. */
 const equipped = {
   image: 'x',
-  restartPolicy: 'Never',
+  restartPolicy: 'Always',
+  livenessProbe: { exec },
+  readinessProbe: { exec },
+  startupProbe: { httpGet: { port: 80 } },
+  lifecycle: { preStop: { exec }, postStart: { sleep: { seconds: 1 } } },
   restartPolicyRules: [{ action: 'Restart', exitCodes: { operator: 'In', values: [1] } }],
   volumeMounts: [{ name: 'data', mountPath: '/data', subPathExpr: 'a' }],
   securityContext: { capabilities: { add: ['A'], drop: ['B'] } },
 };
-const exec = { command: ['true'] };
 const equippedPod = {
   volumes: [
     { name: 'data', emptyDir: {} },
@@ -51,7 +55,7 @@ const equippedPod = {
     { name: 'map', configMap: { name: 'a', items: [{ key: 'a', path: 'a' }] } },
   ],
   initContainers: [{ ...equipped, name: 'init' }],
-  containers: [{ ...equipped, name: 'main', livenessProbe: { exec }, lifecycle: { preStop: { exec } } }],
+  containers: [{ ...equipped, name: 'main' }],
 };
 const job = { template: workload('job', { restartPolicy: 'Never' }).template };
 const indexed = { ...job, completionMode: 'Indexed' };
@@ -98,7 +102,7 @@ export const BUSY_SPECS: Readonly<Record<string, readonly JsonObject[]>> = {
   Pod: [pod, equippedPod],
   ReplicaSet: [workload('set')],
   ReplicationController: [{ template: workload('set').template }],
-  Deployment: [workload('set')],
+  Deployment: [{ ...workload('set'), strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } } }],
   DaemonSet: [workload('set')],
   StatefulSet: [workload('set'), { ...workload('set'), podManagementPolicy: 'Parallel' }],
   Job: [
