@@ -56,9 +56,10 @@ export class Masters {
     }
     this.#agent = new Agent({ keepAlive: true, ca: readFileSync(join(this.#folder, 'm0', 'pki', 'ca.crt')) });
     for (const [i, { process, port }] of this.#servers.entries())
-      this.#probe(process, port).catch((error: unknown) =>
-        this.#ended.abort(new Error(`master ${i} stopped serving: ${error}\n${process.errors().slice(-2000)}`)),
-      );
+      Promise.all([this.#probe(port), this.#watchMemory(process)]).catch((error: unknown) => {
+        this.#ended.abort(new Error(`master ${i} stopped serving: ${error}\n${process.errors().slice(-2000)}`));
+        return this.stop();
+      });
   }
 
   async stop(): Promise<void> {
@@ -70,7 +71,8 @@ export class Masters {
   /** Sends a request to the first master; a PATCH is a merge patch. Throws once any master has exceeded a cap. */
   async send(method: string, path: string, body?: object): Promise<Reply> {
     this.#ended.signal.throwIfAborted();
-    const reply = await this.#request({ port: this.#servers[0]?.port ?? 0, method, path, body }, CAPS.waitMs);
+    const target = { port: this.#servers[0]?.port ?? 0, method, path, body };
+    const reply = await this.#request(target, CAPS.waitMs).finally(() => this.#ended.signal.throwIfAborted());
     if (reply.code >= 500) this.#serverErrors.push(`${method} ${path}: ${reply.text}`);
     return reply;
   }
@@ -85,7 +87,7 @@ export class Masters {
     return [...logged, ...this.#serverErrors.splice(0)];
   }
 
-  async #probe({ pid }: Running, port: number): Promise<void> {
+  async #probe(port: number): Promise<void> {
     for (let servedMs = performance.now(); !this.#ended.signal.aborted; await delay(200)) {
       const { code } = await this.#request(
         { port, method: 'GET', path: '/api/v1/namespaces/kube-system' },
@@ -93,11 +95,16 @@ export class Masters {
       );
       const silenceMs = Math.round(performance.now() - servedMs);
       if (code === 200) servedMs = performance.now();
-      const megabytes = Math.round(residentKilobytes(String(pid)) / 1024);
       this.peaks.silenceMs = Math.max(this.peaks.silenceMs, silenceMs);
+      if (silenceMs > CAPS.silenceMs) throw new Error(`status ${code} after ${silenceMs} ms`);
+    }
+  }
+
+  async #watchMemory({ pid }: Running): Promise<void> {
+    for (; !this.#ended.signal.aborted; await delay(200)) {
+      const megabytes = Math.round(residentKilobytes(String(pid)) / 1024);
       this.peaks.megabytes = Math.max(this.peaks.megabytes, megabytes);
-      if (silenceMs > CAPS.silenceMs || megabytes > CAPS.residentMegabytes)
-        throw new Error(`status ${code} after ${silenceMs} ms, with ${megabytes} MB`);
+      if (megabytes > CAPS.residentMegabytes) throw new Error(`it has ${megabytes} MB`);
     }
   }
 
