@@ -3,7 +3,9 @@ import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { PodAffinityTerm, TopologySpreadConstraint } from '../../apiserver/api/core/pod-spec/scheduling.ts';
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import { ownOf } from '../../apiserver/scheme/json.ts';
+import { isAmong } from '../../apiserver/scheme/lists.ts';
 import type { LabelSelector } from '../../apiserver/scheme/meta-v1.ts';
+import { memoize } from '../lookups.ts';
 import type { ClusterView, NodeInfo, PlacedPod } from './cluster-view.ts';
 import { untolerated, wantsNode } from './node-match.ts';
 
@@ -24,7 +26,7 @@ export function concerns(
   const { namespaces = [], namespaceSelector } = term;
   const home = other.metadata.namespace ?? '';
   const isOwn = namespaces.length === 0 && namespaceSelector === undefined && home === owner.metadata.namespace;
-  const isNamed = namespaces.includes(home);
+  const isNamed = isAmong(namespaces, home);
   const isSelected = namespaceSelector !== undefined && selects(namespaceSelector, labelsOf(home) ?? {});
   return (isOwn || isNamed || isSelected) && selects(withKeys(term, owner), other.metadata.labels);
 }
@@ -34,24 +36,28 @@ export function concerns(
  * `mismatchLabelKeys`.
  */
 function withKeys(
-  {
-    labelSelector,
-    matchLabelKeys = [],
-    mismatchLabelKeys = [],
-  }: Pick<PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>,
-  { metadata }: Pod,
+  term: Pick<PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>,
+  owner: Pod,
 ): LabelSelector | undefined {
+  const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   if (matchLabelKeys.length + mismatchLabelKeys.length === 0 || labelSelector === undefined) return labelSelector;
+  const known = selectorsOf(owner).get(term);
+  if (known !== undefined) return known;
   const own = (keys: readonly string[], operator: string) =>
     keys.flatMap((key) => {
-      const value = ownOf(metadata.labels ?? {}, key);
+      const value = ownOf(owner.metadata.labels ?? {}, key);
       return value === undefined ? [] : [{ key, operator, values: [value] }];
     });
   const more = [...own(matchLabelKeys, 'In'), ...own(mismatchLabelKeys, 'NotIn')];
-  return { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...more] };
+  const selector = { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...more] };
+  selectorsOf(owner).set(term, selector);
+  return selector;
 }
 
-/** Counts the Pods that match a term, by topology domain. */
+/** The results of `withKeys` by term, since each is compared with many Pods. */
+const selectorsOf = memoize((_: Pod) => new Map<object, LabelSelector>());
+
+/** Counts the Pods that match a term, by topology domain. Domains without any are left out. */
 export function countByDomain(
   view: ClusterView,
   key: string,
@@ -63,7 +69,7 @@ export function countByDomain(
     if (domain === undefined) continue;
     let count = counts.get(domain) ?? 0;
     for (const placed of nodeInfo.pods.values()) if (isMeant(placed)) count++;
-    counts.set(domain, count);
+    if (count > 0) counts.set(domain, count);
   }
   return counts;
 }
