@@ -31,11 +31,12 @@ export const roleAggregation = defineController({
 export function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): PolicyRule[] {
   const rules = new Map<string, PolicyRule>();
   const nameOf = ({ metadata }: ClusterRole): string => metadata.name ?? '';
-  const others = all.filter((other) => nameOf(other) !== nameOf(role));
+  const others = new Set(all.filter((other) => nameOf(other) !== nameOf(role)));
   for (const selector of role.aggregationRule?.clusterRoleSelectors ?? []) {
     // A stored selector may be invalid. `NotIn` without values would collect every role, cluster-admin included.
     if (validateLabelSelector(selector, '').length > 0) continue;
-    const selected = others.filter(({ metadata }) => selects(selector, metadata.labels));
+    const selected = [...others].filter(({ metadata }) => selects(selector, metadata.labels));
+    for (const other of selected) others.delete(other);
     for (const { rules: found } of selected.sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1)))
       for (const rule of found ?? []) rules.set(JSON.stringify(rule), rule);
   }

@@ -3,6 +3,7 @@ import type { CachedObject } from '../../cache/types.ts';
 import { forEachBounded, isConflict, isNotFound, unless } from '../../client/calls.ts';
 import type { DeleteOptions } from '../../registry/registry.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
+import { isAmong } from '../../scheme/lists.ts';
 import type { Controller, ControllerServices } from '../controller.ts';
 import { CONTROLLER_LIMITS } from '../limits.ts';
 import { WorkQueue } from '../work-queue.ts';
@@ -191,7 +192,7 @@ class GarbageCollector implements ObjectListener {
   }
 
   #removeOwners(key: string, uid: string, owners: readonly string[]): Promise<void> {
-    return this.#changeOwners(key, uid, (owner) => (owners.includes(String(owner['uid'])) ? undefined : owner));
+    return this.#changeOwners(key, uid, (owner) => (isAmong(owners, String(owner['uid'])) ? undefined : owner));
   }
 
   #changeOwners(key: string, uid: string, change: (owner: JsonObject) => JsonObject | undefined): Promise<void> {
