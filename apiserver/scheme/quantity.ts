@@ -55,7 +55,9 @@ function readQuantity(text: string): Quantity | undefined {
   const isBinary = suffix !== '' && binary > 0;
   const exponent = isBinary ? 0 : exponentOf(suffix);
   // An exponent of a million would exhaust memory.
-  if (Math.abs(exponent) > 100 || whole.length + fraction.length > 100) return undefined;
+  if (Math.abs(exponent) > 300 || whole.length + fraction.length > 300) return undefined;
+  // The canonical form moves digits into the exponent or a suffix into digits, and must be readable too.
+  if (whole.length + exponent > 200) return undefined;
   const digits = BigInt(`${whole}${fraction}` || '0') * (isBinary ? 1n << BigInt(10 * binary) : 1n);
   const shift = exponent + 9 - fraction.length;
   const size = shift >= 0 ? digits * 10n ** BigInt(shift) : roundedUp(digits, 10n ** BigInt(-shift));
