@@ -10,7 +10,7 @@ import { startWholeServer } from '../apiserver/kit/server.ts';
 import { sendJson, startWebhook } from '../apiserver/kit/webhook.ts';
 
 const POLICY =
-  'apiVersion: audit.k8s.io/v1\nkind: Policy\nstage: none\nrules: [{ level: Metadata, verbs: [create] }]\n';
+  'apiVersion: audit.k8s.io/v1\nkind: Policy\nstage: none\nrules: [{ level: Metadata, verbs: [create], users: [admin] }]\n';
 
 describe('the flags of the audit log', { timeout: 60_000 }, () => {
   let folder: string;
