@@ -175,9 +175,9 @@ const FIRST = (1 << 3) | DELIMITED;
 const SECOND_VARINT = (2 << 3) | VARINT;
 const SECOND = (2 << 3) | DELIMITED;
 const THIRD = (3 << 3) | DELIMITED;
-/** Year 9999, the last that RFC 3339 can represent, and year 1. */
+/** The years 9999 and 0, the last and the first that RFC 3339 can represent. */
 const MAX_SECONDS = 253402300799;
-const MIN_SECONDS = -62135596800;
+const MIN_SECONDS = -62167219200;
 
 /** Timestamp: seconds = 1, nanos = 2. The empty message is an unset time. */
 function timestamp(reader: MessageReader, micro: boolean): Json {
