@@ -29,7 +29,7 @@ export const answering = (status: number | string, body = '', ...headers: readon
 
 /** Misbehaviours by their effect on a client, and then by name. */
 export const MISBEHAVIOURS = {
-  /** The client can tell that no valid response will come. */
+  /** The client can detect that no valid response will come. */
   broken: {
     'a reset at once': { stage: 'accept', next: 'reset' },
     'a reset in the handshake': { stage: 'handshake', next: 'reset' },

@@ -10,7 +10,7 @@ import { joinArgs } from '../../../conformance/masters-kit.ts';
 import { KEELSON } from '../../../kit/cluster.ts';
 import { type Running, start } from '../../../kit/process.ts';
 
-/** A master that exceeds a cap ends the run. The deadlines leave room for a busy machine. */
+/** A master that exceeds a cap ends the run. The deadlines allow for a busy machine. */
 export const CAPS = { heapMegabytes: 2048, residentMegabytes: 3072, silenceMs: 30_000, waitMs: 120_000 } as const;
 
 interface Reply {
