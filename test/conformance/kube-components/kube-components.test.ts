@@ -184,14 +184,25 @@ function componentsSuite(contentType: ContentType): void {
   test("the API server's own controllers pause, and take over when manager and scheduler are killed", {
     timeout: 120_000,
   }, async () => {
-    const writerOf = (namespace: string): Promise<string> =>
-      becomes(`-n ${namespace} configmaps --show-managed-fields`, '.items[0].metadata.managedFields[0].manager', /./);
-    await ok('create', 'namespace', 'before');
-    assert.equal(await writerOf('before'), 'kube-controller-manager');
+    // Both write under the same names, so only the queue shows which one has worked.
+    const ownKeys = async (): Promise<number> => {
+      const metrics = await Promise.all(
+        cluster.endpoints.apiservers.map(({ url }) => ok('--server', url, 'get', '--raw', '/metrics')),
+      );
+      const counts = metrics.map((text) => /^workqueue_adds_total\{name="namespace-defaults"\} (\d+)/m.exec(text)?.[1]);
+      return counts.reduce((sum, count) => sum + Number(count ?? 0), 0);
+    };
+    const createNamespace = async (name: string): Promise<void> => {
+      await ok('create', 'namespace', name);
+      await becomes(`-n ${name} configmaps`, '.items[0].metadata.name', /kube-root-ca/);
+    };
+    const keys = await ownKeys();
+    await createNamespace('before');
+    assert.equal(await ownKeys(), keys);
     await Promise.all([standby?.stop('SIGKILL'), scheduler.stop('SIGKILL')]);
     // Not until their leases have expired.
-    await ok('create', 'namespace', 'after');
-    assert.equal(await writerOf('after'), 'kube-apiserver');
+    await createNamespace('after');
+    assert.ok((await ownKeys()) > keys);
     await ok('-n', 'after', 'create', 'deployment', 'late', '--image=late:1', '--replicas=2');
     await ok('-n', 'after', 'rollout', 'status', 'deployment/late', '--timeout=40s');
     await ok('delete', 'statefulset', 'db', '--cascade=foreground', '--timeout=40s');
