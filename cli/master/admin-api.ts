@@ -31,9 +31,19 @@ export function apiOf(paths: MasterPaths): Api {
       throw refused(`cannot reach the API server at ${apiUrl}: ${error.message}`);
     });
     if (status === tolerated) return undefined;
-    if (status >= 300) throw refused(`${method} ${path} failed with status ${status}: ${text.slice(0, 500)}`);
+    if (status >= 300)
+      throw refused(`${method} ${path} failed with status ${status}: ${messageIn(text).slice(0, 500)}`);
     return JSON.parse(text);
   };
+}
+
+/** Returns the message of a Status, or else the whole text. */
+function messageIn(text: string): string {
+  try {
+    return String(JSON.parse(text).message ?? text);
+  } catch {
+    return text;
+  }
 }
 
 type Data = Readonly<Record<string, string>>;

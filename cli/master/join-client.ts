@@ -40,7 +40,7 @@ export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
   const caPem = greeting.cas.find((ca) => ca.hash === token.caHash)?.pem;
   if (caPem === undefined)
     throw refused(
-      `cannot join: the CA of ${url} does not match the token, which was not sent; it is of another cluster, or mistyped`,
+      `cannot join: the CA of ${url} does not match the token, which was not sent; it is of another cluster, mistyped, or older than the cluster's CA`,
     );
   const skewMs = Date.now() - greeting.nowMs;
   if (Math.abs(skewMs) > MASTER_LIMITS.maxSkewMs) {

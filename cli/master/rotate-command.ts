@@ -9,7 +9,7 @@ import { pathsOf } from './directory.ts';
 import { MASTER_LIMITS } from './limits.ts';
 import { deleteNodeTokens } from './node-token.ts';
 import { publishCas } from './published-cas.ts';
-import { newRotation, type RotationState, readdress, readRotation, writeRotation } from './rotation.ts';
+import { newRotation, type Rotation, type RotationState, readdress, readRotation, writeRotation } from './rotation.ts';
 import { onStore } from './store-client.ts';
 import { deleteToken, listTokens } from './token.ts';
 
@@ -52,7 +52,7 @@ async function rotate(root: string, options: RotateOptions): Promise<void> {
   }
   if (stage === undefined || stage === FINISHED) await begin(root, options);
   await advance(root, SIGNING, options);
-  await publishCas(pathsOf(root));
+  await publish(root);
   say('done: the masters sign with the new CAs and service-account key, and still trust the old ones');
   say('When all users and nodes have new credentials, run: keelson certs rotate --ca --finish');
 }
@@ -66,13 +66,27 @@ async function begin(root: string, options: RotateOptions): Promise<void> {
     throw refused(`${WHAT}: ${root} does not have the cluster's current keys; run this on another master`);
   // Otherwise an earlier join token, such as the one in the first master's directory, would obtain the new keys.
   await deleteMasterTokens(root);
-  await onStore(root, WHAT, (kv) => writeRotation(kv, newRotation(own, recipientsOf(state), Date.now()), revision));
+  await startStage(root, newRotation(own, recipientsOf(state), Date.now()), revision);
 }
+
+/** Audited by itself, because the masters follow it even if the command is interrupted. */
+async function startStage(root: string, rotation: Rotation, revision: number): Promise<void> {
+  const action = { verb: 'put', path: 'authorities', details: { step: String(rotation.stage + 1) } } as const;
+  await runAudited(root, action, () => onStore(root, WHAT, (kv) => writeRotation(kv, rotation, revision)));
+}
+
+/** Returns a handler that explains a failure after the masters have switched their keys. */
+const failWith =
+  (state: string) =>
+  (error: Error): never => {
+    throw refused(`the masters use the new CAs, but ${state}: ${error.message}. Fix that, and run this command again`);
+  };
+
+const publish = (root: string): Promise<void> => publishCas(pathsOf(root)).catch(failWith('they are not published'));
 
 async function advance(root: string, to: number, options: RotateOptions): Promise<Progress> {
   const { rotation, revision } = await untilInUse(root, options);
-  if (rotation?.stage === to - 1)
-    await onStore(root, WHAT, (kv) => writeRotation(kv, { ...rotation, stage: to }, revision));
+  if (rotation?.stage === to - 1) await startStage(root, { ...rotation, stage: to }, revision);
   const state = await untilInUse(root, options);
   if (state.rotation?.stage !== to) throw refused(`${WHAT}: another command has changed the rotation; try again`);
   return state;
@@ -86,11 +100,13 @@ async function finish(root: string, options: RotateOptions): Promise<void> {
     await pause(IO_LIMITS.trustCheckMs);
     await deleteMasterTokens(root);
     const details = { joins: 'node', 'token-id': '*' };
-    await runAudited(root, { verb: 'delete', path: 'tokens', details }, () => deleteNodeTokens(pathsOf(root)));
+    await runAudited(root, { verb: 'delete', path: 'tokens', details }, () => deleteNodeTokens(pathsOf(root))).catch(
+      failWith("the nodes' join tokens still work"),
+    );
     await onStore(root, WHAT, (kv) => writeRotation(kv, { ...rotation, isComplete: true }, revision));
     say('deleted the join tokens of masters and nodes');
   }
-  await publishCas(pathsOf(root));
+  await publish(root);
   say('done: the masters trust only the new CAs and service-account key');
   if (rotation?.envelopes === undefined)
     say('warning: an older version began this rotation, so the old keys open the new ones in a snapshot; rotate again');

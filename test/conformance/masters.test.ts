@@ -325,6 +325,7 @@ test('joins, removals, tokens and rotations were audited, without their secrets'
     'post /keelson/v1/masters/recover local 200',
     'post /keelson/v1/tokens local 200',
     'post /keelson/v1/tokens master 200',
+    'put /keelson/v1/authorities local 200',
     'put /keelson/v1/authorities master 200',
     'put /keelson/v1/masters master 200',
   ];
