@@ -24,7 +24,9 @@ export function parsePublicKey(info: Element): KeyObject {
   if (typeOf(algorithm) === EC && value[0] !== UNCOMPRESSED_POINT)
     throw new DerError('x509: failed to unmarshal elliptic curve point');
   if (typeOf(algorithm) === RSA) {
-    const [, exponent] = fieldsOf(parseDer(value), [Tag.INTEGER, Tag.INTEGER]);
+    const [modulus, exponent] = fieldsOf(parseDer(value), [Tag.INTEGER, Tag.INTEGER]);
+    const sizeBits = BigInt(`0x${modulus.content.toString('hex')}`).toString(2).length;
+    if (sizeBits < PKI_LIMITS.minRsaBits) throw new DerError(`crypto/rsa: ${sizeBits}-bit keys are insecure`);
     if (exponent.content.length > PKI_LIMITS.maxRsaExponentBytes)
       throw new DerError('x509: invalid RSA public exponent');
   }

@@ -4,6 +4,8 @@ export const PKI_LIMITS = {
   maxDerBytes: 128 * 1024,
   maxDerElements: 4096,
   maxDerDepth: 32,
+  /** Go's limit. */
+  minRsaBits: 1024,
   /** Go's limit. The cost of verifying a signature grows with the exponent. */
   maxRsaExponentBytes: 4,
 } as const;

@@ -121,3 +121,8 @@ it('the key of a TLS Secret is not decrypted, because the key states the number 
   const warnings = keyPairWarnings(btoa(ca.certificatePem), btoa(pem('ENCRYPTED PRIVATE KEY', key)));
   assert.deepEqual(warnings, ['tls: failed to parse private key']);
 });
+
+it('a request with a short RSA key is rejected', () => {
+  const request = signRequest(generateKeyPairSync('rsa', { modulusLength: 512 }), sequence(USER));
+  assert.deepEqual(parseCertificateRequest(request), { problem: 'crypto/rsa: 512-bit keys are insecure' });
+});
