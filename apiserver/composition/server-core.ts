@@ -28,6 +28,7 @@ import { localCalls } from '../controllers/object-calls.ts';
 import { QueueMetrics } from '../controllers/queue-metrics.ts';
 import type { RecordServices } from '../controllers/runner.ts';
 import { localCaches } from '../controllers/shared-cache.ts';
+import { ApiError } from '../errors.ts';
 import { admissionTimers } from '../filters/admission-metrics.ts';
 import { noGrowth } from '../filters/memory.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
@@ -77,7 +78,7 @@ export interface ServerCore {
  */
 export function buildServerCore(settings: ServerSettings): ServerCore {
   const { clock, random, logger, serviceAccounts } = settings;
-  const onError = (what: string, error: unknown): void => logger.warn({ err: error }, what);
+  const onError = (what: string, error: unknown): void => logger.warn({ err: withoutStackIfRejected(error) }, what);
   const metrics = new MetricsRegistry();
 
   const plugins: AdmissionPlugin[] = [];
@@ -204,6 +205,12 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     useIssuers: remote.useIssuers,
     useAuthorizers,
   };
+}
+
+/** A rejected write is retried, and its stack would be most of the log. */
+function withoutStackIfRejected(error: unknown): unknown {
+  if (error instanceof ApiError && error.code < 500) error.stack = '';
+  return error;
 }
 
 /** Events are the only kinds that expire. */

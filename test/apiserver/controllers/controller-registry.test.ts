@@ -42,10 +42,15 @@ describe('the writes of controllers', { timeout: 120_000 }, () => {
       audit: { rules: auditRules(POLICY), openSink: () => ({ record, close: async () => undefined }) },
     });
     const rule = (operation: string, resource: string) => ({
-      ...{ apiGroups: [''], apiVersions: ['v1'], resourceNames: ['kept'] },
+      ...{ apiGroups: ['*'], apiVersions: ['v1'], resourceNames: ['kept'] },
       ...{ operations: [operation], resources: [resource] },
     });
-    const resourceRules = [rule('DELETE', 'secrets'), rule('CREATE', 'pods/binding'), rule('CREATE', 'configmaps')];
+    const resourceRules = [
+      rule('DELETE', 'secrets'),
+      rule('CREATE', 'pods/binding'),
+      rule('CREATE', 'configmaps'),
+      rule('UPDATE', 'deployments/scale'),
+    ];
     const metadata = { name: 'keep' };
     const validations = [{ expression: 'false', message: 'it is kept' }];
     await create(`${POLICIES}ies`, { metadata, spec: { matchConstraints: { resourceRules }, validations } });
@@ -97,6 +102,14 @@ describe('the writes of controllers', { timeout: 120_000 }, () => {
     await create(path, { metadata, spec: { maxReplicas: 1, scaleTargetRef: { ...type, ...metadata } } });
     assert.equal(await waitFor(`${path}/shared`, ({ status }) => status.conditions?.[0].reason), 'FailedGetScale');
     assert.equal((await server.send('GET', '/apis/acme.io/v1/pools/shared')).body.spec.replicas, 9);
+  });
+
+  it('of an autoscaler pass admission, and its status reports a denial', async () => {
+    await create(`${APPS}/deployments`, workload('kept'));
+    const path = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
+    const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'kept' };
+    await create(path, { metadata: { name: 'kept' }, spec: { minReplicas: 2, maxReplicas: 2, scaleTargetRef } });
+    assert.equal(await waitFor(`${path}/kept`, ({ status }) => status.conditions?.[0].reason), 'FailedUpdateScale');
   });
 
   it('need the role that the controller has in Kubernetes', async () => {

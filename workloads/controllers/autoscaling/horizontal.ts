@@ -17,6 +17,7 @@ import { ApiError } from '../../../apiserver/errors.ts';
 import { formatQuantity } from '../../../apiserver/scheme/quantity.ts';
 import { parseLabelSelector } from '../../../apiserver/selectors/label-selector.ts';
 import { Pacer } from '../../../io/pacer.ts';
+import { messageOf } from '../core/pod-control.ts';
 import { clampInt32 } from '../int32.ts';
 import { ScalingHistory } from './history.ts';
 import { MetricError, milliOf, type Proposal, proposeReplicas } from './replicas.ts';
@@ -165,7 +166,20 @@ async function rescale(
   status.currentReplicas = from;
   status.desiredReplicas = to;
   if (to === from) return;
-  await targets.write(metadata.namespace ?? '', spec.scaleTargetRef, { replicas: to, component: COMPONENT });
+  try {
+    await targets.write(metadata.namespace ?? '', spec.scaleTargetRef, { replicas: to, component: COMPONENT });
+  } catch (error) {
+    const why = messageOf(error);
+    sync.condition(
+      'AbleToScale',
+      false,
+      'FailedUpdateScale',
+      `the HPA controller was unable to update the target scale: ${why}`,
+    );
+    sync.event('Warning', 'FailedRescale', `New size: ${to}; reason: ${reason}; error: ${why}`);
+    status.desiredReplicas = sync.autoscaler.status.desiredReplicas;
+    return;
+  }
   const message = `the HPA controller was able to update the target scale to ${to}`;
   sync.condition('AbleToScale', true, 'SucceededRescale', message);
   sync.event('Normal', 'SuccessfulRescale', `New size: ${to}; reason: ${reason}`);
