@@ -51,6 +51,10 @@ export class ControllerRegistry implements Registry {
     return this.#parts.registry.get(...call);
   }
 
+  isEmpty(...call: Parameters<Registry['isEmpty']>): Promise<boolean> {
+    return this.#parts.registry.isEmpty(...call);
+  }
+
   cache(...call: Parameters<Registry['cache']>): ReturnType<Registry['cache']> {
     return this.#parts.registry.cache(...call);
   }

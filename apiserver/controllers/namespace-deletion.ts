@@ -92,6 +92,9 @@ export function namespaceDeletion(
     const resource = `${definition.plural}.${definition.group}`;
     const objects: (readonly string[])[] = [];
     try {
+      // A failed conversion webhook stops the cache, but must hold only the namespaces that have such objects.
+      if (definition.converter !== undefined && (await registry.isEmpty(definition, namespace)))
+        return { resource, objects, error: undefined };
       const cache = registry.cache(definition);
       await cache.ready();
       // Objects that were just created through another server must be visible.

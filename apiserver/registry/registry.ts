@@ -35,6 +35,8 @@ export interface DeleteOptions extends WriteOptions {
  */
 export interface Registry {
   get(definition: ResourceDefinition, namespace: string, name: string): Promise<KubeObject>;
+  /** Reports whether the store has no object of a resource in a namespace. It needs no cache and no conversion. */
+  isEmpty(definition: ResourceDefinition, namespace: string): Promise<boolean>;
   create(
     definition: ResourceDefinition,
     namespace: string,

@@ -5,6 +5,7 @@ import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import { resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { admitConnection } from './admit.ts';
 import type { CachePool } from './cache-pool.ts';
@@ -46,6 +47,12 @@ export class StoreRegistry implements Registry {
     const stored = await this.reads.stored(definition, namespace, name, undefined);
     if (stored === undefined) throw notFound(groupResource(definition), name);
     return this.reads.decode(definition, stored);
+  }
+
+  async isEmpty(definition: ResourceDefinition, namespace: string): Promise<boolean> {
+    const store = this.#parts.caches.storeOf(definition);
+    const prefix = resourcePrefix(store.prefix, definition, namespace);
+    return (await store.list(prefix, { limit: 1 }, { resource: groupResource(definition) })).items.length === 0;
   }
 
   create(

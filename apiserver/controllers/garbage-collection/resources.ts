@@ -125,6 +125,9 @@ export class FollowedResources {
     await this.#opened;
     await Promise.all(
       [...this.#wanted()].map(async ([path, definition]) => {
+        // A failed conversion webhook stops the cache, but must hold only the namespaces that have such objects.
+        const mayBeAbsent = definition.converter !== undefined && namespace !== '';
+        if (mayBeAbsent && (await this.#services.registry.isEmpty(definition, namespace))) return;
         const cache = this.#followed.get(path)?.cache;
         if (cache === undefined) throw serviceUnavailable(`the objects of ${path} have not been read yet`);
         await cache.waitFresh();

@@ -142,6 +142,10 @@ export class FakeRegistry implements Registry {
     });
   }
 
+  async isEmpty(definition: ResourceDefinition, namespace: string): Promise<boolean> {
+    return this.cache(definition).list(namespace).length === 0;
+  }
+
   managedKind(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind {
     return managedKind(definition, subresource, () => undefined);
   }
