@@ -21,7 +21,7 @@ export interface ControllerRecord {
   readonly gatherMs?: number;
   /** Called at each start, also when a server becomes the leader again, so that a record can reset its state. */
   readonly begin?: () => void;
-  /** Maximum number of keys that are reconciled concurrently. */
+  /** Maximum number of a namespace's keys that are reconciled concurrently. With 1, no two calls overlap at all. */
   readonly concurrency?: number;
   /**
    * Called for a key after a change, after a failure, and when `again` scheduled it; never concurrently for one key.

@@ -4,6 +4,11 @@ import { assert } from '../../base/assert.ts';
 export const CONTROLLER_LIMITS = {
   /** Number of keys that one controller processes concurrently. */
   concurrency: 8,
+  /** Further keys, one for each namespace that would otherwise wait for the work of others. */
+  spareConcurrency: 24,
+  /** A key that changes during this many consecutive calls is then processed at this interval. */
+  promptRepeats: 100,
+  slowRepeatMs: 100,
   /** A queue processes at least this many keys before it lets other work run, so a short one is never delayed. */
   keysWithoutPause: 32,
   /** Number of concurrent writes while the default objects of a new cluster are created. */

@@ -68,6 +68,7 @@ function run(record: ControllerRecord, sources: readonly Source[], services: Run
   const queue: WorkQueue = new WorkQueue((text) => reconcileOnce(record, text, { services, queue }), {
     counts: services.queues?.of(name),
     clock: services.clock,
+    namespaceOf: (text) => textKey(text).namespace,
     ...(concurrency === undefined ? {} : { concurrency }),
     onFailure: (key, error) => {
       // Conflicts are a normal result of concurrent writers.

@@ -1,4 +1,4 @@
-import { Line } from '../../base/line.ts';
+import { FairLine } from '../../base/fair-line.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
@@ -8,23 +8,31 @@ import type { QueueCounts } from './queue-metrics.ts';
  * A queue of keys to reconcile. A key is queued once however often it is added, is never processed concurrently, is
  * processed again if it was added during processing, and is retried with backoff on failure. Its size is bounded by the
  * number of distinct keys. A long queue is processed in slices, also if the work never waits.
+ *
+ * Namespaces take turns, and one without work in progress may exceed the concurrency by one key, unless that is 1. A
+ * webhook that hangs for one namespace therefore does not delay the others.
  */
 export class WorkQueue {
   readonly #work: (key: string) => Promise<void>;
   readonly #onFailure: (key: string, error: unknown) => void;
   readonly #concurrency: number;
   readonly #counts: QueueCounts | undefined;
-  readonly #waiting = new Line<string>();
+  readonly #namespaceOf: (key: string) => string;
+  readonly #waiting: FairLine<string>;
   /** The keys that existed at the start. They take turns with the others, so that a change need not wait for all. */
-  readonly #existing = new Line<string>();
+  readonly #existing: FairLine<string>;
   readonly #active = new Set<string>();
+  /** The number of active keys of each namespace that has any. */
+  readonly #activeIn = new Map<string, number>();
+  /** How many times in a row a key was added again while it was active. */
+  readonly #repeats = new Map<string, number>();
   /** Active keys that were added again. */
   readonly #repeated = new Set<string>();
   readonly #pacer: Pacer;
   #isPaused = false;
   /** Number of keys that have finished since the queue was last empty or paused. */
   #streak = 0;
-  #prefersExisting = false;
+  #prefersExisting = true;
   readonly #failures = new Map<string, number>();
   readonly #clock: Clock;
   readonly #timers = new Map<string, { readonly dueMs: number; readonly cancel: () => void }>();
@@ -36,11 +44,15 @@ export class WorkQueue {
     options: {
       readonly onFailure: (key: string, error: unknown) => void;
       readonly concurrency?: number;
+      readonly namespaceOf?: (key: string) => string;
       readonly counts?: QueueCounts | undefined;
       readonly clock: Clock;
     },
   ) {
     this.#work = work;
+    this.#namespaceOf = options.namespaceOf ?? (() => '');
+    this.#waiting = new FairLine(this.#namespaceOf);
+    this.#existing = new FairLine(this.#namespaceOf);
     this.#onFailure = options.onFailure;
     this.#concurrency = options.concurrency ?? CONTROLLER_LIMITS.concurrency;
     this.#counts = options.counts;
@@ -93,19 +105,38 @@ export class WorkQueue {
   }
 
   #pump(): void {
-    while (this.#active.size < this.#concurrency) {
-      this.#prefersExisting = !this.#prefersExisting;
-      const key =
-        (this.#prefersExisting ? this.#existing.take() : undefined) ?? this.#waiting.take() ?? this.#existing.take();
+    const spare = this.#concurrency === 1 ? 0 : CONTROLLER_LIMITS.spareConcurrency;
+    const mayStart = (namespace: string): boolean =>
+      this.#active.size < this.#concurrency || !this.#activeIn.has(namespace);
+    while (this.#active.size < this.#concurrency + spare) {
+      const [first, second] = this.#prefersExisting ? [this.#existing, this.#waiting] : [this.#waiting, this.#existing];
+      const key = first.take(mayStart) ?? second.take(mayStart);
       if (key === undefined) return;
+      this.#prefersExisting = !this.#prefersExisting;
       this.#active.add(key);
+      this.#countActive(key, 1);
       this.#counts?.started(key);
       void this.#run(key);
     }
   }
 
+  #countActive(key: string, change: number): void {
+    const namespace = this.#namespaceOf(key);
+    const count = (this.#activeIn.get(namespace) ?? 0) + change;
+    if (count === 0) this.#activeIn.delete(namespace);
+    else this.#activeIn.set(namespace, count);
+  }
+
+  /** Slows down a key that never settles, as when a webhook undoes each of its writes. */
+  #repeat(key: string): void {
+    const count = (this.#repeats.get(key) ?? 0) + 1;
+    this.#repeats.set(key, count);
+    if (count < CONTROLLER_LIMITS.promptRepeats) this.#waiting.add(key);
+    else this.addAfter(key, CONTROLLER_LIMITS.slowRepeatMs);
+  }
+
   #continue(): void {
-    if (this.#isPaused || this.#waiting.size + this.#existing.size === 0) {
+    if (this.#isPaused || (this.#waiting.isEmpty && this.#existing.isEmpty)) {
       this.#streak = 0;
       return;
     }
@@ -135,8 +166,10 @@ export class WorkQueue {
       this.addAfter(key, Math.min(pause, CONTROLLER_LIMITS.longestRetryMs));
     }
     this.#active.delete(key);
+    this.#countActive(key, -1);
     this.#counts?.ended(key, hasFailed);
-    if (this.#repeated.delete(key)) this.#waiting.add(key);
+    if (this.#repeated.delete(key)) this.#repeat(key);
+    else this.#repeats.delete(key);
     if (!this.#closed) this.#continue();
     else if (this.#active.size === 0) for (const resolve of this.#idle.splice(0)) resolve();
   }

@@ -63,6 +63,7 @@ class GarbageCollector implements ObjectListener {
     this.#queue = new WorkQueue((key) => this.#process(key), {
       clock: services.clock,
       counts: services.queues?.of('garbage-collection'),
+      namespaceOf: namespaceIn,
       concurrency: CONTROLLER_LIMITS.deletionConcurrency,
       onFailure: (key, error) => services.onError(`garbage collection of ${key}`, error),
     });
