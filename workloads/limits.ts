@@ -5,7 +5,7 @@ export const WORKLOAD_LIMITS = {
    * BurstReplicas.
    */
   podBurst: 500,
-  /** A workload with this many pending or failed Pods gets further ones at `slowPodsPerSecond`. */
+  /** A workload with this many unscheduled or failed Pods gets further ones at `slowPodsPerSecond`. */
   podBacklog: 1_000,
   /** Source: --kube-api-qps of kube-controller-manager. */
   slowPodsPerSecond: 20,

@@ -37,13 +37,18 @@ test('an IndexSet agrees with a Set, and holds two billion indexes', () => {
   assert.deepEqual([String(large), large.size, large.firstMissing(2)], ['0,1,3-1999999999', 2e9 - 1, [2, 2e9]]);
 });
 
-test('Pods come in bursts while they start, and slowly once they pile up', () => {
+test('Pods come in bursts while they get nodes, and slowly once they pile up', () => {
   const clock = new ManualClock(1_000_000);
-  const pods = (count: number, phase: string, ageMs = 60_000): Pod[] =>
-    new Array(count).fill({ metadata: { creationTimestamp: timestamp(clock.wallMs() - ageMs) }, status: { phase } });
+  const pods = (count: number, phase: string, ageMs = 60_000, nodeName = ''): Pod[] =>
+    new Array(count).fill({
+      metadata: { creationTimestamp: timestamp(clock.wallMs() - ageMs) },
+      spec: { nodeName },
+      status: { phase },
+    });
   for (const [bytes, existing, count, waits] of [
     [0, [], 500, []],
     [0, pods(5000, 'Running'), 500, []],
+    [0, pods(5000, 'Pending', 0, 'node-1'), 500, []],
     [0, pods(1000, 'Failed'), 20, [1000]],
     [0, [...pods(1000, 'Pending'), ...pods(15, 'Pending', 0)], 5, [1000]],
     [1 << 20, [], 8, []],

@@ -12,7 +12,7 @@ interface Templates {
 
 /**
  * Returns how many of its `missing` Pods a workload may create in this call, and requests another call for the rest.
- * Bursts follow each other while the Pods start. Once they pile up, the rate is that of kube-controller-manager, so
+ * Bursts follow each other while the Pods get nodes. Once they pile up, the rate is that of kube-controller-manager, so
  * that no number in a spec fills the store in minutes. The pace follows from `pods`, so it survives a change of leader.
  */
 export function pacePods(
@@ -23,7 +23,12 @@ export function pacePods(
   if (missing <= 0) return 0;
   const { podBurst, podBacklog, slowPodsPerSecond } = WORKLOAD_LIMITS;
   const weight = weightOf(spec);
-  const stalled = pods.filter(({ status: { phase } }) => phase !== 'Running' && phase !== 'Succeeded');
+  // The capacity of the nodes bounds the Pods that a scheduler has placed, but not those that name a node themselves.
+  const isPlaced = (pod: Pod): boolean => Boolean(pod.spec.nodeName) && !spec.template.spec.nodeName;
+  const stalled = pods.filter((pod) => {
+    const { phase = 'Pending' } = pod.status;
+    return phase === 'Failed' || (phase === 'Pending' && !isPlaced(pod));
+  });
   // A large Pod takes its space in the store whether it runs or not.
   const backlog = stalled.length + pods.length * (weight - 1);
   if (backlog < podBacklog) return Math.min(missing, Math.ceil(podBurst / weight));
