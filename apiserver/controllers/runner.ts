@@ -1,5 +1,5 @@
 import { Pacer } from '../../io/pacer.ts';
-import { isConflict } from '../client/calls.ts';
+import { isConflict, isLeavingNamespace } from '../client/calls.ts';
 import type { ControllerRecord } from '../client/record.ts';
 import { type Key, keyText, type Source, textKey } from '../client/watches.ts';
 import type { Controller, ControllerServices } from './controller.ts';
@@ -71,8 +71,8 @@ function run(record: ControllerRecord, sources: readonly Source[], services: Run
     namespaceOf: (text) => textKey(text).namespace,
     ...(concurrency === undefined ? {} : { concurrency }),
     onFailure: (key, error) => {
-      // Conflicts are a normal result of concurrent writers.
-      if (!isConflict(error)) services.onError(`the controller ${name}, ${key}`, error);
+      // These are normal results of concurrent writers, and of deleting a namespace.
+      if (!isConflict(error) && !isLeavingNamespace(error)) services.onError(`the controller ${name}, ${key}`, error);
     },
   });
   record.begin?.();
