@@ -82,7 +82,7 @@ async function ensureRootCa(
     await unless(tools.create(configMap, { metadata, data }), isAlreadyThere);
     return;
   }
-  if (found.data?.['ca.crt'] === rootCaPem || rivals.mayKeep(home, found.data)) return;
+  if (found.data?.['ca.crt'] === rootCaPem || rivals.mayKeep(home, found)) return;
   const repair = (draft: ConfigMap): void => {
     draft.data = data;
   };
@@ -96,19 +96,21 @@ async function ensureRootCa(
  */
 class Rivals {
   readonly #onError: (what: string, error: unknown) => void;
-  /** By namespace: the data that replaced ours, and how often it did. */
-  readonly #found = new Map<string, { readonly text: string; readonly turns: number }>();
+  /** By namespace: the data that replaced ours, its last version, and how often it did. */
+  readonly #found = new Map<string, { readonly text: string; readonly version: string; readonly turns: number }>();
 
   constructor(onError: (what: string, error: unknown) => void) {
     this.#onError = onError;
   }
 
   /** Reports whether the other controller's data should be kept. */
-  mayKeep(namespace: string, data: unknown): boolean {
+  mayKeep(namespace: string, { data, metadata: { resourceVersion: version = '' } }: ConfigMap): boolean {
     const text = JSON.stringify(data);
     const last = this.#found.get(namespace);
+    // A retry after a failed repair finds the same version, and is no further turn.
+    if (last?.version === version) return last.turns > CONTROLLER_LIMITS.repairTurns;
     const turns = last?.text === text ? last.turns + 1 : 1;
-    this.#found.set(namespace, { text, turns });
+    this.#found.set(namespace, { text, version, turns });
     const isRival = turns > CONTROLLER_LIMITS.repairTurns;
     if (turns === CONTROLLER_LIMITS.repairTurns + 1)
       this.#onError(

@@ -126,6 +126,19 @@ describe('the writes of controllers', { timeout: 120_000 }, () => {
     await waitForEvent(`${line} 403`);
   });
 
+  it('of the root CA are retried however often they fail', async () => {
+    const bindings = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings';
+    const [name, path] = ['system:controller:root-ca-cert-publisher', `${HOME}/configmaps/kube-root-ca.crt`];
+    const { roleRef, subjects } = (await server.send('GET', `${bindings}/${name}`)).body;
+    await server.send('DELETE', `${bindings}/${name}`);
+    await waitFor(bindings, ({ items }) => items); // A consistent list brings the authorizer's cache up to date.
+    await server.send('PUT', path, { metadata: { name: 'kube-root-ca.crt' }, data: { 'ca.crt': 'old' } });
+    const denied = `${account('root-ca-cert-publisher')} update ${path} 403`;
+    await eventually('a fourth attempt', () => events.filter((event) => lineOf(event) === denied)[3], WAIT);
+    await create(bindings, { metadata: { name }, roleRef, subjects });
+    await waitFor(path, ({ data }) => data['ca.crt'] === server.tls.ca || undefined);
+  });
+
   it('use their roles without the mode RBAC, which a client of the same name cannot', async () => {
     server.useAuthorizers(['AlwaysDeny']);
     await create(`${APPS}/deployments`, workload('web'));
