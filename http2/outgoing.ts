@@ -199,8 +199,12 @@ export class Outgoing implements FrameWriterEvents {
       if (stream.sendWindow > MAX_WINDOW_BYTES) {
         throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, 'window overflow');
       }
-      if (stream.queuedBytes > 0) this.#sendQueued(stream);
     }
+  }
+
+  /** Sends what new settings allow. Call it after their acknowledgement, before which the peer uses the old windows. */
+  resumeStreams(streams: readonly Stream[]): void {
+    for (const stream of streams) if (stream.queuedBytes > 0) this.#sendQueued(stream);
   }
 
   #longHeaders(stream: Stream, block: Uint8Array, end: number): void {

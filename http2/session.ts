@@ -240,6 +240,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
   }
 
   onSettings(): void {
+    this.outgoing.resumeStreams(this.streams.all());
     this.options.onSettings?.();
   }
 
